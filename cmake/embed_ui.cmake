@@ -75,7 +75,7 @@ foreach(file index.html style.css app.js shared.js advanced.css advanced.js whol
   string(REGEX REPLACE "^.*\\." "" type "${file}")
   string(REPLACE "js" "javascript" type "${type}")
   string(APPEND arrays "constexpr unsigned char bytes_${number}[] = {${bytes}};\n")
-  string(APPEND entries "    PageAsset{\"/${file}\", \"text/${type}; charset=utf-8\", "
+  string(APPEND entries "    EmbeddedAsset{\"/${file}\", \"text/${type}; charset=utf-8\", "
                         "\"\\\"${etag}\\\"\", text(bytes_${number}, ${size})},\n")
   math(EXPR number "${number} + 1")
 endforeach()
@@ -91,7 +91,7 @@ file(
 #include <array>
 #include <cstddef>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
 std::string_view text(const unsigned char* bytes, std::size_t size) {
@@ -101,12 +101,12 @@ std::string_view text(const unsigned char* bytes, std::size_t size) {
 @arrays@
 }  // namespace
 
-std::span<const PageAsset> page_assets() {
-  static const std::array<PageAsset, @number@> assets = {
+std::span<const EmbeddedAsset> embedded_assets() {
+  static const std::array<EmbeddedAsset, @number@> assets = {
 @entries@  };
   return assets;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server
 "
   @ONLY)

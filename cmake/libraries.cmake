@@ -17,6 +17,13 @@ find_package(ZLIB REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(doctest REQUIRED)
 
-# Debian ships no static libraries of spdlog and fmt, so their header-only variants are used.
+# Debian ships no static libraries of fmt and spdlog. fmt is compiled here from its headers. spdlog
+# is used header-only, and without its CMake target, which would link the shared fmt.
+add_library(graftd_fmt STATIC ${CMAKE_CURRENT_LIST_DIR}/fmt.cpp)
+target_include_directories(graftd_fmt SYSTEM PUBLIC $<TARGET_PROPERTY:fmt::fmt,INTERFACE_INCLUDE_DIRECTORIES>)
+target_compile_options(graftd_fmt PRIVATE -fPIE -ffunction-sections -fdata-sections)
 add_library(graftd_logging INTERFACE)
-target_link_libraries(graftd_logging INTERFACE spdlog::spdlog_header_only fmt::fmt-header-only)
+target_compile_definitions(graftd_logging INTERFACE SPDLOG_FMT_EXTERNAL)
+target_include_directories(graftd_logging SYSTEM
+                           INTERFACE $<TARGET_PROPERTY:spdlog::spdlog,INTERFACE_INCLUDE_DIRECTORIES>)
+target_link_libraries(graftd_logging INTERFACE graftd_fmt Threads::Threads)

@@ -20,9 +20,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 # The third-party libraries of each top-level directory and of individual modules.
-set(external_store SQLite::SQLite3 Threads::Threads)
-set(external_net graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
-set(external_viz graftd_asio Boost::json ZLIB::ZLIB)
+set(external_store graftd_fmt SQLite::SQLite3 Threads::Threads)
+set(external_net graftd_fmt graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
+set(external_viz graftd_fmt graftd_asio Boost::json ZLIB::ZLIB)
 set(external_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
 set(external_graftd_store_etcd OpenSSL::Crypto)
 set(external_graftd_net_grpc ${NGHTTP2_LIBRARY})

@@ -12,7 +12,7 @@
 set(graftd_headers_std
     <algorithm> <array> <chrono> <compare> <cstdint> <deque> <filesystem> <functional> <map> <memory>
     <optional> <set> <span> <sstream> <string> <string_view> <utility> <variant> <vector>)
-set(graftd_headers_json ${graftd_headers_std} <boost/json.hpp>)
+set(graftd_headers_json ${graftd_headers_std} <boost/json.hpp> <fmt/core.h>)
 set(graftd_headers_asio ${graftd_headers_json} <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
                         <boost/asio/post.hpp> <boost/asio/steady_timer.hpp>)
 

@@ -19,7 +19,7 @@ using Arguments = std::vector<std::string>;
 
 // Accepts --version after at most two words ("client bench --version") and -v after at most one, so
 // that `client put key --version` writes a value.
-bool asks_for_version(const Arguments& arguments) {
+bool is_version_request(const Arguments& arguments) {
   if (arguments.empty()) {
     return false;
   }
@@ -34,26 +34,27 @@ bool asks_for_version(const Arguments& arguments) {
 }
 
 // Rewrites the alternative ways to invoke a command. `executable` is the file name in argv[0].
-Arguments expand_shorthands(const CliCommand& graftd,
+Arguments expand_shorthands(const cli::Command& graftd,
                             const std::string& executable,
                             Arguments arguments) {
   if (!arguments.empty() && arguments.front() == "__complete") {
     arguments.insert(arguments.begin() + 1, "--");  // The rest is the line being completed.
-  } else if (asks_for_version(arguments)) {
+  } else if (is_version_request(arguments)) {
     arguments = {"version"};
   } else if (executable == "raftnode" || executable == "vizor") {
     // The original demo had separate programs with these names, which are now links to graftd.
     arguments.insert(arguments.begin(), executable == "raftnode" ? "node" : "vizor");
   } else if (arguments.size() > 1 && arguments[1] == "help" &&
              graftd.find_command(arguments[0]) != nullptr &&
-             std::ranges::none_of(arguments, [](auto& word) { return word.starts_with('-'); })) {
+             std::ranges::none_of(arguments,
+                                  [](auto& argument) { return argument.starts_with('-'); })) {
     std::swap(arguments[0], arguments[1]);  // "client help put" means "help client put".
   }
   return arguments;
 }
 
 int run(const std::string& executable, const Arguments& arguments) {
-  CliCommand graftd(
+  cli::Command graftd(
       {.name = "graftd",
        .operands = "COMMAND ...",
        .summary = "a distributed key-value store built on Raft, compatible with etcd's API",
@@ -61,31 +62,31 @@ int run(const std::string& executable, const Arguments& arguments) {
                    "graftd client put user kj\n"
                    "graftd help client put"});
   graftd.require_subcommand(1);
-  add_node_command(graftd);
-  add_client_command(graftd);
-  add_lessons_command(add_vizor_command(graftd));
-  add_sim_command(add_chaos_command(graftd));
-  add_restore_command(graftd);
-  add_cert_command(graftd);
-  add_help_commands(graftd);
+  node::add_node_command(graftd);
+  client::add_client_command(graftd);
+  lessons::add_lessons_command(vizor::add_vizor_command(graftd));
+  chaos::add_sim_command(chaos::add_chaos_command(graftd));
+  restore::add_restore_command(graftd);
+  cert::add_cert_command(graftd);
+  help::add_help_commands(graftd);
 
-  CommandLine line(graftd, process_environment);
-  const auto report = [&](const std::exception& error) {
-    std::cerr << line.command().program().full_name() << ": " << with_logins_hidden(error.what())
-              << "\n";
+  cli::CommandLine command_line(graftd, cli::process_environment);
+  const auto print_error = [&](const std::exception& error) {
+    std::cerr << command_line.command().program().full_name() << ": "
+              << cli::redact_url_credentials(error.what()) << "\n";
   };
   try {
-    line.parse(expand_shorthands(graftd, executable, arguments));
-    if (!line.wants_help()) {
-      reject_misspelled_variables(line.command(), process_variable_names());
+    command_line.parse(expand_shorthands(graftd, executable, arguments));
+    if (!command_line.wants_help()) {
+      cli::reject_misspelled_variables(command_line.command(), cli::process_env_var_names());
     }
-    return line.run(process_streams(process_environment));
-  } catch (const BadUsage& error) {
-    report(error);
-    std::cerr << "Try: " << line.command().full_name() << " --help\n";
+    return command_line.run(cli::process_streams(cli::process_environment));
+  } catch (const cli::UsageError& error) {
+    print_error(error);
+    std::cerr << "Try: " << command_line.command().full_name() << " --help\n";
     return exit_usage;
   } catch (const std::exception& error) {
-    report(error);
+    print_error(error);
     return exit_failure;
   }
 }

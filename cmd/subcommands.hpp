@@ -1,23 +1,44 @@
 #pragma once
 
-// Each function adds one command, with its flags and subcommands, to the tree that main() builds
-// (cmd/cli/command.hpp). It is defined in the module that implements the command.
-namespace graftd {
+// The entry points of the commands. Each function adds one command, with its flags and subcommands,
+// to the tree that main() builds (cmd/cli/command.hpp), and is defined in that command's module.
 
-class CliCommand;
+namespace graftd::cli {
+class Command;
+}
 
-void add_node_command(CliCommand& graftd);
-void add_client_command(CliCommand& graftd);
-void add_restore_command(CliCommand& graftd);
-void add_cert_command(CliCommand& graftd);
+namespace graftd::node {
+void add_node_command(cli::Command& graftd);
+}
 
-// These two return the new command, to which main() adds a subcommand of another module.
-CliCommand& add_vizor_command(CliCommand& graftd);
-CliCommand& add_chaos_command(CliCommand& graftd);
-void add_lessons_command(CliCommand& vizor);
-void add_sim_command(CliCommand& chaos);
+namespace graftd::client {
+void add_client_command(cli::Command& graftd);
+}
 
+namespace graftd::restore {
+void add_restore_command(cli::Command& graftd);
+}
+
+namespace graftd::cert {
+void add_cert_command(cli::Command& graftd);
+}
+
+namespace graftd::vizor {
+// Returns the new command, to which main() adds `lessons`.
+cli::Command& add_vizor_command(cli::Command& graftd);
+}  // namespace graftd::vizor
+
+namespace graftd::lessons {
+void add_lessons_command(cli::Command& vizor);
+}
+
+namespace graftd::chaos {
+// Returns the new command, to which main() adds `sim`.
+cli::Command& add_chaos_command(cli::Command& graftd);
+void add_sim_command(cli::Command& chaos);
+}  // namespace graftd::chaos
+
+namespace graftd::help {
 // Adds completion, man, help, version and the hidden __complete.
-void add_help_commands(CliCommand& graftd);
-
-}  // namespace graftd
+void add_help_commands(cli::Command& graftd);
+}  // namespace graftd::help

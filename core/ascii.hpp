@@ -8,11 +8,13 @@ namespace graftd {
 
 constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-constexpr char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+constexpr char to_lower(char c) {
+  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
 
-inline std::string lower(std::string text) {
+inline std::string to_lower(std::string text) {
   for (char& c : text) {
-    c = lower(c);
+    c = to_lower(c);
   }
   return text;
 }

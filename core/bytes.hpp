@@ -14,29 +14,29 @@ inline std::uint64_t little_endian(std::uint64_t value) {
 }
 
 // Of eight bytes.
-inline std::uint64_t word_at(const char* bytes) {
+inline std::uint64_t load_fixed64(const char* bytes) {
   std::uint64_t word = 0;
   std::memcpy(&word, bytes, sizeof word);
   return little_endian(word);
 }
 
 // What a number takes at most.
-constexpr std::size_t number_bytes_max = 10;
+constexpr std::size_t varint_bytes_max = 10;
 
 // For runs of short things, which are gathered first and appended at once: both write at `at`, and
 // return where the next one goes.
-inline char* put_number(char* at, std::uint64_t value) {
+inline char* put_varint(char* out, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7) {
-    *at++ = static_cast<char>(static_cast<std::uint8_t>(value | 0x80));
+    *out++ = static_cast<char>(static_cast<std::uint8_t>(value | 0x80));
   }
-  *at++ = static_cast<char>(static_cast<std::uint8_t>(value));
-  return at;
+  *out++ = static_cast<char>(static_cast<std::uint8_t>(value));
+  return out;
 }
 
-inline char* put_fixed64(char* at, std::uint64_t value) {
+inline char* put_fixed64(char* out, std::uint64_t value) {
   const std::uint64_t bytes = little_endian(value);
-  std::memcpy(at, &bytes, sizeof bytes);
-  return at + sizeof bytes;
+  std::memcpy(out, &bytes, sizeof bytes);
+  return out + sizeof bytes;
 }
 
 // Appends to a string. Integers are LEB128 varints, texts are preceded by their length.
@@ -48,31 +48,31 @@ class ByteWriter {
 
   void boolean(bool value) { byte(value ? 1 : 0); }
 
-  void number(std::uint64_t value) {
+  void varint(std::uint64_t value) {
     if (value < 0x80) {
       return byte(static_cast<std::uint8_t>(value));
     }
-    char bytes[number_bytes_max];
-    run(bytes, put_number(bytes, value));
+    char bytes[varint_bytes_max];
+    raw(bytes, put_varint(bytes, value));
   }
 
   // As it is.
-  void run(const char* begin, const char* end) {
+  void raw(const char* begin, const char* end) {
     out_.append(begin, static_cast<std::size_t>(end - begin));
   }
 
   // Zigzag, so that small negative numbers stay short.
-  void signed_number(std::int64_t value) {
-    number((static_cast<std::uint64_t>(value) << 1) ^ static_cast<std::uint64_t>(value >> 63));
+  void signed_varint(std::int64_t value) {
+    varint((static_cast<std::uint64_t>(value) << 1) ^ static_cast<std::uint64_t>(value >> 63));
   }
 
   void fixed64(std::uint64_t value) {
     char bytes[sizeof value];
-    run(bytes, put_fixed64(bytes, value));
+    raw(bytes, put_fixed64(bytes, value));
   }
 
   void text(std::string_view value) {
-    number(value.size());
+    varint(value.size());
     out_.append(value);
   }
 
@@ -89,21 +89,21 @@ class ByteReader {
   static constexpr std::uint64_t items_max = 1 << 20;
 
   explicit ByteReader(std::string_view bytes, std::uint64_t items = items_max)
-      : rest_(bytes), items_left_(items) {}
+      : input_(bytes), items_left_(items) {}
 
   bool ok() const { return ok_; }
 
   // True when everything was read and nothing was wrong.
-  bool finished() const { return ok_ && rest_.empty(); }
+  bool finished() const { return ok_ && input_.empty(); }
 
-  std::size_t left() const { return rest_.size(); }
+  std::size_t remaining() const { return input_.size(); }
 
   std::uint8_t byte() {
-    if (rest_.empty()) {
+    if (input_.empty()) {
       return fail();
     }
-    const auto value = static_cast<std::uint8_t>(rest_.front());
-    rest_.remove_prefix(1);
+    const auto value = static_cast<std::uint8_t>(input_.front());
+    input_.remove_prefix(1);
     return value;
   }
 
@@ -115,8 +115,8 @@ class ByteReader {
     return value == 1;
   }
 
-  std::uint64_t number() {
-    if (!rest_.empty() && static_cast<unsigned char>(rest_.front()) < 0x80) {
+  std::uint64_t varint() {
+    if (!input_.empty() && static_cast<unsigned char>(input_.front()) < 0x80) {
       return byte();
     }
     std::uint64_t value = 0;
@@ -133,36 +133,36 @@ class ByteReader {
     return fail();
   }
 
-  std::int64_t signed_number() {
-    const std::uint64_t value = number();
+  std::int64_t signed_varint() {
+    const std::uint64_t value = varint();
     return static_cast<std::int64_t>((value >> 1) ^ (~(value & 1) + 1));
   }
 
   std::uint64_t fixed64() {
-    if (rest_.size() < 8) {
+    if (input_.size() < 8) {
       return fail();
     }
-    const std::uint64_t value = word_at(rest_.data());
-    rest_.remove_prefix(8);
+    const std::uint64_t value = load_fixed64(input_.data());
+    input_.remove_prefix(8);
     return value;
   }
 
   std::string_view text() {
-    const std::uint64_t size = number();
-    if (size > rest_.size()) {
+    const std::uint64_t size = varint();
+    if (size > input_.size()) {
       fail();
       return {};
     }
-    const std::string_view value = rest_.substr(0, size);
-    rest_.remove_prefix(size);
+    const std::string_view value = input_.substr(0, size);
+    input_.remove_prefix(size);
     return value;
   }
 
   // The length of a list whose items take at least `item_bytes_min` bytes each: a length that the
   // rest cannot hold, or beyond `items_max`, is an error, so that nobody allocates for it.
-  std::uint64_t count(std::size_t item_bytes_min) {
-    const std::uint64_t items = number();
-    if (items > rest_.size() / item_bytes_min || items > items_left_) {
+  std::uint64_t list_size(std::size_t item_bytes_min) {
+    const std::uint64_t items = varint();
+    if (items > input_.size() / item_bytes_min || items > items_left_) {
       return fail();
     }
     items_left_ -= items;
@@ -172,12 +172,12 @@ class ByteReader {
   // For values that are well-formed but make no sense.
   std::uint8_t fail() {
     ok_ = false;
-    rest_ = {};
+    input_ = {};
     return 0;
   }
 
  private:
-  std::string_view rest_;
+  std::string_view input_;
   std::uint64_t items_left_;
   bool ok_ = true;
 };

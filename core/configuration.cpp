@@ -7,10 +7,10 @@ namespace graftd {
 namespace {
 
 // The bits of the flags byte in an encoded member.
-constexpr std::uint8_t promote_flag = 1;
-constexpr std::uint8_t since_flag = 2;
+constexpr std::uint8_t auto_promote_flag = 1;
+constexpr std::uint8_t min_incarnation_flag = 2;
 
-std::vector<NodeId> members_with(const Configuration& configuration, MemberRole role) {
+std::vector<NodeId> members_with_role(const Configuration& configuration, MemberRole role) {
   std::vector<NodeId> ids;
   ids.reserve(configuration.members.size());
   for (const auto& [id, member] : configuration.members) {
@@ -33,24 +33,26 @@ const Member* Configuration::find(const NodeId& id) const {
   return found == members.end() ? nullptr : &found->second;
 }
 
-std::vector<NodeId> Configuration::voters() const { return members_with(*this, MemberRole::voter); }
-
-std::vector<NodeId> Configuration::learners() const {
-  return members_with(*this, MemberRole::learner);
+std::vector<NodeId> Configuration::voters() const {
+  return members_with_role(*this, MemberRole::voter);
 }
 
-std::vector<Digest> Configuration::voter_directories() const {
-  std::vector<Digest> directories;
+std::vector<NodeId> Configuration::learners() const {
+  return members_with_role(*this, MemberRole::learner);
+}
+
+std::vector<Digest> Configuration::voter_storage_ids() const {
+  std::vector<Digest> storage_ids;
   for (const auto& [id, member] : members) {
     if (member.role == MemberRole::voter) {
-      directories.push_back({member.directory.value});
+      storage_ids.push_back({member.storage_id.value});
     }
   }
-  return directories;
+  return storage_ids;
 }
 
 void write_configuration(ByteWriter& out, const Configuration& configuration) {
-  out.number(configuration.members.size());
+  out.varint(configuration.members.size());
   for (const auto& [id, member] : configuration.members) {
     out.text(id.text);
     write_member(out, member);
@@ -59,8 +61,8 @@ void write_configuration(ByteWriter& out, const Configuration& configuration) {
 
 Configuration read_configuration(ByteReader& in) {
   Configuration configuration;
-  const std::uint64_t members = in.count(5);
-  for (std::uint64_t i = 0; i < members; ++i) {
+  const std::uint64_t count = in.list_size(5);
+  for (std::uint64_t i = 0; i < count; ++i) {
     NodeId id{std::string(in.text())};
     configuration.members[id] = read_member(in);
   }
@@ -69,13 +71,14 @@ Configuration read_configuration(ByteReader& in) {
 
 void write_member(ByteWriter& out, const Member& member) {
   out.boolean(member.role == MemberRole::voter);
-  const bool has_since = member.since != Incarnation{};
-  out.byte((member.promote ? promote_flag : 0) | (has_since ? since_flag : 0));
+  const bool has_min_incarnation = member.min_incarnation != Incarnation{};
+  out.byte((member.auto_promote ? auto_promote_flag : 0) |
+           (has_min_incarnation ? min_incarnation_flag : 0));
   out.text(member.raft_address);
   out.text(member.http_address);
-  out.number(member.directory.value);
-  if (has_since) {
-    out.number(member.since.value);
+  out.varint(member.storage_id.value);
+  if (has_min_incarnation) {
+    out.varint(member.min_incarnation.value);
   }
 }
 
@@ -83,14 +86,14 @@ Member read_member(ByteReader& in) {
   Member member;
   member.role = in.boolean() ? MemberRole::voter : MemberRole::learner;
   const std::uint8_t flags = in.byte();
-  member.promote = (flags & promote_flag) != 0;
+  member.auto_promote = (flags & auto_promote_flag) != 0;
   member.raft_address = in.text();
   member.http_address = in.text();
-  member.directory = {in.number()};
-  if ((flags & since_flag) != 0) {
-    member.since = {in.number()};
+  member.storage_id = {in.varint()};
+  if ((flags & min_incarnation_flag) != 0) {
+    member.min_incarnation = {in.varint()};
   }
-  if ((flags & ~(promote_flag | since_flag)) != 0) {
+  if ((flags & ~(auto_promote_flag | min_incarnation_flag)) != 0) {
     in.fail();
   }
   return member;

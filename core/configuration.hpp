@@ -17,12 +17,12 @@ struct Member {
   MemberRole role = MemberRole::learner;
   std::string raft_address;
   std::string http_address;
-  DirectoryId directory;
+  StorageId storage_id;
   // A learner that joined on its own is promoted by the leader once it has caught up.
-  bool promote = false;
+  bool auto_promote = false;
   // What it promised in earlier starts counts no more: it had forgotten it
   // (core/raft/incarnations.cpp).
-  Incarnation since{};
+  Incarnation min_incarnation{};
   bool operator==(const Member&) const = default;
 };
 
@@ -38,7 +38,7 @@ struct Configuration {
   std::vector<NodeId> voters() const;
   std::vector<NodeId> learners() const;
   // Of the voters, in their order, as the event stream prints them.
-  std::vector<Digest> voter_directories() const;
+  std::vector<Digest> voter_storage_ids() const;
 };
 
 class ByteReader;

@@ -9,87 +9,90 @@ namespace graftd {
 
 namespace {
 
-class TimeReader {
+class DurationParser {
  public:
-  explicit TimeReader(std::string_view text) : rest_(text) {}
+  explicit DurationParser(std::string_view text) : input_(text) {}
 
-  std::variant<std::chrono::nanoseconds, TimeFault> read() {
-    if (rest_.empty()) {
-      return TimeFault::empty;
+  std::variant<std::chrono::nanoseconds, DurationError> parse() {
+    if (input_.empty()) {
+      return DurationError::empty;
     }
-    while (!rest_.empty()) {
-      if (const std::optional<TimeFault> fault = read_part()) {
-        return *fault;
+    while (!input_.empty()) {
+      if (const std::optional<DurationError> error = parse_component()) {
+        return *error;
       }
     }
-    return std::chrono::nanoseconds(sum_);
+    return std::chrono::nanoseconds(total_ns_);
   }
 
  private:
-  template <class Belongs>
-  std::string_view take_while(Belongs belongs) {
-    const auto end = std::ranges::find_if_not(rest_, belongs);
-    const auto length = static_cast<std::size_t>(end - rest_.begin());
-    const std::string_view taken = rest_.substr(0, length);
-    rest_.remove_prefix(length);
-    return taken;
+  template <class Predicate>
+  std::string_view consume_while(Predicate predicate) {
+    const auto end = std::ranges::find_if_not(input_, predicate);
+    const auto length = static_cast<std::size_t>(end - input_.begin());
+    const std::string_view consumed = input_.substr(0, length);
+    input_.remove_prefix(length);
+    return consumed;
   }
 
   // A number and its unit.
-  std::optional<TimeFault> read_part() {
-    if (rest_.starts_with('-')) {
-      return TimeFault::negative;
+  std::optional<DurationError> parse_component() {
+    if (input_.starts_with('-')) {
+      return DurationError::negative;
     }
-    const std::string_view whole = take_while(is_digit);
+    const std::string_view integer = consume_while(is_digit);
     std::string_view fraction;
-    if (rest_.starts_with('.')) {
-      rest_.remove_prefix(1);
-      fraction = take_while(is_digit);
+    if (input_.starts_with('.')) {
+      input_.remove_prefix(1);
+      fraction = consume_while(is_digit);
     }
-    if (whole.empty() && fraction.empty()) {
-      return TimeFault::no_number;
+    if (integer.empty() && fraction.empty()) {
+      return DurationError::no_number;
     }
-    if (rest_.empty() || is_digit(rest_.front())) {
-      return TimeFault::no_unit;
+    if (input_.empty() || is_digit(input_.front())) {
+      return DurationError::no_unit;
     }
     const std::string_view name =
-        take_while([](char c) { return !is_digit(c) && c != '.' && c != '-' && c != ' '; });
+        consume_while([](char c) { return !is_digit(c) && c != '.' && c != '-' && c != ' '; });
     const auto unit = std::ranges::find(time_units, name, &TimeUnit::name);
-    return unit == time_units.end() ? TimeFault::unknown_unit : add(whole, fraction, unit->ns);
+    return unit == time_units.end() ? DurationError::unknown_unit
+                                    : add(integer, fraction, unit->ns);
   }
 
-  std::optional<TimeFault> add(std::string_view whole, std::string_view fraction, std::int64_t ns) {
+  std::optional<DurationError> add(std::string_view integer,
+                                   std::string_view fraction,
+                                   std::int64_t ns) {
     std::int64_t number = 0;
-    for (const char digit : whole) {
+    for (const char digit : integer) {
       if (__builtin_mul_overflow(number, 10, &number) ||
           __builtin_add_overflow(number, digit - '0', &number)) {
-        return TimeFault::too_long;
+        return DurationError::overflow;
       }
     }
     if (__builtin_mul_overflow(number, ns, &number) ||
-        __builtin_add_overflow(sum_, number, &sum_)) {
-      return TimeFault::too_long;
+        __builtin_add_overflow(total_ns_, number, &total_ns_)) {
+      return DurationError::overflow;
     }
     for (const char digit : fraction) {
       if (ns % 10 != 0 && digit != '0') {
-        return TimeFault::too_fine;
+        return DurationError::too_precise;
       }
       ns /= 10;
-      if (__builtin_add_overflow(sum_, (digit - '0') * ns, &sum_)) {
-        return TimeFault::too_long;
+      if (__builtin_add_overflow(total_ns_, (digit - '0') * ns, &total_ns_)) {
+        return DurationError::overflow;
       }
     }
     return std::nullopt;
   }
 
-  std::string_view rest_;
-  std::int64_t sum_ = 0;  // nanoseconds
+  std::string_view input_;
+  std::int64_t total_ns_ = 0;  // nanoseconds
 };
 
 }  // namespace
 
-std::variant<std::chrono::nanoseconds, TimeFault> read_time(std::string_view text) {
-  return TimeReader(text).read();
+std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string_view text) {
+  return DurationParser(text).parse();
 }
 
 }  // namespace graftd

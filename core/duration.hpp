@@ -8,19 +8,19 @@
 
 namespace graftd {
 
-enum class TimeFault : std::uint8_t {
+enum class DurationError : std::uint8_t {
   empty,
   negative,
   no_number,
   no_unit,
   unknown_unit,
-  too_fine,  // for whole nanoseconds
-  too_long,  // more than 292 years
+  too_precise,  // for whole nanoseconds
+  overflow,     // more than 292 years
 };
 
 // "150ms", "1s", "1.5s", "1m30s", "500us": numbers with units ns, us, ms, s, m, h. A bare number
 // has no unit, since nobody agrees on it; "0" is no exception.
-std::variant<std::chrono::nanoseconds, TimeFault> read_time(std::string_view text);
+std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string_view text);
 
 struct TimeUnit {
   std::string_view name;

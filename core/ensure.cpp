@@ -5,13 +5,13 @@
 
 namespace graftd {
 
-void stop_on_broken_invariant(std::string_view rule, const char* file, int line) {
+void abort_on_invariant_violation(std::string_view invariant, const char* file, int line) {
   std::fprintf(stderr,
                "graftd: broken invariant at %s:%d: %.*s\n",
                file,
                line,
-               static_cast<int>(rule.size()),
-               rule.data());
+               static_cast<int>(invariant.size()),
+               invariant.data());
   std::abort();
 }
 

@@ -18,7 +18,7 @@ std::uint64_t mix(std::uint64_t x) {
 }
 
 // Fewer than eight bytes, as if zeros followed.
-std::uint64_t last_word(std::string_view bytes) {
+std::uint64_t load_tail(std::string_view bytes) {
   std::uint64_t word = 0;
   for (std::size_t i = 0; i < bytes.size(); ++i) {
     word |= static_cast<std::uint64_t>(static_cast<unsigned char>(bytes[i])) << (8 * i);
@@ -32,27 +32,27 @@ std::uint64_t last_word(std::string_view bytes) {
 Digest digest_of(std::string_view bytes, Digest seed) {
   std::uint64_t hash = mix(seed.value ^ (bytes.size() * 0x9e3779b97f4a7c15U));
   while (bytes.size() >= 8) {
-    hash = mix(hash ^ word_at(bytes.data())) + 0x9e3779b97f4a7c15U;
+    hash = mix(hash ^ load_fixed64(bytes.data())) + 0x9e3779b97f4a7c15U;
     bytes.remove_prefix(8);
   }
-  return {mix(hash ^ last_word(bytes))};
+  return {mix(hash ^ load_tail(bytes))};
 }
 
-Digest chain_after(Digest previous, Term term, std::string_view payload) {
+Digest next_log_hash(Digest previous, Term term, std::string_view payload) {
   return digest_of(payload, {mix(previous.value) ^ term.value});
 }
 
 void write_position(ByteWriter& out, const Position& position) {
-  out.number(position.index.value);
-  out.number(position.term.value);
-  out.fixed64(position.chain.value);
+  out.varint(position.index.value);
+  out.varint(position.term.value);
+  out.fixed64(position.log_hash.value);
 }
 
 Position read_position(ByteReader& in) {
   Position position;
-  position.index = {in.number()};
-  position.term = {in.number()};
-  position.chain = {in.fixed64()};
+  position.index = {in.varint()};
+  position.term = {in.varint()};
+  position.log_hash = {in.fixed64()};
   return position;
 }
 
@@ -67,7 +67,7 @@ Payload encode_configuration_entry(const Configuration& configuration) {
 }
 
 std::optional<Configuration> decode_configuration_entry(std::string_view payload) {
-  if (!holds_configuration(payload)) {
+  if (!is_configuration_entry(payload)) {
     return std::nullopt;
   }
   ByteReader in(payload.substr(1));

@@ -28,13 +28,13 @@ class Payload {
 
   Payload(const char* bytes) : Payload(std::string_view(bytes)) {}
 
-  std::string_view text() const { return {bytes_.get(), size_}; }
+  std::string_view view() const { return {bytes_.get(), size_}; }
 
-  operator std::string_view() const { return text(); }
+  operator std::string_view() const { return view(); }
 
   std::size_t size() const { return size_; }
 
-  bool operator==(const Payload& other) const { return text() == other.text(); }
+  bool operator==(const Payload& other) const { return view() == other.view(); }
 
  private:
   std::shared_ptr<char[]> bytes_;
@@ -46,7 +46,7 @@ class Payload {
 struct Entry {
   Index index;
   Term term;
-  Digest chain;  // over the previous entry's chain, the term and the payload
+  Digest log_hash;  // over the previous entry's chain, the term and the payload
   Payload payload;
   bool operator==(const Entry&) const = default;
 };
@@ -55,18 +55,20 @@ struct Entry {
 struct Position {
   Index index;
   Term term;
-  Digest chain;
+  Digest log_hash;
   bool operator==(const Position&) const = default;
 };
 
-inline Position position_of(const Entry& entry) { return {entry.index, entry.term, entry.chain}; }
+inline Position position_of(const Entry& entry) {
+  return {entry.index, entry.term, entry.log_hash};
+}
 
 // Bytes an entry takes in memory, on disk and on the wire, near enough for limits.
-inline std::size_t weight_of(const Entry& entry) { return entry.payload.size() + 48; }
+inline std::size_t approximate_bytes(const Entry& entry) { return entry.payload.size() + 48; }
 
 // 64-bit hash of some bytes (core/entry.cpp says which).
 Digest digest_of(std::string_view bytes, Digest seed = {});
-Digest chain_after(Digest previous, Term term, std::string_view payload);
+Digest next_log_hash(Digest previous, Term term, std::string_view payload);
 
 void write_position(ByteWriter& out, const Position& position);
 Position read_position(ByteReader& in);
@@ -80,7 +82,7 @@ Payload encode_noop_entry();
 Payload encode_configuration_entry(const Configuration& configuration);
 
 // Returns true if the payload is tagged as a configuration entry. Does not validate the rest.
-inline bool holds_configuration(std::string_view payload) {
+inline bool is_configuration_entry(std::string_view payload) {
   return payload.starts_with(static_cast<char>(configuration_entry_tag));
 }
 

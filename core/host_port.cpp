@@ -7,104 +7,104 @@
 namespace graftd {
 namespace {
 
-constexpr std::size_t name_bytes_max = 253;
+constexpr std::size_t host_name_bytes_max = 253;
 
 bool is_letter_or_digit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
 // What is wrong, in words that go on from the quoted text; empty when all is right.
-std::string_view fault_of_name(std::string_view name) {
+std::string_view validate_host_name(std::string_view name) {
   if (name.empty()) {
     return "has no host";
   }
-  if (name.size() > name_bytes_max) {
+  if (name.size() > host_name_bytes_max) {
     return "has a host name longer than 253 characters";
   }
   // No host name has an underscore, but the names of containers do.
-  const bool sound = std::ranges::all_of(
+  const bool valid = std::ranges::all_of(
       name, [](char c) { return is_letter_or_digit(c) || c == '.' || c == '-' || c == '_'; });
-  return sound ? "" : "has an invalid character in the host name";
+  return valid ? "" : "has an invalid character in the host name";
 }
 
 // Digits and, behind a '%', the name of an interface. Whether they are an address, connecting
 // tells.
-std::string_view fault_of_ipv6(std::string_view address) {
-  const bool sound =
+std::string_view validate_ipv6(std::string_view address) {
+  const bool valid =
       address.find(':') != std::string_view::npos && std::ranges::all_of(address, [](char c) {
         return is_letter_or_digit(c) || c == ':' || c == '.' || c == '%';
       });
-  return sound ? "" : "has no IPv6 address between the brackets";
+  return valid ? "" : "has no IPv6 address between the brackets";
 }
 
-std::optional<std::uint16_t> read_port(std::string_view text) {
+std::optional<std::uint16_t> parse_port(std::string_view text) {
   std::uint16_t port = 0;
   const char* end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, port);
-  const bool sound = error == std::errc() && stop == end && port > 0;
-  return sound ? std::optional(port) : std::nullopt;
+  const bool valid = error == std::errc() && stop == end && port > 0;
+  return valid ? std::optional(port) : std::nullopt;
 }
 
 // Cuts "host:port" in two and tells what is wrong with the host.
-struct Halves {
+struct SplitAddress {
   std::string_view host;  // without brackets
   std::optional<std::string_view> port;
-  std::string_view fault;
+  std::string_view error;
 };
 
-Halves halve(std::string_view text) {
-  const bool brackets = text.starts_with('[');
-  const std::size_t host_end = brackets ? text.find(']') : 0;
-  Halves halves;
+SplitAddress split_host_port(std::string_view text) {
+  const bool bracketed = text.starts_with('[');
+  const std::size_t host_end = bracketed ? text.find(']') : 0;
+  SplitAddress split;
   if (host_end == std::string_view::npos) {
-    halves.fault = "has no closing bracket";
-    return halves;
+    split.error = "has no closing bracket";
+    return split;
   }
   const std::size_t colon = text.find(':', host_end);
-  halves.host = text.substr(0, colon);
+  split.host = text.substr(0, colon);
   if (colon != std::string_view::npos) {
-    halves.port = text.substr(colon + 1);
+    split.port = text.substr(colon + 1);
   }
-  if (brackets && halves.host.size() != host_end + 1) {
-    halves.fault = "has extra characters between the bracket and the port";
-  } else if (brackets) {
-    halves.host = halves.host.substr(1, host_end - 1);
-    halves.fault = fault_of_ipv6(halves.host);
-  } else if (halves.port && halves.port->find(':') != std::string_view::npos) {
-    halves.fault = "looks like an IPv6 address without brackets";
+  if (bracketed && split.host.size() != host_end + 1) {
+    split.error = "has extra characters between the bracket and the port";
+  } else if (bracketed) {
+    split.host = split.host.substr(1, host_end - 1);
+    split.error = validate_ipv6(split.host);
+  } else if (split.port && split.port->find(':') != std::string_view::npos) {
+    split.error = "looks like an IPv6 address without brackets";
   } else {
-    halves.fault = fault_of_name(halves.host);
+    split.error = validate_host_name(split.host);
   }
-  return halves;
+  return split;
 }
 
 // `quoted` is the text as it was written, for its writer.
-std::variant<HostPort, BadAddress> read(std::string_view address,
-                                        std::string_view quoted,
-                                        std::uint16_t port_default) {
-  const auto refuse = [quoted](std::string_view why) {
-    return BadAddress{"\"" + std::string(quoted) + "\" " + std::string(why) +
-                      "; addresses look like node0:11000, 10.0.0.1:11000 or [::1]:11000"};
+std::variant<HostPort, AddressError> parse_address(std::string_view address,
+                                                   std::string_view original,
+                                                   std::uint16_t default_port) {
+  const auto reject = [original](std::string_view reason) {
+    return AddressError{"\"" + std::string(original) + "\" " + std::string(reason) +
+                        "; addresses look like node0:11000, 10.0.0.1:11000 or [::1]:11000"};
   };
   if (address.find("://") != std::string_view::npos) {
-    return refuse("is a URL");
+    return reject("is a URL");
   }
   if (address.find('/') != std::string_view::npos) {
-    return refuse("has a path");
+    return reject("has a path");
   }
-  const Halves halves = halve(address);
-  if (!halves.fault.empty()) {
-    return refuse(halves.fault);
+  const SplitAddress split = split_host_port(address);
+  if (!split.error.empty()) {
+    return reject(split.error);
   }
-  if (!halves.port && port_default == 0) {
-    return refuse("has no port");
+  if (!split.port && default_port == 0) {
+    return reject("has no port");
   }
   const std::optional<std::uint16_t> port =
-      halves.port ? read_port(*halves.port) : std::optional(port_default);
+      split.port ? parse_port(*split.port) : std::optional(default_port);
   if (!port) {
-    return refuse("has no port between 1 and 65535");
+    return reject("has no port between 1 and 65535");
   }
-  return HostPort{std::string(halves.host), *port};
+  return HostPort{std::string(split.host), *port};
 }
 
 }  // namespace
@@ -114,20 +114,20 @@ std::string to_string(const HostPort& address) {
   return (ipv6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
 }
 
-std::variant<HostPort, BadAddress> read_host_port(std::string_view text,
-                                                  std::uint16_t port_default) {
-  return read(text, text, port_default);
+std::variant<HostPort, AddressError> parse_host_port(std::string_view text,
+                                                     std::uint16_t default_port) {
+  return parse_address(text, text, default_port);
 }
 
-std::variant<HostPort, BadAddress> read_endpoint(std::string_view text,
-                                                 std::uint16_t port_default) {
+std::variant<HostPort, AddressError> parse_endpoint(std::string_view text,
+                                                    std::uint16_t default_port) {
   const std::string_view scheme = text.starts_with("https://") ? "https://" : "http://";
   std::string_view address = text;
   if (address.starts_with(scheme)) {
     address.remove_prefix(scheme.size());
   }
   address.remove_suffix(address.ends_with('/') ? 1 : 0);
-  return read(address, text, port_default);
+  return parse_address(address, text, default_port);
 }
 
 }  // namespace graftd

@@ -28,8 +28,8 @@ struct Character {
 
 // RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF. `text` is not empty.
 Character first_character(std::string_view text) {
-  const auto byte = [&](std::size_t at) {
-    return static_cast<std::uint32_t>(static_cast<unsigned char>(text[at]));
+  const auto byte = [&](std::size_t pos) {
+    return static_cast<std::uint32_t>(static_cast<unsigned char>(text[pos]));
   };
   const std::uint32_t lead = byte(0);
   if (lead < 0x80) {
@@ -46,9 +46,9 @@ Character first_character(std::string_view text) {
     }
     code = (code << 6) | (byte(i) & 0x3fU);
   }
-  constexpr std::array<std::uint32_t, 5> lowest = {0, 0, 0x80, 0x800, 0x10000};
+  constexpr std::array<std::uint32_t, 5> min_code = {0, 0, 0x80, 0x800, 0x10000};
   const bool surrogate = code >= 0xd800 && code <= 0xdfff;
-  if (code < lowest[size] || code > 0x10ffff || surrogate) {
+  if (code < min_code[size] || code > 0x10ffff || surrogate) {
     return {};
   }
   return {code, size, true};
@@ -57,19 +57,19 @@ Character first_character(std::string_view text) {
 // Appends what `is_plain` at once, as it is; `append(character, bytes)` does it for all else.
 template <class IsPlain, class Append>
 void append_runs(std::string& out, std::string_view text, IsPlain is_plain, Append append) {
-  std::size_t at = 0;
-  while (at < text.size()) {
-    std::size_t end = at;
+  std::size_t pos = 0;
+  while (pos < text.size()) {
+    std::size_t end = pos;
     while (end < text.size() && is_plain(text[end])) {
       ++end;
     }
-    out.append(text, at, end - at);
+    out.append(text, pos, end - pos);
     if (end == text.size()) {
       return;
     }
     const Character character = first_character(text.substr(end));
     append(character, text.substr(end, character.size));
-    at = end + character.size;
+    pos = end + character.size;
   }
 }
 
@@ -78,7 +78,7 @@ constexpr auto needs_no_escape = [](char c) {
   return c >= ' ' && c <= '~' && c != '"' && c != '\\';
 };
 
-void append_unit(std::string& out, std::uint32_t unit, const char* digits) {
+void append_utf16_escape(std::string& out, std::uint32_t unit, const char* digits) {
   out += "\\u";
   for (int shift = 12; shift >= 0; shift -= 4) {
     out += digits[(unit >> shift) & 0xfU];
@@ -94,14 +94,14 @@ void append_escaped(std::string& out, std::uint32_t code, const char* digits) {
   } else if (code == '\t') {
     out += "\\t";
   } else if (code < 0x10000) {
-    append_unit(out, code, digits);
+    append_utf16_escape(out, code, digits);
   } else {
-    append_unit(out, 0xd800 + ((code - 0x10000) >> 10), digits);
-    append_unit(out, 0xdc00 + ((code - 0x10000) & 0x3ffU), digits);
+    append_utf16_escape(out, 0xd800 + ((code - 0x10000) >> 10), digits);
+    append_utf16_escape(out, 0xdc00 + ((code - 0x10000) & 0x3ffU), digits);
   }
 }
 
-void append_label(std::string& out, std::string_view name) {
+void append_key(std::string& out, std::string_view name) {
   out += ",\"";
   out += name;
   out += "\":";
@@ -128,7 +128,7 @@ void append_hex(std::string& out, std::uint64_t value) {
 }
 
 bool append_json_string(std::string& out, std::string_view text) {
-  bool faithful = true;
+  bool lossless = true;
   out += '"';
   append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view bytes) {
     if (character.code == '\r') {
@@ -137,14 +137,14 @@ bool append_json_string(std::string& out, std::string_view text) {
       append_escaped(out, character.code, upper_digits);
     } else {
       append_utf8(out, character, bytes);
-      faithful = faithful && character.valid;
+      lossless = lossless && character.valid;
     }
   });
   out += '"';
-  return faithful;
+  return lossless;
 }
 
-void append_ascii(std::string& out, std::string_view text) {
+void append_ascii_json_string(std::string& out, std::string_view text) {
   out += '"';
   append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view) {
     append_escaped(out, character.code, lower_digits);
@@ -153,31 +153,31 @@ void append_ascii(std::string& out, std::string_view text) {
 }
 
 void append_field(std::string& out, std::string_view name, std::string_view text) {
-  append_label(out, name);
-  append_ascii(out, text);
+  append_key(out, name);
+  append_ascii_json_string(out, text);
 }
 
 void append_field(std::string& out, std::string_view name, std::uint64_t number) {
-  append_label(out, name);
+  append_key(out, name);
   append_number(out, number);
 }
 
-std::string_view prefix_of(std::string_view text, std::size_t bytes_max) {
+std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) {
     return text;
   }
-  const auto continues = [&](std::size_t at) {
-    return (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80;
+  const auto is_continuation = [&](std::size_t pos) {
+    return (static_cast<unsigned char>(text[pos]) & 0xc0U) == 0x80;
   };
   std::size_t end = bytes_max;
   // A run of stray continuation bytes is no character: then the cut stays where it is.
-  for (int back = 0; back < 4 && end > 0 && continues(end); ++back) {
+  for (int back = 0; back < 4 && end > 0 && is_continuation(end); ++back) {
     --end;
   }
-  return text.substr(0, end > 0 && continues(end) ? bytes_max : end);
+  return text.substr(0, end > 0 && is_continuation(end) ? bytes_max : end);
 }
 
-std::string valid_utf8(std::string_view text) {
+std::string to_valid_utf8(std::string_view text) {
   const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
   std::string out;
   out.reserve(text.size());

@@ -23,7 +23,7 @@ void append_hex(std::string& out, std::uint64_t value);
 // With UTF-8 as it is, for HTTP. Returns false when a byte was replaced.
 bool append_json_string(std::string& out, std::string_view text);
 // Only printable ASCII comes out, for event lines: who carries them may know no UTF-8.
-void append_ascii(std::string& out, std::string_view text);
+void append_ascii_json_string(std::string& out, std::string_view text);
 
 // ,"name":value as a further field of an object. The name stands there as it is.
 void append_field(std::string& out, std::string_view name, std::string_view text);
@@ -41,9 +41,9 @@ void append_list(std::string& out, const Items& items, Append append) {
 }
 
 // At most so many bytes, never half a character.
-std::string_view prefix_of(std::string_view text, std::size_t bytes_max);
+std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max);
 
 // Every invalid byte replaced by U+FFFD.
-std::string valid_utf8(std::string_view text);
+std::string to_valid_utf8(std::string_view text);
 
 }  // namespace graftd

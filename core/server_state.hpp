@@ -9,10 +9,10 @@
 
 namespace graftd {
 
-enum class RoleName : std::uint8_t { follower, pre_candidate, candidate, leader };
+enum class RaftRole : std::uint8_t { follower, pre_candidate, candidate, leader };
 
 // As people and event lines call it: "pre-candidate".
-constexpr std::string_view name_of(RoleName role) {
+constexpr std::string_view name_of(RaftRole role) {
   constexpr std::array<std::string_view, 4> names = {
       "follower", "pre-candidate", "candidate", "leader"};
   return names.at(static_cast<std::size_t>(role));

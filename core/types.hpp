@@ -41,7 +41,7 @@ constexpr std::uint64_t json_safe_limit = std::uint64_t{1} << 53;
 
 // The revisions that can be read or watched: from `compacted` to `revision`, both included.
 struct Revisions {
-  Revision revision{1};  // the current one
+  Revision current{1};   // the current one
   Revision compacted{};  // 0 if the store was never compacted
   bool operator==(const Revisions&) const = default;
 };
@@ -75,9 +75,9 @@ struct ClusterId {
 
 // Random number of a data directory: a wiped directory is another server under an old name.
 // 0 = not known yet.
-struct DirectoryId {
+struct StorageId {
   std::uint64_t value = 0;
-  auto operator<=>(const DirectoryId&) const = default;
+  auto operator<=>(const StorageId&) const = default;
 };
 
 // One start of a data directory. Each is later than all before it; no two of them are the same,
@@ -91,7 +91,7 @@ struct Incarnation {
 
 // Starts are counted from the microseconds since 1970; this is the year 2255. Nobody believes a
 // later one: nothing could ever follow it.
-constexpr Incarnation start_max{std::uint64_t{1} << 53};
+constexpr Incarnation incarnation_max{std::uint64_t{1} << 53};
 
 // Names a message of a server for ever: the sender's incarnation and a counter. With the sender it
 // is the `id` of messages in the event stream.
@@ -118,7 +118,7 @@ using Instant = std::chrono::time_point<MonotonicTime, Duration>;
 using WallInstant = std::chrono::time_point<WallTime, Duration>;
 
 // The time at which one thing happened.
-struct Moment {
+struct Timestamps {
   Instant mono;
   WallInstant wall;
 };

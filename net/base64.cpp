@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::net {
 
 namespace {
 
@@ -17,8 +17,8 @@ constexpr std::size_t group_digits = 4;
 
 std::string encode_base64(std::string_view bytes) {
   std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += group_bytes) {
-    const std::string_view group = bytes.substr(at, group_bytes);
+  for (std::size_t pos = 0; pos < bytes.size(); pos += group_bytes) {
+    const std::string_view group = bytes.substr(pos, group_bytes);
     std::uint32_t bits = 0;
     for (std::size_t i = 0; i < group_bytes; ++i) {
       bits = bits << 8 | (i < group.size() ? static_cast<unsigned char>(group[i]) : 0);
@@ -32,8 +32,8 @@ std::string encode_base64(std::string_view bytes) {
 
 std::optional<std::string> decode_base64(std::string_view text) {
   std::string bytes;
-  for (std::size_t at = 0; at < text.size(); at += group_digits) {
-    const std::string_view group = text.substr(at, group_digits);
+  for (std::size_t pos = 0; pos < text.size(); pos += group_digits) {
+    const std::string_view group = text.substr(pos, group_digits);
     std::uint32_t bits = 0;
     for (const char digit : group) {
       const std::size_t value = digit == '=' ? 0 : base64_digits.find(digit);
@@ -50,4 +50,4 @@ std::optional<std::string> decode_base64(std::string_view text) {
   return encode_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

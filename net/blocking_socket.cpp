@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::net {
 
 namespace {
 
@@ -36,10 +36,11 @@ int connect_socket(int socket,
 
 bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_point deadline) {
   for (;;) {
-    const auto left =
+    const auto remaining =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd entry{.fd = socket, .events = events, .revents = 0};
-    const int timeout_ms = static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1 << 30));
+    const int timeout_ms =
+        static_cast<int>(std::clamp<std::int64_t>(remaining.count(), 0, 1 << 30));
     const int ready = ::poll(&entry, 1, timeout_ms);
     if (ready >= 0 || errno != EINTR) {
       return ready != 0;
@@ -67,4 +68,4 @@ boost::system::result<int> connect_tcp(const addrinfo* addresses,
   return boost::system::error_code(error, boost::system::generic_category());
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -8,7 +8,7 @@
 // Socket operations that block the calling thread until a deadline, for clients without an event
 // loop.
 
-namespace graftd {
+namespace graftd::net {
 
 // Waits for one of the poll(2) `events` on `socket`. Returns false at the deadline. Also returns
 // true after an error, which the next operation on the socket reports.
@@ -20,4 +20,4 @@ bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_p
 boost::system::result<int> connect_tcp(const addrinfo* addresses,
                                        std::chrono::steady_clock::time_point deadline);
 
-}  // namespace graftd
+}  // namespace graftd::net

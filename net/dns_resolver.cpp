@@ -2,6 +2,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <fmt/core.h>
 
 #include <atomic>
 #include <condition_variable>
@@ -11,170 +12,176 @@
 #include <system_error>
 #include <thread>
 
-namespace graftd {
+namespace graftd::net {
 
 namespace {
 
 // Those that nobody waits for any more count too.
 constexpr int lookups_max = 32;
 
-std::atomic<int>& lookups() {
-  static std::atomic<int> running = 0;
-  return running;
+std::atomic<int>& lookups_in_progress() {
+  static std::atomic<int> count = 0;
+  return count;
 }
 
-addrinfo hints_of(int flags) {
+addrinfo make_hints(int flags) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags;
   return hints;
 }
 
-using Found = NameLookup::Found;
+using Result = AsyncResolver::Result;
 
-std::optional<Addresses> read_numbers(const std::string& host, const std::string& port) {
-  const addrinfo numeric = hints_of(AI_NUMERICHOST | AI_NUMERICSERV);
+std::optional<AddressList> resolve_numeric(const std::string& host, const std::string& port) {
+  const addrinfo numeric = make_hints(AI_NUMERICHOST | AI_NUMERICSERV);
   addrinfo* first = nullptr;
   return ::getaddrinfo(host.c_str(), port.c_str(), &numeric, &first) == 0
-             ? std::optional(Addresses(first))
+             ? std::optional(AddressList(first))
              : std::nullopt;
 }
 
-Found ask(const Resolver& resolver, const std::string& host, const std::string& port) {
-  const addrinfo hints = hints_of(0);
+Result resolve_blocking(const ResolveFunction& resolver,
+                        const std::string& host,
+                        const std::string& port) {
+  const addrinfo hints = make_hints(0);
   addrinfo* first = nullptr;
-  const int failed = resolver(host.c_str(), port.c_str(), &hints, &first);
-  if (failed != 0) {
-    return LookupFailure{std::string("cannot resolve the host name (") + ::gai_strerror(failed) +
-                         ")"};
+  const int status = resolver(host.c_str(), port.c_str(), &hints, &first);
+  if (status != 0) {
+    return ResolveError{fmt::format("cannot resolve the host name ({})", ::gai_strerror(status))};
   }
-  return Addresses(first);
+  return AddressList(first);
 }
 
 // `ended` is called on a thread of its own. It may outlive who asks, and even main().
-std::optional<LookupFailure> ask_beside(const std::string& host,
-                                        const std::string& port,
-                                        Resolver resolver,
-                                        std::function<void(Found)> ended) {
-  if (lookups().fetch_add(1) >= lookups_max) {
-    lookups().fetch_sub(1);
-    return LookupFailure{"too many DNS lookups are in progress"};
+std::optional<ResolveError> start_lookup_thread(const std::string& host,
+                                                const std::string& port,
+                                                ResolveFunction resolver,
+                                                std::function<void(Result)> on_done) {
+  if (lookups_in_progress().fetch_add(1) >= lookups_max) {
+    lookups_in_progress().fetch_sub(1);
+    return ResolveError{"too many DNS lookups are in progress"};
   }
   try {
-    std::thread([host, port, resolver = std::move(resolver), ended = std::move(ended)] {
-      Found found = ask(resolver, host, port);
-      lookups().fetch_sub(1);
-      ended(std::move(found));
+    std::thread([host, port, resolver = std::move(resolver), on_done = std::move(on_done)] {
+      Result result = resolve_blocking(resolver, host, port);
+      lookups_in_progress().fetch_sub(1);
+      on_done(std::move(result));
     }).detach();
   } catch (const std::system_error& error) {
-    lookups().fetch_sub(1);
-    return LookupFailure{std::string("cannot start the DNS lookup: ") + error.what()};
+    lookups_in_progress().fetch_sub(1);
+    return ResolveError{std::string("cannot start the DNS lookup: ") + error.what()};
   }
   return std::nullopt;
 }
 
 // Shared with the thread that asks.
-struct Answer {
+struct SharedResult {
   std::mutex mutex;
-  std::condition_variable came;
-  std::optional<Found> found;
+  std::condition_variable ready;
+  std::optional<Result> result;
 };
 
 }  // namespace
 
-Found look_up(const std::string& host, std::uint16_t port, Duration timeout, Resolver resolver) {
+Result resolve_host(const std::string& host,
+                    std::uint16_t port,
+                    Duration timeout,
+                    ResolveFunction resolver) {
   const std::string service = std::to_string(port);
-  if (std::optional<Addresses> numbers = read_numbers(host, service)) {
-    return *std::move(numbers);
+  if (std::optional<AddressList> addresses = resolve_numeric(host, service)) {
+    return *std::move(addresses);
   }
-  const auto answer = std::make_shared<Answer>();
-  const auto failure = ask_beside(host, service, std::move(resolver), [answer](Found found) {
-    const std::lock_guard lock(answer->mutex);
-    answer->found = std::move(found);
-    answer->came.notify_all();
-  });
-  if (failure) {
-    return *failure;
+  const auto shared = std::make_shared<SharedResult>();
+  const auto error =
+      start_lookup_thread(host, service, std::move(resolver), [shared](Result result) {
+        const std::lock_guard lock(shared->mutex);
+        shared->result = std::move(result);
+        shared->ready.notify_all();
+      });
+  if (error) {
+    return *error;
   }
-  std::unique_lock lock(answer->mutex);
-  if (!answer->came.wait_for(lock, timeout, [&] { return answer->found.has_value(); })) {
-    return LookupFailure{"DNS lookup timeout"};
+  std::unique_lock lock(shared->mutex);
+  if (!shared->ready.wait_for(lock, timeout, [&] { return shared->result.has_value(); })) {
+    return ResolveError{"DNS lookup timeout"};
   }
-  return *std::move(answer->found);
+  return *std::move(shared->result);
 }
 
 // Shared with the thread that asks, which holds the lock while it uses the loop.
-struct NameLookup::Asked {
+struct AsyncResolver::Lookup {
   std::mutex mutex;
   boost::asio::io_context* loop = nullptr;  // none: nobody is there any more
-  Told told;                                // only on the loop
-  bool has_ended = false;                   // only on the loop
+  Callback callback;                        // only on the loop
+  bool is_done = false;                     // only on the loop
 };
 
-NameLookup::NameLookup(boost::asio::io_context& loop, Resolver resolver)
+AsyncResolver::AsyncResolver(boost::asio::io_context& loop, ResolveFunction resolver)
     : loop_(loop), resolver_(std::move(resolver)) {}
 
-NameLookup::~NameLookup() {
-  forget();
-  for (const auto& [name, asked] : asked_) {
-    const std::lock_guard lock(asked->mutex);
-    asked->loop = nullptr;
+AsyncResolver::~AsyncResolver() {
+  cancel();
+  for (const auto& [name, lookup] : lookups_) {
+    const std::lock_guard lock(lookup->mutex);
+    lookup->loop = nullptr;
   }
 }
 
-void NameLookup::forget() {
-  std::erase_if(asked_, [](const auto& one) {
-    if (!one.second->has_ended) {
+void AsyncResolver::cancel() {
+  std::erase_if(lookups_, [](const auto& entry) {
+    if (!entry.second->is_done) {
       return false;
     }
     // Its thread may still be on its way out of the loop, which nobody may end before.
-    const std::lock_guard has_left(one.second->mutex);
+    const std::lock_guard lock(entry.second->mutex);
     return true;
   });
-  for (const auto& [name, asked] : asked_) {
-    asked->told = nullptr;
+  for (const auto& [name, lookup] : lookups_) {
+    lookup->callback = nullptr;
   }
 }
 
-void NameLookup::begin(const std::string& host, std::uint16_t port, Told told) {
-  forget();
+void AsyncResolver::resolve(const std::string& host, std::uint16_t port, Callback callback) {
+  cancel();
   const std::string service = std::to_string(port);
-  if (std::optional<Addresses> numbers = read_numbers(host, service)) {
-    return told(*std::move(numbers));
+  if (std::optional<AddressList> addresses = resolve_numeric(host, service)) {
+    return callback(*std::move(addresses));
   }
-  std::shared_ptr<Asked>& asked = asked_[{host, port}];
-  const bool is_new = asked == nullptr;
+  std::shared_ptr<Lookup>& lookup = lookups_[{host, port}];
+  const bool is_new = lookup == nullptr;
   if (is_new) {
-    asked = std::make_shared<Asked>();
-    asked->loop = &loop_;
+    lookup = std::make_shared<Lookup>();
+    lookup->loop = &loop_;
   }
-  asked->told = std::move(told);
+  lookup->callback = std::move(callback);
   if (!is_new) {
     return;
   }
-  const auto failure = ask_beside(host, service, resolver_, [asked = asked](Found found) {
-    const std::lock_guard lock(asked->mutex);
-    if (asked->loop == nullptr) {
-      return;
-    }
-    const auto shared = std::make_shared<Found>(std::move(found));
-    boost::asio::post(*asked->loop, [asked, shared] {
-      asked->has_ended = true;
-      if (const Told tell = std::exchange(asked->told, nullptr)) {
-        tell(std::move(*shared));
-      }
-    });
-  });
-  if (failure) {
-    const Told tell = std::exchange(asked->told, nullptr);
-    asked_.erase({host, port});
-    tell(*failure);
+  const auto error =
+      start_lookup_thread(host, service, resolver_, [lookup = lookup](Result result) {
+        const std::lock_guard lock(lookup->mutex);
+        if (lookup->loop == nullptr) {
+          return;
+        }
+        const auto shared = std::make_shared<Result>(std::move(result));
+        boost::asio::post(*lookup->loop, [lookup, shared] {
+          lookup->is_done = true;
+          if (const Callback notify = std::exchange(lookup->callback, nullptr)) {
+            notify(std::move(*shared));
+          }
+        });
+      });
+  if (error) {
+    const Callback notify = std::exchange(lookup->callback, nullptr);
+    lookups_.erase({host, port});
+    notify(*error);
   }
 }
 
-void throw_exception_from_error(const LookupFailure& failure,
-                                const boost::source_location& /*where*/) {
-  throw std::runtime_error(failure.message);
+void throw_exception_from_error(const ResolveError& error,
+                                const boost::source_location& /*location*/) {
+  throw std::runtime_error(error.message);
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -3,29 +3,29 @@
 #include <algorithm>
 #include <numeric>
 
-namespace graftd {
+namespace graftd::net {
 
-void Histogram::add(Duration took) {
-  const std::int64_t us = std::max<std::int64_t>(took.count(), 0);
-  const auto* const end = std::lower_bound(ends_us.begin(), ends_us.end(), us);
-  counts_[static_cast<std::size_t>(end - ends_us.begin())].add();
+void Histogram::observe(Duration elapsed) {
+  const std::int64_t us = std::max<std::int64_t>(elapsed.count(), 0);
+  const auto* const bound = std::lower_bound(upper_bounds_us.begin(), upper_bounds_us.end(), us);
+  counts_[static_cast<std::size_t>(bound - upper_bounds_us.begin())].add();
   sum_us_.add(static_cast<std::uint64_t>(us));
 }
 
-Histogram::Reading Histogram::read() const {
-  Reading reading;
+Histogram::Snapshot Histogram::snapshot() const {
+  Snapshot result;
   for (std::size_t i = 0; i < counts_.size(); ++i) {
-    reading.counts[i] = counts_[i].value();
+    result.counts[i] = counts_[i].value();
   }
-  reading.sum_us = sum_us_.value();
-  return reading;
+  result.sum_us = sum_us_.value();
+  return result;
 }
 
-std::uint64_t Histogram::Reading::count() const {
+std::uint64_t Histogram::Snapshot::count() const {
   return std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
 }
 
-Histogram::Reading& Histogram::Reading::operator+=(const Reading& other) {
+Histogram::Snapshot& Histogram::Snapshot::operator+=(const Snapshot& other) {
   for (std::size_t i = 0; i < counts.size(); ++i) {
     counts[i] += other.counts[i];
   }
@@ -33,4 +33,4 @@ Histogram::Reading& Histogram::Reading::operator+=(const Reading& other) {
   return *this;
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -3,28 +3,29 @@
 #include <chrono>
 #include <utility>
 
-namespace graftd {
+namespace graftd::net {
 
-Alarm::Alarm(boost::asio::io_context& loop, std::function<void()> ring)
-    : timer_(loop), ring_(std::move(ring)) {}
+LazyTimer::LazyTimer(boost::asio::io_context& loop, std::function<void()> on_expiry)
+    : timer_(loop), on_expiry_(std::move(on_expiry)) {}
 
-void Alarm::set(Instant at) {
-  due_ = at;
-  if (due_ < awaited_) {
-    wait();
+void LazyTimer::set(Instant deadline) {
+  deadline_ = deadline;
+  if (deadline_ < armed_deadline_) {
+    arm();
   }
 }
 
-void Alarm::wait() {
-  awaited_ = due_;
-  timer_.expires_at(std::chrono::steady_clock::time_point(due_.time_since_epoch()));
-  timer_.async_wait([this, at = due_](boost::system::error_code error) {
-    if (error || at != awaited_) {  // its time may have come just before it was cancelled
+void LazyTimer::arm() {
+  armed_deadline_ = deadline_;
+  timer_.expires_at(std::chrono::steady_clock::time_point(deadline_.time_since_epoch()));
+  timer_.async_wait([this, deadline = deadline_](boost::system::error_code error) {
+    if (error ||
+        deadline != armed_deadline_) {  // its time may have come just before it was cancelled
       return;
     }
-    awaited_ = Instant::max();
-    due_ > at ? set(due_) : ring_();
+    armed_deadline_ = Instant::max();
+    deadline_ > deadline ? set(deadline_) : on_expiry_();
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -7,24 +7,24 @@
 
 #include <functional>
 
-namespace graftd {
+namespace graftd::net {
 
 // A timer that costs nothing to put off, as each message of a leader does: the kernel's timer is
 // left as it is, and set anew when it comes too early. For the loop's thread.
-class Alarm {
+class LazyTimer {
  public:
-  Alarm(boost::asio::io_context& loop, std::function<void()> ring);
+  LazyTimer(boost::asio::io_context& loop, std::function<void()> on_expiry);
 
   // It rings once, at the time that was set last.
-  void set(Instant at);
+  void set(Instant deadline);
 
  private:
-  void wait();
+  void arm();
 
   boost::asio::steady_timer timer_;
-  std::function<void()> ring_;
-  Instant due_;
-  Instant awaited_ = Instant::max();
+  std::function<void()> on_expiry_;
+  Instant deadline_;
+  Instant armed_deadline_ = Instant::max();
 };
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -6,7 +6,7 @@
 
 // Passwords, and the secrets of tokens. Any thread may call these.
 
-namespace graftd {
+namespace graftd::net {
 
 // 128 bits that nobody can guess, as 32 hex digits.
 std::string random_secret();
@@ -15,14 +15,14 @@ std::string random_secret();
 std::uint64_t secure_random_number();
 
 // Takes as long wherever they differ.
-bool same_secret(std::string_view one, std::string_view other);
+bool constant_time_equal(std::string_view a, std::string_view b);
 
 // FIPS 180-4, as 64 hex digits.
 std::string sha256(std::string_view text);
 
 // What is kept of a secret: "scrypt$SALT$HASH" (RFC 7914; N = 2^15, r = 8, p = 1). Both take 32 MiB
 // and a tenth of a second, and so does each guess of who has stolen one.
-std::string slow_hash(std::string_view secret);
-bool fits_slow_hash(std::string_view secret, std::string_view hash);
+std::string hash_password(std::string_view secret);
+bool verify_password(std::string_view secret, std::string_view hash);
 
-}  // namespace graftd
+}  // namespace graftd::net

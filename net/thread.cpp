@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::net {
 
 namespace {
 
@@ -37,4 +37,4 @@ std::thread start_background_thread(std::string name, std::function<void()> body
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

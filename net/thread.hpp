@@ -4,7 +4,7 @@
 #include <string>
 #include <thread>
 
-namespace graftd {
+namespace graftd::net {
 
 // Starts a thread that runs `body` with all signals blocked. Signals therefore reach the thread
 // that waits for them, and a write to a closed pipe fails with EPIPE instead of ending the process.
@@ -14,4 +14,4 @@ namespace graftd {
 // std::system_error if the thread cannot be created.
 std::thread start_background_thread(std::string name, std::function<void()> body);
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -2,34 +2,34 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::net {
 namespace {
 
-std::size_t login_begin(std::string_view url, std::size_t at) {
-  const std::size_t scheme_end = url.substr(0, at).find("://");
+std::size_t userinfo_begin(std::string_view url, std::size_t at_sign) {
+  const std::size_t scheme_end = url.substr(0, at_sign).find("://");
   return scheme_end == std::string_view::npos ? 0 : scheme_end + 3;
 }
 
 }  // namespace
 
-std::string without_login(std::string_view url) {
-  const std::size_t at = url.rfind('@');
-  if (at == std::string_view::npos) {
+std::string strip_userinfo(std::string_view url) {
+  const std::size_t at_sign = url.rfind('@');
+  if (at_sign == std::string_view::npos) {
     return std::string(url);
   }
-  return std::string(url.substr(0, login_begin(url, at))).append(url.substr(at + 1));
+  return std::string(url.substr(0, userinfo_begin(url, at_sign))).append(url.substr(at_sign + 1));
 }
 
-std::string token_in_url(std::string_view url) {
-  const std::size_t at = url.rfind('@');
-  if (at == std::string_view::npos) {
+std::string token_from_url(std::string_view url) {
+  const std::size_t at_sign = url.rfind('@');
+  if (at_sign == std::string_view::npos) {
     return "";
   }
-  const std::string_view login = url.substr(0, at).substr(login_begin(url, at));
-  const std::size_t colon = login.find(':');
-  std::string token(colon == std::string_view::npos ? login : login.substr(colon + 1));
+  const std::string_view userinfo = url.substr(0, at_sign).substr(userinfo_begin(url, at_sign));
+  const std::size_t colon = userinfo.find(':');
+  std::string token(colon == std::string_view::npos ? userinfo : userinfo.substr(colon + 1));
   std::erase_if(token, [](char c) { return c <= ' ' || c > '~'; });
   return token;
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::net {
 
 Worker::Worker(Options options) : options_(std::move(options)) {}
 
@@ -71,4 +71,4 @@ Worker::Task Worker::next_task() {
   return task;
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-namespace graftd {
+namespace graftd::net {
 
 // A background thread with a bounded task queue, for work that would block an event loop.
 //
@@ -89,4 +89,4 @@ class Worker {
   std::thread thread_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -8,47 +8,47 @@
 #include <memory>
 #include <string>
 
-namespace graftd {
+namespace graftd::store {
 
 namespace {
 
 // SQLite's own files take less than 128 KiB at a time.
-constexpr std::size_t gathered_bytes_max = 64 << 10;
+constexpr std::size_t buffer_bytes_max = 64 << 10;
 
-class GatheredFile : public FileLayer {
+class CoalescingFile : public FileShim {
  public:
-  using FileLayer::FileLayer;
+  using FileShim::FileShim;
 
   int write(std::string_view bytes, std::int64_t offset) override {
-    const bool follows = offset == offset_ + std::ssize(gathered_);
-    if (!follows || gathered_.size() + bytes.size() > gathered_bytes_max) {
-      if (const int code = settle(); code != SQLITE_OK) {
+    const bool is_contiguous = offset == offset_ + std::ssize(buffer_);
+    if (!is_contiguous || buffer_.size() + bytes.size() > buffer_bytes_max) {
+      if (const int code = flush(); code != SQLITE_OK) {
         return code;
       }
       offset_ = offset;
     }
-    gathered_ += bytes;
+    buffer_ += bytes;
     return SQLITE_OK;
   }
 
   // What failed is not tried again: its transaction or checkpoint has failed with it.
-  int settle() override {
-    const int code = gathered_.empty() ? SQLITE_OK : FileLayer::write(gathered_, offset_);
-    gathered_.clear();
+  int flush() override {
+    const int code = buffer_.empty() ? SQLITE_OK : FileShim::write(buffer_, offset_);
+    buffer_.clear();
     return code;
   }
 
  private:
-  std::string gathered_;
+  std::string buffer_;
   std::int64_t offset_ = 0;
 };
 
 }  // namespace
 
-const char* gathered_files() {
-  return layered_files("gathered", [](sqlite3_file& real) -> std::unique_ptr<FileLayer> {
-    return std::make_unique<GatheredFile>(real);
+const char* coalescing_vfs() {
+  return register_shim_vfs("gathered", [](sqlite3_file& real) -> std::unique_ptr<FileShim> {
+    return std::make_unique<CoalescingFile>(real);
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::store

@@ -1,5 +1,7 @@
 #include "store/data_directory.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <cstdlib>
 #include <dirent.h>
@@ -11,11 +13,11 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store {
 
 namespace {
 
-std::string text_of(int error) { return std::generic_category().message(error); }
+std::string errno_message(int error) { return std::generic_category().message(error); }
 
 std::string without_trailing_slashes(std::string path) {
   while (path.size() > 1 && path.back() == '/') {
@@ -24,7 +26,7 @@ std::string without_trailing_slashes(std::string path) {
   return path;
 }
 
-std::string parent_of(const std::string& path) {
+std::string parent_path(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   if (slash == std::string::npos) {
     return ".";
@@ -32,13 +34,14 @@ std::string parent_of(const std::string& path) {
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-std::string user() { return "user " + std::to_string(geteuid()); }
+std::string current_user() { return fmt::format("user {}", geteuid()); }
 
-std::string what_to_do(int error) {
+std::string describe_errno(int error) {
   switch (error) {
     case EACCES:
     case EPERM:
-      return user() + " does not have permission; run as its owner, or change its owner and mode";
+      return current_user() +
+             " does not have permission; run as its owner, or change its owner and mode";
     case EROFS:
       return "the file system is read-only; mount it writable, or use another directory";
     case ENOSPC:
@@ -49,20 +52,20 @@ std::string what_to_do(int error) {
     case ENOTDIR:
       return "it is a file, not a directory; use another path";
     default:
-      return text_of(error) + "; fix the problem or use another directory";
+      return errno_message(error) + "; fix the problem or use another directory";
   }
 }
 
-[[noreturn]] void refuse(const std::string& path, int error) {
-  const std::string sentence = "cannot use " + path + ": " + what_to_do(error);
+[[noreturn]] void throw_io_error(const std::string& path, int error) {
+  const std::string message = fmt::format("cannot use {}: {}", path, describe_errno(error));
   if (error == ENOSPC || error == EDQUOT) {
-    throw LackOfSpace(sentence);
+    throw NoSpaceError(message);
   }
-  throw StoreError(sentence);
+  throw StoreError(message);
 }
 
 // fsync may be interrupted before it began; any other failure means that data may be gone.
-int sync(int descriptor) {
+int fsync_no_eintr(int descriptor) {
   int result = fsync(descriptor);
   while (result != 0 && errno == EINTR) {
     result = fsync(descriptor);
@@ -83,139 +86,146 @@ bool write_all(int descriptor, std::string_view bytes) {
 
 std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
   std::string bytes;
-  char part[65536];
+  char buffer[65536];
   while (bytes.size() < bytes_max) {
-    const ssize_t got = ::read(descriptor, part, std::min(sizeof part, bytes_max - bytes.size()));
-    if (got == 0) {
+    const ssize_t bytes_read =
+        ::read(descriptor, buffer, std::min(sizeof buffer, bytes_max - bytes.size()));
+    if (bytes_read == 0) {
       break;
     }
-    if (got < 0 && errno != EINTR) {
+    if (bytes_read < 0 && errno != EINTR) {
       return std::nullopt;
     }
-    bytes.append(part, got < 0 ? 0 : static_cast<std::size_t>(got));
+    bytes.append(buffer, bytes_read < 0 ? 0 : static_cast<std::size_t>(bytes_read));
   }
   return bytes;
 }
 
 // Durably, with those above it that are missing; one that is there is left as it is.
-void make_directory(const std::string& path, mode_t mode) {
-  const std::string parent = parent_of(path);
+void create_directories(const std::string& path, mode_t mode) {
+  const std::string parent = parent_path(path);
   int result = mkdir(path.c_str(), mode);
   if (result != 0 && errno == ENOENT && parent != path) {
-    make_directory(parent, 0755);
+    create_directories(parent, 0755);
     result = mkdir(path.c_str(), mode);
   }
   if (result == 0) {
-    const OpenFile above(open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!above || sync(above.descriptor()) != 0) {
-      refuse(path, errno);
+    const FileDescriptor parent_fd(open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!parent_fd || fsync_no_eintr(parent_fd.get()) != 0) {
+      throw_io_error(path, errno);
     }
   } else if (errno == ENOENT || errno == ENOTDIR) {
-    throw StoreError("cannot create " + path + ": " + parent +
-                     " is not a directory; use another path");
+    throw StoreError(
+        fmt::format("cannot create {}: {} is not a directory; use another path", path, parent));
   } else if (errno != EEXIST) {
-    refuse(path, errno);
+    throw_io_error(path, errno);
   }
 }
 
 }  // namespace
 
-OpenFile::~OpenFile() {
+FileDescriptor::~FileDescriptor() {
   if (descriptor_ >= 0) {
     close(descriptor_);
   }
 }
 
-OpenFile::OpenFile(OpenFile&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+FileDescriptor::FileDescriptor(FileDescriptor&& other) noexcept
+    : descriptor_(std::exchange(other.descriptor_, -1)) {}
 
-OpenFile& OpenFile::operator=(OpenFile&& other) noexcept {
+FileDescriptor& FileDescriptor::operator=(FileDescriptor&& other) noexcept {
   std::swap(descriptor_, other.descriptor_);
   return *this;
 }
 
 DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_slashes(path)) {
-  open_or_make();
-  take_lock();
-  keep_to_ourselves();
+  open_or_create();
+  acquire_lock();
+  restrict_permissions();
 }
 
-void DataDirectory::open_or_make() {
-  make_directory(path_, 0700);
-  directory_ = OpenFile(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+void DataDirectory::open_or_create() {
+  create_directories(path_, 0700);
+  directory_ = FileDescriptor(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!directory_) {
-    struct stat facts {};
+    struct stat info {};
 
     const bool is_link =
-        errno == ENOTDIR && lstat(path_.c_str(), &facts) == 0 && S_ISLNK(facts.st_mode);
-    refuse(path_, is_link ? ELOOP : errno);
+        errno == ENOTDIR && lstat(path_.c_str(), &info) == 0 && S_ISLNK(info.st_mode);
+    throw_io_error(path_, is_link ? ELOOP : errno);
   }
-  const std::unique_ptr<char, decltype(&free)> real(realpath(path_.c_str(), nullptr), free);
-  if (!real) {
-    refuse(path_, errno);
+  const std::unique_ptr<char, decltype(&free)> resolved(realpath(path_.c_str(), nullptr), free);
+  if (!resolved) {
+    throw_io_error(path_, errno);
   }
-  real_path_ = real.get();
+  real_path_ = resolved.get();
 }
 
 // flock, not fcntl: a lock that goes when *any* descriptor of the file is closed protects nothing.
-void DataDirectory::take_lock() {
+void DataDirectory::acquire_lock() {
   lock_ = open_file("lock", O_RDWR | O_CREAT);
   if (!lock_) {
-    refuse(path_of("lock"), errno);
+    throw_io_error(path_of("lock"), errno);
   }
-  if (flock(lock_.descriptor(), LOCK_EX | LOCK_NB) != 0) {
+  if (flock(lock_.get(), LOCK_EX | LOCK_NB) != 0) {
     const int error = errno;
-    const std::string owner = read_all(lock_.descriptor(), 20).value_or("");
+    const std::string owner = read_all(lock_.get(), 20).value_or("");
     if (error != EWOULDBLOCK) {
-      refuse(path_of("lock"), error);
+      throw_io_error(path_of("lock"), error);
     }
-    throw StoreError("cannot use " + path_ + ": process " +
-                     (owner.empty() ? "(PID unknown)" : owner.substr(0, owner.find('\n'))) +
-                     " has locked it; stop that process, or give this node its own data directory");
+    throw StoreError(
+        fmt::format("cannot use {}: process {} has locked it; stop that process, or give this node "
+                    "its own data directory",
+                    path_,
+                    owner.empty() ? "(PID unknown)" : owner.substr(0, owner.find('\n'))));
   }
-  const std::string pid = std::to_string(getpid()) + "\n";
-  if (ftruncate(lock_.descriptor(), 0) != 0 || !write_all(lock_.descriptor(), pid)) {
-    refuse(path_of("lock"), errno);
+  const std::string pid = fmt::format("{}\n", getpid());
+  if (ftruncate(lock_.get(), 0) != 0 || !write_all(lock_.get(), pid)) {
+    throw_io_error(path_of("lock"), errno);
   }
 }
 
 // A directory that the user made himself has mode 0755 as a rule. One that holds foreign files is
 // no place of ours to close: /tmp, say. A volume may belong to root and be open to a group of ours
 // (fsGroup of Kubernetes): it cannot be closed, and there is no other.
-void DataDirectory::keep_to_ourselves() {
-  struct stat facts {};
+void DataDirectory::restrict_permissions() {
+  struct stat info {};
 
-  if (fstat(directory_.descriptor(), &facts) != 0) {
-    refuse(path_, errno);
+  if (fstat(directory_.get(), &info) != 0) {
+    throw_io_error(path_, errno);
   }
-  if ((facts.st_mode & 077) == 0) {
+  if ((info.st_mode & 077) == 0) {
     return;
   }
-  if (is_empty_or_ours()) {
-    if (fchmod(directory_.descriptor(), 0700) != 0) {
-      warning_ = "cannot restrict the permissions of " + path_ + " (" + text_of(errno) +
-                 "), so anyone with access to that directory may be able to read or damage the "
-                 "data; its files are accessible only to " +
-                 user();
+  if (is_empty_or_initialized()) {
+    if (fchmod(directory_.get(), 0700) != 0) {
+      warning_ = fmt::format(
+          "cannot restrict the permissions of {} ({}), so anyone with access to that directory may "
+          "be able to read or damage the data; its files are accessible only to {}",
+          path_,
+          errno_message(errno),
+          current_user());
     }
-  } else if ((facts.st_mode & 022) != 0) {
+  } else if ((info.st_mode & 022) != 0) {
     throw StoreError(
-        "cannot use " + path_ +
-        ": it contains unrelated files and is writable by other users; use a dedicated directory");
+        fmt::format("cannot use {}: it contains unrelated files and is writable by other users; "
+                    "use a dedicated directory",
+                    path_));
   }
 }
 
-bool DataDirectory::is_empty_or_ours() const {
-  if (holds("identity")) {
+bool DataDirectory::is_empty_or_initialized() const {
+  if (contains("identity")) {
     return true;
   }
-  const std::unique_ptr<DIR, int (*)(DIR*)> list(opendir(real_path_.c_str()), closedir);
-  if (!list) {
-    refuse(path_, errno);
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(opendir(real_path_.c_str()), closedir);
+  if (!stream) {
+    throw_io_error(path_, errno);
   }
-  while (const dirent* item = readdir(list.get())) {
-    const std::string_view name = item->d_name;
+  while (const dirent* entry = readdir(stream.get())) {
+    const std::string_view name = entry->d_name;
     if (name != "." && name != ".." && name != "lock" && name != "lost+found" &&
-        !name.starts_with(folder_set_aside)) {
+        !name.starts_with(diverged_directory_prefix)) {
       return false;
     }
   }
@@ -223,86 +233,86 @@ bool DataDirectory::is_empty_or_ours() const {
 }
 
 std::string DataDirectory::path_of(std::string_view name) const {
-  return path_ + "/" + std::string(name);
+  return fmt::format("{}/{}", path_, name);
 }
 
 std::string DataDirectory::real_path_of(std::string_view name) const {
-  return real_path_ + "/" + std::string(name);
+  return fmt::format("{}/{}", real_path_, name);
 }
 
-OpenFile DataDirectory::open_file(const std::string& name, int flags) const {
-  return OpenFile(
-      openat(directory_.descriptor(), name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC, 0600));
+FileDescriptor DataDirectory::open_file(const std::string& name, int flags) const {
+  return FileDescriptor(
+      openat(directory_.get(), name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC, 0600));
 }
 
-bool DataDirectory::holds(const std::string& name) const {
-  struct stat facts {};
+bool DataDirectory::contains(const std::string& name) const {
+  struct stat info {};
 
-  return fstatat(directory_.descriptor(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) == 0;
+  return fstatat(directory_.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-std::size_t DataDirectory::size_of(const std::string& name) const {
-  struct stat facts {};
+std::size_t DataDirectory::file_size(const std::string& name) const {
+  struct stat info {};
 
-  if (fstatat(directory_.descriptor(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0) {
+  if (fstatat(directory_.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
     return 0;
   }
-  return static_cast<std::size_t>(facts.st_size);
+  return static_cast<std::size_t>(info.st_size);
 }
 
 std::optional<std::string> DataDirectory::read(const std::string& name,
                                                std::size_t bytes_max) const {
   // O_NONBLOCK: a pipe in place of the file must not hold us up.
-  const OpenFile file = open_file(name, O_RDONLY | O_NONBLOCK);
+  const FileDescriptor file = open_file(name, O_RDONLY | O_NONBLOCK);
   if (!file && errno == ENOENT) {
     return std::nullopt;
   }
   std::optional<std::string> bytes;
   if (file) {
-    bytes = read_all(file.descriptor(), bytes_max);
+    bytes = read_all(file.get(), bytes_max);
   }
   if (!bytes) {
-    refuse(path_of(name), errno);
+    throw_io_error(path_of(name), errno);
   }
   return bytes;
 }
 
 void DataDirectory::create_empty(const std::string& name) {
-  const OpenFile file = open_file(name, O_WRONLY | O_CREAT | O_EXCL);
-  if (!file || sync(file.descriptor()) != 0) {
-    refuse(path_of(name), errno);
+  const FileDescriptor file = open_file(name, O_WRONLY | O_CREAT | O_EXCL);
+  if (!file || fsync_no_eintr(file.get()) != 0) {
+    throw_io_error(path_of(name), errno);
   }
   sync_directory();
 }
 
 void DataDirectory::replace(const std::string& name, std::string_view bytes) {
-  const std::string fresh = name + ".new";
-  const OpenFile file = open_file(fresh, O_WRONLY | O_CREAT | O_TRUNC);
-  if (!file || !write_all(file.descriptor(), bytes) || sync(file.descriptor()) != 0) {
-    refuse(path_of(fresh), errno);
+  const std::string temp_name = name + ".new";
+  const FileDescriptor file = open_file(temp_name, O_WRONLY | O_CREAT | O_TRUNC);
+  if (!file || !write_all(file.get(), bytes) || fsync_no_eintr(file.get()) != 0) {
+    throw_io_error(path_of(temp_name), errno);
   }
-  rename(fresh, name);
+  rename(temp_name, name);
 }
 
 void DataDirectory::rename(const std::string& from, const std::string& to) {
-  const int here = directory_.descriptor();
-  if (renameat(here, from.c_str(), here, to.c_str()) != 0) {
-    refuse(path_of(to), errno);
+  const int directory_fd = directory_.get();
+  if (renameat(directory_fd, from.c_str(), directory_fd, to.c_str()) != 0) {
+    throw_io_error(path_of(to), errno);
   }
   sync_directory();
 }
 
 void DataDirectory::remove(const std::string& name) {
-  if (unlinkat(directory_.descriptor(), name.c_str(), 0) != 0 && errno != ENOENT) {
-    refuse(path_of(name), errno);
+  if (unlinkat(directory_.get(), name.c_str(), 0) != 0 && errno != ENOENT) {
+    throw_io_error(path_of(name), errno);
   }
   sync_directory();
 }
 
 void DataDirectory::sync_directory() {
-  if (sync(directory_.descriptor()) != 0) {
-    refuse(path_, errno);
+  if (fsync_no_eintr(directory_.get()) != 0) {
+    throw_io_error(path_, errno);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::store

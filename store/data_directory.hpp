@@ -7,27 +7,27 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store {
 
 // A file descriptor that is closed with its owner.
-class OpenFile {
+class FileDescriptor {
  public:
-  explicit OpenFile(int descriptor = -1) : descriptor_(descriptor) {}
+  explicit FileDescriptor(int get = -1) : descriptor_(get) {}
 
-  ~OpenFile();
-  OpenFile(OpenFile&& other) noexcept;
-  OpenFile& operator=(OpenFile&& other) noexcept;
+  ~FileDescriptor();
+  FileDescriptor(FileDescriptor&& other) noexcept;
+  FileDescriptor& operator=(FileDescriptor&& other) noexcept;
 
   explicit operator bool() const { return descriptor_ >= 0; }
 
-  int descriptor() const { return descriptor_; }
+  int get() const { return descriptor_; }
 
  private:
   int descriptor_;
 };
 
 // What a data directory keeps of a node that has begun anew in it, with a number behind it.
-constexpr std::string_view folder_set_aside = "diverged-";
+constexpr std::string_view diverged_directory_prefix = "diverged-";
 
 // The directory of one node: nobody else reads it (0700 where that can be had, files 0600), no
 // other process uses it while this object lives (the file `lock` names the owner), and no symbolic
@@ -52,8 +52,8 @@ class DataDirectory {
   // Without symbolic links, for SQLite.
   std::string real_path_of(std::string_view name) const;
 
-  virtual bool holds(const std::string& name) const;
-  virtual std::size_t size_of(const std::string& name) const;
+  virtual bool contains(const std::string& name) const;
+  virtual std::size_t file_size(const std::string& name) const;
   // Nothing when there is no such file. At most `bytes_max` bytes are read.
   virtual std::optional<std::string> read(const std::string& name, std::size_t bytes_max) const;
 
@@ -64,24 +64,24 @@ class DataDirectory {
   virtual void remove(const std::string& name);
 
  protected:
-  struct Elsewhere {};
+  struct InMemoryTag {};
 
   // Of files that are not in a file system.
-  DataDirectory(Elsewhere, std::string path) : path_(path), real_path_(std::move(path)) {}
+  DataDirectory(InMemoryTag, std::string path) : path_(path), real_path_(std::move(path)) {}
 
  private:
-  void open_or_make();
-  void take_lock();
-  void keep_to_ourselves();
-  bool is_empty_or_ours() const;
-  OpenFile open_file(const std::string& name, int flags) const;
+  void open_or_create();
+  void acquire_lock();
+  void restrict_permissions();
+  bool is_empty_or_initialized() const;
+  FileDescriptor open_file(const std::string& name, int flags) const;
   void sync_directory();
 
   std::string path_;
   std::string real_path_;
   std::string warning_;
-  OpenFile directory_;
-  OpenFile lock_;
+  FileDescriptor directory_;
+  FileDescriptor lock_;
 };
 
 // The node cannot start with this data directory. what() is one sentence for the user: what is
@@ -92,21 +92,21 @@ class StoreError : public std::runtime_error {
 };
 
 // There was no space for what was to be written, and all is as before.
-class LackOfSpace : public StoreError {
+class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;
 };
 
 // What was found wrong with stored data: "entry 7 does not match its checksum".
-class LogDamage : public std::runtime_error {
+class CorruptionError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
 // A format of another graftd.
-class OtherFormat : public std::runtime_error {
+class UnsupportedFormatError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
-}  // namespace graftd
+}  // namespace graftd::store

@@ -2,64 +2,69 @@
 
 #include "store/data_directory.hpp"
 
-namespace graftd {
+#include <fmt/core.h>
 
-void make_database(DataDirectory& directory,
-                   const std::string& name,
-                   const std::function<void(Database&)>& fill) {
-  const std::string fresh = name + ".new";
+namespace graftd::store {
+
+void create_database(DataDirectory& directory,
+                     const std::string& name,
+                     const std::function<void(Database&)>& initialize) {
+  const std::string temp_name = name + ".new";
   for (const char* suffix : {"", "-wal", "-journal"}) {
-    directory.remove(fresh + suffix);
+    directory.remove(temp_name + suffix);
   }
-  directory.create_empty(fresh);
+  directory.create_empty(temp_name);
   try {
-    Database database(directory.real_path_of(fresh), Database::Kind::fresh);
-    fill(database);
-    database.checkpoint_and_empty_wal();
+    Database database(directory.real_path_of(temp_name), Database::OpenMode::create);
+    initialize(database);
+    database.checkpoint_and_truncate_wal();
   } catch (const SqliteError& error) {
-    throw StoreError("cannot write " + directory.path_of(fresh) + ": " + error.what() +
-                     "; free space or repair the disk, and start again");
+    throw StoreError(
+        fmt::format("cannot write {}: {}; free space or repair the disk, and start again",
+                    directory.path_of(temp_name),
+                    error.what()));
   }
-  directory.remove(fresh + "-wal");
+  directory.remove(temp_name + "-wal");
   directory.remove(name + "-wal");
-  directory.rename(fresh, name);
+  directory.rename(temp_name, name);
 }
 
-bool has_our_header(std::string_view first_100_bytes) {
-  return first_100_bytes.size() == 100 &&
-         first_100_bytes.starts_with(std::string_view("SQLite format 3\0", 16)) &&
-         first_100_bytes.substr(16, 4) == std::string_view("\x10\x00\x02\x02", 4);
+bool has_valid_header(std::string_view header) {
+  return header.size() == 100 && header.starts_with(std::string_view("SQLite format 3\0", 16)) &&
+         header.substr(16, 4) == std::string_view("\x10\x00\x02\x02", 4);
 }
 
-void read_database(const DataDirectory& directory,
-                   const std::string& name,
-                   const std::function<void()>& read,
-                   const std::function<void(const std::string& what)>& refuse) {
+void with_read_errors_translated(
+    const DataDirectory& directory,
+    const std::string& name,
+    const std::function<void()>& read,
+    const std::function<void(const std::string& problem)>& on_corruption) {
   try {
     read();
-  } catch (const LogDamage& damage) {
-    refuse("is damaged: " + std::string(damage.what()));
-  } catch (const OtherFormat& format) {
-    throw StoreError(directory.path_of(name) + " " + format.what() +
-                     "; use the graftd version that wrote it");
+  } catch (const CorruptionError& error) {
+    on_corruption("is damaged: " + std::string(error.what()));
+  } catch (const UnsupportedFormatError& error) {
+    throw StoreError(fmt::format(
+        "{} {}; use the graftd version that wrote it", directory.path_of(name), error.what()));
   } catch (const SqliteError& error) {
     if (error.is_busy()) {
       throw StoreError(
           directory.path_of(name) +
           " is open in another program; close that program (sqlite3, for example) and start again");
     }
-    if (error.is_damage()) {
-      refuse("is damaged: " + std::string(error.what()));
+    if (error.is_corruption()) {
+      on_corruption("is damaged: " + std::string(error.what()));
     }
-    throw StoreError("cannot read " + directory.path_of(name) + ": " + error.what() +
-                     "; fix the problem and start again");
+    throw StoreError(fmt::format("cannot read {}: {}; fix the problem and start again",
+                                 directory.path_of(name),
+                                 error.what()));
   }
 }
 
-void check_pages(Database& database) {
-  if (const auto flaw = database.flaw_in_pages()) {
-    throw LogDamage(*flaw);
+void check_page_integrity(Database& database) {
+  if (const auto problem = database.quick_check()) {
+    throw CorruptionError(*problem);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::store

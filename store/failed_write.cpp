@@ -3,9 +3,9 @@
 #include <cstdio>
 #include <cstdlib>
 
-namespace graftd {
+namespace graftd::store {
 
-void stop_on_failed_write(const std::string& path, const std::exception& error) {
+void abort_on_failed_write(const std::string& path, const std::exception& error) {
   std::fprintf(stderr,
                "graftd: cannot write to %s: %s. The node is exiting: a failed write is never "
                "retried, because the disk may have dropped it silently. Free space or repair the "
@@ -15,4 +15,4 @@ void stop_on_failed_write(const std::string& path, const std::exception& error) 
   std::abort();
 }
 
-}  // namespace graftd
+}  // namespace graftd::store

@@ -3,9 +3,9 @@
 #include <exception>
 #include <string>
 
-namespace graftd {
+namespace graftd::store {
 
 // Says why on stderr and ends the process: a failed write is never tried again.
-[[noreturn]] void stop_on_failed_write(const std::string& path, const std::exception& error);
+[[noreturn]] void abort_on_failed_write(const std::string& path, const std::exception& error);
 
-}  // namespace graftd
+}  // namespace graftd::store

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::store {
 
 // While it lives, the heap of this thread's arena has room for so many bytes, in huge pages where
 // the system gives them on request. A state of a million keys is two million small allocations;
@@ -12,12 +12,12 @@ namespace graftd {
 //
 // For the main thread: other threads have arenas of another kind, where it does nothing. From then
 // on malloc does not move the size from which it maps blocks by themselves (mallopt(3)).
-class RoomyHeap {
+class HeapReservation {
  public:
-  explicit RoomyHeap(std::size_t bytes);
-  ~RoomyHeap();
-  RoomyHeap(const RoomyHeap&) = delete;
-  RoomyHeap& operator=(const RoomyHeap&) = delete;
+  explicit HeapReservation(std::size_t bytes);
+  ~HeapReservation();
+  HeapReservation(const HeapReservation&) = delete;
+  HeapReservation& operator=(const HeapReservation&) = delete;
 };
 
 // The heap of a program that gathers a large state while it runs. To find one of a million keys,
@@ -26,14 +26,14 @@ class RoomyHeap {
 // system makes huge in its own time. A small program stays as small as it is.
 //
 // For the main thread, which calls tend() each second or so; mallopt() as above.
-class GrowingHeap {
+class HugePageHeap {
  public:
-  static constexpr std::size_t large_bytes = 64 << 20;
+  static constexpr std::size_t threshold_bytes = 64 << 20;
   static constexpr std::size_t step_bytes = 16 << 20;
 
-  GrowingHeap();
+  HugePageHeap();
 
-  void tend();
+  void update();
 
  private:
   // Addresses.
@@ -41,4 +41,4 @@ class GrowingHeap {
   std::uintptr_t end_ = 0;  // when it was looked at last
 };
 
-}  // namespace graftd
+}  // namespace graftd::store

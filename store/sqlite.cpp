@@ -2,20 +2,21 @@
 
 #include "core/ensure.hpp"
 
+#include <fmt/core.h>
 #include <sqlite3.h>
 
 #include <cerrno>
 #include <string>
 #include <system_error>
 
-namespace graftd {
+namespace graftd::store {
 
 namespace {
 
 constexpr std::uint64_t page_bytes = 4096;
-constexpr const char* wal_bytes_kept = "33554432";
+constexpr const char* journal_size_limit = "33554432";
 
-int last_error_of(sqlite3_file* file) {
+int last_errno(sqlite3_file* file) {
   int error = 0;
   if (file != nullptr && file->pMethods != nullptr) {
     file->pMethods->xFileControl(file, SQLITE_FCNTL_LAST_ERRNO, &error);
@@ -25,47 +26,47 @@ int last_error_of(sqlite3_file* file) {
 
 // The system's error behind SQLite's. sqlite3_system_errno() forgets it for a failed COMMIT; the
 // files, raft.db and its WAL, remember.
-int system_error_of(sqlite3* handle) {
+int system_errno(sqlite3* handle) {
   int error = sqlite3_system_errno(handle);
-  for (int which : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
+  for (int opcode : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
     sqlite3_file* file = nullptr;
-    if (error == 0 && sqlite3_file_control(handle, "main", which, &file) == SQLITE_OK) {
-      error = last_error_of(file);
+    if (error == 0 && sqlite3_file_control(handle, "main", opcode, &file) == SQLITE_OK) {
+      error = last_errno(file);
     }
   }
   return error;
 }
 
-bool comes_from_the_system(int code) {
+bool is_os_error(int code) {
   const int primary = code & 0xff;
   return primary == SQLITE_IOERR || primary == SQLITE_FULL || primary == SQLITE_CANTOPEN;
 }
 
-SqliteError error_of(sqlite3* handle, int code) {
-  std::string text = std::string(sqlite3_errstr(code)) + " (SQLite " + std::to_string(code);
+SqliteError make_error(sqlite3* handle, int code) {
+  std::string message = fmt::format("{} (SQLite {}", sqlite3_errstr(code), code);
   if (handle != nullptr && sqlite3_extended_errcode(handle) == code) {
     const std::string detail = sqlite3_errmsg(handle);
     if (detail != sqlite3_errstr(code)) {
-      text += ": " + detail;
+      message += ": " + detail;
     }
   }
-  text += ")";
+  message += ")";
   int error = 0;
-  if (handle != nullptr && comes_from_the_system(code)) {
-    error = system_error_of(handle);
-    text += error == 0 ? "" : ", " + std::generic_category().message(error);
+  if (handle != nullptr && is_os_error(code)) {
+    error = system_errno(handle);
+    message += error == 0 ? "" : ", " + std::generic_category().message(error);
   }
-  return {code, text, error};
+  return {code, message, error};
 }
 
-[[noreturn]] void fail(sqlite3* handle, int code) { throw error_of(handle, code); }
+[[noreturn]] void throw_sqlite_error(sqlite3* handle, int code) { throw make_error(handle, code); }
 
-int remember_wal_pages(void* pages, sqlite3*, const char*, int count) {
+int on_wal_commit(void* pages, sqlite3*, const char*, int count) {
   *static_cast<int*>(pages) = count;
   return SQLITE_OK;
 }
 
-std::string_view view(const void* bytes, int size) {
+std::string_view to_string_view(const void* bytes, int size) {
   return {static_cast<const char*>(bytes), static_cast<std::size_t>(size)};
 }
 
@@ -73,100 +74,100 @@ std::string_view view(const void* bytes, int size) {
 
 bool SqliteError::is_busy() const { return (code_ & 0xff) == SQLITE_BUSY; }
 
-bool SqliteError::is_damage() const {
+bool SqliteError::is_corruption() const {
   const int primary = code_ & 0xff;
   return primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB || primary == SQLITE_ERROR;
 }
 
-bool SqliteError::is_lack_of_space() const {
+bool SqliteError::is_no_space() const {
   return code_ == SQLITE_FULL ||
          (code_ == SQLITE_IOERR_WRITE && (system_error_ == ENOSPC || system_error_ == EDQUOT));
 }
 
 void Database::Close::operator()(sqlite3* handle) const { sqlite3_close_v2(handle); }
 
-Database::Database(const std::string& path, Kind kind, const char* vfs) {
+Database::Database(const std::string& path, OpenMode mode, const char* vfs) {
   constexpr int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOFOLLOW | SQLITE_OPEN_NOMUTEX |
                         SQLITE_OPEN_EXRESCODE | SQLITE_OPEN_PRIVATECACHE;
   sqlite3* handle = nullptr;
   const int code = sqlite3_open_v2(path.c_str(), &handle, flags, vfs);
   handle_.reset(handle);
   if (code != SQLITE_OK) {
-    fail(handle, code);
+    throw_sqlite_error(handle, code);
   }
-  switch_on(SQLITE_DBCONFIG_DEFENSIVE, "defensive");
-  switch_on(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close");
-  sqlite3_wal_hook(handle, remember_wal_pages, wal_pages_.get());
-  set("trusted_schema", "OFF", "0");
+  enable_option(SQLITE_DBCONFIG_DEFENSIVE, "defensive");
+  enable_option(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close");
+  sqlite3_wal_hook(handle, on_wal_commit, wal_pages_.get());
+  set_pragma("trusted_schema", "OFF", "0");
   // Debian's SQLite overwrites what is deleted: each page that a compacted entry or an old value
   // held would be written twice more, to the WAL and to the file.
-  set("secure_delete", "OFF", "0");
-  set("cell_size_check", "ON", "1");
-  set("mmap_size", "0", "0");
-  set("temp_store", "MEMORY", "2");
+  set_pragma("secure_delete", "OFF", "0");
+  set_pragma("cell_size_check", "ON", "1");
+  set_pragma("mmap_size", "0", "0");
+  set_pragma("temp_store", "MEMORY", "2");
   const std::string page_size = std::to_string(page_bytes);
-  set("page_size", page_size.c_str(), page_size);
-  set("locking_mode", "EXCLUSIVE", "exclusive");
-  if (kind == Kind::fresh) {
-    set("auto_vacuum", "INCREMENTAL", "2");
+  set_pragma("page_size", page_size.c_str(), page_size);
+  set_pragma("locking_mode", "EXCLUSIVE", "exclusive");
+  if (mode == OpenMode::create) {
+    set_pragma("auto_vacuum", "INCREMENTAL", "2");
   }
-  set("journal_mode", "WAL", "wal");
-  set("synchronous", "FULL", "2");
+  set_pragma("journal_mode", "WAL", "wal");
+  set_pragma("synchronous", "FULL", "2");
   // One large transaction makes a large WAL; the next one gives the space back.
-  set("journal_size_limit", wal_bytes_kept, wal_bytes_kept);
+  set_pragma("journal_size_limit", journal_size_limit, journal_size_limit);
 }
 
-void Database::switch_on(int option, const char* name) {
-  int now = 0;
-  const int code = sqlite3_db_config(handle(), option, 1, &now);
-  if (code != SQLITE_OK || now != 1) {
+void Database::enable_option(int option, const char* name) {
+  int actual = 0;
+  const int code = sqlite3_db_config(handle(), option, 1, &actual);
+  if (code != SQLITE_OK || actual != 1) {
     throw SqliteError(SQLITE_ERROR, std::string("SQLite does not support ") + name);
   }
 }
 
-void Database::set(const char* pragma, const char* value, std::string_view expected) {
+void Database::set_pragma(const char* pragma, const char* value, std::string_view expected) {
   const std::string name = std::string("PRAGMA ") + pragma;
-  for (Statement statement(*this, name + "=" + value); statement.step();) {
+  for (Statement statement(*this, fmt::format("{}={}", name, value)); statement.step();) {
   }
-  const std::string now = value_of(name);
-  if (now != expected) {
+  const std::string actual = query_text(name);
+  if (actual != expected) {
     throw SqliteError(SQLITE_ERROR,
-                      name + " is " + now + " and cannot be set to " + std::string(expected));
+                      fmt::format("{} is {} and cannot be set to {}", name, actual, expected));
   }
 }
 
 void Database::execute(const std::string& sql) {
   const int code = sqlite3_exec(handle(), sql.c_str(), nullptr, nullptr, nullptr);
   if (code != SQLITE_OK) {
-    fail(handle(), code);
+    throw_sqlite_error(handle(), code);
   }
 }
 
-std::string Database::value_of(const std::string& sql) {
+std::string Database::query_text(const std::string& sql) {
   Statement statement(*this, sql);
   return statement.step() ? std::string(statement.text(0)) : std::string();
 }
 
-std::int64_t Database::number_of(const std::string& sql) {
+std::int64_t Database::query_integer(const std::string& sql) {
   Statement statement(*this, sql);
-  return statement.step() ? static_cast<std::int64_t>(statement.number(0)) : 0;
+  return statement.step() ? static_cast<std::int64_t>(statement.integer(0)) : 0;
 }
 
-std::optional<std::string> Database::flaw_in_pages() {
-  const std::string found = value_of("PRAGMA quick_check(1)");
-  return found == "ok" ? std::nullopt : std::optional(found);
+std::optional<std::string> Database::quick_check() {
+  const std::string result = query_text("PRAGMA quick_check(1)");
+  return result == "ok" ? std::nullopt : std::optional(result);
 }
 
 std::int64_t Database::changes() const { return sqlite3_changes64(handle()); }
 
 void Database::checkpoint() { checkpoint_in_mode(SQLITE_CHECKPOINT_PASSIVE); }
 
-void Database::checkpoint_and_empty_wal() { checkpoint_in_mode(SQLITE_CHECKPOINT_TRUNCATE); }
+void Database::checkpoint_and_truncate_wal() { checkpoint_in_mode(SQLITE_CHECKPOINT_TRUNCATE); }
 
 void Database::checkpoint_in_mode(int mode) {
   const int code = sqlite3_wal_checkpoint_v2(handle(), "main", mode, nullptr, nullptr);
   if (code != SQLITE_OK) {
-    fail(handle(), code);
+    throw_sqlite_error(handle(), code);
   }
   *wal_pages_ = 0;
 }
@@ -182,14 +183,14 @@ Statement::Statement(Database& database, std::string_view sql) {
                                       &handle,
                                       nullptr);
   if (code != SQLITE_OK) {
-    fail(database.handle(), code);
+    throw_sqlite_error(database.handle(), code);
   }
   handle_.reset(handle);
 }
 
 void Statement::check(int code) const {
   if (code != SQLITE_OK) {
-    fail(sqlite3_db_handle(handle_.get()), code);
+    throw_sqlite_error(sqlite3_db_handle(handle_.get()), code);
   }
 }
 
@@ -199,7 +200,7 @@ bool Statement::step() {
     return true;
   }
   if (code != SQLITE_DONE) {
-    const SqliteError error = error_of(sqlite3_db_handle(handle_.get()), code);
+    const SqliteError error = make_error(sqlite3_db_handle(handle_.get()), code);
     reset();  // it may be run again
     throw SqliteError(error);
   }
@@ -211,18 +212,18 @@ void Statement::run() { ensure(!step(), "a statement that is run gives no rows")
 
 void Statement::reset() { sqlite3_reset(handle_.get()); }
 
-std::uint64_t Statement::number(int column) const {
+std::uint64_t Statement::integer(int column) const {
   return static_cast<std::uint64_t>(sqlite3_column_int64(handle_.get(), column));
 }
 
 std::string_view Statement::text(int column) const {
   const void* bytes = sqlite3_column_text(handle_.get(), column);
-  return view(bytes, sqlite3_column_bytes(handle_.get(), column));
+  return to_string_view(bytes, sqlite3_column_bytes(handle_.get(), column));
 }
 
 std::string_view Statement::blob(int column) const {
   const void* bytes = sqlite3_column_blob(handle_.get(), column);
-  return view(bytes, sqlite3_column_bytes(handle_.get(), column));
+  return to_string_view(bytes, sqlite3_column_bytes(handle_.get(), column));
 }
 
 bool Statement::is_null(int column) const {
@@ -268,4 +269,4 @@ void Transaction::commit() {
   open_ = false;
 }
 
-}  // namespace graftd
+}  // namespace graftd::store

@@ -11,23 +11,23 @@
 struct sqlite3;
 struct sqlite3_stmt;
 
-namespace graftd {
+namespace graftd::store {
 
 // What SQLite refused, in its words: "disk I/O error (SQLite 778), No space left on device".
 class SqliteError : public std::runtime_error {
  public:
-  SqliteError(int code, const std::string& text, int system_error = 0)
-      : std::runtime_error(text), code_(code), system_error_(system_error) {}
+  SqliteError(int code, const std::string& message, int system_error = 0)
+      : std::runtime_error(message), code_(code), system_error_(system_error) {}
 
   // Extended result code.
   int code() const { return code_; }
 
   bool is_busy() const;
   // The file is at fault, and not the disk or the system.
-  bool is_damage() const;
+  bool is_corruption() const;
   // A write was refused because the file system or the quota is full. Nothing had been synced yet,
   // so nothing can have been dropped, and the transaction is undone.
-  bool is_lack_of_space() const;
+  bool is_no_space() const;
 
  private:
   int code_;
@@ -46,17 +46,19 @@ class Database {
  public:
   // The file must exist, so that its mode is the caller's. Opening and reading change no byte of
   // the file or of its WAL, and neither does closing: a database found damaged stays as it is.
-  enum class Kind : std::uint8_t { existing, fresh };
+  enum class OpenMode : std::uint8_t { existing, create };
 
   // `fresh`: of an empty file, which will be able to give space back. `vfs`: SQLite's name of
   // another way to the files than the default one.
-  explicit Database(const std::string& path, Kind kind = Kind::existing, const char* vfs = nullptr);
+  explicit Database(const std::string& path,
+                    OpenMode mode = OpenMode::existing,
+                    const char* vfs = nullptr);
 
   // Statements without parameters and results.
   void execute(const std::string& sql);
   // The only column of the only row.
-  std::string value_of(const std::string& sql);
-  std::int64_t number_of(const std::string& sql);
+  std::string query_text(const std::string& sql);
+  std::int64_t query_integer(const std::string& sql);
 
   // Pages in the WAL after the last commit of this connection.
   int wal_pages() const { return *wal_pages_; }
@@ -65,11 +67,11 @@ class Database {
   // do so by itself every 1,000 pages, but would swallow a failed sync and try again.
   void checkpoint();
   // The same, and leaves the WAL empty.
-  void checkpoint_and_empty_wal();
+  void checkpoint_and_truncate_wal();
 
   // SQLite's own look at all pages: the first flaw in their structure, or nothing. It knows nothing
   // of what is in the rows.
-  std::optional<std::string> flaw_in_pages();
+  std::optional<std::string> quick_check();
 
   // Rows that the last statement has changed.
   std::int64_t changes() const;
@@ -81,8 +83,8 @@ class Database {
     void operator()(sqlite3* handle) const;
   };
 
-  void switch_on(int option, const char* name);
-  void set(const char* pragma, const char* value, std::string_view expected);
+  void enable_option(int option, const char* name);
+  void set_pragma(const char* pragma, const char* value, std::string_view expected);
   void checkpoint_in_mode(int mode);
 
   std::unique_ptr<int> wal_pages_ = std::make_unique<int>(0);
@@ -115,7 +117,7 @@ class Statement {
   // Ends a run early.
   void reset();
 
-  std::uint64_t number(int column) const;
+  std::uint64_t integer(int column) const;
   std::string_view text(int column) const;
   std::string_view blob(int column) const;
   bool is_null(int column) const;
@@ -150,4 +152,4 @@ class Transaction {
   bool open_ = true;
 };
 
-}  // namespace graftd
+}  // namespace graftd::store

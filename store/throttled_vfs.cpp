@@ -9,7 +9,7 @@
 #include <memory>
 #include <thread>
 
-namespace graftd {
+namespace graftd::store {
 
 namespace {
 
@@ -17,64 +17,66 @@ using std::chrono::nanoseconds;
 using std::chrono::steady_clock;
 
 // Of this thread, while it is unhurried. SQLite hands no word to a VFS with what it writes.
-thread_local nanoseconds rest_left{};
+thread_local nanoseconds sleep_budget_left{};
 
-class PacedFile : public FileLayer {
+class ThrottledFile : public FileShim {
  public:
-  using FileLayer::FileLayer;
+  using FileShim::FileShim;
 
   int write(std::string_view bytes, std::int64_t offset) override {
-    const int code = FileLayer::write(bytes, offset);
+    const int code = FileShim::write(bytes, offset);
     if (code != SQLITE_OK) {
       return code;
     }
-    unsynced_ += std::ssize(bytes);
-    written_ += std::ssize(bytes);
-    return unsynced_ < step() ? SQLITE_OK : sync_step();
+    unsynced_bytes_ += std::ssize(bytes);
+    written_bytes_ += std::ssize(bytes);
+    return unsynced_bytes_ < step_bytes() ? SQLITE_OK : sync_step();
   }
 
   int sync(int flags) override {
-    unsynced_ = 0;
-    written_ = 0;
-    return FileLayer::sync(flags);
+    unsynced_bytes_ = 0;
+    written_bytes_ = 0;
+    return FileShim::sync(flags);
   }
 
  private:
-  std::int64_t step() const {
-    constexpr std::int64_t usual = 4 * 1024 * 1024;
-    const std::int64_t beyond = std::max<std::int64_t>(0, written_ - usual);
-    return std::min<std::int64_t>(paced_bytes + beyond / 8, paced_bytes_max);
+  std::int64_t step_bytes() const {
+    constexpr std::int64_t ramp_up_bytes = 4 * 1024 * 1024;
+    const std::int64_t excess = std::max<std::int64_t>(0, written_bytes_ - ramp_up_bytes);
+    return std::min<std::int64_t>(sync_step_bytes + excess / 8, sync_step_bytes_max);
   }
 
   int sync_step() {
-    const auto begun = steady_clock::now();
-    unsynced_ = 0;
-    const int code = FileLayer::sync(SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY);
-    const nanoseconds took = steady_clock::now() - begun;
-    const nanoseconds rest = std::min(took * Unhurried::rest_factor, rest_left);
-    if (code == SQLITE_OK && rest > nanoseconds::zero()) {
-      rest_left -= rest;
-      std::this_thread::sleep_for(rest);
+    const auto started_at = steady_clock::now();
+    unsynced_bytes_ = 0;
+    const int code = FileShim::sync(SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY);
+    const nanoseconds elapsed = steady_clock::now() - started_at;
+    const nanoseconds delay = std::min(elapsed * ScopedThrottle::sleep_factor, sleep_budget_left);
+    if (code == SQLITE_OK && delay > nanoseconds::zero()) {
+      sleep_budget_left -= delay;
+      std::this_thread::sleep_for(delay);
     }
     return code;
   }
 
-  std::int64_t unsynced_ = 0;
-  std::int64_t written_ = 0;  // since SQLite itself has synced it
+  std::int64_t unsynced_bytes_ = 0;
+  std::int64_t written_bytes_ = 0;  // since SQLite itself has synced it
 };
 
 }  // namespace
 
-Unhurried::Unhurried(nanoseconds at_most) : _at_most(at_most) { rest_left = at_most; }
+ScopedThrottle::ScopedThrottle(nanoseconds sleep_budget) : sleep_budget_(sleep_budget) {
+  sleep_budget_left = sleep_budget;
+}
 
-Unhurried::~Unhurried() { rest_left = nanoseconds::zero(); }
+ScopedThrottle::~ScopedThrottle() { sleep_budget_left = nanoseconds::zero(); }
 
-nanoseconds Unhurried::rested() const { return _at_most - rest_left; }
+nanoseconds ScopedThrottle::time_slept() const { return sleep_budget_ - sleep_budget_left; }
 
-const char* paced_files() {
-  return layered_files("paced", [](sqlite3_file& real) -> std::unique_ptr<FileLayer> {
-    return std::make_unique<PacedFile>(real);
+const char* throttled_vfs() {
+  return register_shim_vfs("paced", [](sqlite3_file& real) -> std::unique_ptr<FileShim> {
+    return std::make_unique<ThrottledFile>(real);
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::store

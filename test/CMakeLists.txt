@@ -143,7 +143,7 @@ if(GRAFTD_MUTANTS)
     COMMAND
       ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/mutants
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
-      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lboost_json:-lsqlite3:-lz")
+      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:$<TARGET_FILE:graftd_fmt>:-lboost_json:-lsqlite3:-lcrypto:-lz")
   # The simulator is not run on mutants that a scenario has already caught.
   set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 1800
                                           ENVIRONMENT MUTANT_SEEDS_BESIDE=0)

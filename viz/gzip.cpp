@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::size_t inflate_chunk_bytes = 64 << 10;
 
-std::variant<std::string, BadGzip> inflate_all(Inflater::Format format,
-                                               std::string_view body,
-                                               std::size_t bytes_max) {
+std::variant<std::string, GzipError> inflate_all(Inflater::Format format,
+                                                 std::string_view body,
+                                                 std::size_t bytes_max) {
   Inflater inflater(format);
   std::string out;
   const bool ok = inflater.write(body, [&](std::string_view bytes) {
@@ -24,11 +24,11 @@ std::variant<std::string, BadGzip> inflate_all(Inflater::Format format,
   if (ok && inflater.at_end()) {
     return out;
   }
-  return out.size() > bytes_max ? BadGzip::too_large : BadGzip::broken;
+  return out.size() > bytes_max ? GzipError::too_large : GzipError::corrupt;
 }
 
-std::optional<std::string> text_of(std::variant<std::string, BadGzip> read) {
-  std::string* text = std::get_if<std::string>(&read);
+std::optional<std::string> to_optional(std::variant<std::string, GzipError> result) {
+  std::string* text = std::get_if<std::string>(&result);
   return text == nullptr ? std::nullopt : std::optional(std::move(*text));
 }
 
@@ -74,40 +74,40 @@ bool Inflater::write(std::string_view input, const Sink& sink) {
 
 bool looks_like_gzip(std::string_view body) { return body.starts_with("\x1f\x8b"); }
 
-std::variant<std::string, BadGzip> read_gzip(std::string_view body, std::size_t bytes_max) {
+std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std::size_t bytes_max) {
   return inflate_all(Inflater::Format::gzip, body, bytes_max);
 }
 
 std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max) {
-  return text_of(read_gzip(body, bytes_max));
+  return to_optional(decompress_gzip(body, bytes_max));
 }
 
 std::optional<std::string> inflate_zlib(std::string_view body, std::size_t bytes_max) {
-  return text_of(inflate_all(Inflater::Format::zlib, body, bytes_max));
+  return to_optional(inflate_all(Inflater::Format::zlib, body, bytes_max));
 }
 
-std::string pack(std::string_view bytes) {
-  std::string packed(compressBound(bytes.size()), '\0');
-  uLongf size = packed.size();
-  const int result = compress2(reinterpret_cast<Bytef*>(packed.data()),
+std::string zlib_compress(std::string_view bytes) {
+  std::string compressed(compressBound(bytes.size()), '\0');
+  uLongf size = compressed.size();
+  const int result = compress2(reinterpret_cast<Bytef*>(compressed.data()),
                                &size,
                                reinterpret_cast<const Bytef*>(bytes.data()),
                                bytes.size(),
                                Z_BEST_SPEED);
   ensure(result == Z_OK, "bytes are packed unless there is no memory");
-  packed.resize(size);
-  packed.shrink_to_fit();
-  return packed;
+  compressed.resize(size);
+  compressed.shrink_to_fit();
+  return compressed;
 }
 
-std::string unpack(std::string_view packed, std::size_t size) {
+std::string zlib_decompress(std::string_view compressed, std::size_t size) {
   std::string bytes(size, '\0');
-  uLongf got = size;
+  uLongf actual_size = size;
   const int result = uncompress(reinterpret_cast<Bytef*>(bytes.data()),
-                                &got,
-                                reinterpret_cast<const Bytef*>(packed.data()),
-                                packed.size());
-  ensure(result == Z_OK && got == size, "what was packed here is unpacked here");
+                                &actual_size,
+                                reinterpret_cast<const Bytef*>(compressed.data()),
+                                compressed.size());
+  ensure(result == Z_OK && actual_size == size, "what was packed here is unpacked here");
   return bytes;
 }
 

@@ -48,27 +48,27 @@ bool looks_like_gzip(std::string_view body);
 
 // What so many packed bytes of events may become. They are packed to a tenth or a thirtieth; what
 // grows more was made to do harm, but for a little that does none.
-constexpr std::size_t unpacked_bytes_max(std::size_t packed_bytes) {
-  constexpr std::size_t growth_max = 100;
-  constexpr std::size_t free_bytes = 1 << 20;
-  return free_bytes + growth_max * packed_bytes;
+constexpr std::size_t decompressed_bytes_max(std::size_t compressed_bytes) {
+  constexpr std::size_t ratio_max = 100;
+  constexpr std::size_t allowance_bytes = 1 << 20;
+  return allowance_bytes + ratio_max * compressed_bytes;
 }
 
-enum class BadGzip : std::uint8_t {
-  broken,     // or cut off
+enum class GzipError : std::uint8_t {
+  corrupt,    // or cut off
   too_large,  // it holds more than `bytes_max`; the rest was not looked at
 };
 
 // One or more gzip members.
-std::variant<std::string, BadGzip> read_gzip(std::string_view body, std::size_t bytes_max);
+std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std::size_t bytes_max);
 // Nothing when they are bad.
 std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max);
 // The same for zlib's own format (RFC 1950).
 std::optional<std::string> inflate_zlib(std::string_view body, std::size_t bytes_max);
 
 // For memory of our own: quick rather than small, and what was packed is unpacked again.
-std::string pack(std::string_view bytes);
+std::string zlib_compress(std::string_view bytes);
 // `size`: of what was packed.
-std::string unpack(std::string_view packed, std::size_t size);
+std::string zlib_decompress(std::string_view compressed, std::size_t size);
 
 }  // namespace graftd::viz

@@ -12,7 +12,7 @@ namespace {
 
 namespace json = boost::json;
 
-bool is_utf8_fault(const json::error_code& error) { return error == json::error::syntax; }
+bool may_be_utf8_error(const json::error_code& error) { return error == json::error::syntax; }
 
 }  // namespace
 
@@ -24,7 +24,7 @@ std::optional<json::value> parse_json(std::string_view text, json::storage_ptr s
   if (!error) {
     return value;
   }
-  const std::string repaired = is_utf8_fault(error) ? valid_utf8(text) : std::string();
+  const std::string repaired = may_be_utf8_error(error) ? to_valid_utf8(text) : std::string();
   if (repaired.empty() || repaired == text) {
     return std::nullopt;
   }
@@ -32,12 +32,12 @@ std::optional<json::value> parse_json(std::string_view text, json::storage_ptr s
   return error ? std::nullopt : std::optional(std::move(value));
 }
 
-const json::value* find(const json::object& object, std::string_view name) {
+const json::value* find_field(const json::object& object, std::string_view name) {
   return object.if_contains({name.data(), name.size()});
 }
 
 const json::value* find_path(const json::object& object, std::string_view path) {
-  if (const json::value* flat = find(object, path)) {
+  if (const json::value* flat = find_field(object, path)) {
     return flat;
   }
   const std::size_t dot = path.find('.');
@@ -49,22 +49,22 @@ const json::value* find_path(const json::object& object, std::string_view path) 
 }
 
 const json::object* find_object(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
+  const json::value* value = find_field(object, name);
   return value == nullptr ? nullptr : value->if_object();
 }
 
-const json::array* list_of(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
+const json::array* find_array(const json::object& object, std::string_view name) {
+  const json::value* value = find_field(object, name);
   return value == nullptr ? nullptr : value->if_array();
 }
 
-std::string_view text_of(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
+std::string_view get_string(const json::object& object, std::string_view name) {
+  const json::value* value = find_field(object, name);
   const json::string* text = value == nullptr ? nullptr : value->if_string();
   return text == nullptr ? std::string_view() : std::string_view(text->data(), text->size());
 }
 
-std::optional<std::uint64_t> number_of(const json::value* value) {
+std::optional<std::uint64_t> get_uint(const json::value* value) {
   if (value == nullptr) {
     return std::nullopt;
   }
@@ -82,16 +82,16 @@ std::optional<std::uint64_t> number_of(const json::value* value) {
   return std::nullopt;
 }
 
-std::optional<std::uint64_t> number_of(const json::object& object, std::string_view name) {
-  return number_of(find(object, name));
+std::optional<std::uint64_t> get_uint(const json::object& object, std::string_view name) {
+  return get_uint(find_field(object, name));
 }
 
-bool flag_of(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
+bool get_bool(const json::object& object, std::string_view name) {
+  const json::value* value = find_field(object, name);
   return value != nullptr && value->is_bool() && value->get_bool();
 }
 
-std::string scalar_text(const json::value* value) {
+std::string scalar_to_string(const json::value* value) {
   if (value == nullptr) {
     return {};
   }
@@ -101,13 +101,13 @@ std::string scalar_text(const json::value* value) {
   if (value->is_bool()) {
     return value->get_bool() ? "true" : "false";
   }
-  if (const std::optional<std::uint64_t> number = number_of(value)) {
+  if (const std::optional<std::uint64_t> number = get_uint(value)) {
     return std::to_string(*number);
   }
   return value->is_number() ? json::serialize(*value) : std::string();
 }
 
-json::value string_value(std::string_view text) { return json::string(valid_utf8(text)); }
+json::value string_value(std::string_view text) { return json::string(to_valid_utf8(text)); }
 
 json::value string_or_null(std::string_view text) {
   return text.empty() ? json::value() : string_value(text);

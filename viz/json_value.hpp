@@ -22,21 +22,21 @@ std::optional<boost::json::value> parse_json(std::string_view text,
                                              boost::json::storage_ptr storage);
 
 // Null when `name` is missing.
-const boost::json::value* find(const boost::json::object& object, std::string_view name);
+const boost::json::value* find_field(const boost::json::object& object, std::string_view name);
 // The first of "a.b" as an object in an object and as a key with a dot in it.
 const boost::json::value* find_path(const boost::json::object& object, std::string_view path);
 const boost::json::object* find_object(const boost::json::object& object, std::string_view name);
-const boost::json::array* list_of(const boost::json::object& object, std::string_view name);
+const boost::json::array* find_array(const boost::json::object& object, std::string_view name);
 
 // Empty when it is no string.
-std::string_view text_of(const boost::json::object& object, std::string_view name);
+std::string_view get_string(const boost::json::object& object, std::string_view name);
 // Nothing when it is no whole number from 0.
-std::optional<std::uint64_t> number_of(const boost::json::value* value);
-std::optional<std::uint64_t> number_of(const boost::json::object& object, std::string_view name);
-bool flag_of(const boost::json::object& object, std::string_view name);
+std::optional<std::uint64_t> get_uint(const boost::json::value* value);
+std::optional<std::uint64_t> get_uint(const boost::json::object& object, std::string_view name);
+bool get_bool(const boost::json::object& object, std::string_view name);
 
 // Strings as they are, numbers and booleans as text, anything else empty.
-std::string scalar_text(const boost::json::value* value);
+std::string scalar_to_string(const boost::json::value* value);
 
 // Boost.JSON serializes invalid UTF-8 unchanged, and a browser closes a WebSocket that delivers it.
 // Pass all text from logs and requests through these functions, which replace invalid bytes with

@@ -3,17 +3,17 @@
 #include <algorithm>
 #include <charconv>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz {
 
-bool Words::take(std::string_view words) {
-  if (!text_.starts_with(words)) {
+bool Scanner::consume(std::string_view prefix) {
+  if (!text_.starts_with(prefix)) {
     return false;
   }
-  text_.remove_prefix(words.size());
+  text_.remove_prefix(prefix.size());
   return true;
 }
 
-std::optional<std::uint64_t> Words::number() {
+std::optional<std::uint64_t> Scanner::consume_number() {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text_.data(), text_.data() + text_.size(), value);
   if (error != std::errc()) {
@@ -23,7 +23,7 @@ std::optional<std::uint64_t> Words::number() {
   return value;
 }
 
-std::string_view Words::hex() {
+std::string_view Scanner::consume_hex() {
   constexpr std::size_t digits_max = 16;
   const std::size_t end = std::min(text_.find_first_not_of("0123456789abcdef"), text_.size());
   if (end == 0 || end > digits_max) {
@@ -34,25 +34,28 @@ std::string_view Words::hex() {
   return id;
 }
 
-std::string_view Words::until(std::string_view end) {
-  const std::size_t at = text_.find(end);
-  if (at == std::string_view::npos) {
+std::string_view Scanner::consume_until(std::string_view delimiter) {
+  const std::size_t pos = text_.find(delimiter);
+  if (pos == std::string_view::npos) {
     return {};
   }
-  const std::string_view taken = text_.substr(0, at);
-  text_.remove_prefix(at + end.size());
-  return taken;
+  const std::string_view token = text_.substr(0, pos);
+  text_.remove_prefix(pos + delimiter.size());
+  return token;
 }
 
-std::string_view between(std::string_view text, std::string_view begin, std::string_view end) {
-  Words words(text);
-  return words.take(begin) || !words.until(begin).empty() ? words.until(end) : std::string_view();
+std::string_view text_between(std::string_view text, std::string_view begin, std::string_view end) {
+  Scanner scanner(text);
+  return scanner.consume(begin) || !scanner.consume_until(begin).empty()
+             ? scanner.consume_until(end)
+             : std::string_view();
 }
 
-std::uint64_t number_behind(std::string_view text, std::string_view label) {
-  const std::size_t at = text.find(label);
-  return at == std::string_view::npos ? 0
-                                      : Words(text.substr(at + label.size())).number().value_or(0);
+std::uint64_t number_after(std::string_view text, std::string_view label) {
+  const std::size_t pos = text.find(label);
+  return pos == std::string_view::npos
+             ? 0
+             : Scanner(text.substr(pos + label.size())).consume_number().value_or(0);
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz

@@ -20,7 +20,7 @@ std::optional<std::int64_t> parse_number(std::string_view text) {
   return value;
 }
 
-std::optional<std::int64_t> parse_count(std::string_view text) {
+std::optional<std::int64_t> parse_epoch_digits(std::string_view text) {
   const std::optional<std::int64_t> value = parse_number(text);
   if (!value) {
     return std::nullopt;
@@ -40,12 +40,12 @@ std::optional<std::int64_t> parse_count(std::string_view text) {
 }
 
 // Returns the number that the `count` characters at `at` form, or -1 unless all of them are digits.
-int digits_at(std::string_view text, std::size_t at, std::size_t count) {
-  if (at + count > text.size()) {
+int digits_at(std::string_view text, std::size_t pos, std::size_t count) {
+  if (pos + count > text.size()) {
     return -1;
   }
   int value = 0;
-  for (const char c : text.substr(at, count)) {
+  for (const char c : text.substr(pos, count)) {
     if (!is_digit(c)) {
       return -1;
     }
@@ -62,14 +62,14 @@ std::optional<std::chrono::minutes> consume_utc_offset(std::string_view& text) {
   if (!text.starts_with('+') && !text.starts_with('-')) {
     return std::nullopt;
   }
-  const std::size_t minutes_at = text.size() > 3 && text[3] == ':' ? 4 : 3;
+  const std::size_t minutes_pos = text.size() > 3 && text[3] == ':' ? 4 : 3;
   const int hours = digits_at(text, 1, 2);
-  const int minutes = text.size() == minutes_at ? 0 : digits_at(text, minutes_at, 2);
+  const int minutes = text.size() == minutes_pos ? 0 : digits_at(text, minutes_pos, 2);
   if (hours < 0 || hours > 23 || minutes < 0 || minutes > 59) {
     return std::nullopt;
   }
   const int sign = text.front() == '-' ? -1 : 1;
-  text.remove_prefix(std::min(minutes_at + 2, text.size()));
+  text.remove_prefix(std::min(minutes_pos + 2, text.size()));
   return std::chrono::minutes(sign * (hours * 60 + minutes));
 }
 
@@ -111,8 +111,8 @@ std::optional<TimeOfDay> consume_time_of_day(std::string_view& text) {
 }
 
 std::optional<DateTime> consume_date_time(std::string_view& text) {
-  constexpr std::size_t time_at = 11;
-  if (text.size() < time_at || (text[4] != '-' && text[4] != '/') || text[7] != text[4] ||
+  constexpr std::size_t time_pos = 11;
+  if (text.size() < time_pos || (text[4] != '-' && text[4] != '/') || text[7] != text[4] ||
       (text[10] != 'T' && text[10] != ' ')) {
     return std::nullopt;
   }
@@ -123,7 +123,7 @@ std::optional<DateTime> consume_date_time(std::string_view& text) {
     return std::nullopt;
   }
   const std::chrono::year_month_day date = std::chrono::year(year) / month / day;
-  std::string_view rest = text.substr(time_at);
+  std::string_view rest = text.substr(time_pos);
   const std::optional<TimeOfDay> time = consume_time_of_day(rest);
   if (!date.ok() || !time) {
     return std::nullopt;
@@ -138,7 +138,7 @@ std::optional<std::int64_t> parse_timestamp(std::string_view text) {
       return parse_rfc3339(text);
     }
   }
-  return parse_count(text);
+  return parse_epoch_digits(text);
 }
 
 }  // namespace graftd::viz

@@ -12,27 +12,27 @@
 #include <thread>
 #include <utility>
 
-namespace graftd {
+namespace graftd::bench {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
 // So many deletes share a write to the disk.
 constexpr std::size_t threads_max = 64;
-constexpr Duration pause_after_refusal = std::chrono::milliseconds(50);
+constexpr Duration delete_retry_delay = std::chrono::milliseconds(50);
 
-class Removal {
+class KeyDeleter {
  public:
-  Removal(std::vector<std::uint64_t> keys,
-          const BenchOptions& options,
-          const BenchWorld& world,
-          Duration longest)
-      : keys_(std::move(keys)), options_(options), world_(world), end_(Clock::now() + longest) {}
+  KeyDeleter(std::vector<std::uint64_t> keys,
+             const Options& options,
+             const Env& env,
+             Duration timeout)
+      : keys_(std::move(keys)), options_(options), env_(env), deadline_(Clock::now() + timeout) {}
 
   std::size_t run() {
     std::vector<std::thread> threads(std::min(threads_max, keys_.size()));
     for (std::size_t i = 0; i < threads.size(); ++i) {
-      threads[i] = std::thread([this, i] { work(i); });
+      threads[i] = std::thread([this, i] { run_worker(i); });
     }
     for (std::thread& thread : threads) {
       thread.join();
@@ -43,67 +43,72 @@ class Removal {
  private:
   struct Task {
     std::uint64_t key = 0;
-    std::uint64_t operation = 0;  // as vizor knows it
+    std::uint64_t operation_id = 0;  // as vizor knows it
   };
 
-  void work(std::size_t target) {
-    HttpConnection connection = connection_to(target);
-    while (const std::optional<Task> task = take()) {
-      const auto answer = connection.call(bench_removal(options_.api, task->key), world_.timeout);
-      const bool of_node = answer && (options_.api == BenchApi::etcd || is_of_node(*answer));
-      const bool removed = of_node && answer->status == 200;
-      const bool never =
-          answer ? surely_without_effect(answer->status, of_node) : !answer.error().maybe_handled;
-      finish(*task, removed, never);
-      if (!removed) {
-        connection = connection_to(++target);
-        std::this_thread::sleep_for(pause_after_refusal);
+  void run_worker(std::size_t target) {
+    http::Client connection = make_client(target);
+    while (const std::optional<Task> task = next_task()) {
+      const auto response =
+          connection.call(make_delete_request(options_.api, task->key), env_.timeout);
+      const bool from_node =
+          response && (options_.api == Api::etcd || http::is_from_node(*response));
+      const bool deleted = from_node && response->status == 200;
+      const bool had_no_effect = response ? cli::is_definite_failure(response->status, from_node)
+                                          : !response.error().maybe_handled;
+      finish_task(*task, deleted, had_no_effect);
+      if (!deleted) {
+        connection = make_client(++target);
+        std::this_thread::sleep_for(delete_retry_delay);
       }
     }
   }
 
-  HttpConnection connection_to(std::size_t target) const {
-    const BenchTarget& it = world_.targets[target % world_.targets.size()];
-    return connection_to_node({it.name, it.address.port()}, world_.timeout);
+  http::Client make_client(std::size_t target) const {
+    const Target& server = env_.targets[target % env_.targets.size()];
+    return cli::make_node_client({server.server_name, server.address.port()}, env_.timeout);
   }
 
-  std::optional<Task> take() {
+  std::optional<Task> next_task() {
     const std::scoped_lock lock(mutex_);
-    if (keys_.empty() || Clock::now() >= end_) {
+    if (keys_.empty() || Clock::now() >= deadline_) {
       return std::nullopt;
     }
     Task task{.key = keys_.back()};
     keys_.pop_back();
-    if (world_.events != nullptr) {
-      task.operation = world_.events->called("del", bench_key(task.key), std::nullopt);
+    if (env_.reporter != nullptr) {
+      task.operation_id = env_.reporter->emit_invoke("del", key_name(task.key), std::nullopt);
     }
     return task;
   }
 
-  void finish(const Task& task, bool removed, bool never) {
+  void finish_task(const Task& task, bool deleted, bool had_no_effect) {
     const std::scoped_lock lock(mutex_);
-    if (!removed) {
+    if (!deleted) {
       keys_.push_back(task.key);
     }
-    if (world_.events != nullptr) {
-      world_.events->returned(task.operation, removed ? "ok" : never ? "refused" : "unknown");
+    if (env_.reporter != nullptr) {
+      env_.reporter->emit_return(task.operation_id,
+                                 deleted         ? "ok"
+                                 : had_no_effect ? "refused"
+                                                 : "unknown");
     }
   }
 
   std::mutex mutex_;
   std::vector<std::uint64_t> keys_;  // still to be deleted
-  const BenchOptions& options_;
-  const BenchWorld& world_;
-  Clock::time_point end_;
+  const Options& options_;
+  const Env& env_;
+  Clock::time_point deadline_;
 };
 
 }  // namespace
 
-std::size_t remove_bench_keys(std::vector<std::uint64_t> keys,
-                              const BenchOptions& options,
-                              const BenchWorld& world,
-                              Duration longest) {
-  return Removal(std::move(keys), options, world, longest).run();
+std::size_t delete_keys(std::vector<std::uint64_t> keys,
+                        const Options& options,
+                        const Env& env,
+                        Duration timeout) {
+  return KeyDeleter(std::move(keys), options, env, timeout).run();
 }
 
-}  // namespace graftd
+}  // namespace graftd::bench

@@ -4,50 +4,52 @@
 
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/read.hpp>
+#include <fmt/core.h>
 
 #include <stdexcept>
 #include <utility>
 
-namespace graftd {
+namespace graftd::bench {
 namespace {
 
 namespace beast_http = boost::beast::http;
 using boost::asio::ip::tcp;
 using boost::system::error_code;
 
-constexpr std::uint64_t answer_bytes_max = 8 << 20;
+constexpr std::uint64_t response_bytes_max = 8 << 20;
 
 }  // namespace
 
-std::vector<BenchTarget> resolve_targets(const std::vector<HostPort>& endpoints) {
+std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints) {
   boost::asio::io_context io;
   tcp::resolver resolver(io);
-  std::vector<BenchTarget> targets;
+  std::vector<Target> targets;
   for (const HostPort& endpoint : endpoints) {
-    error_code failure;
-    const auto found = resolver.resolve(endpoint.host, std::to_string(endpoint.port), failure);
-    if (failure || found.empty()) {
-      throw std::runtime_error("bench: " + to_string(endpoint) + ": " + failure.message());
+    error_code ec;
+    const auto found = resolver.resolve(endpoint.host, std::to_string(endpoint.port), ec);
+    if (ec || found.empty()) {
+      throw std::runtime_error(fmt::format("bench: {}: {}", to_string(endpoint), ec.message()));
     }
-    targets.push_back(
-        {.address = found.begin()->endpoint(), .host = to_string(endpoint), .name = endpoint.host});
+    targets.push_back({.address = found.begin()->endpoint(),
+                       .host_header = to_string(endpoint),
+                       .server_name = endpoint.host});
   }
   return targets;
 }
 
-BenchConnection::BenchConnection(boost::asio::io_context& loop,
-                                 const std::vector<BenchTarget>& targets,
-                                 std::size_t first_target,
-                                 Duration timeout,
-                                 Done done)
+Connection::Connection(boost::asio::io_context& loop,
+                       const std::vector<Target>& targets,
+                       std::size_t first_target,
+                       Duration timeout,
+                       CompletionHandler on_complete)
     : targets_(targets),
-      target_(first_target % targets.size()),
+      target_index_(first_target % targets.size()),
       timeout_(timeout),
-      done_(std::move(done)),
-      certificates_(own_credentials().certificates),
-      socket_(HttpSocket::Plain(loop)) {}
+      on_complete_(std::move(on_complete)),
+      certificates_(cli::process_credentials().certificates),
+      socket_(http::Socket::TcpSocket(loop)) {}
 
-void BenchConnection::send() {
+void Connection::send() {
   deadline_ = std::chrono::steady_clock::now() + timeout_;
   if (connected_) {
     write();
@@ -56,34 +58,37 @@ void BenchConnection::send() {
   }
 }
 
-void BenchConnection::check_deadline(std::chrono::steady_clock::time_point now) {
+void Connection::check_deadline(std::chrono::steady_clock::time_point now) {
   if (now >= deadline_) {
-    late_ = true;
+    timed_out_ = true;
     error_code ignored;
     socket_.close(ignored);
   }
 }
 
-void BenchConnection::connect() {
-  socket_.next_layer().async_connect(targets_[target_].address, [this](const error_code& ec) {
+void Connection::connect() {
+  socket_.next_layer().async_connect(targets_[target_index_].address, [this](const error_code& ec) {
     if (ec) {
       return fail(ec, "refused");
     }
     connected_ = true;
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
-    certificates_ ? shake_hands() : write();
+    certificates_ ? handshake() : write();
   });
 }
 
-void BenchConnection::shake_hands() {
-  socket_.shake_hands(
-      certificates_, TlsRole::client, targets_[target_].name, [this](const Handshake& it) {
-        it.end == Handshake::End::secured ? write() : fail({}, "refused");
+void Connection::handshake() {
+  socket_.async_handshake(
+      certificates_,
+      tls::Role::client,
+      targets_[target_index_].server_name,
+      [this](const tls::HandshakeResult& result) {
+        result.status == tls::HandshakeResult::Status::established ? write() : fail({}, "refused");
       });
 }
 
-void BenchConnection::write() {
+void Connection::write() {
   boost::asio::async_write(
       socket_, boost::asio::buffer(request_), [this](const error_code& ec, std::size_t) {
         if (ec) {
@@ -93,39 +98,39 @@ void BenchConnection::write() {
       });
 }
 
-void BenchConnection::read() {
+void Connection::read() {
   parser_.emplace();
-  parser_->body_limit(answer_bytes_max);
+  parser_->body_limit(response_bytes_max);
   beast_http::async_read(socket_, buffer_, *parser_, [this](const error_code& ec, std::size_t) {
     if (ec) {
       return fail(ec, "broken");
     }
-    take_answer();
+    on_response();
   });
 }
 
-void BenchConnection::take_answer() {
+void Connection::on_response() {
   deadline_ = std::chrono::steady_clock::time_point::max();
-  if (std::exchange(late_, false) || !parser_->get().keep_alive()) {
+  if (std::exchange(timed_out_, false) || !parser_->get().keep_alive()) {
     error_code ignored;
     socket_.close(ignored);
     connected_ = false;
   }
-  done_("");
+  on_complete_("");
 }
 
-void BenchConnection::fail(const error_code& why, std::string_view failure) {
+void Connection::fail(const error_code& ec, std::string_view error_class) {
   error_code ignored;
   socket_.close(ignored);
   buffer_.clear();
   connected_ = false;
   deadline_ = std::chrono::steady_clock::time_point::max();
-  target_ = (target_ + 1) % targets_.size();
-  const bool late = std::exchange(late_, false);
-  if (why == boost::asio::error::operation_aborted && !late) {
+  target_index_ = (target_index_ + 1) % targets_.size();
+  const bool timed_out = std::exchange(timed_out_, false);
+  if (ec == boost::asio::error::operation_aborted && !timed_out) {
     return;  // the run is over
   }
-  done_(late ? "timed out" : failure);
+  on_complete_(timed_out ? "timed out" : error_class);
 }
 
-}  // namespace graftd
+}  // namespace graftd::bench

@@ -3,53 +3,55 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 
+#include <fmt/core.h>
+
 #include <string_view>
 
-namespace graftd {
+namespace graftd::bench {
 namespace {
 
 constexpr std::int64_t connections_max = 4096;
 constexpr std::int64_t rate_max = 1'000'000;
 constexpr std::int64_t keys_max = 1'000'000'000;
 constexpr std::int64_t value_bytes_max = 1 << 20;
-constexpr Duration length_max = std::chrono::hours(24 * 7);
+constexpr Duration duration_max = std::chrono::hours(24 * 7);
 
 // Returns a converter for durations from `min` to a week.
-auto duration_from(Duration min) {
+auto duration_parser(Duration min) {
   return [min](const std::string& flag, const std::string& text) {
-    const Duration duration = parse_duration(flag, text);
-    if (duration < min || duration > length_max) {
-      throw BadUsage(flag + ": " + text + " is not between " + to_string(min) + " and a week");
+    const Duration duration = cli::parse_duration_flag(flag, text);
+    if (duration < min || duration > duration_max) {
+      throw cli::UsageError(fmt::format(
+          "{}: {} is not between {} and a week", flag, text, cli::format_duration(min)));
     }
     return duration;
   };
 }
 
-KeyChoice parse_distribution(const std::string& flag, const std::string& text) {
-  return parse_choice<KeyChoice>(flag,
-                                 text,
-                                 {{"uniform", KeyChoice::uniform},
-                                  {"zipf", KeyChoice::zipf},
-                                  {"sequential", KeyChoice::sequential}});
+KeyDistribution parse_distribution(const std::string& flag, const std::string& text) {
+  return cli::parse_choice<KeyDistribution>(flag,
+                                            text,
+                                            {{"uniform", KeyDistribution::uniform},
+                                             {"zipf", KeyDistribution::zipf},
+                                             {"sequential", KeyDistribution::sequential}});
 }
 
-BenchApi parse_api(const std::string& flag, const std::string& text) {
-  return parse_choice<BenchApi>(
-      flag, text, {{"graftd", BenchApi::graftd}, {"etcd", BenchApi::etcd}});
+Api parse_api(const std::string& flag, const std::string& text) {
+  return cli::parse_choice<Api>(flag, text, {{"graftd", Api::graftd}, {"etcd", Api::etcd}});
 }
 
 }  // namespace
 
-void declare_duration_flag(CliCommand& command, BenchOptions& options) {
+void declare_duration_flag(cli::Command& command, Options& options) {
   command
       .option("duration",
-              options.length,
+              options.duration,
               "how long to measure (default 10s)",
-              duration_from(std::chrono::milliseconds(1)))
+              duration_parser(std::chrono::milliseconds(1)))
       ->type_name("TIME");
 }
 
-void declare_bench_flags(CliCommand& command, BenchOptions& options) {
+void declare_flags(cli::Command& command, Options& options) {
   command.option("connections",
                  options.connections,
                  "total number of connections (default 16)",
@@ -66,13 +68,13 @@ void declare_bench_flags(CliCommand& command, BenchOptions& options) {
       .option("warm-up",
               options.warm_up,
               "warm-up time before measurement starts (default 1s)",
-              duration_from(Duration(0)))
+              duration_parser(Duration(0)))
       ->type_name("TIME");
   command.option("count", options.count, "stop after N requests; skips the warm-up");
   command.option("keys", options.keys, "number of distinct keys (default 10000)", 1, keys_max);
   command
       .option("distribution",
-              options.choice,
+              options.distribution,
               "key distribution: uniform, zipf or sequential",
               parse_distribution)
       ->type_name("uniform|zipf|sequential");
@@ -81,10 +83,10 @@ void declare_bench_flags(CliCommand& command, BenchOptions& options) {
   command.option(
       "reads", options.reads_percent, "percentage of requests that are reads (default 0)", 0, 100);
   command.flag("sessions", options.sessions, "use one client session per connection");
-  command.flag("keep", options.keep, "do not delete the written keys afterward");
+  command.flag("keep", options.keep_keys, "do not delete the written keys afterward");
   command.option("api", options.api, "API to benchmark: graftd or etcd (JSON gateway)", parse_api)
       ->type_name("graftd|etcd");
   command.option("seed", options.seed, "random seed for keys and values (default 1)");
 }
 
-}  // namespace graftd
+}  // namespace graftd::bench

@@ -5,56 +5,57 @@
 
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>
 #include <memory>
 
-namespace graftd {
+namespace graftd::bench {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 using boost::system::error_code;
 
-constexpr Duration pause_after_error = std::chrono::milliseconds(5);
+constexpr Duration error_backoff = std::chrono::milliseconds(5);
 
 // A connection with the request that it has under way.
 struct Worker {
-  std::unique_ptr<BenchConnection> connection;
-  std::unique_ptr<boost::asio::steady_timer> pause;
+  std::unique_ptr<Connection> connection;
+  std::unique_ptr<boost::asio::steady_timer> backoff_timer;
   std::string session;
   std::uint64_t sequence = 0;
-  std::uint64_t operation = 0;  // as vizor knows the request; 0: not told
-  std::uint64_t key = 0;        // its number
-  Clock::time_point due;
-  bool reads = false;
+  std::uint64_t operation_id = 0;  // as vizor knows the request; 0: not told
+  std::uint64_t key = 0;           // its number
+  Clock::time_point scheduled_at;
+  bool is_read = false;
 };
 
-class BenchRun {
+class LoadGenerator {
  public:
-  BenchRun(const BenchOptions& options, const BenchWorld& world)
+  LoadGenerator(const Options& options, const Env& env)
       : options_(options),
-        world_(world),
-        requests_(options, world.local),
-        turn_(loop_),
-        pacer_(loop_),
-        ticker_(loop_),
-        watch_(loop_),
+        env_(env),
+        requests_(options, env.local),
+        loop_clock_(loop_),
+        rate_timer_(loop_),
+        progress_timer_(loop_),
+        deadline_timer_(loop_),
         signals_(loop_, SIGINT, SIGTERM) {}
 
-  BenchResult run() {
+  Result run() {
     begin_ = Clock::now();
     measured_from_ = options_.count > 0 ? begin_ : begin_ + options_.warm_up;
-    end_ = options_.count > 0 ? Clock::time_point::max() : measured_from_ + options_.length;
+    end_ = options_.count > 0 ? Clock::time_point::max() : measured_from_ + options_.duration;
     last_success_ = measured_from_;
     signals_.async_wait([this](const error_code& ec, int) {
       if (!ec) {
         end_ = std::min(end_, Clock::now());
-        pacer_.cancel();
+        rate_timer_.cancel();
       }
     });
-    tick_at(begin_ + std::chrono::seconds(1));
-    watch_deadlines();
+    schedule_progress(begin_ + std::chrono::seconds(1));
+    schedule_deadline_check();
     make_workers();
     loop_.run();
     finish();
@@ -66,17 +67,17 @@ class BenchRun {
     workers_.resize(options_.connections);
     for (std::size_t i = 0; i < workers_.size(); ++i) {
       Worker& worker = workers_[i];
-      worker.connection = std::make_unique<BenchConnection>(
-          loop_, world_.targets, i, world_.timeout, [this, &worker](std::string_view failure) {
-            take(worker, failure);
+      worker.connection = std::make_unique<Connection>(
+          loop_, env_.targets, i, env_.timeout, [this, &worker](std::string_view transport_error) {
+            on_complete(worker, transport_error);
           });
-      worker.pause = std::make_unique<boost::asio::steady_timer>(loop_);
+      worker.backoff_timer = std::make_unique<boost::asio::steady_timer>(loop_);
       if (options_.sessions) {
-        worker.session = world_.session + "-" + std::to_string(i);
+        worker.session = fmt::format("{}-{}", env_.session_prefix, i);
       }
     }
     for (Worker& worker : workers_) {
-      next(worker);
+      schedule_next(worker);
     }
   }
 
@@ -84,218 +85,223 @@ class BenchRun {
     return now >= end_ || (options_.count > 0 && sent_ >= options_.count);
   }
 
-  Clock::time_point due_of(std::uint64_t request) const {
+  Clock::time_point scheduled_time(std::uint64_t request) const {
     return begin_ + std::chrono::nanoseconds(request * 1'000'000'000 / options_.rate);
   }
 
-  void next(Worker& worker) {
+  void schedule_next(Worker& worker) {
     const Clock::time_point now = Clock::now();
     if (all_sent(now)) {
-      ++resting_;
-      if (resting_ == workers_.size()) {
-        over();
+      ++finished_workers_;
+      if (finished_workers_ == workers_.size()) {
+        cancel_timers();
       }
       return;
     }
     if (options_.rate == 0) {
       return send(worker, now);
     }
-    if (const Clock::time_point due = due_of(sent_); due <= now) {
-      return send(worker, due);
+    if (const Clock::time_point scheduled_at = scheduled_time(sent_); scheduled_at <= now) {
+      return send(worker, scheduled_at);
     }
-    free_.push_back(&worker);
-    if (free_.size() == 1) {
-      wait_for_due();
+    idle_workers_.push_back(&worker);
+    if (idle_workers_.size() == 1) {
+      wait_for_next_slot();
     }
   }
 
-  void wait_for_due() {
-    pacer_.expires_at(std::min(due_of(sent_), end_));
-    pacer_.async_wait([this](const error_code&) {
-      while (!free_.empty() && (all_sent(Clock::now()) || due_of(sent_) <= Clock::now())) {
-        Worker& worker = *free_.back();
-        free_.pop_back();
-        next(worker);
+  void wait_for_next_slot() {
+    rate_timer_.expires_at(std::min(scheduled_time(sent_), end_));
+    rate_timer_.async_wait([this](const error_code&) {
+      while (!idle_workers_.empty() &&
+             (all_sent(Clock::now()) || scheduled_time(sent_) <= Clock::now())) {
+        Worker& worker = *idle_workers_.back();
+        idle_workers_.pop_back();
+        schedule_next(worker);
       }
-      if (!free_.empty()) {
-        wait_for_due();
+      if (!idle_workers_.empty()) {
+        wait_for_next_slot();
       }
     });
   }
 
-  void send(Worker& worker, Clock::time_point due) {
+  void send(Worker& worker, Clock::time_point scheduled_at) {
     ++sent_;
-    worker.due = due;
-    worker.reads = requests_.write_next(worker.connection->request(),
-                                        worker.connection->host(),
-                                        worker.session,
-                                        worker.sequence + 1);
+    worker.scheduled_at = scheduled_at;
+    worker.is_read = requests_.encode_next(worker.connection->request(),
+                                           worker.connection->host(),
+                                           worker.session,
+                                           worker.sequence + 1);
     worker.key = requests_.key_number();
-    worker.sequence += worker.reads ? 0 : 1;
-    tell_call(worker);
+    worker.sequence += worker.is_read ? 0 : 1;
+    report_invoke(worker);
     worker.connection->send();
   }
 
-  void take(Worker& worker, std::string_view failure) {
-    const std::string error = failure.empty() ? error_in_answer(worker) : std::string(failure);
-    const bool never = !error.empty() && is_without_effect(worker, failure);
-    if (!worker.reads && !never) {
-      written_.resize(std::max(written_.size(), worker.key + 1));
-      written_[worker.key] = true;
+  void on_complete(Worker& worker, std::string_view transport_error) {
+    const std::string error =
+        transport_error.empty() ? response_error(worker) : std::string(transport_error);
+    const bool had_no_effect = !error.empty() && failed_without_effect(worker, transport_error);
+    if (!worker.is_read && !had_no_effect) {
+      written_keys_.resize(std::max(written_keys_.size(), worker.key + 1));
+      written_keys_[worker.key] = true;
     }
-    tell_return(worker, failure, error, never);
-    note(worker, error);
+    report_return(worker, transport_error, error, had_no_effect);
+    record_result(worker, error);
     if (error.empty()) {
-      return next(worker);
+      return schedule_next(worker);
     }
-    worker.pause->expires_after(pause_after_error);
-    worker.pause->async_wait([this, &worker](const error_code&) { next(worker); });
+    worker.backoff_timer->expires_after(error_backoff);
+    worker.backoff_timer->async_wait([this, &worker](const error_code&) { schedule_next(worker); });
   }
 
-  std::string error_in_answer(const Worker& worker) const {
-    const BenchConnection& connection = *worker.connection;
-    if (options_.api == BenchApi::graftd && !connection.is_of_node()) {
-      return std::to_string(connection.status()) + " from a server that is not graftd";
+  std::string response_error(const Worker& worker) const {
+    const Connection& connection = *worker.connection;
+    if (options_.api == Api::graftd && !connection.is_from_node()) {
+      return fmt::format("{} from a server that is not graftd", connection.status());
     }
-    return bench_error_class(options_.api, connection.status(), connection.body(), worker.reads);
+    return classify_error(options_.api, connection.status(), connection.body(), worker.is_read);
   }
 
-  static bool is_without_effect(const Worker& worker, std::string_view failure) {
-    const BenchConnection& connection = *worker.connection;
-    return failure.empty() ? surely_without_effect(connection.status(), connection.is_of_node())
-                           : failure == "refused";
+  static bool failed_without_effect(const Worker& worker, std::string_view transport_error) {
+    const Connection& connection = *worker.connection;
+    return transport_error.empty()
+               ? cli::is_definite_failure(connection.status(), connection.is_from_node())
+               : transport_error == "refused";
   }
 
-  void tell_call(Worker& worker) {
-    worker.operation = 0;
-    if (world_.events == nullptr || (worker.reads && world_.local)) {
+  void report_invoke(Worker& worker) {
+    worker.operation_id = 0;
+    if (env_.reporter == nullptr || (worker.is_read && env_.local)) {
       return;
     }
-    worker.operation = worker.reads
-                           ? world_.events->called("get", requests_.key(), std::nullopt)
-                           : world_.events->called("put", requests_.key(), requests_.value());
+    worker.operation_id =
+        worker.is_read ? env_.reporter->emit_invoke("get", requests_.key(), std::nullopt)
+                       : env_.reporter->emit_invoke("put", requests_.key(), requests_.value());
   }
 
-  void tell_return(const Worker& worker,
-                   std::string_view failure,
-                   const std::string& error,
-                   bool never) {
-    if (worker.operation == 0) {
+  void report_return(const Worker& worker,
+                     std::string_view transport_error,
+                     const std::string& error,
+                     bool had_no_effect) {
+    if (worker.operation_id == 0) {
       return;
     }
     constexpr unsigned not_found = 404;
-    const bool missing = failure.empty() && worker.connection->status() == not_found;
+    const bool missing = transport_error.empty() && worker.connection->status() == not_found;
     if (error.empty()) {
-      world_.events->returned(worker.operation,
-                              missing ? "missing" : "ok",
-                              worker.reads && !missing
-                                  ? std::optional<std::string_view>(worker.connection->body())
-                                  : std::nullopt);
+      env_.reporter->emit_return(worker.operation_id,
+                                 missing ? "missing" : "ok",
+                                 worker.is_read && !missing
+                                     ? std::optional<std::string_view>(worker.connection->body())
+                                     : std::nullopt);
       return;
     }
-    world_.events->returned(worker.operation, never ? "refused" : "unknown");
+    env_.reporter->emit_return(worker.operation_id, had_no_effect ? "refused" : "unknown");
   }
 
-  void note(const Worker& worker, const std::string& error) {
-    const Clock::time_point now = std::max(turn_.began(), worker.due);
-    result_.answered |= error.empty();
-    if (worker.due < measured_from_) {
+  void record_result(const Worker& worker, const std::string& error) {
+    const Clock::time_point now = std::max(loop_clock_.iteration_start(), worker.scheduled_at);
+    result_.any_succeeded |= error.empty();
+    if (worker.scheduled_at < measured_from_) {
       return;
     }
     if (!error.empty()) {
       ++result_.errors[error];
       return;
     }
-    const auto took = std::chrono::duration_cast<Duration>(now - worker.due);
-    (worker.reads ? result_.reads : result_.writes).add(took);
-    note_gap(now);
+    const auto latency = std::chrono::duration_cast<Duration>(now - worker.scheduled_at);
+    (worker.is_read ? result_.reads : result_.writes).add(latency);
+    update_longest_gap(now);
     last_success_ = now;
   }
 
-  void note_gap(Clock::time_point now) {
-    result_.gap = std::max(result_.gap, std::chrono::duration_cast<Duration>(now - last_success_));
+  void update_longest_gap(Clock::time_point now) {
+    result_.longest_gap =
+        std::max(result_.longest_gap, std::chrono::duration_cast<Duration>(now - last_success_));
   }
 
-  void tick_at(Clock::time_point at) {
-    ticker_.expires_at(at);
-    ticker_.async_wait([this, at](const error_code& ec) {
+  void schedule_progress(Clock::time_point at) {
+    progress_timer_.expires_at(at);
+    progress_timer_.async_wait([this, at](const error_code& ec) {
       // Its time may have come just before it was cancelled.
-      if (ec || resting_ == workers_.size()) {
+      if (ec || finished_workers_ == workers_.size()) {
         return;
       }
       const Clock::time_point now = Clock::now();
       result_.elapsed =
           std::chrono::duration_cast<Duration>(std::max(now, measured_from_) - measured_from_);
-      if (world_.progress) {
-        world_.progress(result_, now < measured_from_);
+      if (env_.on_progress) {
+        env_.on_progress(result_, now < measured_from_);
       }
-      tick_at(at + std::chrono::seconds(1));
+      schedule_progress(at + std::chrono::seconds(1));
     });
   }
 
-  void watch_deadlines() {
-    constexpr Duration often = std::chrono::milliseconds(50);
-    watch_.expires_after(std::min(world_.timeout / 10, often));
-    watch_.async_wait([this](const error_code& ec) {
-      if (ec || resting_ == workers_.size()) {
+  void schedule_deadline_check() {
+    constexpr Duration check_interval_max = std::chrono::milliseconds(50);
+    deadline_timer_.expires_after(std::min(env_.timeout / 10, check_interval_max));
+    deadline_timer_.async_wait([this](const error_code& ec) {
+      if (ec || finished_workers_ == workers_.size()) {
         return;
       }
       const Clock::time_point now = Clock::now();
       for (const Worker& worker : workers_) {
         worker.connection->check_deadline(now);
       }
-      watch_deadlines();
+      schedule_deadline_check();
     });
   }
 
-  void over() {
-    ticker_.cancel();
-    watch_.cancel();
+  void cancel_timers() {
+    progress_timer_.cancel();
+    deadline_timer_.cancel();
     signals_.cancel();
   }
 
   void finish() {
-    for (std::uint64_t key = 0; key < written_.size(); ++key) {
-      if (written_[key]) {
-        result_.written.push_back(key);
+    for (std::uint64_t key = 0; key < written_keys_.size(); ++key) {
+      if (written_keys_[key]) {
+        result_.written_keys.push_back(key);
       }
     }
     const Clock::time_point now = Clock::now();
     const Clock::time_point end = options_.count > 0 ? now : std::max(end_, last_success_);
-    note_gap(end);
+    update_longest_gap(end);
     result_.elapsed = std::chrono::duration_cast<Duration>(end - measured_from_);
     if (options_.rate > 0 && options_.count == 0) {
-      const auto length = std::chrono::duration_cast<std::chrono::nanoseconds>(end_ - begin_);
-      const auto due = static_cast<std::uint64_t>(length.count()) * options_.rate / 1'000'000'000;
-      result_.not_sent = due > sent_ ? due - sent_ : 0;
+      const auto elapsed = std::chrono::duration_cast<std::chrono::nanoseconds>(end_ - begin_);
+      const auto scheduled_count =
+          static_cast<std::uint64_t>(elapsed.count()) * options_.rate / 1'000'000'000;
+      result_.not_sent = scheduled_count > sent_ ? scheduled_count - sent_ : 0;
     }
   }
 
-  const BenchOptions& options_;
-  const BenchWorld& world_;
-  BenchRequests requests_;
+  const Options& options_;
+  const Env& env_;
+  RequestGenerator requests_;
   boost::asio::io_context loop_{1};
-  TurnClock turn_;
-  boost::asio::steady_timer pacer_;
-  boost::asio::steady_timer ticker_;
-  boost::asio::steady_timer watch_;
+  http::LoopClock loop_clock_;
+  boost::asio::steady_timer rate_timer_;
+  boost::asio::steady_timer progress_timer_;
+  boost::asio::steady_timer deadline_timer_;
   boost::asio::signal_set signals_;
   std::vector<Worker> workers_;
-  std::vector<Worker*> free_;  // with a rate: wait for the next request to be due
-  std::size_t resting_ = 0;    // have nothing more to do
+  std::vector<Worker*> idle_workers_;  // with a rate: wait for the next request to be due
+  std::size_t finished_workers_ = 0;   // have nothing more to do
   std::uint64_t sent_ = 0;
   Clock::time_point begin_;
   Clock::time_point measured_from_;
   Clock::time_point end_;
   Clock::time_point last_success_;
-  std::vector<bool> written_;  // by the numbers of keys
-  BenchResult result_;
+  std::vector<bool> written_keys_;  // by the numbers of keys
+  Result result_;
 };
 
 }  // namespace
 
-BenchResult run_bench(const BenchOptions& options, const BenchWorld& world) {
-  return BenchRun(options, world).run();
+Result run_benchmark(const Options& options, const Env& env) {
+  return LoadGenerator(options, env).run();
 }
 
-}  // namespace graftd
+}  // namespace graftd::bench

@@ -4,6 +4,7 @@
 #include "cmd/subcommands.hpp"
 
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -15,224 +16,243 @@
 
 // `graftd cert`: the folders that -certs takes.
 
-namespace graftd {
+namespace graftd::cert {
 namespace {
 
-using Words = std::vector<std::string>;
+using Arguments = std::vector<std::string>;
 
 constexpr int days_default = 365;
 constexpr int days_max = 3650;
 constexpr std::size_t name_bytes_max = 64;
 
-struct Wish {
+struct Options {
   std::string command;
   std::string directory;
-  Words operands{};
-  Words clients{};
-  Words servers{};
-  std::optional<std::string> authority{};
+  Arguments operands{};
+  Arguments clients{};
+  Arguments servers{};
+  std::optional<std::string> ca_rotation_step{};
   int days = days_default;
   bool json = false;
 };
 
 int parse_days(const std::string& flag, const std::string& text) {
   int days = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), days);
-  if (read.ec != std::errc() || *read.ptr != '\0' || days < 1 || days > days_max) {
-    throw BadUsage(flag + ": \"" + text + "\" is not a whole number from 1 to 3650");
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), days);
+  if (parsed.ec != std::errc() || *parsed.ptr != '\0' || days < 1 || days > days_max) {
+    throw cli::UsageError(
+        fmt::format("{}: \"{}\" is not a whole number from 1 to 3650", flag, text));
   }
   return days;
 }
 
 // It is that of a folder, too.
-void check_name(const std::string& name) {
-  const auto belongs = [](unsigned char c) {
+void validate_name(const std::string& name) {
+  const auto is_allowed_char = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == '@';
   };
   if (name.empty() || name.size() > name_bytes_max || name.starts_with('.') ||
-      !std::ranges::all_of(name, belongs)) {
-    throw BadUsage(
-        "\"" + name +
-        "\" is not a valid name; use up to 64 letters, digits, dots, dashes and underscores");
+      !std::ranges::all_of(name, is_allowed_char)) {
+    throw cli::UsageError(fmt::format(
+        "\"{}\" is not a valid name; use up to 64 letters, digits, dots, dashes and underscores",
+        name));
   }
-  if (name == folder_of_anybody || name.ends_with(".crt") || name.ends_with(".key")) {
-    throw BadUsage("the name " + name + " is reserved; choose another");
+  if (name == token_client_directory || name.ends_with(".crt") || name.ends_with(".key")) {
+    throw cli::UsageError(fmt::format("the name {} is reserved; choose another", name));
   }
 }
 
 // "node0=10.0.0.1,node0.example"
-Holder server_of(const std::string& word, Holder::Kind kind) {
-  const std::size_t equals = std::min(word.find('='), word.size());
-  Holder holder{.name = word.substr(0, equals), .kind = kind};
-  check_name(holder.name);
-  std::istringstream hosts((equals < word.size() ? word.substr(equals + 1) + "," : "") +
-                           holder.name + ",localhost,127.0.0.1,::1");
+tls::Subject parse_server_subject(const std::string& argument, tls::Subject::Kind kind) {
+  const std::size_t equals = std::min(argument.find('='), argument.size());
+  tls::Subject subject{.name = argument.substr(0, equals), .kind = kind};
+  validate_name(subject.name);
+  std::istringstream hosts(
+      fmt::format("{}{},localhost,127.0.0.1,::1",
+                  equals < argument.size() ? argument.substr(equals + 1) + "," : "",
+                  subject.name));
   for (std::string host; std::getline(hosts, host, ',');) {
-    if (!is_certifiable_host(host)) {
-      throw BadUsage(word + ": \"" + host +
-                     "\" is not a valid host name or IP address; omit ports and brackets: "
-                     "node0=10.0.0.1,node0.example");
+    if (!tls::is_valid_san(host)) {
+      throw cli::UsageError(
+          fmt::format("{}: \"{}\" is not a valid host name or IP address; omit ports and brackets: "
+                      "node0=10.0.0.1,node0.example",
+                      argument,
+                      host));
     }
-    if (std::ranges::count(holder.hosts, host) == 0) {
-      holder.hosts.push_back(host);
+    if (std::ranges::count(subject.hosts, host) == 0) {
+      subject.hosts.push_back(host);
     }
   }
-  return holder;
+  return subject;
 }
 
-std::vector<Holder> holders_of(const Wish& wish) {
-  std::vector<Holder> holders;
-  for (const std::string& word : wish.operands) {
-    holders.push_back(server_of(word, Holder::Kind::member));
+std::vector<tls::Subject> parse_subjects(const Options& options) {
+  std::vector<tls::Subject> subjects;
+  for (const std::string& argument : options.operands) {
+    subjects.push_back(parse_server_subject(argument, tls::Subject::Kind::member));
   }
-  for (const std::string& word : wish.servers) {
-    holders.push_back(server_of(word, Holder::Kind::server));
+  for (const std::string& argument : options.servers) {
+    subjects.push_back(parse_server_subject(argument, tls::Subject::Kind::server));
   }
-  for (const std::string& name : wish.clients) {
-    check_name(name);
-    holders.push_back({.name = name});
+  for (const std::string& name : options.clients) {
+    validate_name(name);
+    subjects.push_back({.name = name});
   }
   std::set<std::string> names;
-  for (const Holder& holder : holders) {
-    if (!names.insert(holder.name).second) {
-      throw BadUsage(holder.name + " is listed twice");
+  for (const tls::Subject& subject : subjects) {
+    if (!names.insert(subject.name).second) {
+      throw cli::UsageError(subject.name + " is listed twice");
     }
   }
-  if (holders.empty()) {
-    throw BadUsage("list at least one node, server or client: cert new " + wish.directory +
-                   " node0=10.0.0.1 -client admin");
+  if (subjects.empty()) {
+    throw cli::UsageError(fmt::format(
+        "list at least one node, server or client: cert new {} node0=10.0.0.1 -client admin",
+        options.directory));
   }
-  return holders;
+  return subjects;
 }
 
 // These return what is to be done next.
-std::string change_authority(const Wish& wish, const CertificateFolders& folders) {
-  const std::string& step = *wish.authority;
-  const std::string copy =
+std::string rotate_ca(const Options& options, const CertificateDirectory& directory) {
+  const std::string& step = *options.ca_rotation_step;
+  const std::string copy_hint =
       "Copy all directories to their machines. Once every node has logged that it reloaded them";
-  const std::string again = ":\n  graftd cert renew " + wish.directory + " -authority ";
-  if (!wish.operands.empty()) {
-    throw BadUsage("-authority applies to all certificates; remove " + wish.operands.front());
+  const std::string next_step_hint =
+      fmt::format(":\n  graftd cert renew {} -authority ", options.directory);
+  if (!options.operands.empty()) {
+    throw cli::UsageError("-authority applies to all certificates; remove " +
+                          options.operands.front());
   }
   if (step == "trust") {
-    folders.trust_next_authority();
-    return copy + again + "switch\n";
+    directory.trust_next_ca();
+    return fmt::format("{}{}switch\n", copy_hint, next_step_hint);
   }
   if (step == "switch") {
-    folders.switch_authority(wish.days);
-    return copy + again + "retire\n";
+    directory.switch_ca(options.days);
+    return fmt::format("{}{}retire\n", copy_hint, next_step_hint);
   }
   if (step != "retire") {
-    throw BadUsage("-authority: \"" + step + "\" is not one of trust, switch, retire");
+    throw cli::UsageError(
+        fmt::format("-authority: \"{}\" is not one of trust, switch, retire", step));
   }
-  folders.retire_other_authorities();
-  return copy + ", certificates from the old CA are rejected.\n";
+  directory.retire_old_cas();
+  return copy_hint + ", certificates from the old CA are rejected.\n";
 }
 
-std::string carry_out(const Wish& wish, const CertificateFolders& folders) {
-  if (wish.command == "show") {
+std::string execute(const Options& options, const CertificateDirectory& directory) {
+  if (options.command == "show") {
     return "";
   }
-  if (wish.command == "new") {
-    const std::vector<Holder> holders = holders_of(wish);
-    const std::filesystem::path top = wish.directory;
-    folders.add(holders, wish.days);
-    return "Give each node or client only its own directory: -certs " +
-           (top / holders.front().name).string() +
-           ". Clients that use a token need only the CA certificate, in " +
-           (top / folder_of_anybody).string() + ".\nKeep " + (top / "ca.key").string() +
-           " off the nodes: it can be used to impersonate any member or user.\n";
+  if (options.command == "new") {
+    const std::vector<tls::Subject> subjects = parse_subjects(options);
+    const std::filesystem::path root = options.directory;
+    directory.add(subjects, options.days);
+    return fmt::format(
+        "Give each node or client only its own directory: -certs {}. Clients that use a token need "
+        "only the CA certificate, in {}.\nKeep {} off the nodes: it can be used to impersonate any "
+        "member or user.\n",
+        (root / subjects.front().name).string(),
+        (root / token_client_directory).string(),
+        (root / "ca.key").string());
   }
-  if (wish.authority) {
-    return change_authority(wish, folders);
+  if (options.ca_rotation_step) {
+    return rotate_ca(options, directory);
   }
-  std::ranges::for_each(wish.operands, check_name);
-  folders.renew(wish.operands, wish.days);
+  std::ranges::for_each(options.operands, validate_name);
+  directory.renew(options.operands, options.days);
   return "Copy the directories to their machines; running processes reload them within a second.\n";
 }
 
-void print(const std::vector<CertificateFacts>& all, bool as_json) {
+void print_certificates(const std::vector<tls::CertificateInfo>& certificates, bool as_json) {
   constexpr std::array kinds = {"authority", "member", "server", "client"};
-  std::vector<Row> rows = {{"NAME", "KIND", "EXPIRES", "ISSUER", "HOSTS"}};
-  for (const auto& [holder, issuer, end] : all) {
-    const std::string kind = kinds.at(static_cast<std::size_t>(holder.kind));
+  std::vector<cli::Row> rows = {{"NAME", "KIND", "EXPIRES", "ISSUER", "HOSTS"}};
+  for (const auto& [subject, issuer, not_after] : certificates) {
+    const std::string kind = kinds.at(static_cast<std::size_t>(subject.kind));
     std::string hosts;
-    for (const std::string& host : holder.hosts) {
+    for (const std::string& host : subject.hosts) {
       hosts += (hosts.empty() ? "" : ",") + host;
     }
-    rows.push_back({holder.name, kind, day_of(end), issuer, hosts.empty() ? "-" : hosts});
+    rows.push_back(
+        {subject.name, kind, tls::format_day(not_after), issuer, hosts.empty() ? "-" : hosts});
     if (as_json) {
       std::cout << boost::json::serialize(boost::json::object{
-                       {"name", holder.name},
+                       {"name", subject.name},
                        {"kind", kind},
-                       {"expires_at", day_of(end)},
+                       {"expires_at", tls::format_day(not_after)},
                        {"authority", issuer},
-                       {"hosts", boost::json::array(holder.hosts.begin(), holder.hosts.end())}})
+                       {"hosts", boost::json::array(subject.hosts.begin(), subject.hosts.end())}})
                 << "\n";
     }
   }
-  std::cout << (as_json ? "" : table(rows));
+  std::cout << (as_json ? "" : cli::format_table(rows));
 }
 
-bool warn_of_ends(const std::vector<CertificateFacts>& all) {
+bool warn_about_expiry(const std::vector<tls::CertificateInfo>& certificates) {
   bool has_warned = false;
-  for (const CertificateFacts& one : all) {
-    if (const std::string end = near_end(one.end, std::time(nullptr)); !end.empty()) {
-      std::cerr << "graftd cert: the certificate of " << one.holder.name << " " << end << "\n";
+  for (const tls::CertificateInfo& certificate : certificates) {
+    if (const std::string warning = tls::expiry_warning(certificate.not_after, std::time(nullptr));
+        !warning.empty()) {
+      std::cerr << "graftd cert: the certificate of " << certificate.subject.name << " " << warning
+                << "\n";
       has_warned = true;
     }
   }
   return has_warned;
 }
 
-int run_cert(Wish wish, const Invocation& call) {
-  const Words& words = call.operands;
-  wish.command = call.command.get_name();
-  if (words.empty() || words[0].empty() || (wish.command == "show" && words.size() > 1) ||
-      (wish.command == "new" && words[0].find('=') != std::string::npos)) {
-    throw BadUsage(wish.command + " expects " + call.command.spec().operands);
+int run_cert(Options options, const cli::Invocation& invocation) {
+  const Arguments& operands = invocation.operands;
+  options.command = invocation.command.get_name();
+  if (operands.empty() || operands[0].empty() ||
+      (options.command == "show" && operands.size() > 1) ||
+      (options.command == "new" && operands[0].find('=') != std::string::npos)) {
+    throw cli::UsageError(
+        fmt::format("{} expects {}", options.command, invocation.command.spec().operands));
   }
-  wish.directory = words[0];
-  wish.operands.assign(words.begin() + 1, words.end());
-  const CertificateFolders folders(wish.directory);
-  const std::string next = carry_out(wish, folders);
-  const std::vector<CertificateFacts> all = folders.list();
-  print(all, wish.json);
-  std::cout << (wish.json ? "" : next);
-  return warn_of_ends(all) && wish.command == "show" ? 1 : 0;
+  options.directory = operands[0];
+  options.operands.assign(operands.begin() + 1, operands.end());
+  const CertificateDirectory directory(options.directory);
+  const std::string next_steps = execute(options, directory);
+  const std::vector<tls::CertificateInfo> certificates = directory.list();
+  print_certificates(certificates, options.json);
+  std::cout << (options.json ? "" : next_steps);
+  return warn_about_expiry(certificates) && options.command == "show" ? 1 : 0;
 }
 
 }  // namespace
 
-void add_cert_command(CliCommand& graftd) {
+void add_cert_command(cli::Command& graftd) {
   const std::string example =
       "graftd cert new certs node0=10.0.0.1,node0.example node1=10.0.0.2 -client admin";
   // The flags have no variables, because the environment must not decide who gets a certificate.
-  CliCommand& cert = graftd.add_command(
+  cli::Command& cert = graftd.add_command(
       {.name = "cert",
        .operands = "COMMAND DIR ...",
        .summary = "create and renew TLS certificates for -certs",
        .examples = example + "\ngraftd node -id node0 -certs certs/node0 ~/node0",
-       .variable_prefix = ""});
-  Wish& wish = cert.make_state<Wish>();
+       .env_prefix = ""});
+  Options& options = cert.make_state<Options>();
   cert.require_subcommand(1);
-  cert.set_action([&wish](const Invocation& call) { return run_cert(wish, call); });
-  cert.flag("json", wish.json, "print the certificates as JSON, one object per line");
+  cert.set_action(
+      [&options](const cli::Invocation& invocation) { return run_cert(options, invocation); });
+  cert.flag("json", options.json, "print the certificates as JSON, one object per line");
 
-  CliCommand& create = cert.add_command(
+  cli::Command& create = cert.add_command(
       {.name = "new",
        .operands = "DIR [ID=HOST,...]...",
        .summary = "create a certificate directory for each node and client",
-       .text = "Also creates a certificate authority (CA), unless DIR has one. List as HOST "
-               "every name and IP address that clients use to reach the node; its ID and the "
-               "loopback addresses are always included. DIR/anybody is for clients that "
-               "authenticate with a token.",
+       .description =
+           "Also creates a certificate authority (CA), unless DIR has one. List as HOST "
+           "every name and IP address that clients use to reach the node; its ID and the "
+           "loopback addresses are always included. DIR/anybody is for clients that "
+           "authenticate with a token.",
        .examples = example});
-  create.option("client", wish.clients, "create a client certificate for this user (repeatable)")
+  create
+      .option("client", options.clients, "create a client certificate for this user (repeatable)")
       ->type_name("NAME");
   create
       .option("server",
-              wish.servers,
+              options.servers,
               "create a certificate for a server that is not a member, such as vizor (repeatable)")
       ->type_name("NAME=HOST,...");
 
@@ -240,29 +260,31 @@ void add_cert_command(CliCommand& graftd) {
       {.name = "show",
        .operands = "DIR",
        .summary = "list the certificates and their expiry dates",
-       .text = "DIR can also be the directory of one node or client. The exit code is 1 if a "
-               "certificate expires within 30 days.",
+       .description =
+           "DIR can also be the directory of one node or client. The exit code is 1 if a "
+           "certificate expires within 30 days.",
        .examples = "graftd cert show certs"});
 
-  CliCommand& renew = cert.add_command(
+  cli::Command& renew = cert.add_command(
       {.name = "renew",
        .operands = "DIR [NAME]...",
        .summary = "issue new keys and certificates for the given names, or for all",
-       .text = "The old certificates stay valid until they expire or their CA is retired. "
-               "Rotating the CA of a running cluster takes three steps (-authority); each must "
-               "reach all nodes and clients before the next.",
+       .description =
+           "The old certificates stay valid until they expire or their CA is retired. "
+           "Rotating the CA of a running cluster takes three steps (-authority); each must "
+           "reach all nodes and clients before the next.",
        .examples = "graftd cert renew certs\ngraftd cert renew certs -authority trust"});
   renew
       .option("authority",
-              wish.authority,
+              options.ca_rotation_step,
               "CA rotation step: trust (add a new CA), switch (issue certificates "
               "from it) or retire (remove the old CA)",
               [](const std::string&, const std::string& step) { return step; })
       ->type_name("trust|switch|retire");
-  for (CliCommand* command : {&create, &renew}) {
-    command->option("days", wish.days, "validity period in days (default 365)", parse_days)
+  for (cli::Command* command : {&create, &renew}) {
+    command->option("days", options.days, "validity period in days (default 365)", parse_days)
         ->type_name("N");
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::cert

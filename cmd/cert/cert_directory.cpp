@@ -2,6 +2,8 @@
 
 #include "net/tls/certificates.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
@@ -10,176 +12,181 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::cert {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int authority_days = 3650;
+constexpr int ca_validity_days = 3650;
 
-std::string text_of(const fs::path& file) {
-  std::optional<std::string> text = read_small_file(file);
+std::string read_file(const fs::path& file) {
+  std::optional<std::string> text = tls::read_small_file(file);
   if (!text) {
-    throw std::runtime_error("cannot read " + file.string() +
-                             "; use a directory created by `graftd cert new`");
+    throw std::runtime_error(
+        fmt::format("cannot read {}; use a directory created by `graftd cert new`", file.string()));
   }
   return *std::move(text);
 }
 
 // A file keeps its owner: root may renew what a service has to read.
-void replace(const fs::path& file, const std::string& text) {
+void replace_file(const fs::path& file, const std::string& text) {
   std::error_code error;
   fs::create_directories(file.parent_path(), error);
-  std::string beside = file.string() + "." + std::string(6, 'X');
-  const int out = error ? -1 : mkstemp(beside.data());
+  std::string temp_path = fmt::format("{}.{}", file.string(), std::string(6, 'X'));
+  const int descriptor = error ? -1 : mkstemp(temp_path.data());
 
-  struct stat old {};
+  struct stat old_info {};
 
-  const bool is_done = out >= 0 && fchmod(out, file.extension() == ".key" ? 0600 : 0644) == 0 &&
-                       (geteuid() != 0 || stat(file.c_str(), &old) != 0 ||
-                        fchown(out, old.st_uid, old.st_gid) == 0) &&
-                       write(out, text.data(), text.size()) == std::ssize(text) &&
-                       fsync(out) == 0 && rename(beside.c_str(), file.c_str()) == 0;
-  if (!is_done && !error) {
+  const bool succeeded = descriptor >= 0 &&
+                         fchmod(descriptor, file.extension() == ".key" ? 0600 : 0644) == 0 &&
+                         (geteuid() != 0 || stat(file.c_str(), &old_info) != 0 ||
+                          fchown(descriptor, old_info.st_uid, old_info.st_gid) == 0) &&
+                         write(descriptor, text.data(), text.size()) == std::ssize(text) &&
+                         fsync(descriptor) == 0 && rename(temp_path.c_str(), file.c_str()) == 0;
+  if (!succeeded && !error) {
     error.assign(errno, std::generic_category());
   }
-  if (out >= 0) {
-    close(out);
-    unlink(beside.c_str());
+  if (descriptor >= 0) {
+    close(descriptor);
+    unlink(temp_path.c_str());
   }
-  if (!is_done) {
+  if (!succeeded) {
     throw std::system_error(error, "cannot write " + file.string());
   }
 }
 
 }  // namespace
 
-void CertificateFolders::add(const std::vector<Holder>& holders, int days) const {
-  for (const Holder& holder : holders) {
-    if (fs::exists(top_ / holder.name / "tls.crt")) {
+void CertificateDirectory::add(const std::vector<tls::Subject>& subjects, int days) const {
+  for (const tls::Subject& subject : subjects) {
+    if (fs::exists(root_ / subject.name / "tls.crt")) {
       throw std::runtime_error(
-          (top_ / holder.name).string() +
+          (root_ / subject.name).string() +
           " already has a certificate, so nothing was written; renew it with `graftd cert renew`, "
           "or delete that directory first to change its addresses");
     }
   }
-  if (!fs::exists(top_ / "ca.crt") && !fs::exists(top_ / "ca.key")) {
-    const Issued made = make_authority(authority_days);
-    replace(top_ / "ca.key", made.key);
-    replace(top_ / "ca.crt", made.certificate);
+  if (!fs::exists(root_ / "ca.crt") && !fs::exists(root_ / "ca.key")) {
+    const tls::KeyPair new_ca = tls::create_ca(ca_validity_days);
+    replace_file(root_ / "ca.key", new_ca.key);
+    replace_file(root_ / "ca.crt", new_ca.certificate);
   }
-  const Issued authority = authority_of("ca.key");
-  const std::string trusted = text_of(top_ / "ca.crt");
-  replace(top_ / folder_of_anybody / "ca.crt", trusted);
-  for (const Holder& holder : holders) {
-    replace(top_ / holder.name / "ca.crt", trusted);
-    certify(holder.name, holder, authority, days);
+  const tls::KeyPair ca = load_ca("ca.key");
+  const std::string ca_bundle = read_file(root_ / "ca.crt");
+  replace_file(root_ / token_client_directory / "ca.crt", ca_bundle);
+  for (const tls::Subject& subject : subjects) {
+    replace_file(root_ / subject.name / "ca.crt", ca_bundle);
+    issue(subject.name, subject, ca, days);
   }
 }
 
-void CertificateFolders::renew(const std::vector<std::string>& wanted, int days) const {
-  const Issued authority = authority_of("ca.key");
-  std::vector<std::pair<std::string, Holder>> all;
-  for (const std::string& name : wanted.empty() ? names() : wanted) {
-    all.emplace_back(name, facts_of(name).holder);
+void CertificateDirectory::renew(const std::vector<std::string>& names, int days) const {
+  const tls::KeyPair ca = load_ca("ca.key");
+  std::vector<std::pair<std::string, tls::Subject>> subjects;
+  for (const std::string& name : names.empty() ? subject_names() : names) {
+    subjects.emplace_back(name, load_certificate(name).subject);
   }
-  for (const auto& [name, holder] : all) {
-    certify(name, holder, authority, days);
+  for (const auto& [name, subject] : subjects) {
+    issue(name, subject, ca, days);
   }
 }
 
 // It needs no ca.key: that may be what was lost.
-void CertificateFolders::trust_next_authority() const {
-  const std::string trusted = text_of(top_ / "ca.crt");
-  if (fs::exists(top_ / "tls.crt")) {
+void CertificateDirectory::trust_next_ca() const {
+  const std::string ca_bundle = read_file(root_ / "ca.crt");
+  if (fs::exists(root_ / "tls.crt")) {
     throw std::runtime_error(
-        top_.string() +
+        root_.string() +
         " is the directory of one node or client; use the top-level certificate directory");
   }
-  const std::optional<std::string> begun = read_small_file(top_ / "next.key");
-  if (begun && !certificate_of_key(trusted, *begun).empty()) {
-    return spread(trusted);
+  const std::optional<std::string> next_key = tls::read_small_file(root_ / "next.key");
+  if (next_key && !tls::find_certificate_for_key(ca_bundle, *next_key).empty()) {
+    return distribute_ca_bundle(ca_bundle);
   }
-  const Issued next = make_authority(authority_days);
-  replace(top_ / "next.key", next.key);
-  spread(trusted + (trusted.ends_with('\n') ? "" : "\n") + next.certificate);
+  const tls::KeyPair next_ca = tls::create_ca(ca_validity_days);
+  replace_file(root_ / "next.key", next_ca.key);
+  distribute_ca_bundle(ca_bundle + (ca_bundle.ends_with('\n') ? "" : "\n") + next_ca.certificate);
 }
 
-void CertificateFolders::switch_authority(int days) const {
-  if (!fs::exists(top_ / "next.key")) {
-    throw std::runtime_error("there is no new CA in " + top_.string() +
-                             "; the steps are -authority trust, switch and retire, in this order");
+void CertificateDirectory::switch_ca(int days) const {
+  if (!fs::exists(root_ / "next.key")) {
+    throw std::runtime_error(
+        fmt::format("there is no new CA in {}; the steps are -authority trust, switch and retire, "
+                    "in this order",
+                    root_.string()));
   }
-  const Issued next = authority_of("next.key");
-  for (const std::string& name : names()) {
-    certify(name, facts_of(name).holder, next, days);
+  const tls::KeyPair next_ca = load_ca("next.key");
+  for (const std::string& name : subject_names()) {
+    issue(name, load_certificate(name).subject, next_ca, days);
   }
-  fs::rename(top_ / "next.key", top_ / "ca.key");
+  fs::rename(root_ / "next.key", root_ / "ca.key");
 }
 
-void CertificateFolders::retire_other_authorities() const {
-  if (fs::exists(top_ / "next.key")) {
+void CertificateDirectory::retire_old_cas() const {
+  if (fs::exists(root_ / "next.key")) {
     throw std::runtime_error("the old CA is still in use; run -authority switch first");
   }
-  spread(authority_of("ca.key").certificate);
+  distribute_ca_bundle(load_ca("ca.key").certificate);
 }
 
-std::vector<CertificateFacts> CertificateFolders::list() const {
-  std::vector<CertificateFacts> all = read_certificates(text_of(top_ / "ca.crt"), top_ / "ca.crt");
+std::vector<tls::CertificateInfo> CertificateDirectory::list() const {
+  std::vector<tls::CertificateInfo> certificates =
+      tls::parse_certificates(read_file(root_ / "ca.crt"), root_ / "ca.crt");
   for (const std::string& name :
-       fs::exists(top_ / "tls.crt") ? std::vector<std::string>{"."} : names()) {
-    all.push_back(facts_of(name));
+       fs::exists(root_ / "tls.crt") ? std::vector<std::string>{"."} : subject_names()) {
+    certificates.push_back(load_certificate(name));
   }
-  return all;
+  return certificates;
 }
 
-std::vector<std::string> CertificateFolders::names() const {
-  std::vector<std::string> found;
-  for (const fs::directory_entry& entry : fs::directory_iterator(top_)) {
+std::vector<std::string> CertificateDirectory::subject_names() const {
+  std::vector<std::string> names;
+  for (const fs::directory_entry& entry : fs::directory_iterator(root_)) {
     if (entry.is_directory() && fs::exists(entry.path() / "tls.crt")) {
-      found.push_back(entry.path().filename());
+      names.push_back(entry.path().filename());
     }
   }
-  std::ranges::sort(found);
-  return found;
+  std::ranges::sort(names);
+  return names;
 }
 
-CertificateFacts CertificateFolders::facts_of(const std::string& name) const {
-  const fs::path file = top_ / name / "tls.crt";
-  return read_certificates(text_of(file), file).front();
+tls::CertificateInfo CertificateDirectory::load_certificate(const std::string& name) const {
+  const fs::path file = root_ / name / "tls.crt";
+  return tls::parse_certificates(read_file(file), file).front();
 }
 
-Issued CertificateFolders::authority_of(const char* key_file) const {
-  const std::string key = text_of(top_ / key_file);
-  const std::string certificate = certificate_of_key(text_of(top_ / "ca.crt"), key);
+tls::KeyPair CertificateDirectory::load_ca(const char* key_file) const {
+  const std::string key = read_file(root_ / key_file);
+  const std::string certificate = tls::find_certificate_for_key(read_file(root_ / "ca.crt"), key);
   if (certificate.empty()) {
-    throw std::runtime_error((top_ / key_file).string() +
+    throw std::runtime_error((root_ / key_file).string() +
                              " does not match any CA certificate in ca.crt");
   }
   return {.certificate = certificate, .key = key};
 }
 
 // Whoever may write a folder must not get more by a renewal than a certificate of its name.
-void CertificateFolders::certify(const std::string& folder,
-                                 const Holder& holder,
-                                 const Issued& authority,
+void CertificateDirectory::issue(const std::string& name,
+                                 const tls::Subject& subject,
+                                 const tls::KeyPair& ca,
                                  int days) const {
-  if (holder.name != folder || holder.kind == Holder::Kind::authority) {
-    throw std::runtime_error((top_ / folder).string() +
-                             " contains a certificate for a different name, " + holder.name +
-                             "; move it elsewhere");
+  if (subject.name != name || subject.kind == tls::Subject::Kind::ca) {
+    throw std::runtime_error(
+        fmt::format("{} contains a certificate for a different name, {}; move it elsewhere",
+                    (root_ / name).string(),
+                    subject.name));
   }
-  const Issued issued = issue(holder, authority, days);
-  replace(top_ / folder / "tls.key", issued.key);
-  replace(top_ / folder / "tls.crt", issued.certificate);
+  const tls::KeyPair issued = tls::issue_certificate(subject, ca, days);
+  replace_file(root_ / name / "tls.key", issued.key);
+  replace_file(root_ / name / "tls.crt", issued.certificate);
 }
 
-void CertificateFolders::spread(const std::string& authorities) const {
-  replace(top_ / "ca.crt", authorities);
-  replace(top_ / folder_of_anybody / "ca.crt", authorities);
-  for (const std::string& name : names()) {
-    replace(top_ / name / "ca.crt", authorities);
+void CertificateDirectory::distribute_ca_bundle(const std::string& ca_bundle) const {
+  replace_file(root_ / "ca.crt", ca_bundle);
+  replace_file(root_ / token_client_directory / "ca.crt", ca_bundle);
+  for (const std::string& name : subject_names()) {
+    replace_file(root_ / name / "ca.crt", ca_bundle);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::cert

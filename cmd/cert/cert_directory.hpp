@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cert {
 
 // Has ca.crt alone: for clients that show a token.
-constexpr const char* folder_of_anybody = "anybody";
+constexpr const char* token_client_directory = "anybody";
 
 // An authority and the folders of all whom it has certified:
 //
@@ -20,34 +20,34 @@ constexpr const char* folder_of_anybody = "anybody";
 //
 // Each file is replaced as a whole, and what was interrupted can be done again. All of it throws
 // std::runtime_error with a sentence.
-class CertificateFolders {
+class CertificateDirectory {
  public:
-  explicit CertificateFolders(std::filesystem::path top) : top_(std::move(top)) {}
+  explicit CertificateDirectory(std::filesystem::path root) : root_(std::move(root)) {}
 
   // Makes the authority if there is none. Refuses names that have a certificate.
-  void add(const std::vector<Holder>& holders, int days) const;
+  void add(const std::vector<tls::Subject>& subjects, int days) const;
   // New keys and certificates that say the same; no names: all.
   void renew(const std::vector<std::string>& names, int days) const;
 
   // The steps to a new authority. Folders of two neighbouring steps take each other.
-  void trust_next_authority() const;
-  void switch_authority(int days) const;
-  void retire_other_authorities() const;
+  void trust_next_ca() const;
+  void switch_ca(int days) const;
+  void retire_old_cas() const;
 
   // Authorities first. The top may be one of the folders, too.
-  std::vector<CertificateFacts> list() const;
+  std::vector<tls::CertificateInfo> list() const;
 
  private:
-  std::vector<std::string> names() const;
-  CertificateFacts facts_of(const std::string& name) const;
-  Issued authority_of(const char* key_file) const;
-  void certify(const std::string& folder,
-               const Holder& holder,
-               const Issued& authority,
-               int days) const;
-  void spread(const std::string& authorities) const;
+  std::vector<std::string> subject_names() const;
+  tls::CertificateInfo load_certificate(const std::string& name) const;
+  tls::KeyPair load_ca(const char* key_file) const;
+  void issue(const std::string& name,
+             const tls::Subject& subject,
+             const tls::KeyPair& ca,
+             int days) const;
+  void distribute_ca_bundle(const std::string& ca_bundle) const;
 
-  std::filesystem::path top_;
+  std::filesystem::path root_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::cert

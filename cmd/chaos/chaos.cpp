@@ -16,95 +16,102 @@
 
 #include <iostream>
 
-namespace graftd {
-namespace chaos {
+namespace graftd::chaos {
+
 namespace {
 
-Exit carry_out(const ChaosOptions& options, Host& host, const Voice& voice) {
-  if (options.verb == "doctor") {
-    return show_doctor(host, voice);
+ExitCode run_subcommand(const Options& options, Host& host, const Output& output) {
+  if (options.subcommand == "doctor") {
+    return run_doctor(host, output);
   }
-  const std::optional<NodeTarget> node = node_target(options.on);
-  const RecordFolder folder(options.records);
-  if (options.verb == "status") {
-    return node ? show_node_status(host, *node, voice) : show_status(host, folder, voice);
+  const std::optional<NodeTarget> node = parse_node_target(options.target);
+  const RecordStore store(options.records_directory);
+  if (options.subcommand == "status") {
+    return node ? show_node_status(host, *node, output) : show_status(host, store, output);
   }
-  if (options.verb == "clear" && options.all && !options.words.empty()) {
-    throw BadUsage("clear takes IDs or -all, not both");
+  if (options.subcommand == "clear" && options.all && !options.operands.empty()) {
+    throw cli::UsageError("clear takes IDs or -all, not both");
   }
-  if (options.verb == "clear" && node) {
-    return clear_on_node(host, *node, options.words, voice);
+  if (options.subcommand == "clear" && node) {
+    return clear_on_node(host, *node, options.operands, output);
   }
-  if (options.verb == "kill" || options.verb == "pause" || options.verb == "resume") {
-    return signal_node(host, options, node, voice);
+  if (options.subcommand == "kill" || options.subcommand == "pause" ||
+      options.subcommand == "resume") {
+    return signal_node(host, options, node, output);
   }
   if (node) {
-    return apply_on_node(host, node_wish(options, *node, host), voice);
+    return apply_on_node(host, make_node_request(options, *node, host), output);
   }
-  Injector injector(host, folder, voice);
-  if (options.verb == "clear") {
+  Injector injector(host, store, output);
+  if (options.subcommand == "clear") {
     return injector.clear(
-        {.ids = options.words, .device = options.device, .dry_run = options.dry_run});
+        {.ids = options.operands, .device = options.device, .dry_run = options.dry_run});
   }
-  return options.verb == "gc" ? injector.collect() : injector.apply(local_wish(options, host));
+  return options.subcommand == "gc" ? injector.collect_stale()
+                                    : injector.apply(make_apply_request(options, host));
 }
 
-int run_with_host(const ChaosOptions& options, const Invocation& call, Host& host) {
-  use_credentials({.certificates = client_certificates(options.credentials.certs, "graftd chaos"),
-                   .token = token_of(options.credentials, call.environment("GRAFTD_TOKEN"))});
-  const Voice voice{.out = call.streams.out, .err = call.streams.err, .json = options.json};
+int run_with_host(const Options& options, const cli::Invocation& invocation, Host& host) {
+  cli::set_process_credentials(
+      {.certificates = cli::load_client_certificates(options.credentials.certs, "graftd chaos"),
+       .token = cli::resolve_token(options.credentials, invocation.environment("GRAFTD_TOKEN"))});
+  const Output output{
+      .out = invocation.streams.out, .err = invocation.streams.err, .json = options.json};
   try {
-    return static_cast<int>(carry_out(options, host, voice));
-  } catch (const ChaosError& error) {
-    call.streams.err << "graftd chaos: " << error.what() << "\n";
-    return static_cast<int>(error.exit());
+    return static_cast<int>(run_subcommand(options, host, output));
+  } catch (const Error& error) {
+    invocation.streams.err << "graftd chaos: " << error.what() << "\n";
+    return static_cast<int>(error.exit_code());
   }
 }
 
 }  // namespace
 
-HttpReply call_http(const HttpAsk& ask) {
-  constexpr Duration time_max = std::chrono::seconds(5);
-  HttpConnection connection =
-      ask.vizor.empty() ? connection_to_node(ask.to, time_max)
-                        : HttpConnection(ask.to, time_max, {}, credentials_for_vizor(ask.vizor));
-  const auto answer = connection.call({.method = ask.method,
-                                       .target = ask.target,
-                                       .path = {},
-                                       .query = {},
-                                       .headers = {{"Content-Type", "application/json"}},
-                                       .body = ask.body,
-                                       .remote = {}},
-                                      time_max);
-  if (!answer) {
-    return {.status = 0, .body = answer.error().message};
+HttpResponse call_http(const HttpRequest& request) {
+  constexpr Duration timeout = std::chrono::seconds(5);
+  http::Client client =
+      request.vizor_url.empty()
+          ? cli::make_node_client(request.address, timeout)
+          : http::Client(
+                request.address, timeout, {}, cli::credentials_for_vizor(request.vizor_url));
+  const auto response = client.call({.method = request.method,
+                                     .target = request.target,
+                                     .path = {},
+                                     .query = {},
+                                     .headers = {{"Content-Type", "application/json"}},
+                                     .body = request.body,
+                                     .remote = {}},
+                                    timeout);
+  if (!response) {
+    return {.status = 0, .body = response.error().message};
   }
-  return {.status = answer->status, .body = answer->body, .of_node = is_of_node(*answer)};
+  return {.status = response->status,
+          .body = response->body,
+          .from_node = http::is_from_node(*response)};
 }
 
 int run_chaos(std::vector<std::string> arguments,
-              const Environment& environment,
+              const cli::Environment& environment,
               Host& host,
               std::ostream& out,
               std::ostream& err) {
-  const auto handler = [&host](const ChaosOptions& options, const Invocation& call) {
-    return run_with_host(options, call, host);
+  const auto handler = [&host](const Options& options, const cli::Invocation& invocation) {
+    return run_with_host(options, invocation, host);
   };
   arguments.insert(arguments.begin(), "chaos");
-  return run_command([&](CliCommand& graftd) { declare_chaos(graftd, handler); },
-                     arguments,
-                     environment,
-                     {.in = std::cin, .out = out, .err = err});
+  return cli::run_command([&](cli::Command& graftd) { declare_chaos(graftd, handler); },
+                          arguments,
+                          environment,
+                          {.in = std::cin, .out = out, .err = err});
 }
 
-}  // namespace chaos
+// namespace chaos
 
-CliCommand& add_chaos_command(CliCommand& graftd) {
-  return chaos::declare_chaos(graftd,
-                              [](const chaos::ChaosOptions& options, const Invocation& call) {
-                                chaos::SystemHost host(chaos::call_http, true);
-                                return chaos::run_with_host(options, call, host);
-                              });
+cli::Command& add_chaos_command(cli::Command& graftd) {
+  return declare_chaos(graftd, [](const Options& options, const cli::Invocation& invocation) {
+    SystemHost host(call_http, true);
+    return run_with_host(options, invocation, host);
+  });
 }
 
-}  // namespace graftd
+}  // namespace graftd::chaos

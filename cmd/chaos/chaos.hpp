@@ -10,12 +10,12 @@
 namespace graftd::chaos {
 
 // One request on a connection of its own.
-HttpReply call_http(const HttpAsk& ask);
+HttpResponse call_http(const HttpRequest& request);
 
 // `graftd chaos` with everything of the outside world as an argument; returns the exit code and
 // throws BadUsage.
 int run_chaos(std::vector<std::string> arguments,
-              const Environment& environment,
+              const cli::Environment& environment,
               Host& host,
               std::ostream& out,
               std::ostream& err);

@@ -4,20 +4,20 @@
 #include "cmd/chaos/status.hpp"
 #include "cmd/chaos/tool_errors.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 namespace graftd::chaos {
 namespace {
 
-Step command_step(std::vector<std::string> words) {
-  return {.command = {.words = std::move(words)}};
-}
+Step command_step(std::vector<std::string> argv) { return {.command = {.argv = std::move(argv)}}; }
 
 // Roots with our handles, and our ifb device.
-std::vector<Step> leftovers(Host& host) {
+std::vector<Step> leftover_cleanup_steps(Host& host) {
   std::vector<Step> steps;
-  for (const QdiscReport& report : read_qdiscs(host, "")) {
-    if (report.root && is_ours(report.qdisc) && report.device != ifb_device) {
+  for (const QdiscStats& report : read_qdiscs(host, "")) {
+    if (report.is_root && is_ours(report.qdisc) && report.device != ifb_device) {
       steps.push_back(command_step(
           {"tc", "qdisc", "del", "dev", report.device, "root", "handle", report.qdisc.handle}));
     }
@@ -36,35 +36,35 @@ std::vector<Step> leftovers(Host& host) {
 bool Injector::sweep_unrecorded() {
   std::vector<Step> steps;
   try {
-    steps = leftovers(host_);
-  } catch (const ChaosError&) {
+    steps = leftover_cleanup_steps(host_);
+  } catch (const Error&) {
     // Without tc there is nothing of tc to clear.
   }
-  const Command ask{.words = {"nft", "list", "table", "inet", std::string(nft_table)}};
-  const Outcome table = host_.run(ask);
-  if (table.end == Outcome::End::exited && table.status == 0) {
-    steps.push_back(nft_heal());
+  const Command list_table{.argv = {"nft", "list", "table", "inet", std::string(nft_table)}};
+  const CommandResult table = host_.run(list_table);
+  if (table.termination == CommandResult::Termination::exited && table.exit_status == 0) {
+    steps.push_back(nft_delete_table());
   }
   for (const Step& step : steps) {
-    say("cleared unrecorded fault: " + to_shell(step.command));
+    print_line("cleared unrecorded fault: " + to_shell(step.command));
   }
-  const StepsEnd end = run_all_steps(host_, steps);
-  if (!end.done) {
-    throw ChaosError(Exit::undo_failed, end.why.sentence);
+  const StepsResult result = run_all_steps(host_, steps);
+  if (!result.succeeded) {
+    throw Error(ExitCode::undo_failed, result.diagnosis.message);
   }
   return !steps.empty();
 }
 
-void Injector::collect_locked() {
-  const RecordFolder::Content content = folder_.load();
+void Injector::collect_stale_locked() {
+  const RecordStore::Contents content = store_.load();
   for (const std::string& path : content.unreadable) {
-    voice_.err << "graftd chaos: " << path
-               << " is not a valid fault record; inspect it and remove it manually\n";
+    output_.err << "graftd chaos: " << path
+                << " is not a valid fault record; inspect it and remove it manually\n";
   }
-  for (const Record& record : content.records) {
+  for (const FaultRecord& record : content.records) {
     if (record.network_namespace != host_.network_namespace()) {
       if (!host_.namespace_exists(record.network_namespace)) {
-        folder_.remove(record.fault.id);
+        store_.remove(record.fault.id);
       }
     } else if (is_stale(record)) {
       undo(record);
@@ -72,58 +72,62 @@ void Injector::collect_locked() {
   }
 }
 
-Exit Injector::collect() {
-  const RecordLock lock = folder_.lock();
-  collect_locked();
-  const std::vector<Record> left = records_here(false);
-  return std::ranges::any_of(left, [&](const Record& record) { return is_stale(record); })
-             ? Exit::undo_failed
-             : Exit::done;
+ExitCode Injector::collect_stale() {
+  const RecordLock lock = store_.lock();
+  collect_stale_locked();
+  const std::vector<FaultRecord> remaining = local_records(false);
+  return std::ranges::any_of(remaining, [&](const FaultRecord& record) { return is_stale(record); })
+             ? ExitCode::undo_failed
+             : ExitCode::ok;
 }
 
-std::vector<Record> Injector::chosen(const ClearWish& wish) const {
-  std::vector<Record> records = records_here(false);
-  for (const std::string& id : wish.ids) {
-    if (std::ranges::none_of(records, [&](const Record& one) { return one.fault.id == id; })) {
-      throw ChaosError(Exit::not_found,
-                       "there is no fault " + id +
-                           " on this machine; `graftd chaos status` lists the active faults");
+std::vector<FaultRecord> Injector::select_records(const ClearRequest& request) const {
+  std::vector<FaultRecord> records = local_records(false);
+  for (const std::string& id : request.ids) {
+    if (std::ranges::none_of(records,
+                             [&](const FaultRecord& record) { return record.fault.id == id; })) {
+      throw Error(
+          ExitCode::not_found,
+          fmt::format(
+              "there is no fault {} on this machine; `graftd chaos status` lists the active faults",
+              id));
     }
   }
-  std::erase_if(records, [&](const Record& record) {
-    const auto* shaping = std::get_if<Shaping>(&record.fault.body);
-    const bool named =
-        wish.ids.empty() || std::ranges::find(wish.ids, record.fault.id) != wish.ids.end();
-    const bool there =
-        wish.device.empty() || (shaping != nullptr && shaping->device == wish.device);
-    return !named || !there;
+  std::erase_if(records, [&](const FaultRecord& record) {
+    const auto* shaping = std::get_if<Shaping>(&record.fault.mechanism);
+    const bool id_matches =
+        request.ids.empty() || std::ranges::find(request.ids, record.fault.id) != request.ids.end();
+    const bool device_matches =
+        request.device.empty() || (shaping != nullptr && shaping->device == request.device);
+    return !id_matches || !device_matches;
   });
   return records;
 }
 
-Exit Injector::rehearse_clear(const std::vector<Record>& records) {
-  for (const Record& record : records) {
-    voice_.out << to_text(to_lines(plan_undo(record.fault, look(record.fault, false), {})), "");
+ExitCode Injector::dry_run_clear(const std::vector<FaultRecord>& records) {
+  for (const FaultRecord& record : records) {
+    output_.out << join_lines(
+        format_steps(plan_undo(record.fault, observe_state(record.fault, false), {})), "");
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
-Exit Injector::clear(const ClearWish& wish) {
-  if (wish.dry_run) {
-    return rehearse_clear(chosen(wish));
+ExitCode Injector::clear(const ClearRequest& request) {
+  if (request.dry_run) {
+    return dry_run_clear(select_records(request));
   }
-  const RecordLock lock = folder_.lock();
-  const std::vector<Record> records = chosen(wish);
+  const RecordLock lock = store_.lock();
+  const std::vector<FaultRecord> records = select_records(request);
   bool undone = true;
-  for (const Record& record : records) {
+  for (const FaultRecord& record : records) {
     undone = undo(record) && undone;
   }
-  const bool everything = wish.ids.empty() && wish.device.empty();
-  const bool swept = everything && undone && sweep_unrecorded();
+  const bool clear_all = request.ids.empty() && request.device.empty();
+  const bool swept = clear_all && undone && sweep_unrecorded();
   if (records.empty() && !swept) {
-    say("nothing to clear");
+    print_line("nothing to clear");
   }
-  return undone ? Exit::done : Exit::undo_failed;
+  return undone ? ExitCode::ok : ExitCode::undo_failed;
 }
 
 }  // namespace graftd::chaos

@@ -3,6 +3,7 @@
 #include "cmd/chaos/tool_errors.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -13,103 +14,105 @@ namespace {
 
 using Result = Check::Result;
 
-struct Trial {
+struct KernelProbe {
   std::string_view name;
   std::string_view module;  // whose being loaded is a hint when there is no trial
-  std::vector<std::string> words;
+  std::vector<std::string> argv;
   std::string input;
 };
 
 std::string version_line(const std::string& text) { return text.substr(0, text.find('\n')); }
 
 Check check_tool(Host& host, const std::string& tool, const std::string& version_flag) {
-  const Outcome outcome = host.run({.words = {tool, version_flag}});
-  if (outcome.end == Outcome::End::missing) {
-    return {tool, Result::bad, package_sentence(tool)};
+  const CommandResult result = host.run({.argv = {tool, version_flag}});
+  if (result.termination == CommandResult::Termination::not_found) {
+    return {tool, Result::failed, missing_tool_message(tool)};
   }
-  return {tool, Result::good, version_line(outcome.out.empty() ? outcome.err : outcome.out)};
+  return {tool, Result::ok, version_line(result.out.empty() ? result.err : result.out)};
 }
 
 // A filter needs a hook, so both go to one tc.
-std::string with_hook(const std::string& filter) {
-  return "qdisc add dev lo clsact\nfilter add dev lo ingress protocol ip prio 1 " + filter + "\n";
+std::string with_clsact(const std::string& filter) {
+  return fmt::format("qdisc add dev lo clsact\nfilter add dev lo ingress protocol ip prio 1 {}\n",
+                     filter);
 }
 
-std::vector<Trial> trials() {
+std::vector<KernelProbe> kernel_probes() {
   const std::vector<std::string> batch = {"tc", "-batch", "-"};
   return {
       {"netem", "sch_netem", {"tc", "qdisc", "add", "dev", "lo", "root", "netem"}, ""},
       {"prio", "sch_prio", {"tc", "qdisc", "add", "dev", "lo", "root", "prio"}, ""},
-      {"u32", "cls_u32", batch, with_hook("u32 match u32 0 0")},
-      {"flower", "cls_flower", batch, with_hook("flower dst_ip 192.0.2.1")},
-      {"matchall", "cls_matchall", batch, with_hook("matchall")},
+      {"u32", "cls_u32", batch, with_clsact("u32 match u32 0 0")},
+      {"flower", "cls_flower", batch, with_clsact("flower dst_ip 192.0.2.1")},
+      {"matchall", "cls_matchall", batch, with_clsact("matchall")},
       {"clsact", "sch_ingress", {"tc", "qdisc", "add", "dev", "lo", "clsact"}, ""},
       {"mirred",
        "act_mirred",
        batch,
-       with_hook("u32 match u32 0 0 action mirred egress redirect dev lo")},
+       with_clsact("u32 match u32 0 0 action mirred egress redirect dev lo")},
       {"ifb", "ifb", {"ip", "link", "add", "name", "gc-ifb0", "type", "ifb"}, ""},
       {"nf_tables", "nf_tables", {"nft", "-f", "-"}, "add table inet graftd_chaos\n"},
   };
 }
 
-Check check_kernel(Host& host, const Trial& trial) {
-  const std::string name(trial.name);
-  const Command command{.words = trial.words, .input = trial.input, .scratch_namespace = true};
-  const Outcome outcome = host.run(command);
-  if (outcome.end == Outcome::End::exited && outcome.status == 0) {
-    return {name, Result::good, "supported by the kernel"};
+Check check_kernel(Host& host, const KernelProbe& probe) {
+  const std::string name(probe.name);
+  const Command command{.argv = probe.argv, .input = probe.input, .temporary_netns = true};
+  const CommandResult result = host.run(command);
+  if (result.termination == CommandResult::Termination::exited && result.exit_status == 0) {
+    return {name, Result::ok, "supported by the kernel"};
   }
-  if (outcome.end == Outcome::End::no_namespace) {
-    if (host.module_loaded(std::string(trial.module))) {
-      return {name, Result::good, "kernel module is loaded"};
+  if (result.termination == CommandResult::Termination::unshare_failed) {
+    if (host.module_loaded(std::string(probe.module))) {
+      return {name, Result::ok, "kernel module is loaded"};
     }
-    return {name, Result::unknown, explain(command, outcome).sentence};
+    return {name, Result::unknown, diagnose(command, result).message};
   }
   // A batch does not name the part that failed.
-  Command named = command;
-  named.words.push_back(name);
-  return {name, Result::bad, explain(named, outcome).sentence};
+  Command labeled = command;
+  labeled.argv.push_back(name);
+  return {name, Result::failed, diagnose(labeled, result).message};
 }
 
 // What users want to do, by what it needs.
-struct Ability {
+struct Feature {
   std::string_view name;
-  std::vector<std::string> needs;
+  std::vector<std::string> requirements;
 };
 
-std::vector<Ability> abilities() {
+std::vector<Feature> features() {
   return {{"egress faults (delay, loss, ...)", {"privilege", "tc", "netem", "prio"}},
           {"egress faults, with -all-frames", {"privilege", "tc", "netem"}},
           {"ingress faults (-from)", {"privilege", "tc", "ip", "netem", "clsact", "mirred", "ifb"}},
           {"partition, isolate", {"privilege", "nft", "nf_tables"}}};
 }
 
-const Check* find(const std::vector<Check>& checks, std::string_view name) {
-  const auto found = std::ranges::find(checks, name, &Check::name);
-  return found == checks.end() ? nullptr : &*found;
+const Check* find_check(const std::vector<Check>& checks, std::string_view name) {
+  const auto it = std::ranges::find(checks, name, &Check::name);
+  return it == checks.end() ? nullptr : &*it;
 }
 
-Check conclude(const Ability& ability, const std::vector<Check>& checks) {
-  Check sum{std::string(ability.name), Result::good, "possible"};
-  for (const std::string& need : ability.needs) {
-    const Check* check = find(checks, need);
-    if (check == nullptr || check->result == Result::good) {
+Check evaluate_feature(const Feature& feature, const std::vector<Check>& checks) {
+  Check summary{std::string(feature.name), Result::ok, "possible"};
+  for (const std::string& requirement : feature.requirements) {
+    const Check* check = find_check(checks, requirement);
+    if (check == nullptr || check->result == Result::ok) {
       continue;
     }
-    if (check->result == Result::bad) {
-      return {sum.name, Result::bad, "unavailable, requires " + need};
+    if (check->result == Result::failed) {
+      return {summary.name, Result::failed, "unavailable, requires " + requirement};
     }
-    sum = {sum.name, Result::unknown, "unknown: " + need + " could not be tested"};
+    summary = {
+        summary.name, Result::unknown, fmt::format("unknown: {} could not be tested", requirement)};
   }
-  return sum;
+  return summary;
 }
 
-std::string_view mark_of(Result result) {
+std::string_view result_label(Result result) {
   switch (result) {
-    case Result::good:
+    case Result::ok:
       return "ok";
-    case Result::bad:
+    case Result::failed:
       return "NO";
     case Result::unknown:
       return "??";
@@ -117,65 +120,65 @@ std::string_view mark_of(Result result) {
   return "";
 }
 
-boost::json::array to_array(const std::vector<Check>& checks) {
+boost::json::array checks_to_json(const std::vector<Check>& checks) {
   boost::json::array array;
   for (const Check& check : checks) {
-    const std::string_view result = check.result == Result::good  ? "ok"
-                                    : check.result == Result::bad ? "missing"
-                                                                  : "unknown";
-    array.push_back({{"name", check.name}, {"result", result}, {"text", check.sentence}});
+    const std::string_view result = check.result == Result::ok       ? "ok"
+                                    : check.result == Result::failed ? "missing"
+                                                                     : "unknown";
+    array.push_back({{"name", check.name}, {"result", result}, {"text", check.message}});
   }
   return array;
 }
 
-void print(std::ostream& out, const std::vector<Check>& checks) {
+void print_checks(std::ostream& out, const std::vector<Check>& checks) {
   for (const Check& check : checks) {
-    out << mark_of(check.result) << "  " << check.name << ": " << check.sentence << "\n";
+    out << result_label(check.result) << "  " << check.name << ": " << check.message << "\n";
   }
 }
 
 }  // namespace
 
-std::vector<Check> examine(Host& host) {
-  const bool privileged = host.may_change_network();
+std::vector<Check> run_checks(Host& host) {
+  const bool privileged = host.has_net_admin();
   std::vector<Check> checks = {
       {"privilege",
-       privileged ? Result::good : Result::bad,
-       privileged ? "CAP_NET_ADMIN is available" : privilege_sentence()},
+       privileged ? Result::ok : Result::failed,
+       privileged ? "CAP_NET_ADMIN is available" : missing_privilege_message()},
       check_tool(host, "tc", "-V"),
       check_tool(host, "ip", "-V"),
       check_tool(host, "nft", "-v"),
   };
-  for (const Trial& trial : trials()) {
-    const Check* tool = find(checks, trial.words.front());
-    if (tool != nullptr && tool->result == Result::good) {
-      checks.push_back(check_kernel(host, trial));
+  for (const KernelProbe& probe : kernel_probes()) {
+    const Check* tool = find_check(checks, probe.argv.front());
+    if (tool != nullptr && tool->result == Result::ok) {
+      checks.push_back(check_kernel(host, probe));
     }
   }
   return checks;
 }
 
-Exit show_doctor(Host& host, const Voice& voice) {
-  const std::vector<Check> checks = examine(host);
-  std::vector<Check> sums;
-  for (const Ability& ability : abilities()) {
-    sums.push_back(conclude(ability, checks));
+ExitCode run_doctor(Host& host, const Output& output) {
+  const std::vector<Check> checks = run_checks(host);
+  std::vector<Check> summaries;
+  for (const Feature& feature : features()) {
+    summaries.push_back(evaluate_feature(feature, checks));
   }
-  if (voice.json) {
-    voice.out << boost::json::serialize(boost::json::object{{"checks", to_array(checks)},
-                                                            {"abilities", to_array(sums)}})
-              << "\n";
+  if (output.json) {
+    output.out << boost::json::serialize(boost::json::object{
+                      {"checks", checks_to_json(checks)}, {"abilities", checks_to_json(summaries)}})
+               << "\n";
   } else {
-    print(voice.out, checks);
-    voice.out << "\n";
-    print(voice.out, sums);
+    print_checks(output.out, checks);
+    output.out << "\n";
+    print_checks(output.out, summaries);
   }
-  if (checks.front().result == Result::bad) {
-    return Exit::no_privilege;
+  if (checks.front().result == Result::failed) {
+    return ExitCode::no_privilege;
   }
-  const bool lacking =
-      std::ranges::any_of(sums, [](const Check& sum) { return sum.result == Result::bad; });
-  return lacking ? Exit::unsupported : Exit::done;
+  const bool any_unavailable = std::ranges::any_of(
+      summaries, [](const Check& summary) { return summary.result == Result::failed; });
+  return any_unavailable ? ExitCode::unsupported : ExitCode::ok;
 }
 
 }  // namespace graftd::chaos

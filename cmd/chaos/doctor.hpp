@@ -9,16 +9,16 @@
 namespace graftd::chaos {
 
 struct Check {
-  enum class Result { good, bad, unknown };
+  enum class Result { ok, failed, unknown };
   std::string name;
-  Result result = Result::good;
-  std::string sentence;
+  Result result = Result::ok;
+  std::string message;
 };
 
 // Asks the kernel in network namespaces that vanish at once; changes nothing.
-std::vector<Check> examine(Host& host);
+std::vector<Check> run_checks(Host& host);
 
 // What is possible here. 0: everything; 3: no privilege; 4: something is missing.
-Exit show_doctor(Host& host, const Voice& voice);
+ExitCode run_doctor(Host& host, const Output& output);
 
 }  // namespace graftd::chaos

@@ -6,6 +6,7 @@
 #include "net/url_userinfo.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -13,69 +14,72 @@
 
 namespace graftd::chaos {
 
-std::string to_event_line(const FaultNews& news, std::int64_t now_ms) {
-  const std::string name = news.begins ? "fault.begin" : "fault.end";
+std::string format_event_line(const FaultEvent& event, std::int64_t now_ms) {
+  const std::string name = event.is_begin ? "fault.begin" : "fault.end";
   boost::json::object params;
   boost::json::object line = {
       {"@level", "info"},
-      {"@message", (news.begins ? "fault begins: " : "fault ends: ") + news.text},
+      {"@message", (event.is_begin ? "fault begins: " : "fault ends: ") + event.description},
       {"@module", "chaos"},
       {"@timestamp", format_rfc3339_ms(now_ms)},
       {"event", name},
-      {"id", news.id},
-      {"kind", news.kind}};
-  for (const auto& [key, value] : news.details) {
+      {"id", event.id},
+      {"kind", event.kind}};
+  for (const auto& [key, value] : event.details) {
     line[key == "node" ? "target" : key] = value;
     params[key] = value;
   }
-  if (news.expires_ms) {
-    line["expires"] = format_rfc3339_ms(*news.expires_ms);
+  if (event.expires_ms) {
+    line["expires"] = format_rfc3339_ms(*event.expires_ms);
   }
-  params["text"] = news.text;
+  params["text"] = event.description;
   // Each line is an incarnation of its own, so that no hole in the numbers is ever seen.
-  std::string event;
-  append_event_head(event,
-                    {.node = "chaos",
-                     .incarnation = static_cast<std::uint64_t>(2 * now_ms + (news.begins ? 0 : 1)),
-                     .seq = 1,
-                     .wall_us = now_ms * 1000,
-                     .type = name,
-                     .module = "chaos",
-                     .level = "info"});
-  event += boost::json::serialize(
-      boost::json::object{{"id", news.id}, {"kind", news.kind}, {"params", std::move(params)}});
+  std::string envelope;
+  event::append_header(
+      envelope,
+      {.node = "chaos",
+       .incarnation = static_cast<std::uint64_t>(2 * now_ms + (event.is_begin ? 0 : 1)),
+       .seq = 1,
+       .wall_us = now_ms * 1000,
+       .type = name,
+       .module = "chaos",
+       .level = "info"});
+  envelope += boost::json::serialize(
+      boost::json::object{{"id", event.id}, {"kind", event.kind}, {"params", std::move(params)}});
   // Both are one object.
   std::string text = boost::json::serialize(line);
   text.back() = ',';
-  return text + event.substr(1) + "}";
+  return text + envelope.substr(1) + "}";
 }
 
-HttpAsk vizor_ask(const std::string& given, const std::string& line) {
-  const std::string url = without_login(given);
+HttpRequest make_vizor_request(const std::string& raw_url, const std::string& line) {
+  const std::string url = net::strip_userinfo(raw_url);
   constexpr std::uint16_t port_default = 8090;
   const std::size_t scheme_end = url.find("://");
   const std::size_t host_begin = scheme_end == std::string::npos ? 0 : scheme_end + 3;
   const std::size_t path_begin = std::min(url.find('/', host_begin), url.size());
   const std::string path = url.substr(path_begin);
-  const auto vizor = read_endpoint(url.substr(0, path_begin), port_default);
+  const auto vizor = parse_endpoint(url.substr(0, path_begin), port_default);
   if (!std::holds_alternative<HostPort>(vizor)) {
-    throw BadUsage("-vizor \"" + url + "\" is not a valid URL; use the form http://vizor:8090");
+    throw cli::UsageError(
+        fmt::format("-vizor \"{}\" is not a valid URL; use the form http://vizor:8090", url));
   }
   return {.method = "POST",
-          .to = std::get<HostPort>(vizor),
+          .address = std::get<HostPort>(vizor),
           .target = path.empty() || path == "/" ? "/log" : path,
           .body = line,
-          .vizor = given};
+          .vizor_url = raw_url};
 }
 
-void tell_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err) {
+void notify_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err) {
   if (url.empty()) {
     return;
   }
-  const HttpReply reply = host.http(vizor_ask(url, line));
-  if (reply.status < 200 || reply.status > 299) {
-    err << "graftd chaos: vizor at " << without_login(url) << " was not notified"
-        << (reply.status == 0 ? ": " + reply.body : ": HTTP status " + std::to_string(reply.status))
+  const HttpResponse response = host.send_http(make_vizor_request(url, line));
+  if (response.status < 200 || response.status > 299) {
+    err << "graftd chaos: vizor at " << net::strip_userinfo(url) << " was not notified"
+        << (response.status == 0 ? ": " + response.body
+                                 : fmt::format(": HTTP status {}", response.status))
         << "; the web UI will not show this fault\n";
   }
 }

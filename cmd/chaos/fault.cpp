@@ -2,6 +2,8 @@
 
 #include "core/overloaded.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
@@ -10,37 +12,37 @@
 namespace graftd::chaos {
 namespace {
 
-using Bits = std::array<unsigned char, 16>;
+using AddressBytes = std::array<unsigned char, 16>;
 
-std::optional<Bits> bits_of(bool six, const std::string& host) {
-  Bits bits{};
-  if (inet_pton(six ? AF_INET6 : AF_INET, host.c_str(), bits.data()) != 1) {
+std::optional<AddressBytes> to_address_bytes(bool is_ipv6, const std::string& host) {
+  AddressBytes bytes{};
+  if (inet_pton(is_ipv6 ? AF_INET6 : AF_INET, host.c_str(), bytes.data()) != 1) {
     return std::nullopt;
   }
-  return bits;
+  return bytes;
 }
 
-std::string list(const std::vector<Address>& peers) {
+std::string format_peers(const std::vector<Address>& peers) {
   if (peers.empty()) {
     return "all hosts";
   }
   std::string text;
   for (const Address& peer : peers) {
-    text += (text.empty() ? "" : ", ") + without_prefix(peer);
+    text += (text.empty() ? "" : ", ") + format_address(peer);
   }
   return text;
 }
 
-std::string describe_reach(const Fault& fault) {
-  if (fault.out.on && fault.in.on && fault.out.peers == fault.in.peers) {
-    return " to and from " + list(fault.out.peers);
+std::string describe_selectors(const Fault& fault) {
+  if (fault.egress.enabled && fault.ingress.enabled && fault.egress.peers == fault.ingress.peers) {
+    return " to and from " + format_peers(fault.egress.peers);
   }
   std::string text;
-  if (fault.out.on) {
-    text += " to " + list(fault.out.peers);
+  if (fault.egress.enabled) {
+    text += " to " + format_peers(fault.egress.peers);
   }
-  if (fault.in.on) {
-    text += " from " + list(fault.in.peers);
+  if (fault.ingress.enabled) {
+    text += " from " + format_peers(fault.ingress.peers);
   }
   return text;
 }
@@ -49,40 +51,43 @@ std::string describe_reach(const Fault& fault) {
 
 std::optional<Address> parse_address(std::string_view text) {
   const std::size_t slash = text.find('/');
-  Address address{.six = text.find(':') != std::string_view::npos,
+  Address address{.is_ipv6 = text.find(':') != std::string_view::npos,
                   .host = std::string(text.substr(0, slash))};
-  const int prefix_max = address.six ? 128 : 32;
-  address.prefix = prefix_max;
+  const int prefix_max = address.is_ipv6 ? 128 : 32;
+  address.prefix_length = prefix_max;
   if (slash != std::string_view::npos) {
     const std::string_view digits = text.substr(slash + 1);
     const auto [end, error] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), address.prefix);
+        std::from_chars(digits.data(), digits.data() + digits.size(), address.prefix_length);
     if (error != std::errc() || end != digits.data() + digits.size()) {
       return std::nullopt;
     }
   }
-  if (address.prefix < 0 || address.prefix > prefix_max || !bits_of(address.six, address.host)) {
+  if (address.prefix_length < 0 || address.prefix_length > prefix_max ||
+      !to_address_bytes(address.is_ipv6, address.host)) {
     return std::nullopt;
   }
   return address;
 }
 
-std::string with_prefix(const Address& address) {
-  return address.host + "/" + std::to_string(address.prefix);
+std::string format_cidr(const Address& address) {
+  return fmt::format("{}/{}", address.host, address.prefix_length);
 }
 
-std::string without_prefix(const Address& address) {
-  return address.prefix == (address.six ? 128 : 32) ? address.host : with_prefix(address);
+std::string format_address(const Address& address) {
+  return address.prefix_length == (address.is_ipv6 ? 128 : 32) ? address.host
+                                                               : format_cidr(address);
 }
 
-bool overlap(const Address& a, const Address& b) {
-  const std::optional<Bits> left = bits_of(a.six, a.host);
-  const std::optional<Bits> right = bits_of(b.six, b.host);
-  if (a.six != b.six || !left || !right) {
+bool overlaps(const Address& a, const Address& b) {
+  const std::optional<AddressBytes> left = to_address_bytes(a.is_ipv6, a.host);
+  const std::optional<AddressBytes> right = to_address_bytes(b.is_ipv6, b.host);
+  if (a.is_ipv6 != b.is_ipv6 || !left || !right) {
     return false;
   }
-  const auto common = static_cast<std::size_t>(std::min(a.prefix, b.prefix));
-  for (std::size_t bit = 0; bit < common; ++bit) {
+  const auto common_prefix_length =
+      static_cast<std::size_t>(std::min(a.prefix_length, b.prefix_length));
+  for (std::size_t bit = 0; bit < common_prefix_length; ++bit) {
     const unsigned mask = 0x80U >> (bit % 8);
     if (((*left)[bit / 8] & mask) != ((*right)[bit / 8] & mask)) {
       return false;
@@ -93,32 +98,32 @@ bool overlap(const Address& a, const Address& b) {
 
 std::string describe(const Fault& fault) {
   std::string text = fault.kind;
-  const auto* shaping = std::get_if<Shaping>(&fault.body);
-  if (shaping != nullptr && !shaping->drop_arrivals) {
+  const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
+  if (shaping != nullptr && !shaping->drop_ingress) {
     text.clear();
-    for (const std::string& word : shaping->netem) {
-      text += (text.empty() ? "" : " ") + word;
+    for (const std::string& arg : shaping->netem_args) {
+      text += (text.empty() ? "" : " ") + arg;
     }
   }
-  text += describe_reach(fault);
+  text += describe_selectors(fault);
   if (fault.port) {
-    text += ", TCP port " + std::to_string(*fault.port);
+    text += fmt::format(", TCP port {}", *fault.port);
   }
   if (shaping != nullptr) {
     text += " on " + shaping->device;
-  } else if (std::get<Cut>(fault.body).how != Refuse::drop) {
-    text += " (" + std::string(to_string(std::get<Cut>(fault.body).how)) + ")";
+  } else if (std::get<FirewallBlock>(fault.mechanism).mode != BlockMode::drop) {
+    text += fmt::format(" ({})", to_string(std::get<FirewallBlock>(fault.mechanism).mode));
   }
   return text;
 }
 
-std::string_view to_string(Refuse how) {
-  switch (how) {
-    case Refuse::drop:
+std::string_view to_string(BlockMode mode) {
+  switch (mode) {
+    case BlockMode::drop:
       return "drop";
-    case Refuse::reject:
+    case BlockMode::reject:
       return "reject";
-    case Refuse::reset:
+    case BlockMode::reset:
       return "reset";
   }
   return "";

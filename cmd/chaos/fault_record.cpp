@@ -3,6 +3,7 @@
 #include "cmd/chaos/host.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -20,26 +21,30 @@ namespace graftd::chaos {
 
 namespace {
 
-[[noreturn]] void refuse(const std::string& what, const std::filesystem::path& path) {
+[[noreturn]] void throw_io_error(const std::string& operation, const std::filesystem::path& path) {
   const int error = errno;
-  const Exit exit = error == EACCES || error == EPERM ? Exit::no_privilege : Exit::unsupported;
-  throw ChaosError(exit,
-                   "cannot " + what + " " + path.string() + ": " + std::strerror(error) +
-                       "; faults are recorded there before injection so that they can be undone; "
-                       "run as root, or choose another directory with -records");
+  const ExitCode exit_code =
+      error == EACCES || error == EPERM ? ExitCode::no_privilege : ExitCode::unsupported;
+  throw Error(
+      exit_code,
+      fmt::format("cannot {} {}: {}; faults are recorded there before injection so that they can "
+                  "be undone; run as root, or choose another directory with -records",
+                  operation,
+                  path.string(),
+                  std::strerror(error)));
 }
 
 // Closes at the end of its scope.
 class File {
  public:
   File(const std::filesystem::path& path, int flags) : path_(path) {
-    descriptor_ = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-    if (descriptor_ < 0) {
-      refuse("open", path);
+    fd_ = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+    if (fd_ < 0) {
+      throw_io_error("open", path);
     }
   }
 
-  ~File() { ::close(descriptor_); }
+  ~File() { ::close(fd_); }
 
   File(const File&) = delete;
   File& operator=(const File&) = delete;
@@ -47,26 +52,26 @@ class File {
   void write(const std::string& text) const {
     std::size_t written = 0;
     while (written < text.size()) {
-      const ssize_t n = ::write(descriptor_, text.data() + written, text.size() - written);
+      const ssize_t n = ::write(fd_, text.data() + written, text.size() - written);
       if (n < 0) {
-        refuse("write", path_);
+        throw_io_error("write", path_);
       }
       written += static_cast<std::size_t>(n);
     }
   }
 
   void sync() const {
-    if (::fsync(descriptor_) != 0) {
-      refuse("sync", path_);
+    if (::fsync(fd_) != 0) {
+      throw_io_error("sync", path_);
     }
   }
 
  private:
   std::filesystem::path path_;
-  int descriptor_ = -1;
+  int fd_ = -1;
 };
 
-std::string read(const std::filesystem::path& path) {
+std::string read_whole_file(const std::filesystem::path& path) {
   std::ifstream file(path);
   std::ostringstream text;
   text << file.rdbuf();
@@ -82,76 +87,76 @@ bool is_valid_id(const std::string& id) {
   });
 }
 
-RecordLock::RecordLock(const std::filesystem::path& folder) {
-  const std::filesystem::path path = folder / "lock";
-  file_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (file_ < 0) {
-    refuse("open", path);
+RecordLock::RecordLock(const std::filesystem::path& directory) {
+  const std::filesystem::path path = directory / "lock";
+  fd_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (fd_ < 0) {
+    throw_io_error("open", path);
   }
   int result = 0;
   do {
-    result = ::flock(file_, LOCK_EX);
+    result = ::flock(fd_, LOCK_EX);
   } while (result != 0 && errno == EINTR);
   if (result != 0) {
-    ::close(file_);
-    refuse("lock", path);
+    ::close(fd_);
+    throw_io_error("lock", path);
   }
 }
 
-RecordLock::~RecordLock() { ::close(file_); }
+RecordLock::~RecordLock() { ::close(fd_); }
 
-void RecordFolder::make() const {
+void RecordStore::ensure_directory() const {
   std::error_code error;
-  std::filesystem::create_directories(folder_.parent_path(), error);
-  if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST) {
-    refuse("make", folder_);
+  std::filesystem::create_directories(directory_.parent_path(), error);
+  if (::mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) {
+    throw_io_error("make", directory_);
   }
 }
 
-RecordLock RecordFolder::lock() const {
-  make();
-  return RecordLock(folder_);
+RecordLock RecordStore::lock() const {
+  ensure_directory();
+  return RecordLock(directory_);
 }
 
-RecordFolder::Content RecordFolder::load() const {
-  Content content;
+RecordStore::Contents RecordStore::load() const {
+  Contents contents;
   std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(folder_, error)) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory_, error)) {
     if (entry.path().extension() != ".json") {
       continue;
     }
-    std::optional<Record> record = parse_record(read(entry.path()));
+    std::optional<FaultRecord> record = parse_record(read_whole_file(entry.path()));
     if (record && path_of(record->fault.id) == entry.path()) {
-      content.records.push_back(std::move(*record));
+      contents.records.push_back(std::move(*record));
     } else {
-      content.unreadable.push_back(entry.path().string());
+      contents.unreadable.push_back(entry.path().string());
     }
   }
-  std::ranges::sort(content.records, [](const Record& a, const Record& b) {
-    return a.began_ms != b.began_ms ? a.began_ms < b.began_ms : a.fault.id < b.fault.id;
+  std::ranges::sort(contents.records, [](const FaultRecord& a, const FaultRecord& b) {
+    return a.started_ms != b.started_ms ? a.started_ms < b.started_ms : a.fault.id < b.fault.id;
   });
-  std::ranges::sort(content.unreadable);
-  return content;
+  std::ranges::sort(contents.unreadable);
+  return contents;
 }
 
-void RecordFolder::write(const Record& record) const {
-  make();
+void RecordStore::write(const FaultRecord& record) const {
+  ensure_directory();
   const std::filesystem::path path = path_of(record.fault.id);
-  const std::filesystem::path fresh = folder_ / (record.fault.id + ".new");
+  const std::filesystem::path temp_path = directory_ / (record.fault.id + ".new");
   {
-    const File file(fresh, O_WRONLY | O_CREAT | O_TRUNC);
+    const File file(temp_path, O_WRONLY | O_CREAT | O_TRUNC);
     file.write(to_json(record));
     file.sync();
   }
-  if (::rename(fresh.c_str(), path.c_str()) != 0) {
-    refuse("write", path);
+  if (::rename(temp_path.c_str(), path.c_str()) != 0) {
+    throw_io_error("write", path);
   }
-  File(folder_, O_RDONLY | O_DIRECTORY).sync();
+  File(directory_, O_RDONLY | O_DIRECTORY).sync();
 }
 
-void RecordFolder::remove(const std::string& id) const {
+void RecordStore::remove(const std::string& id) const {
   if (::unlink(path_of(id).c_str()) != 0 && errno != ENOENT) {
-    refuse("remove", path_of(id));
+    throw_io_error("remove", path_of(id));
   }
 }
 
@@ -161,154 +166,155 @@ namespace {
 
 namespace json = boost::json;
 
-json::array to_array(const std::vector<std::string>& texts) {
+json::array to_json_array(const std::vector<std::string>& strings) {
   json::array array;
-  for (const std::string& text : texts) {
+  for (const std::string& text : strings) {
     array.emplace_back(text);
   }
   return array;
 }
 
-json::value to_value(const Reach& reach) {
-  if (!reach.on) {
+json::value to_json_value(const PacketSelector& selector) {
+  if (!selector.enabled) {
     return nullptr;
   }
   json::array peers;
-  for (const Address& peer : reach.peers) {
-    peers.emplace_back(with_prefix(peer));
+  for (const Address& peer : selector.peers) {
+    peers.emplace_back(format_cidr(peer));
   }
   return peers;
 }
 
-json::object to_object(const Shaping& shaping) {
+json::object to_json_object(const Shaping& shaping) {
   return {{"device", shaping.device},
-          {"netem", to_array(shaping.netem)},
+          {"netem", to_json_array(shaping.netem_args)},
           {"limit", shaping.packets_max},
-          {"every_frame", shaping.every_frame},
-          {"ipv6", shaping.ipv6},
-          {"bare", shaping.bare},
-          {"drop_arrivals", shaping.drop_arrivals}};
+          {"every_frame", shaping.all_frames},
+          {"ipv6", shaping.include_ipv6},
+          {"bare", shaping.seed_compatible},
+          {"drop_arrivals", shaping.drop_ingress}};
 }
 
-json::object to_object(const Fault& fault) {
+json::object to_json_object(const Fault& fault) {
   json::object object = {{"id", fault.id},
                          {"kind", fault.kind},
-                         {"to", to_value(fault.out)},
-                         {"from", to_value(fault.in)}};
+                         {"to", to_json_value(fault.egress)},
+                         {"from", to_json_value(fault.ingress)}};
   if (fault.port) {
     object["port"] = *fault.port;
   }
-  if (const auto* shaping = std::get_if<Shaping>(&fault.body)) {
-    object["tc"] = to_object(*shaping);
+  if (const auto* shaping = std::get_if<Shaping>(&fault.mechanism)) {
+    object["tc"] = to_json_object(*shaping);
   } else {
-    const Cut& cut = std::get<Cut>(fault.body);
-    object["cut"] = {{"firewall", to_string(cut.firewall)}, {"mode", to_string(cut.how)}};
+    const FirewallBlock& block = std::get<FirewallBlock>(fault.mechanism);
+    object["cut"] = {{"firewall", to_string(block.firewall)}, {"mode", to_string(block.mode)}};
   }
   return object;
 }
 
 // The getters throw boost::system::system_error or std::out_of_range for a wrong shape.
 
-std::string text_at(const json::object& object, std::string_view key) {
+std::string get_string(const json::object& object, std::string_view key) {
   return json::value_to<std::string>(object.at(key));
 }
 
-std::vector<std::string> texts_at(const json::object& object, std::string_view key) {
+std::vector<std::string> get_strings(const json::object& object, std::string_view key) {
   return json::value_to<std::vector<std::string>>(object.at(key));
 }
 
-Reach reach_of(const json::value& value) {
-  Reach reach{.on = !value.is_null(), .peers = {}};
-  if (reach.on) {
+PacketSelector selector_from_json(const json::value& value) {
+  PacketSelector selector{.enabled = !value.is_null(), .peers = {}};
+  if (selector.enabled) {
     for (const json::value& peer : value.as_array()) {
-      reach.peers.push_back(parse_address(json::value_to<std::string>(peer)).value());
+      selector.peers.push_back(parse_address(json::value_to<std::string>(peer)).value());
     }
   }
-  return reach;
+  return selector;
 }
 
-Shaping read_shaping(const json::object& object) {
-  return {.device = text_at(object, "device"),
-          .netem = texts_at(object, "netem"),
+Shaping shaping_from_json(const json::object& object) {
+  return {.device = get_string(object, "device"),
+          .netem_args = get_strings(object, "netem"),
           .packets_max = json::value_to<std::uint64_t>(object.at("limit")),
-          .every_frame = object.at("every_frame").as_bool(),
-          .ipv6 = object.at("ipv6").as_bool(),
-          .bare = object.at("bare").as_bool(),
-          .drop_arrivals = object.at("drop_arrivals").as_bool()};
+          .all_frames = object.at("every_frame").as_bool(),
+          .include_ipv6 = object.at("ipv6").as_bool(),
+          .seed_compatible = object.at("bare").as_bool(),
+          .drop_ingress = object.at("drop_arrivals").as_bool()};
 }
 
-Cut cut_of(const json::object& object) {
-  Cut cut;
-  const std::string firewall = text_at(object, "firewall");
-  cut.firewall = firewall == to_string(Firewall::nft) ? Firewall::nft : Firewall::iptables;
-  for (const Refuse how : {Refuse::drop, Refuse::reject, Refuse::reset}) {
-    cut.how = text_at(object, "mode") == to_string(how) ? how : cut.how;
+FirewallBlock block_from_json(const json::object& object) {
+  FirewallBlock block;
+  const std::string firewall = get_string(object, "firewall");
+  block.firewall = firewall == to_string(Firewall::nft) ? Firewall::nft : Firewall::iptables;
+  for (const BlockMode mode : {BlockMode::drop, BlockMode::reject, BlockMode::reset}) {
+    block.mode = get_string(object, "mode") == to_string(mode) ? mode : block.mode;
   }
-  return cut;
+  return block;
 }
 
-Fault fault_of(const json::object& object) {
-  Fault fault{.id = text_at(object, "id"),
-              .kind = text_at(object, "kind"),
-              .out = reach_of(object.at("to")),
-              .in = reach_of(object.at("from")),
+Fault fault_from_json(const json::object& object) {
+  Fault fault{.id = get_string(object, "id"),
+              .kind = get_string(object, "kind"),
+              .egress = selector_from_json(object.at("to")),
+              .ingress = selector_from_json(object.at("from")),
               .port = {},
-              .body = {}};
+              .mechanism = {}};
   if (const json::value* port = object.if_contains("port")) {
     fault.port = json::value_to<std::uint16_t>(*port);
   }
   if (const json::value* shaping = object.if_contains("tc")) {
-    fault.body = read_shaping(shaping->as_object());
+    fault.mechanism = shaping_from_json(shaping->as_object());
   } else {
-    fault.body = cut_of(object.at("cut").as_object());
+    fault.mechanism = block_from_json(object.at("cut").as_object());
   }
   return fault;
 }
 
-Record record_of(const json::object& object) {
-  Record record{.fault = fault_of(object.at("fault").as_object()),
-                .network_namespace = json::value_to<std::uint64_t>(object.at("netns")),
-                .began_ms = json::value_to<std::int64_t>(object.at("began_ms")),
-                .expires_ms = {},
-                .owner = {},
-                .commands = texts_at(object, "commands"),
-                .undo = texts_at(object, "undo"),
-                .vizor = text_at(object, "vizor")};
+FaultRecord record_from_json(const json::object& object) {
+  FaultRecord record{.fault = fault_from_json(object.at("fault").as_object()),
+                     .network_namespace = json::value_to<std::uint64_t>(object.at("netns")),
+                     .started_ms = json::value_to<std::int64_t>(object.at("began_ms")),
+                     .expires_ms = {},
+                     .owner = {},
+                     .commands = get_strings(object, "commands"),
+                     .undo_commands = get_strings(object, "undo"),
+                     .vizor_url = get_string(object, "vizor")};
   if (const json::value* expires = object.if_contains("expires_ms")) {
     record.expires_ms = json::value_to<std::int64_t>(*expires);
   }
   if (const json::value* pid = object.if_contains("pid")) {
     record.owner = Process{.pid = json::value_to<std::int64_t>(*pid),
-                           .started = json::value_to<std::uint64_t>(object.at("pid_started"))};
+                           .start_time = json::value_to<std::uint64_t>(object.at("pid_started"))};
   }
   return record;
 }
 
 }  // namespace
 
-std::string to_json(const Record& record) {
+std::string to_json(const FaultRecord& record) {
   json::object object = {{"version", 1},
-                         {"fault", to_object(record.fault)},
+                         {"fault", to_json_object(record.fault)},
                          {"netns", record.network_namespace},
-                         {"began_ms", record.began_ms},
-                         {"commands", to_array(record.commands)},
-                         {"undo", to_array(record.undo)},
-                         {"vizor", record.vizor}};
+                         {"began_ms", record.started_ms},
+                         {"commands", to_json_array(record.commands)},
+                         {"undo", to_json_array(record.undo_commands)},
+                         {"vizor", record.vizor_url}};
   if (record.expires_ms) {
     object["expires_ms"] = *record.expires_ms;
   }
   if (record.owner) {
     object["pid"] = record.owner->pid;
-    object["pid_started"] = record.owner->started;
+    object["pid_started"] = record.owner->start_time;
   }
   return json::serialize(object) + "\n";
 }
 
-std::optional<Record> parse_record(const std::string& text) {
+std::optional<FaultRecord> parse_record(const std::string& text) {
   try {
     const json::value value = json::parse(text);
-    Record record = record_of(value.as_object());
-    return is_valid_id(record.fault.id) ? std::optional<Record>(std::move(record)) : std::nullopt;
+    FaultRecord record = record_from_json(value.as_object());
+    return is_valid_id(record.fault.id) ? std::optional<FaultRecord>(std::move(record))
+                                        : std::nullopt;
   } catch (const std::exception&) {
     return std::nullopt;
   }

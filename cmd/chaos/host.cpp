@@ -2,14 +2,16 @@
 
 #include "cmd/cli/quoting.hpp"
 
+#include <fmt/core.h>
+
 namespace graftd::chaos {
 
 std::string to_shell(const Command& command) {
   std::string text;
-  for (const std::string& word : command.words) {
-    text += (text.empty() ? "" : " ") + for_shell(word);
+  for (const std::string& arg : command.argv) {
+    text += (text.empty() ? "" : " ") + cli::shell_quote(arg);
   }
-  return command.input.empty() ? text : text + " <<'END'\n" + command.input + "END";
+  return command.input.empty() ? text : fmt::format("{} <<'END'\n{}END", text, command.input);
 }
 
 }  // namespace graftd::chaos

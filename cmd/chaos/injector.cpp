@@ -4,359 +4,382 @@
 #include "cmd/chaos/status.hpp"
 #include "cmd/chaos/tool_errors.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 namespace graftd::chaos {
 namespace {
 
-std::optional<Classifier> classifier_of(const Command& command) {
-  const auto has = [&](std::string_view word) {
-    return std::ranges::find(command.words, word) != command.words.end();
+std::optional<Classifier> find_classifier(const Command& command) {
+  const auto has_arg = [&](std::string_view arg) {
+    return std::ranges::find(command.argv, arg) != command.argv.end();
   };
-  if (has("matchall")) {
+  if (has_arg("matchall")) {
     return Classifier::matchall;
   }
-  if (has("flower")) {
+  if (has_arg("flower")) {
     return Classifier::flower;
   }
-  return has("u32") ? std::optional(Classifier::u32) : std::nullopt;
+  return has_arg("u32") ? std::optional(Classifier::u32) : std::nullopt;
 }
 
 }  // namespace
 
-void Injector::say(const std::string& line) {
-  if (!voice_.json) {
-    voice_.out << line << "\n" << std::flush;
+void Injector::print_line(const std::string& line) {
+  if (!output_.json) {
+    output_.out << line << "\n" << std::flush;
   }
 }
 
-void Injector::announce(const Record& record, bool begins) {
+void Injector::emit_event(const FaultRecord& record, bool is_begin) {
   const Fault& fault = record.fault;
-  FaultNews news{.begins = begins,
-                 .id = fault.id,
-                 .kind = fault.kind,
-                 .text = describe(fault),
-                 .details = {},
-                 .expires_ms = begins ? record.expires_ms : std::nullopt};
-  const auto add_peers = [&news](const std::string& key, const Reach& reach) {
+  FaultEvent event{.is_begin = is_begin,
+                   .id = fault.id,
+                   .kind = fault.kind,
+                   .description = describe(fault),
+                   .details = {},
+                   .expires_ms = is_begin ? record.expires_ms : std::nullopt};
+  const auto add_peers = [&event](const std::string& key, const PacketSelector& selector) {
     std::string peers;
-    for (const Address& peer : reach.peers) {
-      peers += (peers.empty() ? "" : ",") + without_prefix(peer);
+    for (const Address& peer : selector.peers) {
+      peers += (peers.empty() ? "" : ",") + format_address(peer);
     }
-    if (reach.on) {
-      news.details.emplace_back(key, peers.empty() ? "*" : peers);
+    if (selector.enabled) {
+      event.details.emplace_back(key, peers.empty() ? "*" : peers);
     }
   };
-  add_peers("to", fault.out);
-  add_peers("from", fault.in);
-  if (const auto* shaping = std::get_if<Shaping>(&fault.body)) {
-    news.details.emplace_back("device", shaping->device);
+  add_peers("to", fault.egress);
+  add_peers("from", fault.ingress);
+  if (const auto* shaping = std::get_if<Shaping>(&fault.mechanism)) {
+    event.details.emplace_back("device", shaping->device);
   }
   if (fault.port) {
-    news.details.emplace_back("port", std::to_string(*fault.port));
+    event.details.emplace_back("port", std::to_string(*fault.port));
   }
-  const std::string line = to_event_line(news, host_.now_ms());
-  if (voice_.json) {
-    voice_.out << line << "\n" << std::flush;
+  const std::string line = format_event_line(event, host_.now_ms());
+  if (output_.json) {
+    output_.out << line << "\n" << std::flush;
   }
-  tell_vizor(host_, record.vizor, line, voice_.err);
+  notify_vizor(host_, record.vizor_url, line, output_.err);
 }
 
 // ---- before ----
 
-void Injector::check_before(const Fault& fault, bool force) const {
-  const auto* shaping = std::get_if<Shaping>(&fault.body);
+void Injector::check_preconditions(const Fault& fault, bool force) const {
+  const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
   if (shaping != nullptr) {
     const std::vector<std::string> devices = host_.devices();
     if (std::ranges::find(devices, shaping->device) == devices.end()) {
-      std::string list;
+      std::string device_list;
       for (const std::string& device : devices) {
-        list += (list.empty() ? "" : ", ") + device;
+        device_list += (device_list.empty() ? "" : ", ") + device;
       }
-      throw ChaosError(
-          Exit::not_found,
-          "there is no device " + shaping->device + " on this machine; available devices: " + list);
+      throw Error(ExitCode::not_found,
+                  fmt::format("there is no device {} on this machine; available devices: {}",
+                              shaping->device,
+                              device_list));
     }
   }
-  if (!host_.may_change_network()) {
-    throw ChaosError(Exit::no_privilege, privilege_sentence());
+  if (!host_.has_net_admin()) {
+    throw Error(ExitCode::no_privilege, missing_privilege_message());
   }
   if (shaping == nullptr || force) {
     return;
   }
   if (shaping->device == "lo") {
-    throw ChaosError(
-        Exit::conflict,
+    throw Error(
+        ExitCode::conflict,
         "a fault on lo affects every program on this machine; pass -force to inject it anyway");
   }
   if (!host_.in_container() && host_.default_route_device() == shaping->device) {
-    throw ChaosError(Exit::conflict,
-                     shaping->device +
-                         " carries this machine's default route and possibly your own session; "
-                         "pass -force to inject the fault anyway");
+    throw Error(ExitCode::conflict,
+                shaping->device +
+                    " carries this machine's default route and possibly your own session; "
+                    "pass -force to inject the fault anyway");
   }
 }
 
-bool Injector::is_stale(const Record& record) const {
+bool Injector::is_stale(const FaultRecord& record) const {
   if (record.owner) {
-    return !host_.alive(*record.owner);
+    return !host_.is_alive(*record.owner);
   }
   return record.expires_ms && *record.expires_ms <= host_.now_ms();
 }
 
-std::vector<Record> Injector::records_here(bool but_stale) const {
-  std::vector<Record> records = folder_.load().records;
-  std::erase_if(records, [&](const Record& record) {
-    return record.network_namespace != host_.network_namespace() || (but_stale && is_stale(record));
+std::vector<FaultRecord> Injector::local_records(bool skip_stale) const {
+  std::vector<FaultRecord> records = store_.load().records;
+  std::erase_if(records, [&](const FaultRecord& record) {
+    return record.network_namespace != host_.network_namespace() ||
+           (skip_stale && is_stale(record));
   });
   return records;
 }
 
-std::vector<Fault> Injector::faults_here(bool but_stale) const {
+std::vector<Fault> Injector::local_faults(bool skip_stale) const {
   std::vector<Fault> faults;
-  for (const Record& record : records_here(but_stale)) {
+  for (const FaultRecord& record : local_records(skip_stale)) {
     faults.push_back(record.fault);
   }
   return faults;
 }
 
-Observed Injector::look(const Fault& fault, bool but_stale) {
-  const auto* shaping = std::get_if<Shaping>(&fault.body);
+ObservedState Injector::observe_state(const Fault& fault, bool skip_stale) {
+  const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
   if (shaping == nullptr) {
-    return {.root = {}, .ifb = {}, .active = faults_here(but_stale)};
+    return {.root = {}, .ifb_root = {}, .active = local_faults(skip_stale)};
   }
-  return observe(host_, shaping->device, faults_here(but_stale));
+  return observe_device(host_, shaping->device, local_faults(skip_stale));
 }
 
 // A fault of this id that cannot change in place is undone first.
-void Injector::make_room(const Fault& fault) {
-  for (const Record& record : folder_.load().records) {
+void Injector::undo_replaced(const Fault& fault) {
+  for (const FaultRecord& record : store_.load().records) {
     if (record.fault.id != fault.id) {
       continue;
     }
     if (record.network_namespace != host_.network_namespace()) {
-      throw ChaosError(
-          Exit::conflict,
-          "fault " + fault.id + " is active in another network namespace; choose another -id");
+      throw Error(ExitCode::conflict,
+                  fmt::format("fault {} is active in another network namespace; choose another -id",
+                              fault.id));
     }
-    if (!changes_in_place(record.fault, fault) && !undo(record)) {
-      throw ChaosError(Exit::undo_failed, "the earlier fault " + fault.id + " is still active");
+    if (!can_change_in_place(record.fault, fault) && !undo(record)) {
+      throw Error(ExitCode::undo_failed,
+                  fmt::format("the earlier fault {} is still active", fault.id));
     }
   }
 }
 
 // ---- making ----
 
-Record Injector::record_for(const ApplyWish& wish, const Plan& plan) const {
-  Record record{.fault = wish.fault,
-                .network_namespace = host_.network_namespace(),
-                .began_ms = host_.now_ms(),
-                .expires_ms = {},
-                .owner = host_.self(),
-                .commands = to_lines(plan.steps),
-                .undo = to_lines(plan.undo),
-                .vizor = wish.vizor};
-  if (wish.lasts) {
-    record.expires_ms = record.began_ms +
-                        std::chrono::duration_cast<std::chrono::milliseconds>(*wish.lasts).count();
+FaultRecord Injector::make_record(const ApplyRequest& request, const Plan& plan) const {
+  FaultRecord record{.fault = request.fault,
+                     .network_namespace = host_.network_namespace(),
+                     .started_ms = host_.now_ms(),
+                     .expires_ms = {},
+                     .owner = host_.self(),
+                     .commands = format_steps(plan.steps),
+                     .undo_commands = format_steps(plan.undo),
+                     .vizor_url = request.vizor_url};
+  if (request.duration) {
+    record.expires_ms =
+        record.started_ms +
+        std::chrono::duration_cast<std::chrono::milliseconds>(*request.duration).count();
   }
   return record;
 }
 
-void Injector::put_in_force(const ApplyWish& wish) {
-  Policy policy{.force = wish.force};
+void Injector::inject(const ApplyRequest& request) {
+  PlanPolicy policy{.force = request.force};
   // Once more for each classifier that this kernel turns out to lack.
   for (;;) {
-    const auto planned = plan_apply(wish.fault, look(wish.fault, false), policy);
-    if (const auto* refusal = std::get_if<Refusal>(&planned)) {
-      throw ChaosError(refusal->exit, refusal->sentence);
+    const auto planned = plan_apply(request.fault, observe_state(request.fault, false), policy);
+    if (const auto* error = std::get_if<PlanError>(&planned)) {
+      throw Error(error->exit_code, error->message);
     }
     const Plan& plan = std::get<Plan>(planned);
-    const std::vector<Record> before = records_here(false);
-    const Record record = record_for(wish, plan);
-    folder_.write(record);
-    const StepsEnd end = run_steps(host_, plan.steps);
-    if (end.done) {
+    const std::vector<FaultRecord> previous_records = local_records(false);
+    const FaultRecord record = make_record(request, plan);
+    store_.write(record);
+    const StepsResult result = run_steps(host_, plan.steps);
+    if (result.succeeded) {
       return;
     }
-    const std::optional<Classifier> lacking = classifier_of(end.failed);
-    if (end.why.classifier_missing && lacking && policy.classifiers.size() > 1) {
-      policy.classifiers.erase(*lacking);
+    const std::optional<Classifier> missing_classifier = find_classifier(result.failed_command);
+    if (result.diagnosis.classifier_missing && missing_classifier &&
+        policy.classifiers.size() > 1) {
+      policy.classifiers.erase(*missing_classifier);
       run_all_steps(host_, plan.undo);
       continue;
     }
-    const auto old =
-        std::ranges::find(before, wish.fault.id, [](const Record& one) { return one.fault.id; });
-    if (!end.changed_something && old != before.end()) {
-      folder_.write(*old);
-      throw ChaosError(end.why.exit, end.why.sentence + "\nthe earlier fault remains active");
+    const auto previous =
+        std::ranges::find(previous_records, request.fault.id, [](const FaultRecord& candidate) {
+          return candidate.fault.id;
+        });
+    if (!result.changed && previous != previous_records.end()) {
+      store_.write(*previous);
+      throw Error(result.diagnosis.exit_code,
+                  result.diagnosis.message + "\nthe earlier fault remains active");
     }
-    give_up(wish, plan, end);
+    roll_back_and_throw(request, plan, result);
   }
 }
 
-void Injector::give_up(const ApplyWish& wish, const Plan& plan, const StepsEnd& end) {
-  if (!end.changed_something) {
-    folder_.remove(wish.fault.id);
-    throw ChaosError(end.why.exit, end.why.sentence);
+void Injector::roll_back_and_throw(const ApplyRequest& request,
+                                   const Plan& plan,
+                                   const StepsResult& result) {
+  if (!result.changed) {
+    store_.remove(request.fault.id);
+    throw Error(result.diagnosis.exit_code, result.diagnosis.message);
   }
-  const StepsEnd undone = run_all_steps(host_, plan.undo);
-  if (!undone.done) {
-    throw ChaosError(Exit::undo_failed,
-                     end.why.sentence + "\nthe rollback also failed: " + undone.why.sentence +
-                         "\nto undo it manually, run:\n" + to_text(to_lines(plan.undo), "  "));
+  const StepsResult undo_result = run_all_steps(host_, plan.undo);
+  if (!undo_result.succeeded) {
+    throw Error(ExitCode::undo_failed,
+                result.diagnosis.message +
+                    "\nthe rollback also failed: " + undo_result.diagnosis.message +
+                    "\nto undo it manually, run:\n" + join_lines(format_steps(plan.undo), "  "));
   }
-  folder_.remove(wish.fault.id);
-  throw ChaosError(end.why.exit, end.why.sentence + "\nthe completed steps were rolled back");
+  store_.remove(request.fault.id);
+  throw Error(result.diagnosis.exit_code,
+              result.diagnosis.message + "\nthe completed steps were rolled back");
 }
 
-Exit Injector::rehearse(const ApplyWish& wish) {
-  const auto check = [&](const ChaosError& error) {
-    voice_.err << "graftd chaos: check: " << error.what() << "\n";
+ExitCode Injector::dry_run_apply(const ApplyRequest& request) {
+  const auto warn = [&](const Error& error) {
+    output_.err << "graftd chaos: check: " << error.what() << "\n";
   };
   try {
-    check_before(wish.fault, wish.force);
-  } catch (const ChaosError& error) {
-    check(error);
+    check_preconditions(request.fault, request.force);
+  } catch (const Error& error) {
+    warn(error);
   }
-  Observed observed{.root = {}, .ifb = {}, .active = faults_here(true)};
+  ObservedState observed{.root = {}, .ifb_root = {}, .active = local_faults(true)};
   try {
-    observed = look(wish.fault, true);
-  } catch (const ChaosError& error) {
-    check(error);
+    observed = observe_state(request.fault, true);
+  } catch (const Error& error) {
+    warn(error);
   }
-  const auto planned = plan_apply(wish.fault, observed, {.force = wish.force});
-  if (const auto* refusal = std::get_if<Refusal>(&planned)) {
-    throw ChaosError(refusal->exit, refusal->sentence);
+  const auto planned = plan_apply(request.fault, observed, {.force = request.force});
+  if (const auto* error = std::get_if<PlanError>(&planned)) {
+    throw Error(error->exit_code, error->message);
   }
   const Plan& plan = std::get<Plan>(planned);
-  voice_.out << to_text(to_lines(plan.steps), "") << "# undo:\n"
-             << to_text(to_lines(plan.undo), "");
-  return Exit::done;
+  output_.out << join_lines(format_steps(plan.steps), "") << "# undo:\n"
+              << join_lines(format_steps(plan.undo), "");
+  return ExitCode::ok;
 }
 
-Exit Injector::apply(const ApplyWish& wish) {
-  if (wish.dry_run) {
-    return rehearse(wish);
+ExitCode Injector::apply(const ApplyRequest& request) {
+  if (request.dry_run) {
+    return dry_run_apply(request);
   }
-  check_before(wish.fault, wish.force);
+  check_preconditions(request.fault, request.force);
   {
-    const RecordLock lock = folder_.lock();
-    collect_locked();
-    make_room(wish.fault);
-    put_in_force(wish);
+    const RecordLock lock = store_.lock();
+    collect_stale_locked();
+    undo_replaced(request.fault);
+    inject(request);
   }
   if (host_.interrupted()) {
-    for (const Record& record : records_here(false)) {
-      if (record.fault.id == wish.fault.id) {
-        const Exit exit = end_of(record);
-        return exit == Exit::done ? Exit::interrupted : exit;
+    for (const FaultRecord& record : local_records(false)) {
+      if (record.fault.id == request.fault.id) {
+        const ExitCode exit_code = undo_if_unchanged(record);
+        return exit_code == ExitCode::ok ? ExitCode::interrupted : exit_code;
       }
     }
   }
-  if (!wish.lasts) {
-    return stay(wish);
+  if (!request.duration) {
+    return leave_active(request);
   }
-  return wish.detach ? hand_over(wish) : hold(wish);
+  return request.detach ? detach_to_watcher(request) : wait_and_undo(request);
 }
 
 // ---- while it is in force ----
 
-Exit Injector::stay(const ApplyWish& wish) {
-  const RecordLock lock = folder_.lock();
-  for (Record record : records_here(false)) {
-    if (record.fault.id == wish.fault.id) {
+ExitCode Injector::leave_active(const ApplyRequest& request) {
+  const RecordLock lock = store_.lock();
+  for (FaultRecord record : local_records(false)) {
+    if (record.fault.id == request.fault.id) {
       record.owner.reset();
-      folder_.write(record);
-      announce(record, true);
-      say("fault " + record.fault.id + ": " + describe(record.fault));
-      say("undo:  graftd chaos clear " + record.fault.id);
-      for (const std::string& line : record.undo) {
-        say("   or: " + line);
+      store_.write(record);
+      emit_event(record, true);
+      print_line(fmt::format("fault {}: {}", record.fault.id, describe(record.fault)));
+      print_line("undo:  graftd chaos clear " + record.fault.id);
+      for (const std::string& line : record.undo_commands) {
+        print_line("   or: " + line);
       }
     }
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
-Exit Injector::hand_over(const ApplyWish& wish) {
-  for (Record record : records_here(false)) {
-    if (record.fault.id != wish.fault.id) {
+ExitCode Injector::detach_to_watcher(const ApplyRequest& request) {
+  for (FaultRecord record : local_records(false)) {
+    if (record.fault.id != request.fault.id) {
       continue;
     }
-    const Process watcher = host_.start_watcher([this, id = wish.fault.id, record] {
+    const Process watcher = host_.start_watcher([this, id = request.fault.id, record] {
       host_.wait_until(*record.expires_ms);
-      end_of(record);
+      undo_if_unchanged(record);
     });
-    const RecordLock lock = folder_.lock();
+    const RecordLock lock = store_.lock();
     record.owner = watcher;
-    folder_.write(record);
-    announce(record, true);
-    say("fault " + record.fault.id + ": " + describe(record.fault) + ", undone by process " +
-        std::to_string(watcher.pid) + " after " + tc_time(*wish.lasts));
-    say("undo earlier:  graftd chaos clear " + record.fault.id);
+    store_.write(record);
+    emit_event(record, true);
+    print_line(fmt::format("fault {}: {}, undone by process {} after {}",
+                           record.fault.id,
+                           describe(record.fault),
+                           watcher.pid,
+                           format_tc_time(*request.duration)));
+    print_line("undo earlier:  graftd chaos clear " + record.fault.id);
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
-Exit Injector::hold(const ApplyWish& wish) {
-  for (const Record& record : records_here(false)) {
-    if (record.fault.id != wish.fault.id) {
+ExitCode Injector::wait_and_undo(const ApplyRequest& request) {
+  for (const FaultRecord& record : local_records(false)) {
+    if (record.fault.id != request.fault.id) {
       continue;
     }
-    announce(record, true);
-    say("fault " + record.fault.id + ": " + describe(record.fault) + ", for " +
-        tc_time(*wish.lasts) + "; press Ctrl-C to end it early");
-    const Wake wake = host_.wait_until(*record.expires_ms);
-    const Exit exit = end_of(record);
-    return exit == Exit::done && wake == Wake::interrupted ? Exit::interrupted : exit;
+    emit_event(record, true);
+    print_line(fmt::format("fault {}: {}, for {}; press Ctrl-C to end it early",
+                           record.fault.id,
+                           describe(record.fault),
+                           format_tc_time(*request.duration)));
+    const WakeReason wake_reason = host_.wait_until(*record.expires_ms);
+    const ExitCode exit_code = undo_if_unchanged(record);
+    return exit_code == ExitCode::ok && wake_reason == WakeReason::interrupted
+               ? ExitCode::interrupted
+               : exit_code;
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
 // ---- after ----
 
-std::optional<Record> Injector::still_mine(const Record& mine) const {
-  for (Record& record : records_here(false)) {
-    if (record.fault == mine.fault && record.began_ms == mine.began_ms) {
+std::optional<FaultRecord> Injector::find_unchanged(const FaultRecord& original) const {
+  for (FaultRecord& record : local_records(false)) {
+    if (record.fault == original.fault && record.started_ms == original.started_ms) {
       return std::move(record);
     }
   }
   return std::nullopt;
 }
 
-Exit Injector::end_of(const Record& mine) {
-  const RecordLock lock = folder_.lock();
-  const std::optional<Record> record = still_mine(mine);
+ExitCode Injector::undo_if_unchanged(const FaultRecord& original) {
+  const RecordLock lock = store_.lock();
+  const std::optional<FaultRecord> record = find_unchanged(original);
   if (!record) {
-    say("fault " + mine.fault.id + " was already cleared or changed by another process");
-    return Exit::done;
+    print_line(fmt::format("fault {} was already cleared or changed by another process",
+                           original.fault.id));
+    return ExitCode::ok;
   }
-  return undo(*record) ? Exit::done : Exit::undo_failed;
+  return undo(*record) ? ExitCode::ok : ExitCode::undo_failed;
 }
 
-bool Injector::undo(const Record& record) {
+bool Injector::undo(const FaultRecord& record) {
   std::vector<Step> steps;
-  StepsEnd end;
+  StepsResult result;
   try {
-    steps = plan_undo(record.fault, look(record.fault, false), {});
-    end = run_all_steps(host_, steps);
-  } catch (const ChaosError& error) {
+    steps = plan_undo(record.fault, observe_state(record.fault, false), {});
+    result = run_all_steps(host_, steps);
+  } catch (const Error& error) {
     // The device is gone, and the fault with it.
-    if (error.exit() != Exit::not_found) {
-      end.done = false;
-      end.why.sentence = error.what();
+    if (error.exit_code() != ExitCode::not_found) {
+      result.succeeded = false;
+      result.diagnosis.message = error.what();
     }
   }
-  if (!end.done) {
-    voice_.err << "graftd chaos: fault " << record.fault.id
-               << " could not be undone: " << end.why.sentence << "\nto undo it manually, run:\n"
-               << to_text(steps.empty() ? record.undo : to_lines(steps), "  ");
+  if (!result.succeeded) {
+    output_.err << "graftd chaos: fault " << record.fault.id
+                << " could not be undone: " << result.diagnosis.message
+                << "\nto undo it manually, run:\n"
+                << join_lines(steps.empty() ? record.undo_commands : format_steps(steps), "  ");
     return false;
   }
-  folder_.remove(record.fault.id);
-  announce(record, false);
-  say("fault " + record.fault.id + " ended: " + describe(record.fault));
+  store_.remove(record.fault.id);
+  emit_event(record, false);
+  print_line(fmt::format("fault {} ended: {}", record.fault.id, describe(record.fault)));
   return true;
 }
 

@@ -14,22 +14,22 @@
 
 namespace graftd::chaos {
 
-struct Voice {
+struct Output {
   std::ostream& out;
   std::ostream& err;
   bool json = false;
 };
 
-struct ApplyWish {
+struct ApplyRequest {
   Fault fault;
-  std::optional<Nanoseconds> lasts;  // then undone, by us or by a watcher
+  std::optional<Nanoseconds> duration;  // then undone, by us or by a watcher
   bool detach = false;
   bool dry_run = false;
   bool force = false;
-  std::string vizor;
+  std::string vizor_url;
 };
 
-struct ClearWish {
+struct ClearRequest {
   std::vector<std::string> ids;  // none: everything of ours
   std::string device;            // empty: any
   bool dry_run = false;
@@ -39,45 +39,47 @@ struct ClearWish {
 // changes; what fails half-way is undone; what is undone is ours. Throws ChaosError.
 class Injector {
  public:
-  Injector(Host& host, RecordFolder folder, Voice voice)
-      : host_(host), folder_(std::move(folder)), voice_(voice) {}
+  Injector(Host& host, RecordStore store, Output output)
+      : host_(host), store_(std::move(store)), output_(output) {}
 
-  Exit apply(const ApplyWish& wish);
-  Exit clear(const ClearWish& wish);
+  ExitCode apply(const ApplyRequest& request);
+  ExitCode clear(const ClearRequest& request);
   // Undoes what expired or lost its owner.
-  Exit collect();
+  ExitCode collect_stale();
 
  private:
-  std::vector<Record> records_here(bool but_stale) const;
-  std::vector<Fault> faults_here(bool but_stale) const;
-  bool is_stale(const Record& record) const;
-  void collect_locked();
+  std::vector<FaultRecord> local_records(bool skip_stale) const;
+  std::vector<Fault> local_faults(bool skip_stale) const;
+  bool is_stale(const FaultRecord& record) const;
+  void collect_stale_locked();
 
-  void check_before(const Fault& fault, bool force) const;
-  void make_room(const Fault& fault);
-  Observed look(const Fault& fault, bool but_stale);
-  Record record_for(const ApplyWish& wish, const Plan& plan) const;
-  void put_in_force(const ApplyWish& wish);
-  [[noreturn]] void give_up(const ApplyWish& wish, const Plan& plan, const StepsEnd& end);
-  Exit rehearse(const ApplyWish& wish);
-  Exit stay(const ApplyWish& wish);
-  Exit hand_over(const ApplyWish& wish);
-  Exit hold(const ApplyWish& wish);
+  void check_preconditions(const Fault& fault, bool force) const;
+  void undo_replaced(const Fault& fault);
+  ObservedState observe_state(const Fault& fault, bool skip_stale);
+  FaultRecord make_record(const ApplyRequest& request, const Plan& plan) const;
+  void inject(const ApplyRequest& request);
+  [[noreturn]] void roll_back_and_throw(const ApplyRequest& request,
+                                        const Plan& plan,
+                                        const StepsResult& result);
+  ExitCode dry_run_apply(const ApplyRequest& request);
+  ExitCode leave_active(const ApplyRequest& request);
+  ExitCode detach_to_watcher(const ApplyRequest& request);
+  ExitCode wait_and_undo(const ApplyRequest& request);
 
   // Nothing when it is gone or somebody else's by now.
-  std::optional<Record> still_mine(const Record& mine) const;
-  Exit end_of(const Record& mine);
-  bool undo(const Record& record);
-  Exit rehearse_clear(const std::vector<Record>& records);
-  std::vector<Record> chosen(const ClearWish& wish) const;
+  std::optional<FaultRecord> find_unchanged(const FaultRecord& original) const;
+  ExitCode undo_if_unchanged(const FaultRecord& original);
+  bool undo(const FaultRecord& record);
+  ExitCode dry_run_clear(const std::vector<FaultRecord>& records);
+  std::vector<FaultRecord> select_records(const ClearRequest& request) const;
   bool sweep_unrecorded();
 
-  void announce(const Record& record, bool begins);
-  void say(const std::string& line);
+  void emit_event(const FaultRecord& record, bool is_begin);
+  void print_line(const std::string& line);
 
   Host& host_;
-  RecordFolder folder_;
-  Voice voice_;
+  RecordStore store_;
+  Output output_;
 };
 
 }  // namespace graftd::chaos

@@ -5,6 +5,7 @@
 #include "cmd/cli/credentials.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <sstream>
 
@@ -13,215 +14,232 @@ namespace {
 
 namespace json = boost::json;
 
-std::string name_of(const NodeTarget& target) {
-  return target.name.empty() ? to_string(target.address)
-                             : target.name + " (" + to_string(target.address) + ")";
+std::string display_name(const NodeTarget& target) {
+  return target.name.empty()
+             ? graftd::to_string(target.address)
+             : fmt::format("{} ({})", target.name, graftd::to_string(target.address));
 }
 
 // The sentence in an error's body, if it has one.
-std::string complaint_in(const std::string& body) {
+std::string extract_error_message(const std::string& body) {
   boost::system::error_code error;
   const json::value value = json::parse(body, error);
-  const json::object* top = error ? nullptr : value.if_object();
-  const json::value* inner = top == nullptr ? nullptr : top->if_contains("error");
-  const json::object* object = inner == nullptr ? nullptr : inner->if_object();
+  const json::object* root = error ? nullptr : value.if_object();
+  const json::value* error_value = root == nullptr ? nullptr : root->if_contains("error");
+  const json::object* object = error_value == nullptr ? nullptr : error_value->if_object();
   const json::value* message = object == nullptr ? nullptr : object->if_contains("message");
   return message != nullptr && message->is_string() ? json::value_to<std::string>(*message) : body;
 }
 
-[[noreturn]] void refuse_switched_off(const NodeTarget& target) {
-  throw ChaosError(
-      Exit::no_privilege,
-      "node " + name_of(target) + " has fault injection disabled; start the node with -chaos");
+[[noreturn]] void throw_chaos_disabled(const NodeTarget& target) {
+  throw Error(ExitCode::no_privilege,
+              fmt::format("node {} has fault injection disabled; start the node with -chaos",
+                          display_name(target)));
 }
 
-HttpReply call(Host& host,
-               const NodeTarget& target,
-               const std::string& method,
-               const std::string& path,
-               const std::string& body) {
-  HttpReply reply =
-      host.http({.method = method, .to = target.address, .target = path, .body = body});
-  if (reply.status == 0) {
-    throw ChaosError(Exit::not_found,
-                     "cannot reach a node at " + to_string(target.address) + ": " + reply.body +
-                         "; -on node: takes the node's HTTP address, by default port 11000");
+HttpResponse call_node(Host& host,
+                       const NodeTarget& target,
+                       const std::string& method,
+                       const std::string& path,
+                       const std::string& body) {
+  HttpResponse response =
+      host.send_http({.method = method, .address = target.address, .target = path, .body = body});
+  if (response.status == 0) {
+    throw Error(ExitCode::not_found,
+                fmt::format("cannot reach a node at {}: {}; -on node: takes the node's HTTP "
+                            "address, by default port 11000",
+                            graftd::to_string(target.address),
+                            response.body));
   }
-  if (!reply.of_node) {
-    throw ChaosError(Exit::not_found,
-                     "the server at " + to_string(target.address) +
-                         " is not a graftd node: a proxy or another server responded with HTTP " +
-                         std::to_string(reply.status) +
-                         "; -on node: takes the node's HTTP address, by default port 11000");
+  if (!response.from_node) {
+    throw Error(
+        ExitCode::not_found,
+        fmt::format("the server at {} is not a graftd node: a proxy or another server responded "
+                    "with HTTP {}; -on node: takes the node's HTTP address, by default port 11000",
+                    graftd::to_string(target.address),
+                    response.status));
   }
-  if (reply.status == 403) {
-    refuse_switched_off(target);
+  if (response.status == 403) {
+    throw_chaos_disabled(target);
   }
-  return reply;
+  return response;
 }
 
-void expect_done(const NodeTarget& target, const HttpReply& reply) {
-  if (reply.status == 404) {
-    refuse_switched_off(target);
+void require_success(const NodeTarget& target, const HttpResponse& response) {
+  if (response.status == 404) {
+    throw_chaos_disabled(target);
   }
-  if (reply.status == 409 || reply.status == 429) {
-    throw ChaosError(Exit::conflict, name_of(target) + ": " + complaint_in(reply.body));
+  if (response.status == 409 || response.status == 429) {
+    throw Error(ExitCode::conflict,
+                fmt::format("{}: {}", display_name(target), extract_error_message(response.body)));
   }
-  if (reply.status < 200 || reply.status > 299) {
-    throw ChaosError(reply.status == 400 ? Exit::usage : Exit::rolled_back,
-                     name_of(target) + " rejected the request with HTTP " +
-                         std::to_string(reply.status) + ": " + complaint_in(reply.body));
+  if (response.status < 200 || response.status > 299) {
+    throw Error(response.status == 400 ? ExitCode::usage : ExitCode::rolled_back,
+                fmt::format("{} rejected the request with HTTP {}: {}",
+                            display_name(target),
+                            response.status,
+                            extract_error_message(response.body)));
   }
 }
 
-std::string describe(const NodeWish& wish) {
-  const LinkWish& link = wish.link;
+std::string describe(const NodeFaultRequest& request) {
+  const LinkFault& link = request.link;
   std::string text = link.kind;
   if (link.delay.count() > 0) {
-    text += " " + tc_time(link.delay);
-    text += link.jitter.count() > 0 ? " " + tc_time(link.jitter) : "";
+    text += " " + format_tc_time(link.delay);
+    text += link.jitter.count() > 0 ? " " + format_tc_time(link.jitter) : "";
   } else if (link.kind == "loss" || link.kind == "duplicate") {
-    text += " " + tc_percent(100 * (link.kind == "loss" ? link.drop : link.duplicate));
+    text += " " + format_tc_percent(100 * (link.kind == "loss" ? link.drop : link.duplicate));
   }
   const std::string peer = link.peer == "*" ? "every peer" : link.peer;
-  const std::string between = link.direction == "out"  ? " to "
-                              : link.direction == "in" ? " from "
-                                                       : " to and from ";
-  return text + between + peer + " in node " + name_of(wish.target);
+  const std::string preposition = link.direction == "out"  ? " to "
+                                  : link.direction == "in" ? " from "
+                                                           : " to and from ";
+  return fmt::format("{}{}{} in node {}", text, preposition, peer, display_name(request.target));
 }
 
-void announce(Host& host, const NodeWish& wish, const Voice& voice, bool begins) {
-  FaultNews news{
-      .begins = begins,
-      .id = wish.link.id,
-      .kind = wish.link.kind,
-      .text = describe(wish),
+void emit_link_event(Host& host,
+                     const NodeFaultRequest& request,
+                     const Output& output,
+                     bool is_begin) {
+  FaultEvent event{
+      .is_begin = is_begin,
+      .id = request.link.id,
+      .kind = request.link.kind,
+      .description = describe(request),
       .details = {{"node",
-                   wish.target.name.empty() ? to_string(wish.target.address) : wish.target.name},
-                  {"peer", wish.link.peer},
-                  {"direction", wish.link.direction}},
+                   request.target.name.empty() ? graftd::to_string(request.target.address)
+                                               : request.target.name},
+                  {"peer", request.link.peer},
+                  {"direction", request.link.direction}},
       .expires_ms = {}};
-  if (begins && wish.link.lasts) {
-    news.expires_ms =
+  if (is_begin && request.link.duration) {
+    event.expires_ms =
         host.now_ms() +
-        std::chrono::duration_cast<std::chrono::milliseconds>(*wish.link.lasts).count();
+        std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
   }
-  const std::string line = to_event_line(news, host.now_ms());
-  if (voice.json) {
-    voice.out << line << "\n" << std::flush;
+  const std::string line = format_event_line(event, host.now_ms());
+  if (output.json) {
+    output.out << line << "\n" << std::flush;
   } else {
-    voice.out << "fault " << wish.link.id << (begins ? ": " : " ended: ") << news.text << "\n"
-              << std::flush;
+    output.out << "fault " << request.link.id << (is_begin ? ": " : " ended: ") << event.description
+               << "\n"
+               << std::flush;
   }
-  tell_vizor(host, wish.vizor, line, voice.err);
+  notify_vizor(host, request.vizor_url, line, output.err);
 }
 
-Exit hold(Host& host, const NodeWish& wish, const Voice& voice) {
-  const std::int64_t until =
+ExitCode wait_and_remove_link_fault(Host& host,
+                                    const NodeFaultRequest& request,
+                                    const Output& output) {
+  const std::int64_t deadline_ms =
       host.now_ms() +
-      std::chrono::duration_cast<std::chrono::milliseconds>(*wish.link.lasts).count();
-  const Wake wake = host.wait_until(until);
+      std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
+  const WakeReason wake_reason = host.wait_until(deadline_ms);
   // When its time is over the node has taken it away by itself, and answers 404.
-  call(host, wish.target, "DELETE", "/chaos/links/" + wish.link.id, "");
-  announce(host, wish, voice, false);
-  return wake == Wake::interrupted ? Exit::interrupted : Exit::done;
+  call_node(host, request.target, "DELETE", "/chaos/links/" + request.link.id, "");
+  emit_link_event(host, request, output, false);
+  return wake_reason == WakeReason::interrupted ? ExitCode::interrupted : ExitCode::ok;
 }
 
 // The node takes the fault away by itself, but nobody else would tell vizor.
-void tell_end_later(Host& host, const NodeWish& wish) {
-  const std::int64_t until =
+void schedule_end_event(Host& host, const NodeFaultRequest& request) {
+  const std::int64_t deadline_ms =
       host.now_ms() +
-      std::chrono::duration_cast<std::chrono::milliseconds>(*wish.link.lasts).count();
-  host.start_watcher([&host, wish, until] {
-    std::ostringstream nobody;
-    if (host.wait_until(until) == Wake::expired) {
-      announce(host, wish, {.out = nobody, .err = nobody, .json = false}, false);
+      std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
+  host.start_watcher([&host, request, deadline_ms] {
+    std::ostringstream discarded;
+    if (host.wait_until(deadline_ms) == WakeReason::expired) {
+      emit_link_event(host, request, {.out = discarded, .err = discarded, .json = false}, false);
     }
   });
 }
 
 }  // namespace
 
-std::string to_json(const LinkWish& wish) {
-  json::object body = {{"peer", wish.peer}, {"direction", wish.direction}, {"rpc", wish.rpc}};
-  const auto add_time = [&](const char* key, Nanoseconds time) {
-    if (time.count() > 0) {
-      body[key] = time.count();
+std::string to_json(const LinkFault& fault) {
+  json::object body = {{"peer", fault.peer}, {"direction", fault.direction}, {"rpc", fault.rpc}};
+  const auto add_duration = [&](const char* key, Nanoseconds duration) {
+    if (duration.count() > 0) {
+      body[key] = duration.count();
     }
   };
-  const auto add_share = [&](const char* key, double share) {
-    if (share > 0) {
-      body[key] = share;
+  const auto add_probability = [&](const char* key, double probability) {
+    if (probability > 0) {
+      body[key] = probability;
     }
   };
-  add_time("delay_ns", wish.delay);
-  add_time("jitter_ns", wish.jitter);
-  add_share("drop", wish.drop);
-  add_share("duplicate", wish.duplicate);
-  add_share("reorder", wish.reorder);
-  if (!wish.mode.empty()) {
-    body["mode"] = wish.mode;
+  add_duration("delay_ns", fault.delay);
+  add_duration("jitter_ns", fault.jitter);
+  add_probability("drop", fault.drop);
+  add_probability("duplicate", fault.duplicate);
+  add_probability("reorder", fault.reorder);
+  if (!fault.mode.empty()) {
+    body["mode"] = fault.mode;
   }
-  if (wish.lasts) {
-    body["ttl_ns"] = wish.lasts->count();
+  if (fault.duration) {
+    body["ttl_ns"] = fault.duration->count();
   }
-  if (wish.seed) {
-    body["seed"] = *wish.seed;
+  if (fault.seed) {
+    body["seed"] = *fault.seed;
   }
   return json::serialize(body);
 }
 
-Exit apply_on_node(Host& host, const NodeWish& wish, const Voice& voice) {
-  const std::string path = "/chaos/links/" + wish.link.id;
-  const std::string body = to_json(wish.link);
-  const std::string url = (own_credentials().certificates ? "https://" : "http://") +
-                          to_string(wish.target.address) + path;
-  const std::string undo = "curl -X DELETE " + url;
-  if (wish.dry_run) {
-    voice.out << "curl -X PUT " << url << " -d '" << body << "'\n# undo:\n" << undo << "\n";
-    return Exit::done;
+ExitCode apply_on_node(Host& host, const NodeFaultRequest& request, const Output& output) {
+  const std::string path = "/chaos/links/" + request.link.id;
+  const std::string body = to_json(request.link);
+  const std::string url = (cli::process_credentials().certificates ? "https://" : "http://") +
+                          graftd::to_string(request.target.address) + path;
+  const std::string undo_command = "curl -X DELETE " + url;
+  if (request.dry_run) {
+    output.out << "curl -X PUT " << url << " -d '" << body << "'\n# undo:\n"
+               << undo_command << "\n";
+    return ExitCode::ok;
   }
-  expect_done(wish.target, call(host, wish.target, "PUT", path, body));
-  announce(host, wish, voice, true);
-  if (wish.link.lasts && !wish.detach) {
-    return hold(host, wish, voice);
+  require_success(request.target, call_node(host, request.target, "PUT", path, body));
+  emit_link_event(host, request, output, true);
+  if (request.link.duration && !request.detach) {
+    return wait_and_remove_link_fault(host, request, output);
   }
-  if (wish.link.lasts && !wish.vizor.empty()) {
-    tell_end_later(host, wish);
+  if (request.link.duration && !request.vizor_url.empty()) {
+    schedule_end_event(host, request);
   }
-  if (!voice.json) {
-    voice.out << "undo:  graftd chaos clear " << wish.link.id
-              << " -on node:" << to_string(wish.target.address) << "\n   or: " << undo << "\n";
+  if (!output.json) {
+    output.out << "undo:  graftd chaos clear " << request.link.id
+               << " -on node:" << graftd::to_string(request.target.address)
+               << "\n   or: " << undo_command << "\n";
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
-Exit clear_on_node(Host& host,
-                   const NodeTarget& target,
-                   const std::vector<std::string>& ids,
-                   const Voice& voice) {
+ExitCode clear_on_node(Host& host,
+                       const NodeTarget& target,
+                       const std::vector<std::string>& ids,
+                       const Output& output) {
   if (ids.empty()) {
-    expect_done(target, call(host, target, "DELETE", "/chaos", ""));
-    voice.out << "all faults in node " << name_of(target) << " ended\n";
-    return Exit::done;
+    require_success(target, call_node(host, target, "DELETE", "/chaos", ""));
+    output.out << "all faults in node " << display_name(target) << " ended\n";
+    return ExitCode::ok;
   }
-  expect_done(target, call(host, target, "GET", "/chaos", ""));
+  require_success(target, call_node(host, target, "GET", "/chaos", ""));
   for (const std::string& id : ids) {
-    const HttpReply reply = call(host, target, "DELETE", "/chaos/links/" + id, "");
-    if (reply.status == 404) {
-      throw ChaosError(Exit::not_found, "there is no fault " + id + " in node " + name_of(target));
+    const HttpResponse response = call_node(host, target, "DELETE", "/chaos/links/" + id, "");
+    if (response.status == 404) {
+      throw Error(ExitCode::not_found,
+                  fmt::format("there is no fault {} in node {}", id, display_name(target)));
     }
-    expect_done(target, reply);
-    voice.out << "fault " << id << " in node " << name_of(target) << " ended\n";
+    require_success(target, response);
+    output.out << "fault " << id << " in node " << display_name(target) << " ended\n";
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
-Exit show_node_status(Host& host, const NodeTarget& target, const Voice& voice) {
-  const HttpReply reply = call(host, target, "GET", "/chaos", "");
-  expect_done(target, reply);
-  voice.out << reply.body << (reply.body.ends_with('\n') ? "" : "\n");
-  return Exit::done;
+ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& output) {
+  const HttpResponse response = call_node(host, target, "GET", "/chaos", "");
+  require_success(target, response);
+  output.out << response.body << (response.body.ends_with('\n') ? "" : "\n");
+  return ExitCode::ok;
 }
 
 }  // namespace graftd::chaos

@@ -19,7 +19,7 @@ struct NodeTarget {
 };
 
 // A fault between a node and a peer, in netem's words.
-struct LinkWish {
+struct LinkFault {
   std::string id;
   std::string kind;
   std::string peer = "*";  // every peer
@@ -31,27 +31,27 @@ struct LinkWish {
   double duplicate = 0;
   double reorder = 0;
   std::string mode;  // of a partition: drop
-  std::optional<Nanoseconds> lasts;
+  std::optional<Nanoseconds> duration;
   std::optional<std::uint64_t> seed;
 };
 
-std::string to_json(const LinkWish& wish);
+std::string to_json(const LinkFault& fault);
 
-struct NodeWish {
+struct NodeFaultRequest {
   NodeTarget target;
-  LinkWish link;
+  LinkFault link;
   bool detach = false;
   bool dry_run = false;
-  std::string vizor;
+  std::string vizor_url;
 };
 
 // Throw ChaosError.
-Exit apply_on_node(Host& host, const NodeWish& wish, const Voice& voice);
+ExitCode apply_on_node(Host& host, const NodeFaultRequest& request, const Output& output);
 // No ids: all of them.
-Exit clear_on_node(Host& host,
-                   const NodeTarget& target,
-                   const std::vector<std::string>& ids,
-                   const Voice& voice);
-Exit show_node_status(Host& host, const NodeTarget& target, const Voice& voice);
+ExitCode clear_on_node(Host& host,
+                       const NodeTarget& target,
+                       const std::vector<std::string>& ids,
+                       const Output& output);
+ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& output);
 
 }  // namespace graftd::chaos

@@ -11,16 +11,16 @@
 namespace graftd::chaos {
 
 // The command line of `graftd chaos`, flags told apart but not yet understood.
-struct ChaosOptions {
-  std::string verb;                // delay, ..., clear, status, doctor, gc
-  std::vector<std::string> words;  // after the verb
-  std::string on = "local";
+struct Options {
+  std::string subcommand;             // delay, ..., clear, status, doctor, gc
+  std::vector<std::string> operands;  // after the verb
+  std::string target = "local";
   std::string device;
   std::vector<std::string> to;
   std::vector<std::string> from;
   std::optional<std::uint16_t> port;
   bool raft = false;
-  std::string lasts;
+  std::string duration;
   bool detach = false;
   bool dry_run = false;
   std::string id;
@@ -42,13 +42,13 @@ struct ChaosOptions {
   std::string direction = "both";
   std::string backend = "nft";
   bool all = false;
-  std::string vizor;
-  std::string records = "/run/graftd-chaos";
-  CredentialWords credentials{};
+  std::string vizor_url;
+  std::string records_directory = "/run/graftd-chaos";
+  cli::CredentialFlags credentials{};
 };
 
 // Adds `chaos` and its subcommands, which all run `handler`, to the command tree. Their variables
 // are GRAFTD_CHAOS_<FLAG>, because GRAFTD_ID and the like belong to the node in the same container.
-CliCommand& declare_chaos(CliCommand& graftd, OptionsHandler<ChaosOptions> handler);
+cli::Command& declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler);
 
 }  // namespace graftd::chaos

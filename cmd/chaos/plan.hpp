@@ -33,17 +33,17 @@ bool is_kernel_default(const Qdisc& qdisc);
 bool is_ours(const Qdisc& qdisc);
 
 // What is seen before planning.
-struct Observed {
+struct ObservedState {
   Qdisc root;
-  bool clsact = false;
-  bool ingress = false;
-  std::optional<Qdisc> ifb;   // the root of gc-ifb0, when that device exists
-  std::vector<Fault> active;  // in this network namespace, our own by their records
+  bool has_clsact = false;
+  bool has_ingress = false;
+  std::optional<Qdisc> ifb_root;  // the root of gc-ifb0, when that device exists
+  std::vector<Fault> active;      // in this network namespace, our own by their records
 };
 
 enum class Classifier { matchall, u32, flower };
 
-struct Policy {
+struct PlanPolicy {
   bool force = false;
   // Kernels differ in what they have; the first fitting one is taken.
   std::set<Classifier> classifiers = {Classifier::matchall, Classifier::u32, Classifier::flower};
@@ -51,9 +51,9 @@ struct Policy {
 
 struct Step {
   // probe: its failure is an answer; the next step, if_absent, runs only then.
-  enum class Kind { act, probe, if_absent };
+  enum class Kind { action, probe, if_absent };
   Command command;
-  Kind kind = Kind::act;
+  Kind kind = Kind::action;
   bool operator==(const Step&) const = default;
 };
 
@@ -62,76 +62,80 @@ struct Plan {
   std::vector<Step> undo;
 };
 
-struct Refusal {
-  Exit exit = Exit::conflict;
-  std::string sentence;
+struct PlanError {
+  ExitCode exit_code = ExitCode::conflict;
+  std::string message;
 };
 
 // Whether `next` can take the place of `old` without a moment of no fault; else `old` is undone
 // first.
-bool changes_in_place(const Fault& old, const Fault& next);
+bool can_change_in_place(const Fault& old, const Fault& next);
 
 // An active fault of the same id is replaced; changes_in_place holds for the two.
-std::variant<Plan, Refusal> plan_apply(const Fault& fault,
-                                       const Observed& observed,
-                                       const Policy& policy);
+std::variant<Plan, PlanError> plan_apply(const Fault& fault,
+                                         const ObservedState& observed,
+                                         const PlanPolicy& policy);
 
 // Takes one of the active faults away and leaves the others in force.
-std::vector<Step> plan_undo(const Fault& fault, const Observed& observed, const Policy& policy);
+std::vector<Step> plan_undo(const Fault& fault,
+                            const ObservedState& observed,
+                            const PlanPolicy& policy);
 
 // ---- nft and iptables; for plan.cpp and clear.cpp only ----
 
 // The whole table for these faults, as one atomic transaction that also takes the old one away.
-std::string nft_script(const std::vector<Fault>& cuts);
+std::string nft_script(const std::vector<Fault>& blocks);
 // Takes the whole table away; succeeds when there is none.
-Step nft_heal();
+Step nft_delete_table();
 
-std::vector<Step> put_cut(const Fault& fault, const std::vector<Fault>& active);
-std::vector<Step> take_cut(const Fault& fault, const std::vector<Fault>& active);
+std::vector<Step> add_block_steps(const Fault& fault, const std::vector<Fault>& active);
+std::vector<Step> remove_block_steps(const Fault& fault, const std::vector<Fault>& active);
 
 // ---- tc; for plan.cpp and status.cpp only ----
 
 // The active faults on packets that leave by the device, but for one id.
-std::vector<Fault> departing(const std::vector<Fault>& active,
-                             const std::string& device,
-                             const std::string& except);
+std::vector<Fault> egress_faults(const std::vector<Fault>& active,
+                                 const std::string& device,
+                                 const std::string& except_id);
 
 // "6a10:4": the class of the tree at `prio` that holds the fault at this position.
-std::string band_of(const std::string& prio, std::size_t position);
+std::string band_class_id(const std::string& prio_handle, std::size_t position);
 
-std::vector<Step> put_departures(const Fault& fault,
-                                 const Observed& observed,
-                                 const Policy& policy);
+std::vector<Step> add_egress_steps(const Fault& fault,
+                                   const ObservedState& observed,
+                                   const PlanPolicy& policy);
 // What takes back put_departures, whatever of it was carried out.
-std::vector<Step> take_departures_again(const Fault& fault,
-                                        const Observed& observed,
-                                        const Policy& policy);
+std::vector<Step> rollback_egress_steps(const Fault& fault,
+                                        const ObservedState& observed,
+                                        const PlanPolicy& policy);
 // What ends a fault that is in force.
-std::vector<Step> take_departures(const Fault& fault,
-                                  const Observed& observed,
-                                  const Policy& policy);
+std::vector<Step> remove_egress_steps(const Fault& fault,
+                                      const ObservedState& observed,
+                                      const PlanPolicy& policy);
 
-std::vector<Step> put_arrivals(const Fault& fault, const Observed& observed, const Policy& policy);
-std::vector<Step> take_arrivals(const Fault& fault);
+std::vector<Step> add_ingress_steps(const Fault& fault,
+                                    const ObservedState& observed,
+                                    const PlanPolicy& policy);
+std::vector<Step> remove_ingress_steps(const Fault& fault);
 // Whether only the queue on the ifb device changes between the two.
-bool swaps_arrivals(const Fault& old, const Fault& next);
+bool can_swap_ingress_qdisc(const Fault& old, const Fault& next);
 
-enum class Side { departing, arriving };
+enum class Direction { egress, ingress };
 
 // One `tc filter` without its device, its parent and what it does with a packet.
-struct Match {
+struct FilterMatch {
   Classifier classifier = Classifier::matchall;
   std::string protocol;  // ip, ipv6
   int priority = 1;
-  std::vector<std::string> words;
+  std::vector<std::string> args;
 };
 
 // The filters that pick the packets of a reach; IPv4 at `priority`, IPv6 one after it, since one
 // priority holds one protocol and one classifier.
-std::vector<Match> matches_of(const Reach& reach,
-                              const Fault& fault,
-                              Side side,
-                              int priority,
-                              const std::set<Classifier>& available);
+std::vector<FilterMatch> build_filter_matches(const PacketSelector& selector,
+                                              const Fault& fault,
+                                              Direction direction,
+                                              int priority,
+                                              const std::set<Classifier>& available);
 
 }  // namespace graftd::chaos

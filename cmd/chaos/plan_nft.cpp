@@ -1,123 +1,128 @@
 #include "cmd/chaos/plan.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 
 namespace graftd::chaos {
 namespace {
 
-using Words = std::vector<std::string>;
+using Args = std::vector<std::string>;
 
-const Cut* cut_of(const Fault& fault, Firewall firewall) {
-  const auto* cut = std::get_if<Cut>(&fault.body);
-  return cut != nullptr && cut->firewall == firewall ? cut : nullptr;
+const FirewallBlock* find_block(const Fault& fault, Firewall firewall) {
+  const auto* block = std::get_if<FirewallBlock>(&fault.mechanism);
+  return block != nullptr && block->firewall == firewall ? block : nullptr;
 }
 
-std::vector<Fault> cuts_by(Firewall firewall,
-                           const std::vector<Fault>& active,
-                           const std::string& except) {
-  std::vector<Fault> cuts;
-  std::ranges::copy_if(active, std::back_inserter(cuts), [&](const Fault& fault) {
-    return cut_of(fault, firewall) != nullptr && fault.id != except;
+std::vector<Fault> blocks_for_firewall(Firewall firewall,
+                                       const std::vector<Fault>& active,
+                                       const std::string& except_id) {
+  std::vector<Fault> blocks;
+  std::ranges::copy_if(active, std::back_inserter(blocks), [&](const Fault& fault) {
+    return find_block(fault, firewall) != nullptr && fault.id != except_id;
   });
-  return cuts;
+  return blocks;
 }
 
 // ---- nft ----
 
-bool any_of_family(const Reach& reach, bool six) {
-  return reach.on &&
-         std::ranges::any_of(reach.peers, [six](const Address& peer) { return peer.six == six; });
+bool has_peer_of_family(const PacketSelector& selector, bool is_ipv6) {
+  return selector.enabled && std::ranges::any_of(selector.peers, [is_ipv6](const Address& peer) {
+           return peer.is_ipv6 == is_ipv6;
+         });
 }
 
 // One fault's part of the table.
-struct NftCut {
+struct NftBlock {
   const Fault& fault;
   std::string suffix;  // of its set names: the first has none, then "_2", ...
 
-  std::string set_name(bool arriving, bool six) const {
-    return std::string(arriving ? "from" : "to") + (six ? "6" : "4") + suffix;
+  std::string set_name(bool ingress, bool is_ipv6) const {
+    return std::string(ingress ? "from" : "to") + (is_ipv6 ? "6" : "4") + suffix;
   }
 
-  bool uses(bool six) const {
-    return any_of_family(fault.in, six) || any_of_family(fault.out, six);
+  bool uses_family(bool is_ipv6) const {
+    return has_peer_of_family(fault.ingress, is_ipv6) || has_peer_of_family(fault.egress, is_ipv6);
   }
 
-  std::string set(bool arriving, bool six) const {
-    const Reach& reach = arriving ? fault.in : fault.out;
+  std::string format_set(bool ingress, bool is_ipv6) const {
+    const PacketSelector& selector = ingress ? fault.ingress : fault.egress;
     std::string elements;
-    for (const Address& peer : reach.peers) {
-      if (reach.on && peer.six == six) {
-        elements += (elements.empty() ? "" : ", ") + without_prefix(peer);
+    for (const Address& peer : selector.peers) {
+      if (selector.enabled && peer.is_ipv6 == is_ipv6) {
+        elements += (elements.empty() ? "" : ", ") + format_address(peer);
       }
     }
     // An empty list of elements cannot be written.
     const std::string list = elements.empty() ? "" : " elements = { " + elements + " }";
-    return "  set " + set_name(arriving, six) + " { type " + (six ? "ipv6_addr" : "ipv4_addr") +
-           "; flags interval;" + list + " }\n";
+    return "  set " + set_name(ingress, is_ipv6) + " { type " +
+           (is_ipv6 ? "ipv6_addr" : "ipv4_addr") + "; flags interval;" + list + " }\n";
   }
 
-  std::string sets() const {
+  std::string format_sets() const {
     std::string text;
-    for (const bool six : {false, true}) {
-      if (uses(six)) {
-        text += set(true, six) + set(false, six);
+    for (const bool is_ipv6 : {false, true}) {
+      if (uses_family(is_ipv6)) {
+        text += format_set(true, is_ipv6) + format_set(false, is_ipv6);
       }
     }
     return text;
   }
 
-  std::string rules(bool arriving) const {
+  std::string format_rules(bool ingress) const {
     std::string text;
-    for (const bool six : {false, true}) {
-      if (uses(six)) {
-        const std::string side = arriving ? " saddr @" : " daddr @";
-        text += rules_for((six ? "ip6" : "ip") + side + set_name(arriving, six) + " ");
+    for (const bool is_ipv6 : {false, true}) {
+      if (uses_family(is_ipv6)) {
+        const std::string address_match = ingress ? " saddr @" : " daddr @";
+        text += format_port_rules(fmt::format(
+            "{}{}{} ", is_ipv6 ? "ip6" : "ip", address_match, set_name(ingress, is_ipv6)));
       }
     }
-    const Reach& reach = arriving ? fault.in : fault.out;
-    return reach.on && reach.peers.empty() ? text + rules_for("") : text;
+    const PacketSelector& selector = ingress ? fault.ingress : fault.egress;
+    return selector.enabled && selector.peers.empty() ? text + format_port_rules("") : text;
   }
 
   // A connection to the port has it as destination one way and as source the other.
-  std::string rules_for(const std::string& who) const {
+  std::string format_port_rules(const std::string& peer_match) const {
     // The reset that we send ourselves looks as if the peer sent it, so resets pass.
-    const bool resets = std::get<Cut>(fault.body).how == Refuse::reset;
-    const std::string unless = resets ? "tcp flags & rst == 0 " : "";
+    const bool resets = std::get<FirewallBlock>(fault.mechanism).mode == BlockMode::reset;
+    const std::string except_resets = resets ? "tcp flags & rst == 0 " : "";
     if (!fault.port) {
-      return rule(who + unless);
+      return format_rule(peer_match + except_resets);
     }
-    const std::string port = std::to_string(*fault.port) + " ";
-    return rule(who + "tcp dport " + port + unless) + rule(who + "tcp sport " + port + unless);
+    const std::string port = fmt::format("{} ", *fault.port);
+    return format_rule(fmt::format("{}tcp dport {}{}", peer_match, port, except_resets)) +
+           format_rule(fmt::format("{}tcp sport {}{}", peer_match, port, except_resets));
   }
 
-  std::string rule(const std::string& match) const {
-    return "    " + match + "counter " + verdict() + " comment \"id=" + fault.id + "\"\n";
+  std::string format_rule(const std::string& match) const {
+    return fmt::format("    {}counter {} comment \"id={}\"\n", match, verdict(), fault.id);
   }
 
   std::string verdict() const {
-    switch (std::get<Cut>(fault.body).how) {
-      case Refuse::drop:
+    switch (std::get<FirewallBlock>(fault.mechanism).mode) {
+      case BlockMode::drop:
         return "drop";
-      case Refuse::reject:
+      case BlockMode::reject:
         return "reject";
-      case Refuse::reset:
+      case BlockMode::reset:
         return "reject with tcp reset";
     }
     return "drop";
   }
 };
 
-std::string chain(const std::string& name, const std::string& rules) {
+std::string format_nft_chain(const std::string& name, const std::string& rules) {
   return "  chain " + name + " {\n    type filter hook " + name +
          " priority -300; policy accept;\n" + rules + "  }\n";
 }
 
-Step nft_step(const std::vector<Fault>& cuts) {
-  if (cuts.empty()) {
-    return nft_heal();
+Step nft_step(const std::vector<Fault>& blocks) {
+  if (blocks.empty()) {
+    return nft_delete_table();
   }
-  return {.command = {.words = {"nft", "-f", "-"}, .input = nft_script(cuts)}};
+  return {.command = {.argv = {"nft", "-f", "-"}, .input = nft_script(blocks)}};
 }
 
 // ---- iptables ----
@@ -125,34 +130,36 @@ Step nft_step(const std::vector<Fault>& cuts) {
 constexpr std::string_view chain_in = "GRAFTD-CHAOS-IN";
 constexpr std::string_view chain_out = "GRAFTD-CHAOS-OUT";
 
-struct IptablesSide {
-  bool six;
-  bool arriving;
+struct IptablesChain {
+  bool is_ipv6;
+  bool ingress;
 
-  std::string hook() const { return arriving ? "INPUT" : "OUTPUT"; }
+  std::string hook() const { return ingress ? "INPUT" : "OUTPUT"; }
 
-  std::string chain() const { return std::string(arriving ? chain_in : chain_out); }
+  std::string name() const { return std::string(ingress ? chain_in : chain_out); }
 
-  const Reach& reach(const Fault& fault) const { return arriving ? fault.in : fault.out; }
-
-  bool used_by(const Fault& fault) const {
-    const Reach& mine = reach(fault);
-    return mine.on && (mine.peers.empty() || any_of_family(mine, six));
+  const PacketSelector& selector_for(const Fault& fault) const {
+    return ingress ? fault.ingress : fault.egress;
   }
 
-  Step step(Words words, Step::Kind kind = Step::Kind::act) const {
-    Words all = {six ? "ip6tables" : "iptables", "-w", "5"};
-    all.insert(all.end(), words.begin(), words.end());
-    return {.command = {.words = std::move(all)}, .kind = kind};
+  bool is_used_by(const Fault& fault) const {
+    const PacketSelector& selector = selector_for(fault);
+    return selector.enabled && (selector.peers.empty() || has_peer_of_family(selector, is_ipv6));
   }
 
-  Words verdict(const Fault& fault) const {
-    switch (std::get<Cut>(fault.body).how) {
-      case Refuse::drop:
+  Step step(Args args, Step::Kind kind = Step::Kind::action) const {
+    Args argv = {is_ipv6 ? "ip6tables" : "iptables", "-w", "5"};
+    argv.insert(argv.end(), args.begin(), args.end());
+    return {.command = {.argv = std::move(argv)}, .kind = kind};
+  }
+
+  Args verdict(const Fault& fault) const {
+    switch (std::get<FirewallBlock>(fault.mechanism).mode) {
+      case BlockMode::drop:
         return {"-j", "DROP"};
-      case Refuse::reject:
+      case BlockMode::reject:
         return {"-j", "REJECT"};
-      case Refuse::reset:
+      case BlockMode::reset:
         return {"-j", "REJECT", "--reject-with", "tcp-reset"};
     }
     return {};
@@ -161,78 +168,79 @@ struct IptablesSide {
   void add_rule(std::vector<Step>& steps,
                 const std::string& action,
                 const Fault& fault,
-                const Words& match) const {
-    Words words = {action, chain()};
-    words.insert(words.end(), match.begin(), match.end());
-    const Words end = verdict(fault);
-    words.insert(words.end(), end.begin(), end.end());
-    const Words mark = {"-m", "comment", "--comment", "id=" + fault.id};
-    words.insert(words.end(), mark.begin(), mark.end());
-    steps.push_back(step(std::move(words)));
+                const Args& match) const {
+    Args args = {action, name()};
+    args.insert(args.end(), match.begin(), match.end());
+    const Args target = verdict(fault);
+    args.insert(args.end(), target.begin(), target.end());
+    const Args comment = {"-m", "comment", "--comment", "id=" + fault.id};
+    args.insert(args.end(), comment.begin(), comment.end());
+    steps.push_back(step(std::move(args)));
   }
 
   // `action` -A adds them, -D takes them away.
   void add_rules(std::vector<Step>& steps, const std::string& action, const Fault& fault) const {
-    std::vector<Words> matches;
-    if (reach(fault).peers.empty()) {
+    std::vector<Args> matches;
+    if (selector_for(fault).peers.empty()) {
       matches.emplace_back();
     }
-    for (const Address& peer : reach(fault).peers) {
-      if (peer.six == six) {
-        matches.push_back({arriving ? "-s" : "-d", without_prefix(peer)});
+    for (const Address& peer : selector_for(fault).peers) {
+      if (peer.is_ipv6 == is_ipv6) {
+        matches.push_back({ingress ? "-s" : "-d", format_address(peer)});
       }
     }
-    const bool tcp = fault.port || std::get<Cut>(fault.body).how == Refuse::reset;
-    for (Words& match : matches) {
+    const bool tcp =
+        fault.port || std::get<FirewallBlock>(fault.mechanism).mode == BlockMode::reset;
+    for (Args& match : matches) {
       if (tcp) {
         match.insert(match.end(), {"-p", "tcp"});
       }
-      if (std::get<Cut>(fault.body).how == Refuse::reset) {
+      if (std::get<FirewallBlock>(fault.mechanism).mode == BlockMode::reset) {
         match.insert(match.end(), {"!", "--tcp-flags", "RST", "RST"});
       }
       if (!fault.port) {
         add_rule(steps, action, fault, match);
         continue;
       }
-      for (const char* side : {"--dport", "--sport"}) {
-        Words ported = match;
-        ported.insert(ported.end(), {side, std::to_string(*fault.port)});
-        add_rule(steps, action, fault, ported);
+      for (const char* port_flag : {"--dport", "--sport"}) {
+        Args with_port = match;
+        with_port.insert(with_port.end(), {port_flag, std::to_string(*fault.port)});
+        add_rule(steps, action, fault, with_port);
       }
     }
   }
 };
 
-constexpr std::array<IptablesSide, 4> iptables_sides = {
+constexpr std::array<IptablesChain, 4> iptables_chains = {
     {{false, true}, {false, false}, {true, true}, {true, false}}};
 
-std::vector<Step> put_iptables(const Fault& fault) {
+std::vector<Step> add_iptables_steps(const Fault& fault) {
   std::vector<Step> steps;
-  for (const IptablesSide& side : iptables_sides) {
-    if (side.used_by(fault)) {
-      steps.push_back(side.step({"-N", side.chain()}));
-      steps.push_back(side.step({"-C", side.hook(), "-j", side.chain()}, Step::Kind::probe));
+  for (const IptablesChain& chain : iptables_chains) {
+    if (chain.is_used_by(fault)) {
+      steps.push_back(chain.step({"-N", chain.name()}));
+      steps.push_back(chain.step({"-C", chain.hook(), "-j", chain.name()}, Step::Kind::probe));
       steps.push_back(
-          side.step({"-I", side.hook(), "1", "-j", side.chain()}, Step::Kind::if_absent));
-      side.add_rules(steps, "-A", fault);
+          chain.step({"-I", chain.hook(), "1", "-j", chain.name()}, Step::Kind::if_absent));
+      chain.add_rules(steps, "-A", fault);
     }
   }
   return steps;
 }
 
-std::vector<Step> take_iptables(const Fault& fault, const std::vector<Fault>& others) {
+std::vector<Step> remove_iptables_steps(const Fault& fault, const std::vector<Fault>& others) {
   std::vector<Step> steps;
-  for (const IptablesSide& side : iptables_sides) {
-    if (!side.used_by(fault)) {
+  for (const IptablesChain& chain : iptables_chains) {
+    if (!chain.is_used_by(fault)) {
       continue;
     }
-    side.add_rules(steps, "-D", fault);
-    const bool shared =
-        std::ranges::any_of(others, [&side](const Fault& other) { return side.used_by(other); });
+    chain.add_rules(steps, "-D", fault);
+    const bool shared = std::ranges::any_of(
+        others, [&chain](const Fault& other) { return chain.is_used_by(other); });
     if (!shared) {
-      steps.push_back(side.step({"-D", side.hook(), "-j", side.chain()}));
-      steps.push_back(side.step({"-F", side.chain()}));
-      steps.push_back(side.step({"-X", side.chain()}));
+      steps.push_back(chain.step({"-D", chain.hook(), "-j", chain.name()}));
+      steps.push_back(chain.step({"-F", chain.name()}));
+      steps.push_back(chain.step({"-X", chain.name()}));
     }
   }
   return steps;
@@ -240,40 +248,40 @@ std::vector<Step> take_iptables(const Fault& fault, const std::vector<Fault>& ot
 
 }  // namespace
 
-std::string nft_script(const std::vector<Fault>& cuts) {
+std::string nft_script(const std::vector<Fault>& blocks) {
   std::string sets;
   std::string input;
   std::string output;
-  for (std::size_t i = 0; i < cuts.size(); ++i) {
-    const NftCut cut{cuts[i], i == 0 ? "" : "_" + std::to_string(i + 1)};
-    sets += cut.sets();
-    input += cut.rules(true);
-    output += cut.rules(false);
+  for (std::size_t i = 0; i < blocks.size(); ++i) {
+    const NftBlock block{blocks[i], i == 0 ? "" : fmt::format("_{}", i + 1)};
+    sets += block.format_sets();
+    input += block.format_rules(true);
+    output += block.format_rules(false);
   }
   const std::string name = "table inet " + std::string(nft_table);
-  return "add " + name + "\ndelete " + name + "\n" + name + " {\n" + sets + chain("input", input) +
-         chain("output", output) + "}\n";
+  return "add " + name + "\ndelete " + name + "\n" + name + " {\n" + sets +
+         format_nft_chain("input", input) + format_nft_chain("output", output) + "}\n";
 }
 
-Step nft_heal() {
+Step nft_delete_table() {
   const std::string name = "table inet " + std::string(nft_table);
-  return {.command = {.words = {"nft", "add " + name + "; delete " + name}}};
+  return {.command = {.argv = {"nft", fmt::format("add {}; delete {}", name, name)}}};
 }
 
-std::vector<Step> put_cut(const Fault& fault, const std::vector<Fault>& active) {
-  if (cut_of(fault, Firewall::iptables) != nullptr) {
-    return put_iptables(fault);
+std::vector<Step> add_block_steps(const Fault& fault, const std::vector<Fault>& active) {
+  if (find_block(fault, Firewall::iptables) != nullptr) {
+    return add_iptables_steps(fault);
   }
-  std::vector<Fault> cuts = cuts_by(Firewall::nft, active, fault.id);
-  cuts.push_back(fault);
-  return {nft_step(cuts)};
+  std::vector<Fault> blocks = blocks_for_firewall(Firewall::nft, active, fault.id);
+  blocks.push_back(fault);
+  return {nft_step(blocks)};
 }
 
-std::vector<Step> take_cut(const Fault& fault, const std::vector<Fault>& active) {
-  if (cut_of(fault, Firewall::iptables) != nullptr) {
-    return take_iptables(fault, cuts_by(Firewall::iptables, active, fault.id));
+std::vector<Step> remove_block_steps(const Fault& fault, const std::vector<Fault>& active) {
+  if (find_block(fault, Firewall::iptables) != nullptr) {
+    return remove_iptables_steps(fault, blocks_for_firewall(Firewall::iptables, active, fault.id));
   }
-  return {nft_step(cuts_by(Firewall::nft, active, fault.id))};
+  return {nft_step(blocks_for_firewall(Firewall::nft, active, fault.id))};
 }
 
 }  // namespace graftd::chaos

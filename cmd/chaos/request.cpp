@@ -5,136 +5,138 @@
 #include "cmd/cli/flag_values.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 
 namespace graftd::chaos {
 namespace {
 
-std::vector<std::string> split(const std::vector<std::string>& lists) {
-  std::vector<std::string> parts;
+std::vector<std::string> split_commas(const std::vector<std::string>& lists) {
+  std::vector<std::string> items;
   for (const std::string& list : lists) {
     std::size_t begin = 0;
     while (begin <= list.size()) {
       const std::size_t comma = std::min(list.find(',', begin), list.size());
       if (comma > begin) {
-        parts.push_back(list.substr(begin, comma - begin));
+        items.push_back(list.substr(begin, comma - begin));
       }
       begin = comma + 1;
     }
   }
-  return parts;
+  return items;
 }
 
-bool is_cut(const ChaosOptions& options) {
-  return options.verb == "partition" || options.verb == "isolate";
+bool is_partition(const Options& options) {
+  return options.subcommand == "partition" || options.subcommand == "isolate";
 }
 
-std::string checked_id(const ChaosOptions& options, Host& host) {
+std::string fault_id_from_flags(const Options& options, Host& host) {
   if (options.id.empty()) {
     return host.random_id();
   }
   if (!is_valid_id(options.id)) {
-    throw BadUsage("-id \"" + options.id +
-                   "\" is invalid; use at most 32 letters, digits, - and _");
+    throw cli::UsageError(
+        fmt::format("-id \"{}\" is invalid; use at most 32 letters, digits, - and _", options.id));
   }
   return options.id;
 }
 
-std::optional<Nanoseconds> checked_time(const ChaosOptions& options) {
-  if (options.lasts.empty()) {
+std::optional<Nanoseconds> duration_from_flags(const Options& options) {
+  if (options.duration.empty()) {
     if (options.detach) {
-      throw BadUsage(
+      throw cli::UsageError(
           "-detach requires -for TIME; without -for, the command returns immediately and the fault "
           "stays until `graftd chaos clear`");
     }
     return std::nullopt;
   }
-  const Nanoseconds time = parse_time("-for", options.lasts, "s");
-  if (time < std::chrono::milliseconds(1)) {
-    throw BadUsage("-for \"" + options.lasts + "\" must be greater than zero");
+  const Nanoseconds duration = parse_time("-for", options.duration, "s");
+  if (duration < std::chrono::milliseconds(1)) {
+    throw cli::UsageError(fmt::format("-for \"{}\" must be greater than zero", options.duration));
   }
-  return time;
+  return duration;
 }
 
 void check_direction(const std::string& direction) {
   if (direction != "in" && direction != "out" && direction != "both") {
-    throw BadUsage("-direction \"" + direction + "\" must be one of in, out, both");
+    throw cli::UsageError(fmt::format("-direction \"{}\" must be one of in, out, both", direction));
   }
 }
 
-Reach reach_of(Host& host, const std::vector<std::string>& lists) {
-  Reach reach{.on = true, .peers = {}};
-  for (const std::string& peer : split(lists)) {
+PacketSelector resolve_selector(Host& host, const std::vector<std::string>& lists) {
+  PacketSelector selector{.enabled = true, .peers = {}};
+  for (const std::string& peer : split_commas(lists)) {
     if (peer == "any") {
-      return {.on = true, .peers = {}};
+      return {.enabled = true, .peers = {}};
     }
-    std::vector<Address> found;
+    std::vector<Address> addresses;
     if (const std::optional<Address> address = parse_address(peer)) {
-      found = {*address};
+      addresses = {*address};
     } else {
-      found = host.resolve(peer);
+      addresses = host.resolve(peer);
     }
-    if (found.empty()) {
-      throw ChaosError(Exit::not_found, "cannot resolve " + peer + "; use an IP address");
+    if (addresses.empty()) {
+      throw Error(ExitCode::not_found, fmt::format("cannot resolve {}; use an IP address", peer));
     }
-    reach.peers.insert(reach.peers.end(), found.begin(), found.end());
+    selector.peers.insert(selector.peers.end(), addresses.begin(), addresses.end());
   }
-  return reach;
+  return selector;
 }
 
-void add_cut_reach(const ChaosOptions& options, Host& host, Fault& fault) {
+void set_partition_selectors(const Options& options, Host& host, Fault& fault) {
   check_direction(options.direction);
   if (!options.to.empty()) {
-    fault.out = reach_of(host, options.to);
+    fault.egress = resolve_selector(host, options.to);
   }
   if (!options.from.empty()) {
-    fault.in = reach_of(host, options.from);
+    fault.ingress = resolve_selector(host, options.from);
   }
-  const bool named = fault.out.on || fault.in.on;
-  if (options.words.empty() && named) {
+  const bool has_peer_flags = fault.egress.enabled || fault.ingress.enabled;
+  if (options.operands.empty() && has_peer_flags) {
     return;
   }
-  if (options.words.empty() && options.verb == "partition") {
-    throw BadUsage(
+  if (options.operands.empty() && options.subcommand == "partition") {
+    throw cli::UsageError(
         "missing peer; use graftd chaos partition PEER..., -from PEER (block incoming traffic) or "
         "-to PEER (block outgoing traffic); isolate blocks all peers");
   }
-  if (named) {
-    throw BadUsage("name the peers either as arguments or with -to and -from, not both");
+  if (has_peer_flags) {
+    throw cli::UsageError("name the peers either as arguments or with -to and -from, not both");
   }
-  const Reach peers = options.words.empty() ? Reach{.on = true} : reach_of(host, options.words);
+  const PacketSelector peers = options.operands.empty() ? PacketSelector{.enabled = true}
+                                                        : resolve_selector(host, options.operands);
   if (options.direction != "out") {
-    fault.in = peers;
+    fault.ingress = peers;
   }
   if (options.direction != "in") {
-    fault.out = peers;
+    fault.egress = peers;
   }
 }
 
-std::optional<std::uint16_t> port_of(const ChaosOptions& options) {
+std::optional<std::uint16_t> port_from_flags(const Options& options) {
   if (options.raft && options.port && *options.port != raft_port) {
-    throw BadUsage("-raft means -port 12000; use only one of them");
+    throw cli::UsageError("-raft means -port 12000; use only one of them");
   }
-  const bool everybody = options.verb == "isolate" && options.words.empty() && options.to.empty() &&
-                         options.from.empty();
-  if (options.raft || (everybody && !options.port)) {
+  const bool isolates_all_peers = options.subcommand == "isolate" && options.operands.empty() &&
+                                  options.to.empty() && options.from.empty();
+  if (options.raft || (isolates_all_peers && !options.port)) {
     return raft_port;
   }
   return options.port;
 }
 
 // The device of the route to the first peer.
-std::optional<std::string> device_towards(Host& host, const Fault& fault) {
-  const Reach& reach = fault.out.peers.empty() ? fault.in : fault.out;
-  if (reach.peers.empty()) {
+std::optional<std::string> route_device(Host& host, const Fault& fault) {
+  const PacketSelector& selector = fault.egress.peers.empty() ? fault.ingress : fault.egress;
+  if (selector.peers.empty()) {
     return std::nullopt;
   }
-  const Outcome outcome =
-      host.run({.words = {"ip", "-j", "route", "get", reach.peers.front().host}});
+  const CommandResult result =
+      host.run({.argv = {"ip", "-j", "route", "get", selector.peers.front().host}});
   boost::system::error_code error;
-  const boost::json::value value = boost::json::parse(outcome.out, error);
-  if (outcome.status != 0 || error || !value.is_array() || value.get_array().empty() ||
+  const boost::json::value value = boost::json::parse(result.out, error);
+  if (result.exit_status != 0 || error || !value.is_array() || value.get_array().empty() ||
       !value.get_array()[0].is_object()) {
     return std::nullopt;
   }
@@ -144,152 +146,157 @@ std::optional<std::string> device_towards(Host& host, const Fault& fault) {
              : std::nullopt;
 }
 
-std::string device_of(const ChaosOptions& options, Host& host, const Fault& fault) {
-  return options.device.empty() ? device_towards(host, fault).value_or("eth0") : options.device;
+std::string choose_device(const Options& options, Host& host, const Fault& fault) {
+  return options.device.empty() ? route_device(host, fault).value_or("eth0") : options.device;
 }
 
-void check_whole_device(const ChaosOptions& options) {
-  const bool narrowed =
+void check_whole_device_flags(const Options& options) {
+  const bool has_selector =
       !options.to.empty() || !options.from.empty() || options.raft || options.port;
-  if (options.all_frames && (narrowed || options.ipv6)) {
-    throw BadUsage(
+  if (options.all_frames && (has_selector || options.ipv6)) {
+    throw cli::UsageError(
         "-all-frames affects the whole device and cannot be combined with -to, -from, -port or "
         "-ipv6");
   }
-  if (options.seed_compatible && (narrowed || options.all_frames || options.ipv6)) {
-    throw BadUsage(
+  if (options.seed_compatible && (has_selector || options.all_frames || options.ipv6)) {
+    throw cli::UsageError(
         "-seed-compatible runs exactly `tc qdisc add dev DEVICE root netem ...` and cannot be "
         "combined with -to, -from, -port, -ipv6 or -all-frames");
   }
 }
 
-Fault shaping_fault(const ChaosOptions& options, Host& host) {
-  check_whole_device(options);
-  Fault fault{.id = checked_id(options, host),
-              .kind = options.verb,
-              .out = {},
-              .in = {},
-              .port = port_of(options),
-              .body = {}};
-  std::vector<std::string> words = netem_words(options);
+Fault make_shaping_fault(const Options& options, Host& host) {
+  check_whole_device_flags(options);
+  Fault fault{.id = fault_id_from_flags(options, host),
+              .kind = options.subcommand,
+              .egress = {},
+              .ingress = {},
+              .port = port_from_flags(options),
+              .mechanism = {}};
+  std::vector<std::string> args = build_netem_args(options);
   if (!options.from.empty()) {
-    fault.in = reach_of(host, options.from);
+    fault.ingress = resolve_selector(host, options.from);
   }
   if (!options.to.empty() || options.from.empty()) {
-    fault.out = options.to.empty() ? Reach{.on = true} : reach_of(host, options.to);
+    fault.egress =
+        options.to.empty() ? PacketSelector{.enabled = true} : resolve_selector(host, options.to);
   }
-  fault.body = Shaping{.device = device_of(options, host, fault),
-                       .netem = std::move(words),
-                       .packets_max = options.limit,
-                       .every_frame = options.all_frames,
-                       .ipv6 = options.ipv6,
-                       .bare = options.seed_compatible};
+  fault.mechanism = Shaping{.device = choose_device(options, host, fault),
+                            .netem_args = std::move(args),
+                            .packets_max = options.limit,
+                            .all_frames = options.all_frames,
+                            .include_ipv6 = options.ipv6,
+                            .seed_compatible = options.seed_compatible};
   return fault;
 }
 
-Refuse mode_of(const std::string& mode) {
-  for (const Refuse how : {Refuse::drop, Refuse::reject, Refuse::reset}) {
-    if (mode == to_string(how)) {
-      return how;
+BlockMode parse_block_mode(const std::string& mode) {
+  for (const BlockMode candidate : {BlockMode::drop, BlockMode::reject, BlockMode::reset}) {
+    if (mode == to_string(candidate)) {
+      return candidate;
     }
   }
-  throw BadUsage("-mode \"" + mode + "\" must be one of drop, reject, reset");
+  throw cli::UsageError(fmt::format("-mode \"{}\" must be one of drop, reject, reset", mode));
 }
 
-Fault cut_fault(const ChaosOptions& options, Host& host) {
-  Fault fault{.id = checked_id(options, host),
-              .kind = options.verb,
-              .out = {},
-              .in = {},
-              .port = port_of(options),
-              .body = {}};
-  add_cut_reach(options, host, fault);
-  const Refuse how = mode_of(options.mode);
+Fault make_partition_fault(const Options& options, Host& host) {
+  Fault fault{.id = fault_id_from_flags(options, host),
+              .kind = options.subcommand,
+              .egress = {},
+              .ingress = {},
+              .port = port_from_flags(options),
+              .mechanism = {}};
+  set_partition_selectors(options, host, fault);
+  const BlockMode mode = parse_block_mode(options.mode);
   if (options.backend == "nft" || options.backend == "iptables") {
-    fault.body =
-        Cut{.firewall = options.backend == "nft" ? Firewall::nft : Firewall::iptables, .how = how};
-  } else if (options.backend == "tc" && how == Refuse::drop) {
-    fault.body = Shaping{.device = device_of(options, host, fault),
-                         .netem = {"loss", "100%"},
-                         .packets_max = options.limit,
-                         .drop_arrivals = true};
+    fault.mechanism = FirewallBlock{
+        .firewall = options.backend == "nft" ? Firewall::nft : Firewall::iptables, .mode = mode};
+  } else if (options.backend == "tc" && mode == BlockMode::drop) {
+    fault.mechanism = Shaping{.device = choose_device(options, host, fault),
+                              .netem_args = {"loss", "100%"},
+                              .packets_max = options.limit,
+                              .drop_ingress = true};
   } else if (options.backend == "tc") {
-    throw BadUsage("-backend tc can only drop: -mode " + options.mode + " needs nft or iptables");
+    throw cli::UsageError(
+        fmt::format("-backend tc can only drop: -mode {} needs nft or iptables", options.mode));
   } else {
-    throw BadUsage("-backend \"" + options.backend + "\" must be one of nft, iptables, tc");
+    throw cli::UsageError(
+        fmt::format("-backend \"{}\" must be one of nft, iptables, tc", options.backend));
   }
   return fault;
 }
 
 // ---- in a node ----
 
-void add_link_effect(const ChaosOptions& options, LinkWish& link) {
-  const auto word = [&](std::size_t position) {
-    return position < options.words.size() ? options.words[position] : "";
+void set_link_effect(const Options& options, LinkFault& link) {
+  const auto operand = [&](std::size_t position) {
+    return position < options.operands.size() ? options.operands[position] : "";
   };
-  constexpr double whole = 100;
-  if (is_cut(options)) {
+  constexpr double percent_scale = 100;
+  if (is_partition(options)) {
     link.drop = 1;
     link.mode = "drop";
-    if (mode_of(options.mode) != Refuse::drop) {
-      throw BadUsage("-mode " + options.mode +
-                     " requires nft on the node's machine; an in-process fault can only drop "
-                     "messages silently");
+    if (parse_block_mode(options.mode) != BlockMode::drop) {
+      throw cli::UsageError(
+          fmt::format("-mode {} requires nft on the node's machine; an in-process fault can only "
+                      "drop messages silently",
+                      options.mode));
     }
     return;
   }
-  constexpr std::array known = {"delay", "loss", "duplicate", "reorder"};
-  if (std::ranges::find(known, options.verb) == known.end()) {
-    throw BadUsage(options.verb +
-                   " is a kernel-only fault; use -dev instead of -on. In-process faults are delay, "
-                   "loss, duplicate, reorder, partition, isolate");
+  constexpr std::array supported = {"delay", "loss", "duplicate", "reorder"};
+  if (std::ranges::find(supported, options.subcommand) == supported.end()) {
+    throw cli::UsageError(
+        options.subcommand +
+        " is a kernel-only fault; use -dev instead of -on. In-process faults are delay, "
+        "loss, duplicate, reorder, partition, isolate");
   }
-  netem_words(options);  // refuses what is malformed
-  if (options.verb == "delay") {
-    link.delay = parse_time("the delay", word(0));
-    link.jitter = word(1).empty() ? Nanoseconds{} : parse_time("the jitter", word(1));
-  } else if (options.verb == "reorder") {
+  build_netem_args(options);  // refuses what is malformed
+  if (options.subcommand == "delay") {
+    link.delay = parse_time("the delay", operand(0));
+    link.jitter = operand(1).empty() ? Nanoseconds{} : parse_time("the jitter", operand(1));
+  } else if (options.subcommand == "reorder") {
     link.delay = parse_time("-delay", options.delay);
-    link.reorder = parse_percent("the percentage", word(0)) / whole;
-  } else if (word(0).empty()) {
-    throw BadUsage("in-process faults support only random loss: graftd chaos loss PERCENT");
+    link.reorder = parse_percent("the percentage", operand(0)) / percent_scale;
+  } else if (operand(0).empty()) {
+    throw cli::UsageError("in-process faults support only random loss: graftd chaos loss PERCENT");
   } else {
-    double& share = options.verb == "loss" ? link.drop : link.duplicate;
-    share = parse_percent("the percentage", word(0)) / whole;
+    double& probability = options.subcommand == "loss" ? link.drop : link.duplicate;
+    probability = parse_percent("the percentage", operand(0)) / percent_scale;
   }
 }
 
-void add_link_peer(const ChaosOptions& options, LinkWish& link) {
+void set_link_peer(const Options& options, LinkFault& link) {
   check_direction(options.direction);
-  std::vector<std::string> peers = split(options.to);
+  std::vector<std::string> peers = split_commas(options.to);
   link.direction = options.to.empty() ? options.from.empty() ? options.direction : "in" : "out";
-  const std::vector<std::string> from = split(options.from);
+  const std::vector<std::string> from = split_commas(options.from);
   if (!peers.empty() && !from.empty()) {
     if (peers != from) {
-      throw BadUsage("an in-process fault takes one peer; run one command per peer");
+      throw cli::UsageError("an in-process fault takes one peer; run one command per peer");
     }
     link.direction = "both";
   } else if (peers.empty()) {
     peers = from;
   }
-  if (is_cut(options) && !options.words.empty()) {
-    peers = split(options.words);
+  if (is_partition(options) && !options.operands.empty()) {
+    peers = split_commas(options.operands);
   }
   if (peers.size() > 1) {
-    throw BadUsage("an in-process fault takes one peer; run one command per peer");
+    throw cli::UsageError("an in-process fault takes one peer; run one command per peer");
   }
-  if (peers.empty() && options.verb == "partition") {
-    throw BadUsage(
+  if (peers.empty() && options.subcommand == "partition") {
+    throw cli::UsageError(
         "missing peer; use graftd chaos partition node1 -on node:HOST:PORT; isolate blocks all "
         "peers");
   }
   link.peer = peers.empty() || peers.front() == "any" ? "*" : peers.front();
 }
 
-void refuse_kernel_flags(const ChaosOptions& options) {
+void reject_kernel_flags(const Options& options) {
   if (!options.device.empty() || options.port || options.raft || options.all_frames ||
       options.seed_compatible || options.ipv6 || options.ecn) {
-    throw BadUsage(
+    throw cli::UsageError(
         "an in-process fault affects Raft messages, not packets, and cannot be combined with -dev, "
         "-port, -raft, -ecn, -ipv6, -all-frames or -seed-compatible");
   }
@@ -297,58 +304,61 @@ void refuse_kernel_flags(const ChaosOptions& options) {
 
 }  // namespace
 
-std::optional<NodeTarget> node_target(const std::string& on) {
+std::optional<NodeTarget> parse_node_target(const std::string& text) {
   constexpr std::string_view prefix = "node:";
-  if (on == "local") {
+  if (text == "local") {
     return std::nullopt;
   }
-  if (!on.starts_with(prefix)) {
-    throw BadUsage("-on \"" + on +
-                   "\" must be local or node:[NAME@]HOST:PORT; for a container, run the command "
-                   "inside it: docker exec NAME graftd chaos ...");
+  if (!text.starts_with(prefix)) {
+    throw cli::UsageError(
+        fmt::format("-on \"{}\" must be local or node:[NAME@]HOST:PORT; for a container, run the "
+                    "command inside it: docker exec NAME graftd chaos ...",
+                    text));
   }
-  std::string rest = on.substr(prefix.size());
+  std::string address = text.substr(prefix.size());
   NodeTarget target;
-  if (const std::size_t at = rest.find('@'); at != std::string::npos) {
-    target.name = rest.substr(0, at);
-    rest = rest.substr(at + 1);
+  if (const std::size_t at = address.find('@'); at != std::string::npos) {
+    target.name = address.substr(0, at);
+    address = address.substr(at + 1);
   }
   constexpr std::uint16_t http_port = 11000;
-  target.address = parse_host_port("-on", rest, http_port);
+  target.address = cli::parse_address_flag("-on", address, http_port);
   return target;
 }
 
-ApplyWish local_wish(const ChaosOptions& options, Host& host) {
-  ApplyWish wish{.fault = is_cut(options) ? cut_fault(options, host) : shaping_fault(options, host),
-                 .lasts = checked_time(options),
-                 .detach = options.detach,
-                 .dry_run = options.dry_run,
-                 .force = options.force,
-                 .vizor = options.vizor};
+ApplyRequest make_apply_request(const Options& options, Host& host) {
+  ApplyRequest request{.fault = is_partition(options) ? make_partition_fault(options, host)
+                                                      : make_shaping_fault(options, host),
+                       .duration = duration_from_flags(options),
+                       .detach = options.detach,
+                       .dry_run = options.dry_run,
+                       .force = options.force,
+                       .vizor_url = options.vizor_url};
   if (options.rpc != "any") {
-    throw BadUsage(
+    throw cli::UsageError(
         "-rpc applies only to in-process faults, because the kernel cannot distinguish Raft "
         "messages; use -on node:HOST:PORT");
   }
-  if (!wish.vizor.empty()) {
-    vizor_ask(wish.vizor, "");
+  if (!request.vizor_url.empty()) {
+    make_vizor_request(request.vizor_url, "");
   }
-  return wish;
+  return request;
 }
 
-NodeWish node_wish(const ChaosOptions& options, const NodeTarget& target, Host& host) {
-  refuse_kernel_flags(options);
-  NodeWish wish{.target = target,
-                .link = {.id = checked_id(options, host), .kind = options.verb},
-                .detach = options.detach,
-                .dry_run = options.dry_run,
-                .vizor = options.vizor};
-  add_link_effect(options, wish.link);
-  add_link_peer(options, wish.link);
-  wish.link.rpc = options.rpc;
-  wish.link.lasts = checked_time(options);
-  wish.link.seed = options.seed;
-  return wish;
+NodeFaultRequest make_node_request(const Options& options, const NodeTarget& target, Host& host) {
+  reject_kernel_flags(options);
+  NodeFaultRequest request{
+      .target = target,
+      .link = {.id = fault_id_from_flags(options, host), .kind = options.subcommand},
+      .detach = options.detach,
+      .dry_run = options.dry_run,
+      .vizor_url = options.vizor_url};
+  set_link_effect(options, request.link);
+  set_link_peer(options, request.link);
+  request.link.rpc = options.rpc;
+  request.link.duration = duration_from_flags(options);
+  request.link.seed = options.seed;
+  return request;
 }
 
 }  // namespace graftd::chaos

@@ -15,11 +15,11 @@ namespace graftd::chaos {
 inline constexpr std::uint16_t raft_port = 12000;
 
 // Nothing for `-on local`.
-std::optional<NodeTarget> node_target(const std::string& on);
+std::optional<NodeTarget> parse_node_target(const std::string& text);
 
 // Resolves names and finds the device; throws ChaosError when a name has no address.
-ApplyWish local_wish(const ChaosOptions& options, Host& host);
+ApplyRequest make_apply_request(const Options& options, Host& host);
 
-NodeWish node_wish(const ChaosOptions& options, const NodeTarget& target, Host& host);
+NodeFaultRequest make_node_request(const Options& options, const NodeTarget& target, Host& host);
 
 }  // namespace graftd::chaos

@@ -3,109 +3,125 @@
 #include "cmd/chaos/host.hpp"
 #include "cmd/cli/bad_usage.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <signal.h>
 
 namespace graftd::chaos {
 namespace {
 
-std::string last_part(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 // `graftd node ...`, or its link `raftnode`; also when the file was replaced since.
 bool is_node(const Listener& listener) {
-  const std::vector<std::string>& words = listener.words;
-  const std::string program = last_part(listener.program);
-  const bool is_ours = program == "graftd" || program == "graftd (deleted)";
-  return is_ours && !words.empty() &&
-         (last_part(words[0]) == "raftnode" || (words.size() > 1 && words[1] == "node"));
+  const std::vector<std::string>& argv = listener.argv;
+  const std::string program = base_name(listener.executable);
+  const bool is_graftd = program == "graftd" || program == "graftd (deleted)";
+  return is_graftd && !argv.empty() &&
+         (base_name(argv[0]) == "raftnode" || (argv.size() > 1 && argv[1] == "node"));
 }
 
 Process find_node(Host& host, const NodeTarget& target) {
-  const std::vector<Listener> found = host.listeners(target.address.host, target.address.port);
-  for (const Listener& listener : found) {
+  const std::vector<Listener> listeners = host.listeners(target.address.host, target.address.port);
+  for (const Listener& listener : listeners) {
     if (is_node(listener)) {
       return listener.process;
     }
   }
-  if (!found.empty()) {
-    throw ChaosError(Exit::conflict,
-                     "the process listening at " + to_string(target.address) +
-                         " is not a graftd node and was not signaled; -on node: takes the node's "
-                         "HTTP address, by default port 11000");
+  if (!listeners.empty()) {
+    throw Error(
+        ExitCode::conflict,
+        fmt::format("the process listening at {} is not a graftd node and was not signaled; -on "
+                    "node: takes the node's HTTP address, by default port 11000",
+                    graftd::to_string(target.address)));
   }
-  throw ChaosError(Exit::not_found,
-                   "no process that you may signal listens at " + to_string(target.address) +
-                       " on this machine; for a container, run the command inside it: docker exec "
-                       "NAME graftd chaos ...");
+  throw Error(ExitCode::not_found,
+              fmt::format("no process that you may signal listens at {} on this machine; for a "
+                          "container, run the command inside it: docker exec NAME graftd chaos ...",
+                          graftd::to_string(target.address)));
 }
 
-void send(Host& host, const Process& process, int number, const NodeTarget& target) {
-  if (!host.send_signal(process, number)) {
-    throw ChaosError(Exit::no_privilege,
-                     "process " + std::to_string(process.pid) + " at " + to_string(target.address) +
-                         " cannot be signaled: it has exited or belongs to another user");
+void signal_or_throw(Host& host,
+                     const Process& process,
+                     int signal_number,
+                     const NodeTarget& target) {
+  if (!host.send_signal(process, signal_number)) {
+    throw Error(
+        ExitCode::no_privilege,
+        fmt::format("process {} at {} cannot be signaled: it has exited or belongs to another user",
+                    process.pid,
+                    graftd::to_string(target.address)));
   }
 }
 
 // A process that writes takes a moment to end, and has its port until then: whoever starts another
 // one there right away would be refused.
-void await_end(Host& host, const Process& process, const NodeTarget& target) {
-  constexpr std::int64_t patience_ms = 5000;
-  constexpr std::int64_t pause_ms = 5;
+void wait_for_exit(Host& host, const Process& process, const NodeTarget& target) {
+  constexpr std::int64_t timeout_ms = 5000;
+  constexpr std::int64_t poll_interval_ms = 5;
   const auto holds_port = [&] {
-    const std::vector<Listener> found = host.listeners(target.address.host, target.address.port);
-    return std::ranges::any_of(found, [&](const Listener& it) { return it.process == process; });
+    const std::vector<Listener> listeners =
+        host.listeners(target.address.host, target.address.port);
+    return std::ranges::any_of(
+        listeners, [&](const Listener& listener) { return listener.process == process; });
   };
-  const std::int64_t until = host.now_ms() + patience_ms;
-  while (holds_port() && host.now_ms() < until) {
-    if (host.wait_until(host.now_ms() + pause_ms) == Wake::interrupted) {
+  const std::int64_t deadline_ms = host.now_ms() + timeout_ms;
+  while (holds_port() && host.now_ms() < deadline_ms) {
+    if (host.wait_until(host.now_ms() + poll_interval_ms) == WakeReason::interrupted) {
       return;
     }
   }
 }
 
-Exit hold(Host& host, const Process& process, const NodeTarget& target, Nanoseconds time) {
-  const std::int64_t until =
-      host.now_ms() + std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
-  const Wake wake = host.wait_until(until);
-  send(host, process, SIGCONT, target);
-  return wake == Wake::interrupted ? Exit::interrupted : Exit::done;
+ExitCode wait_and_resume(Host& host,
+                         const Process& process,
+                         const NodeTarget& target,
+                         Nanoseconds duration) {
+  const std::int64_t deadline_ms =
+      host.now_ms() + std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
+  const WakeReason wake_reason = host.wait_until(deadline_ms);
+  signal_or_throw(host, process, SIGCONT, target);
+  return wake_reason == WakeReason::interrupted ? ExitCode::interrupted : ExitCode::ok;
 }
 
 }  // namespace
 
-Exit signal_node(Host& host,
-                 const ChaosOptions& options,
-                 const std::optional<NodeTarget>& target,
-                 const Voice& voice) {
+ExitCode signal_node(Host& host,
+                     const Options& options,
+                     const std::optional<NodeTarget>& target,
+                     const Output& output) {
   if (!target) {
-    throw BadUsage("missing -on; for example: graftd chaos " + options.verb +
-                   " -on node:127.0.0.1:11000");
+    throw cli::UsageError(fmt::format(
+        "missing -on; for example: graftd chaos {} -on node:127.0.0.1:11000", options.subcommand));
   }
-  if (!options.words.empty()) {
-    throw BadUsage(options.verb + " takes no arguments; select the node with -on");
+  if (!options.operands.empty()) {
+    throw cli::UsageError(options.subcommand + " takes no arguments; select the node with -on");
   }
-  const bool kills = options.verb == "kill";
-  const bool pauses = options.verb == "pause";
-  const std::optional<Nanoseconds> time =
-      options.lasts.empty() ? std::nullopt : std::optional(parse_time("-for", options.lasts, "s"));
+  const bool is_kill = options.subcommand == "kill";
+  const bool is_pause = options.subcommand == "pause";
+  const std::optional<Nanoseconds> duration =
+      options.duration.empty() ? std::nullopt
+                               : std::optional(parse_time("-for", options.duration, "s"));
   const Process process = find_node(host, *target);
-  send(host, process, kills ? SIGKILL : pauses ? SIGSTOP : SIGCONT, *target);
-  if (kills) {
-    await_end(host, process, *target);
+  signal_or_throw(host, process, is_kill ? SIGKILL : is_pause ? SIGSTOP : SIGCONT, *target);
+  if (is_kill) {
+    wait_for_exit(host, process, *target);
   }
-  voice.out << (kills    ? "killed"
-                : pauses ? "paused"
-                         : "resumed")
-            << " node " << to_string(target->address) << ", process " << process.pid << "\n"
-            << std::flush;
-  if (time) {
-    return hold(host, process, *target, *time);
+  output.out << (is_kill    ? "killed"
+                 : is_pause ? "paused"
+                            : "resumed")
+             << " node " << graftd::to_string(target->address) << ", process " << process.pid
+             << "\n"
+             << std::flush;
+  if (duration) {
+    return wait_and_resume(host, process, *target, *duration);
   }
-  if (pauses) {
-    voice.out << "undo:  graftd chaos resume -on node:" << to_string(target->address) << "\n";
+  if (is_pause) {
+    output.out << "undo:  graftd chaos resume -on node:" << graftd::to_string(target->address)
+               << "\n";
   }
-  return Exit::done;
+  return ExitCode::ok;
 }
 
 }  // namespace graftd::chaos

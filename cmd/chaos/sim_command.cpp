@@ -5,6 +5,8 @@
 #include "cmd/sim/simulation.hpp"
 #include "cmd/subcommands.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -12,91 +14,93 @@
 #include <iostream>
 #include <stdexcept>
 
-namespace graftd {
+namespace graftd::chaos {
 namespace {
 
-struct Words {
+struct SimFlags {
   std::uint64_t seed = 1;
   std::int64_t seconds = 20;
-  std::string events;
+  std::string events_path;
 };
 
-void declare(CliCommand& command, Words& words) {
+void declare_sim_flags(cli::Command& command, SimFlags& flags) {
   constexpr std::int64_t seconds_max = 600;
-  command.option("seed", words.seed, "random seed (default 1)");
+  command.option("seed", flags.seed, "random seed (default 1)");
   command.option("seconds",
-                 words.seconds,
+                 flags.seconds,
                  "seconds of simulated fault injection, 1 to 600 (default 20)",
                  1,
                  seconds_max);
-  command.option("events", words.events, "write events to FILE")->type_name("FILE");
+  command.option("events", flags.events_path, "write events to FILE")->type_name("FILE");
 }
 
-std::ofstream open_events(const std::string& file) {
+std::ofstream open_events_file(const std::string& path) {
   std::ofstream stream;
-  if (!file.empty()) {
-    stream.open(file, std::ios::binary | std::ios::trunc);
+  if (!path.empty()) {
+    stream.open(path, std::ios::binary | std::ios::trunc);
     if (!stream) {
-      throw std::runtime_error("cannot write " + file + ": " + std::strerror(errno));
+      throw std::runtime_error(fmt::format("cannot write {}: {}", path, std::strerror(errno)));
     }
   }
   return stream;
 }
 
-int play(const Words& words) {
-  std::ofstream events = open_events(words.events);
+int run_simulation(const SimFlags& flags) {
+  std::ofstream events = open_events_file(flags.events_path);
   sim::RunFile file;
-  std::uint64_t lines = 0;
-  sim::Watch watch{.stream = true};
-  watch.tell = [&](const sim::ToldLine& line) {
-    ++lines;
+  std::uint64_t event_count = 0;
+  sim::RunOptions watch{.use_stream_checker = true};
+  watch.on_event_line = [&](const sim::EventLine& line) {
+    ++event_count;
     if (events.is_open()) {
-      file.take(line);
+      file.add(line);
     }
   };
-  const sim::Plan plan = sim::draw_plan(words.seed, std::chrono::seconds(words.seconds));
+  const sim::Plan plan = sim::random_plan(flags.seed, std::chrono::seconds(flags.seconds));
   const sim::RunResult result = sim::run(plan, watch);
-  if (!words.events.empty()) {
+  if (!flags.events_path.empty()) {
     file.write(events);
     events.flush();
     if (!events) {
-      throw std::runtime_error("cannot write " + words.events + "; check the free disk space");
+      throw std::runtime_error(
+          fmt::format("cannot write {}; check the free disk space", flags.events_path));
     }
   }
-  std::cout << "seed " << words.seed << ": " << sim::describe(plan) << "\n"
-            << result.stream_table << lines << " events in " << result.simulated.count() / 1'000'000
-            << " simulated seconds";
-  if (!words.events.empty()) {
-    std::cout << ", written to " << words.events;
+  std::cout << "seed " << flags.seed << ": " << sim::describe(plan) << "\n"
+            << result.stream_table << event_count << " events in "
+            << result.simulated.count() / 1'000'000 << " simulated seconds";
+  if (!flags.events_path.empty()) {
+    std::cout << ", written to " << flags.events_path;
   }
   std::cout << "\n";
-  if (!result.broken.empty()) {
-    std::cout << "check failed: " << result.broken << "\n";
+  if (!result.violation.empty()) {
+    std::cout << "check failed: " << result.violation << "\n";
   }
-  return result.broken.empty() ? 0 : 1;
+  return result.violation.empty() ? 0 : 1;
 }
 
 }  // namespace
 
-void add_sim_command(CliCommand& chaos) {
-  CliCommand& command = chaos.add_command(
+void add_sim_command(cli::Command& chaos) {
+  cli::Command& command = chaos.add_command(
       {.name = "sim",
        .summary = "simulate a cluster with faults, deterministically",
-       .text = "The same -seed and -seconds produce the same run. -events writes the events in "
-               "chronological order. Check them with `graftd vizor check FILE` or view them with "
-               "`graftd vizor replay FILE`.",
+       .description =
+           "The same -seed and -seconds produce the same run. -events writes the events in "
+           "chronological order. Check them with `graftd vizor check FILE` or view them with "
+           "`graftd vizor replay FILE`.",
        .standalone = true,
        .examples = "graftd chaos sim -seed 7 -events run.ndjson\n"
                    "graftd vizor replay run.ndjson"});
-  Words& words = command.make_state<Words>();
-  declare(command, words);
-  command.set_action([&words](const Invocation& call) {
-    if (!call.operands.empty()) {
-      throw BadUsage("unexpected argument \"" + call.operands.front() +
-                     "\"; chaos sim takes flags only");
+  SimFlags& flags = command.make_state<SimFlags>();
+  declare_sim_flags(command, flags);
+  command.set_action([&flags](const cli::Invocation& invocation) {
+    if (!invocation.operands.empty()) {
+      throw cli::UsageError(fmt::format("unexpected argument \"{}\"; chaos sim takes flags only",
+                                        invocation.operands.front()));
     }
-    return play(words);
+    return run_simulation(flags);
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::chaos

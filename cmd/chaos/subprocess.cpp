@@ -2,6 +2,8 @@
 
 #include "cmd/cli/system_info.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -32,14 +34,14 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // Why the child never became the program.
-enum class Stumble : char { exec = 'e', name_space = 'n' };
+enum class SpawnFailure : char { exec = 'e', unshare = 'n' };
 
 struct Pipe {
-  std::array<int, 2> ends = {-1, -1};
+  std::array<int, 2> fds = {-1, -1};
 
   Pipe() {
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-      ends = {-1, -1};
+    if (::pipe2(fds.data(), O_CLOEXEC) != 0) {
+      fds = {-1, -1};
     }
   }
 
@@ -52,44 +54,44 @@ struct Pipe {
   Pipe& operator=(const Pipe&) = delete;
 
   void close_end(std::size_t end) {
-    if (ends[end] >= 0) {
-      ::close(ends[end]);
-      ends[end] = -1;
+    if (fds[end] >= 0) {
+      ::close(fds[end]);
+      fds[end] = -1;
     }
   }
 };
 
-struct Child {
+struct ChildFds {
   int input;
   int output;
   int errors;
-  int stumble;
+  int failure_pipe;
 };
 
-[[noreturn]] void stumble_and_exit(const Child& child, Stumble why) {
-  const char mark = static_cast<char>(why);
-  [[maybe_unused]] const ssize_t n = ::write(child.stumble, &mark, 1);
+[[noreturn]] void report_failure_and_exit(const ChildFds& fds, SpawnFailure failure) {
+  const char failure_code = static_cast<char>(failure);
+  [[maybe_unused]] const ssize_t n = ::write(fds.failure_pipe, &failure_code, 1);
   ::_exit(127);
 }
 
-[[noreturn]] void become(const Command& command,
-                         const std::vector<char*>& words,
-                         const std::string& path,
-                         const Child& child) {
+[[noreturn]] void exec_child(const Command& command,
+                             const std::vector<char*>& argv,
+                             const std::string& path,
+                             const ChildFds& fds) {
   ::setpgid(0, 0);
-  sigset_t none;
-  sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::dup2(child.input, STDIN_FILENO);
-  ::dup2(child.output, STDOUT_FILENO);
-  ::dup2(child.errors, STDERR_FILENO);
+  sigset_t empty_mask;
+  sigemptyset(&empty_mask);
+  ::sigprocmask(SIG_SETMASK, &empty_mask, nullptr);
+  ::dup2(fds.input, STDIN_FILENO);
+  ::dup2(fds.output, STDOUT_FILENO);
+  ::dup2(fds.errors, STDERR_FILENO);
   ::setenv("LC_ALL", "C", 1);
   ::setenv("PATH", path.c_str(), 1);
-  if (command.scratch_namespace && ::unshare(CLONE_NEWNET) != 0) {
-    stumble_and_exit(child, Stumble::name_space);
+  if (command.temporary_netns && ::unshare(CLONE_NEWNET) != 0) {
+    report_failure_and_exit(fds, SpawnFailure::unshare);
   }
-  ::execvp(words[0], words.data());
-  stumble_and_exit(child, Stumble::exec);
+  ::execvp(argv[0], argv.data());
+  report_failure_and_exit(fds, SpawnFailure::exec);
 }
 
 std::string search_path() {
@@ -99,86 +101,88 @@ std::string search_path() {
 }
 
 // False at the end of the stream.
-bool read_some(int from, std::string& into, std::size_t bytes_max) {
+bool read_some(int fd, std::string& output, std::size_t bytes_max) {
   std::array<char, 4096> buffer{};
-  const ssize_t n = ::read(from, buffer.data(), buffer.size());
+  const ssize_t n = ::read(fd, buffer.data(), buffer.size());
   if (n <= 0) {
     return n < 0 && errno == EINTR;
   }
-  const std::size_t room = bytes_max - std::min(bytes_max, into.size());
-  into.append(buffer.data(), std::min(room, static_cast<std::size_t>(n)));
+  const std::size_t capacity_left = bytes_max - std::min(bytes_max, output.size());
+  output.append(buffer.data(), std::min(capacity_left, static_cast<std::size_t>(n)));
   return true;
 }
 
 // Reads both streams to their ends; false when the time is over.
-bool collect(Pipe& out, Pipe& err, Outcome& outcome, const RunLimits& limits) {
-  const Clock::time_point deadline = Clock::now() + limits.time_max;
-  while (out.ends[0] >= 0 || err.ends[0] >= 0) {
-    const auto left =
+bool collect_output(Pipe& out, Pipe& err, CommandResult& result, const RunLimits& limits) {
+  const Clock::time_point deadline = Clock::now() + limits.timeout;
+  while (out.fds[0] >= 0 || err.fds[0] >= 0) {
+    const auto remaining_ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
-    if (left <= 0) {
+    if (remaining_ms <= 0) {
       return false;
     }
-    std::array<pollfd, 2> streams = {{{out.ends[0], POLLIN, 0}, {err.ends[0], POLLIN, 0}}};
-    ::poll(streams.data(), streams.size(), static_cast<int>(std::min<long long>(left, 1000)));
-    if (streams[0].revents != 0 && !read_some(out.ends[0], outcome.out, limits.output_bytes_max)) {
+    std::array<pollfd, 2> streams = {{{out.fds[0], POLLIN, 0}, {err.fds[0], POLLIN, 0}}};
+    ::poll(
+        streams.data(), streams.size(), static_cast<int>(std::min<long long>(remaining_ms, 1000)));
+    if (streams[0].revents != 0 && !read_some(out.fds[0], result.out, limits.output_bytes_max)) {
       out.close_end(0);
     }
-    if (streams[1].revents != 0 && !read_some(err.ends[0], outcome.err, limits.output_bytes_max)) {
+    if (streams[1].revents != 0 && !read_some(err.fds[0], result.err, limits.output_bytes_max)) {
       err.close_end(0);
     }
   }
   return true;
 }
 
-void wait_for(pid_t pid, Outcome& outcome) {
+void reap_child(pid_t pid, CommandResult& result) {
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
-  outcome.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  result.exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
 }  // namespace
 
-Outcome run_command(const Command& command, const RunLimits& limits) {
-  Outcome outcome;
+CommandResult run_subprocess(const Command& command, const RunLimits& limits) {
+  CommandResult result;
   Pipe out;
   Pipe err;
-  Pipe stumble;
-  const int input = file_of(command.input);  // who does not read it cannot block us
+  Pipe failure_pipe;
+  const int input = cli::make_memfd(command.input);  // who does not read it cannot block us
   const std::string path = search_path();
-  std::vector<std::string> copies = command.words;
-  std::vector<char*> words;
-  for (std::string& word : copies) {
-    words.push_back(word.data());
+  std::vector<std::string> args = command.argv;
+  std::vector<char*> argv;
+  for (std::string& arg : args) {
+    argv.push_back(arg.data());
   }
-  words.push_back(nullptr);
+  argv.push_back(nullptr);
 
   const pid_t pid = ::fork();
   if (pid == 0) {
-    become(command, words, path, {input, out.ends[1], err.ends[1], stumble.ends[1]});
+    exec_child(command, argv, path, {input, out.fds[1], err.fds[1], failure_pipe.fds[1]});
   }
   ::close(input);
   out.close_end(1);
   err.close_end(1);
-  stumble.close_end(1);
+  failure_pipe.close_end(1);
   if (pid < 0) {
-    outcome.status = 127;
-    outcome.err = std::string("cannot start a process: ") + std::strerror(errno);
-    return outcome;
+    result.exit_status = 127;
+    result.err = std::string("cannot start a process: ") + std::strerror(errno);
+    return result;
   }
-  char mark = 0;
-  const bool stumbled = ::read(stumble.ends[0], &mark, 1) == 1;
-  if (!stumbled && !collect(out, err, outcome, limits)) {
+  char failure_code = 0;
+  const bool spawn_failed = ::read(failure_pipe.fds[0], &failure_code, 1) == 1;
+  if (!spawn_failed && !collect_output(out, err, result, limits)) {
     ::kill(-pid, SIGKILL);
-    outcome.end = Outcome::End::timed_out;
+    result.termination = CommandResult::Termination::timed_out;
   }
-  wait_for(pid, outcome);
-  if (stumbled) {
-    outcome.end = mark == static_cast<char>(Stumble::exec) ? Outcome::End::missing
-                                                           : Outcome::End::no_namespace;
+  reap_child(pid, result);
+  if (spawn_failed) {
+    result.termination = failure_code == static_cast<char>(SpawnFailure::exec)
+                             ? CommandResult::Termination::not_found
+                             : CommandResult::Termination::unshare_failed;
   }
-  return outcome;
+  return result;
 }
 
 // ---- finding one by its port ----
@@ -186,10 +190,10 @@ Outcome run_command(const Command& command, const RunLimits& limits) {
 namespace {
 
 // The sockets that listen on the port, by the name under which /proc/PID/fd shows them.
-std::set<std::string> listening_sockets(const std::string& table, std::uint16_t port) {
-  constexpr std::string_view listens = "0A";
+std::set<std::string> listening_sockets(const std::string& table_path, std::uint16_t port) {
+  constexpr std::string_view state_listen = "0A";
   std::set<std::string> names;
-  std::ifstream file(table);
+  std::ifstream file(table_path);
   std::string line;
   std::getline(file, line);
   while (std::getline(file, line)) {
@@ -204,23 +208,24 @@ std::set<std::string> listening_sockets(const std::string& table, std::uint16_t 
     }
     fields >> inode;
     const std::size_t colon = local.rfind(':');
-    if (state != listens || colon == std::string::npos) {
+    if (state != state_listen || colon == std::string::npos) {
       continue;
     }
-    std::uint16_t told = 0;
-    std::from_chars(local.data() + colon + 1, local.data() + local.size(), told, 16);
-    if (told == port) {
-      names.insert("socket:[" + inode + "]");
+    std::uint16_t local_port = 0;
+    std::from_chars(local.data() + colon + 1, local.data() + local.size(), local_port, 16);
+    if (local_port == port) {
+      names.insert(fmt::format("socket:[{}]", inode));
     }
   }
   return names;
 }
 
-bool holds_one(const std::filesystem::path& process, const std::set<std::string>& sockets) {
+bool owns_any_socket(const std::filesystem::path& process_directory,
+                     const std::set<std::string>& sockets) {
   std::error_code error;
-  for (const auto& one : std::filesystem::directory_iterator(process / "fd", error)) {
-    std::error_code gone;
-    if (sockets.contains(std::filesystem::read_symlink(one.path(), gone).string())) {
+  for (const auto& entry : std::filesystem::directory_iterator(process_directory / "fd", error)) {
+    std::error_code ignored;
+    if (sockets.contains(std::filesystem::read_symlink(entry.path(), ignored).string())) {
       return true;
     }
   }
@@ -237,35 +242,39 @@ std::vector<std::int64_t> listening_pids(std::uint16_t port) {
   for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
     const std::string name = entry.path().filename().string();
     std::int64_t pid = 0;
-    const auto read = std::from_chars(name.data(), name.data() + name.size(), pid);
-    const bool is_process = read.ec == std::errc() && read.ptr == name.data() + name.size();
-    if (is_process && holds_one(entry.path(), sockets)) {
+    const auto parsed = std::from_chars(name.data(), name.data() + name.size(), pid);
+    const bool is_process = parsed.ec == std::errc() && parsed.ptr == name.data() + name.size();
+    if (is_process && owns_any_socket(entry.path(), sockets)) {
       pids.push_back(pid);
     }
   }
   return pids;
 }
 
-std::string program_of(std::int64_t pid) {
-  std::error_code gone;
-  return std::filesystem::read_symlink("/proc/" + std::to_string(pid) + "/exe", gone).string();
+std::string executable_path(std::int64_t pid) {
+  std::error_code ignored;
+  return std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), ignored).string();
 }
 
 namespace {
 
-std::vector<std::string> texts_of(std::int64_t pid, const char* file_name) {
-  std::vector<std::string> texts;
-  std::ifstream file("/proc/" + std::to_string(pid) + "/" + file_name, std::ios::binary);
+std::vector<std::string> read_proc_strings(std::int64_t pid, const char* file_name) {
+  std::vector<std::string> strings;
+  std::ifstream file(fmt::format("/proc/{}/{}", pid, file_name), std::ios::binary);
   for (std::string text; std::getline(file, text, '\0');) {
-    texts.push_back(text);
+    strings.push_back(text);
   }
-  return texts;
+  return strings;
 }
 
 }  // namespace
 
-std::vector<std::string> command_line_of(std::int64_t pid) { return texts_of(pid, "cmdline"); }
+std::vector<std::string> read_command_line(std::int64_t pid) {
+  return read_proc_strings(pid, "cmdline");
+}
 
-std::vector<std::string> environment_of(std::int64_t pid) { return texts_of(pid, "environ"); }
+std::vector<std::string> read_environment(std::int64_t pid) {
+  return read_proc_strings(pid, "environ");
+}
 
 }  // namespace graftd::chaos

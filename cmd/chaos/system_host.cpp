@@ -5,6 +5,8 @@
 #include "cmd/cli/streams.hpp"
 #include "cmd/cli/system_info.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
@@ -26,67 +28,69 @@
 namespace graftd::chaos {
 namespace {
 
-constexpr std::uint64_t net_admin = 12;  // CAP_NET_ADMIN
+constexpr std::uint64_t cap_net_admin = 12;  // CAP_NET_ADMIN
 
 // The number of a namespace file; 0 when it cannot be seen.
 std::uint64_t inode_of(const std::string& path) {
-  struct stat facts {};
+  struct stat info {};
 
-  return ::stat(path.c_str(), &facts) == 0 ? facts.st_ino : 0;
+  return ::stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
 }
 
 // Start time and state of a process; nothing when there is none.
-struct ProcessFacts {
-  std::uint64_t started = 0;
+struct ProcessStat {
+  std::uint64_t start_time = 0;
   char state = '?';
 };
 
-std::optional<ProcessFacts> facts_of(std::int64_t pid) {
-  std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
+std::optional<ProcessStat> read_process_stat(std::int64_t pid) {
+  std::ifstream file(fmt::format("/proc/{}/stat", pid));
   std::string line;
   if (!std::getline(file, line) || line.rfind(')') == std::string::npos) {
     return std::nullopt;
   }
   // The program's name may hold blanks and brackets; it ends at the last one.
-  std::istringstream rest(line.substr(line.rfind(')') + 1));
-  ProcessFacts facts;
-  rest >> facts.state;
+  std::istringstream fields(line.substr(line.rfind(')') + 1));
+  ProcessStat info;
+  fields >> info.state;
   std::string skipped;
   constexpr int fields_before_start = 18;
   for (int i = 0; i < fields_before_start; ++i) {
-    rest >> skipped;
+    fields >> skipped;
   }
-  rest >> facts.started;
-  return rest ? std::optional(facts) : std::nullopt;
+  fields >> info.start_time;
+  return fields ? std::optional(info) : std::nullopt;
 }
 
-bool any_inode(const std::string& folder, const std::string& suffix, std::uint64_t number) {
+bool any_entry_has_inode(const std::string& directory,
+                         const std::string& suffix,
+                         std::uint64_t inode) {
   std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
-    if (inode_of(entry.path().string() + suffix) == number) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
+    if (inode_of(entry.path().string() + suffix) == inode) {
       return true;
     }
   }
   return false;
 }
 
-Address address_of(const sockaddr* found) {
+Address to_address(const sockaddr* socket_address) {
   std::array<char, INET6_ADDRSTRLEN> text{};
-  if (found->sa_family == AF_INET6) {
-    const auto* six = reinterpret_cast<const sockaddr_in6*>(found);
-    ::inet_ntop(AF_INET6, &six->sin6_addr, text.data(), text.size());
-    return {.six = true, .host = text.data(), .prefix = 128};
+  if (socket_address->sa_family == AF_INET6) {
+    const auto* ipv6 = reinterpret_cast<const sockaddr_in6*>(socket_address);
+    ::inet_ntop(AF_INET6, &ipv6->sin6_addr, text.data(), text.size());
+    return {.is_ipv6 = true, .host = text.data(), .prefix_length = 128};
   }
-  const auto* four = reinterpret_cast<const sockaddr_in*>(found);
-  ::inet_ntop(AF_INET, &four->sin_addr, text.data(), text.size());
-  return {.six = false, .host = text.data(), .prefix = 32};
+  const auto* ipv4 = reinterpret_cast<const sockaddr_in*>(socket_address);
+  ::inet_ntop(AF_INET, &ipv4->sin_addr, text.data(), text.size());
+  return {.is_ipv6 = false, .host = text.data(), .prefix_length = 32};
 }
 
-void leave_terminal() {
+void detach_from_terminal() {
   ::setsid();
-  const int nowhere = ::open("/dev/null", O_RDWR | O_CLOEXEC);
+  const int dev_null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    ::dup2(nowhere, stream);
+    ::dup2(dev_null, stream);
   }
   if (::chdir("/") != 0) {
     ::_exit(1);
@@ -95,18 +99,21 @@ void leave_terminal() {
 
 }  // namespace
 
-SystemHost::SystemHost(HttpCall http, bool tells_time)
-    : http_(std::move(http)), tells_time_(tells_time), stopping_{}, before_{} {
-  sigemptyset(&stopping_);
-  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
-    sigaddset(&stopping_, number);
+SystemHost::SystemHost(HttpHandler http_handler, bool show_countdown)
+    : http_handler_(std::move(http_handler)),
+      show_countdown_(show_countdown),
+      stop_signals_{},
+      previous_mask_{} {
+  sigemptyset(&stop_signals_);
+  for (const int signal_number : {SIGINT, SIGTERM, SIGHUP}) {
+    sigaddset(&stop_signals_, signal_number);
   }
-  ::pthread_sigmask(SIG_BLOCK, &stopping_, &before_);
+  ::pthread_sigmask(SIG_BLOCK, &stop_signals_, &previous_mask_);
 }
 
-SystemHost::~SystemHost() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+SystemHost::~SystemHost() { ::pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr); }
 
-Outcome SystemHost::run(const Command& command) { return run_command(command); }
+CommandResult SystemHost::run(const Command& command) { return run_subprocess(command); }
 
 std::int64_t SystemHost::now_ms() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -114,50 +121,51 @@ std::int64_t SystemHost::now_ms() const {
       .count();
 }
 
-Wake SystemHost::wait_until(std::int64_t ms) {
-  const Streams streams = process_streams(process_environment);
-  const bool is_seen = tells_time_ && streams.err_is_terminal;
-  ProgressLine line(streams);
+WakeReason SystemHost::wait_until(std::int64_t deadline_ms) {
+  const cli::Streams streams = cli::process_streams(cli::process_environment);
+  const bool countdown_visible = show_countdown_ && streams.err_is_terminal;
+  cli::ProgressLine line(streams);
   for (;;) {
-    const std::int64_t left = ms - now_ms();
-    if (left <= 0) {
-      return Wake::expired;
+    const std::int64_t remaining_ms = deadline_ms - now_ms();
+    if (remaining_ms <= 0) {
+      return WakeReason::expired;
     }
-    if (is_seen) {
-      line.tell(std::to_string((left + 999) / 1000) + " s left");
+    if (countdown_visible) {
+      line.update(fmt::format("{} s left", (remaining_ms + 999) / 1000));
     }
     // In portions, so that a clock that is set takes effect.
-    const std::int64_t portion = std::min<std::int64_t>(left, is_seen ? 1'000 : 10'000);
-    const timespec time{.tv_sec = portion / 1000, .tv_nsec = (portion % 1000) * 1'000'000};
-    if (::sigtimedwait(&stopping_, nullptr, &time) > 0) {
-      return Wake::interrupted;
+    const std::int64_t slice_ms =
+        std::min<std::int64_t>(remaining_ms, countdown_visible ? 1'000 : 10'000);
+    const timespec timeout{.tv_sec = slice_ms / 1000, .tv_nsec = (slice_ms % 1000) * 1'000'000};
+    if (::sigtimedwait(&stop_signals_, nullptr, &timeout) > 0) {
+      return WakeReason::interrupted;
     }
   }
 }
 
 bool SystemHost::interrupted() {
-  const timespec now{};
-  return ::sigtimedwait(&stopping_, nullptr, &now) > 0;
+  const timespec no_wait{};
+  return ::sigtimedwait(&stop_signals_, nullptr, &no_wait) > 0;
 }
 
 Process SystemHost::self() const {
   const std::int64_t pid = ::getpid();
-  return {.pid = pid, .started = facts_of(pid).value_or(ProcessFacts{}).started};
+  return {.pid = pid, .start_time = read_process_stat(pid).value_or(ProcessStat{}).start_time};
 }
 
-bool SystemHost::alive(const Process& process) const {
-  const std::optional<ProcessFacts> facts = facts_of(process.pid);
-  return facts && facts->started == process.started && facts->state != 'Z';
+bool SystemHost::is_alive(const Process& process) const {
+  const std::optional<ProcessStat> info = read_process_stat(process.pid);
+  return info && info->start_time == process.start_time && info->state != 'Z';
 }
 
 Process SystemHost::start_watcher(const std::function<void()>& watch) {
   std::cout << std::flush;
   const pid_t pid = ::fork();
   if (pid < 0) {
-    throw ChaosError(Exit::rolled_back, "cannot start the process that undoes the fault later");
+    throw Error(ExitCode::rolled_back, "cannot start the process that undoes the fault later");
   }
   if (pid == 0) {
-    leave_terminal();
+    detach_from_terminal();
     try {
       watch();
     } catch (const std::exception&) {
@@ -166,57 +174,59 @@ Process SystemHost::start_watcher(const std::function<void()>& watch) {
     }
     ::_exit(0);
   }
-  return {.pid = pid, .started = facts_of(pid).value_or(ProcessFacts{}).started};
+  return {.pid = pid, .start_time = read_process_stat(pid).value_or(ProcessStat{}).start_time};
 }
 
 std::vector<Listener> SystemHost::listeners(const std::string& host, std::uint16_t port) {
   const std::vector<Address> addresses = resolve(host);
-  if (std::ranges::none_of(addresses, is_local_address, &Address::host)) {
+  if (std::ranges::none_of(addresses, cli::is_local_address, &Address::host)) {
     return {};
   }
-  std::vector<Listener> found;
+  std::vector<Listener> result;
   for (const std::int64_t pid : listening_pids(port)) {
-    const Process process{.pid = pid, .started = facts_of(pid).value_or(ProcessFacts{}).started};
-    found.push_back(
-        {.process = process, .program = program_of(pid), .words = command_line_of(pid)});
+    const Process process{.pid = pid,
+                          .start_time = read_process_stat(pid).value_or(ProcessStat{}).start_time};
+    result.push_back(
+        {.process = process, .executable = executable_path(pid), .argv = read_command_line(pid)});
   }
-  return found;
+  return result;
 }
 
-bool SystemHost::send_signal(const Process& process, int number) {
-  return alive(process) && ::kill(static_cast<pid_t>(process.pid), number) == 0;
+bool SystemHost::send_signal(const Process& process, int signal_number) {
+  return is_alive(process) && ::kill(static_cast<pid_t>(process.pid), signal_number) == 0;
 }
 
 std::uint64_t SystemHost::network_namespace() const { return inode_of("/proc/self/ns/net"); }
 
-bool SystemHost::namespace_exists(std::uint64_t number) const {
-  return any_inode("/proc", "/ns/net", number) || any_inode("/run/netns", "", number) ||
-         any_inode("/run/docker/netns", "", number);
+bool SystemHost::namespace_exists(std::uint64_t inode) const {
+  return any_entry_has_inode("/proc", "/ns/net", inode) ||
+         any_entry_has_inode("/run/netns", "", inode) ||
+         any_entry_has_inode("/run/docker/netns", "", inode);
 }
 
-bool SystemHost::may_change_network() const {
+bool SystemHost::has_net_admin() const {
   std::ifstream file("/proc/self/status");
   for (std::string line; std::getline(file, line);) {
     constexpr std::string_view key = "CapEff:";
     if (line.starts_with(key)) {
-      const std::uint64_t held = std::strtoull(line.c_str() + key.size(), nullptr, 16);
-      return ((held >> net_admin) & 1) != 0;
+      const std::uint64_t capabilities = std::strtoull(line.c_str() + key.size(), nullptr, 16);
+      return ((capabilities >> cap_net_admin) & 1) != 0;
     }
   }
   return false;
 }
 
 bool SystemHost::in_container() const {
-  const std::uint64_t first = inode_of("/proc/1/ns/net");
+  const std::uint64_t init_netns = inode_of("/proc/1/ns/net");
   return ::access("/.dockerenv", F_OK) == 0 || ::access("/run/.containerenv", F_OK) == 0 ||
-         (first != 0 && first != network_namespace());
+         (init_netns != 0 && init_netns != network_namespace());
 }
 
 std::vector<std::string> SystemHost::devices() const {
   std::vector<std::string> names;
   struct if_nameindex* const list = ::if_nameindex();
-  for (const struct if_nameindex* one = list; one != nullptr && one->if_index != 0; ++one) {
-    names.emplace_back(one->if_name);
+  for (const struct if_nameindex* entry = list; entry != nullptr && entry->if_index != 0; ++entry) {
+    names.emplace_back(entry->if_name);
   }
   if (list != nullptr) {
     ::if_freenameindex(list);
@@ -245,16 +255,16 @@ bool SystemHost::module_loaded(const std::string& module) const {
 }
 
 std::vector<Address> SystemHost::resolve(const std::string& name) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
-  if (::getaddrinfo(name.c_str(), nullptr, &wanted, &list) != 0) {
+  if (::getaddrinfo(name.c_str(), nullptr, &hints, &list) != 0) {
     return {};
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, &::freeaddrinfo);
   std::vector<Address> addresses;
-  for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
-    const Address address = address_of(one->ai_addr);
+  for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
+    const Address address = to_address(entry->ai_addr);
     if (std::ranges::find(addresses, address) == addresses.end()) {
       addresses.push_back(address);
     }
@@ -264,10 +274,10 @@ std::vector<Address> SystemHost::resolve(const std::string& name) {
 
 std::string SystemHost::random_id() {
   constexpr std::string_view digits = "0123456789abcdef";
-  std::random_device source;
+  std::random_device random;
   std::string id;
   for (int i = 0; i < 4; ++i) {
-    id += digits[source() % digits.size()];
+    id += digits[random() % digits.size()];
   }
   return id;
 }

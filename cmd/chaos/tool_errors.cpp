@@ -1,5 +1,7 @@
 #include "cmd/chaos/tool_errors.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <string_view>
@@ -10,48 +12,52 @@ namespace graftd::chaos {
 
 namespace {
 
-StepsEnd run(Host& host, const std::vector<Step>& steps, bool stop_at_failure) {
-  StepsEnd end;
+StepsResult execute_steps(Host& host, const std::vector<Step>& steps, bool stop_at_failure) {
+  StepsResult result;
   bool absent = true;
   for (const Step& step : steps) {
     if (step.kind == Step::Kind::if_absent && !absent) {
       continue;
     }
-    const Outcome outcome = host.run(step.command);
-    const bool failed = outcome.end != Outcome::End::exited || outcome.status != 0;
-    if (step.kind == Step::Kind::probe && outcome.end == Outcome::End::exited) {
+    const CommandResult command_result = host.run(step.command);
+    const bool failed = command_result.termination != CommandResult::Termination::exited ||
+                        command_result.exit_status != 0;
+    if (step.kind == Step::Kind::probe &&
+        command_result.termination == CommandResult::Termination::exited) {
       absent = failed;
       continue;
     }
     if (!failed) {
-      end.changed_something = true;
+      result.changed = true;
       continue;
     }
-    const Explanation why = explain(step.command, outcome);
-    if (why.harmless) {
+    const Diagnosis diagnosis = diagnose(step.command, command_result);
+    if (diagnosis.harmless) {
       continue;
     }
-    if (end.done) {
-      end.done = false;
-      end.failed = step.command;
-      end.why = why;
+    if (result.succeeded) {
+      result.succeeded = false;
+      result.failed_command = step.command;
+      result.diagnosis = diagnosis;
     }
     if (stop_at_failure) {
-      return end;
+      return result;
     }
   }
-  return end;
+  return result;
 }
 
 }  // namespace
 
-StepsEnd run_steps(Host& host, const std::vector<Step>& steps) { return run(host, steps, true); }
-
-StepsEnd run_all_steps(Host& host, const std::vector<Step>& steps) {
-  return run(host, steps, false);
+StepsResult run_steps(Host& host, const std::vector<Step>& steps) {
+  return execute_steps(host, steps, true);
 }
 
-std::vector<std::string> to_lines(const std::vector<Step>& steps) {
+StepsResult run_all_steps(Host& host, const std::vector<Step>& steps) {
+  return execute_steps(host, steps, false);
+}
+
+std::vector<std::string> format_steps(const std::vector<Step>& steps) {
   std::vector<std::string> lines;
   for (const Step& step : steps) {
     if (step.kind == Step::Kind::if_absent && !lines.empty()) {
@@ -63,10 +69,10 @@ std::vector<std::string> to_lines(const std::vector<Step>& steps) {
   return lines;
 }
 
-std::string to_text(const std::vector<std::string>& lines, const std::string& indent) {
+std::string join_lines(const std::vector<std::string>& lines, const std::string& indent) {
   std::string text;
   for (const std::string& line : lines) {
-    text += indent + line + "\n";
+    text += fmt::format("{}{}\n", indent, line);
   }
   return text;
 }
@@ -77,33 +83,35 @@ namespace {
 
 struct Failure {
   const Command& command;
-  const Outcome& outcome;
+  const CommandResult& result;
 
-  const std::string& tool() const { return command.words.front(); }
+  const std::string& tool() const { return command.argv.front(); }
 
-  bool has_word(std::string_view word) const {
-    return std::ranges::find(command.words, word) != command.words.end();
+  bool has_arg(std::string_view arg) const {
+    return std::ranges::find(command.argv, arg) != command.argv.end();
   }
 
   // Case counts: tools print these words verbatim.
-  bool says(std::string_view text) const { return outcome.err.find(text) != std::string::npos; }
+  bool stderr_contains(std::string_view text) const {
+    return result.err.find(text) != std::string::npos;
+  }
 
-  bool deletes() const {
-    return std::ranges::any_of(command.words, [](std::string_view word) {
-      return word == "del" || word == "-D" || word == "-F" || word == "-X" ||
-             word.starts_with("add table inet graftd_chaos; delete");
+  bool is_delete() const {
+    return std::ranges::any_of(command.argv, [](std::string_view arg) {
+      return arg == "del" || arg == "-D" || arg == "-F" || arg == "-X" ||
+             arg.starts_with("add table inet graftd_chaos; delete");
     });
   }
 
-  std::string word_after(std::string_view word) const {
-    const auto found = std::ranges::find(command.words, word);
-    return found == command.words.end() || found + 1 == command.words.end() ? "?" : *(found + 1);
+  std::string arg_after(std::string_view arg) const {
+    const auto it = std::ranges::find(command.argv, arg);
+    return it == command.argv.end() || it + 1 == command.argv.end() ? "?" : *(it + 1);
   }
 
   // "netem", of the command's qdisc.
-  std::string qdisc() const {
+  std::string qdisc_kind() const {
     for (const std::string_view kind : {"netem", "prio", "clsact", "ingress"}) {
-      if (has_word(kind)) {
+      if (has_arg(kind)) {
         return std::string(kind);
       }
     }
@@ -116,234 +124,246 @@ std::string first_line(const std::string& text) {
   return begin == std::string::npos ? "" : text.substr(begin, text.find('\n', begin) - begin);
 }
 
-std::string missing_module(const std::string& module) {
-  return "the host's kernel lacks " + module + ": try `modprobe " + module +
-         "` on the host; it comes with kernel-modules-extra on RHEL, Rocky and Alibaba Linux and "
-         "with linux-modules-extra-$(uname -r) on Ubuntu; WSL2 before its 6.6 kernel, minikube's "
-         "VM and Firecracker guests have none. In-process faults need no kernel: -on "
-         "node:HOST:PORT";
+std::string missing_module_message(const std::string& module) {
+  return fmt::format(
+      "the host's kernel lacks {}: try `modprobe {}` on the host; it comes with "
+      "kernel-modules-extra on RHEL, Rocky and Alibaba Linux and with linux-modules-extra-$(uname "
+      "-r) on Ubuntu; WSL2 before its 6.6 kernel, minikube's VM and Firecracker guests have none. "
+      "In-process faults need no kernel: -on node:HOST:PORT",
+      module,
+      module);
 }
 
-std::string module_of(const std::string& qdisc) {
+std::string qdisc_module(const std::string& qdisc) {
   return "sch_" + (qdisc == "clsact" ? std::string("ingress") : qdisc);
 }
 
-Explanation harmless(const std::string& sentence) {
-  return {.exit = Exit::done, .sentence = sentence, .harmless = true};
+Diagnosis harmless(const std::string& message) {
+  return {.exit_code = ExitCode::ok, .message = message, .harmless = true};
 }
 
-struct Row {
+struct ErrorPattern {
   std::string_view tool;  // empty: any
-  std::string_view words;
-  Explanation (*explain)(const Failure& failure);
+  std::string_view text;
+  Diagnosis (*diagnose)(const Failure& failure);
 };
 
-Explanation no_privilege(const Failure&) {
-  return {.exit = Exit::no_privilege, .sentence = privilege_sentence()};
+Diagnosis no_privilege(const Failure&) {
+  return {.exit_code = ExitCode::no_privilege, .message = missing_privilege_message()};
 }
 
-Explanation no_qdisc(const Failure& failure) {
-  return {.exit = Exit::unsupported, .sentence = missing_module(module_of(failure.qdisc()))};
+Diagnosis no_qdisc(const Failure& failure) {
+  return {.exit_code = ExitCode::unsupported,
+          .message = missing_module_message(qdisc_module(failure.qdisc_kind()))};
 }
 
-Explanation qdisc_or_nothing(const Failure& failure) {
-  return failure.deletes() ? harmless("nothing to clear") : no_qdisc(failure);
+Diagnosis no_qdisc_unless_delete(const Failure& failure) {
+  return failure.is_delete() ? harmless("nothing to clear") : no_qdisc(failure);
 }
 
-Explanation no_classifier(const Failure& failure) {
+Diagnosis no_classifier(const Failure& failure) {
   std::string kind = "classifier";
   for (const std::string_view name : {"u32", "flower", "matchall"}) {
-    kind = failure.has_word(name) ? std::string(name) : kind;
+    kind = failure.has_arg(name) ? std::string(name) : kind;
   }
-  return {.exit = Exit::unsupported,
-          .sentence = missing_module("cls_" + kind),
+  return {.exit_code = ExitCode::unsupported,
+          .message = missing_module_message("cls_" + kind),
           .classifier_missing = true};
 }
 
-Explanation no_action(const Failure& failure) {
-  const std::string module = failure.has_word("mirred") ? "act_mirred" : "act_gact";
-  return {
-      .exit = Exit::unsupported,
-      .sentence = "ingress faults are not supported on this machine; " + missing_module(module)};
+Diagnosis no_action(const Failure& failure) {
+  const std::string module = failure.has_arg("mirred") ? "act_mirred" : "act_gact";
+  return {.exit_code = ExitCode::unsupported,
+          .message = "ingress faults are not supported on this machine; " +
+                     missing_module_message(module)};
 }
 
-Explanation no_ifb(const Failure&) {
-  return {.exit = Exit::unsupported,
-          .sentence = "ingress faults are not supported on this machine; " + missing_module("ifb")};
+Diagnosis no_ifb(const Failure&) {
+  return {.exit_code = ExitCode::unsupported,
+          .message =
+              "ingress faults are not supported on this machine; " + missing_module_message("ifb")};
 }
 
-Explanation no_nf_tables(const Failure&) {
-  return {.exit = Exit::unsupported,
-          .sentence =
+Diagnosis no_nf_tables(const Failure&) {
+  return {.exit_code = ExitCode::unsupported,
+          .message =
               "the host's kernel lacks nf_tables: try `modprobe nf_tables` on the host, "
               "else -backend iptables, else -backend tc -dev DEVICE"};
 }
 
-Explanation no_device(const Failure& failure) {
-  if (failure.deletes()) {
+Diagnosis no_device(const Failure& failure) {
+  if (failure.is_delete()) {
     return harmless("the device no longer exists, so the fault is already removed");
   }
-  return {.exit = Exit::not_found,
-          .sentence =
-              "there is no device " + failure.word_after("dev") +
-              " on this machine; if its container has just exited, the fault was removed with it"};
+  return {.exit_code = ExitCode::not_found,
+          .message = fmt::format("there is no device {} on this machine; if its container has just "
+                                 "exited, the fault was removed with it",
+                                 failure.arg_after("dev"))};
 }
 
-Explanation exists_already(const Failure& failure) {
-  return {.exit = Exit::conflict,
-          .sentence = "a qdisc already exists on " + failure.word_after("dev") +
-                      ": `tc add` does not replace it; clear it first, or omit -seed-compatible"};
+Diagnosis already_exists(const Failure& failure) {
+  return {.exit_code = ExitCode::conflict,
+          .message = fmt::format("a qdisc already exists on {}: `tc add` does not replace it; "
+                                 "clear it first, or omit -seed-compatible",
+                                 failure.arg_after("dev"))};
 }
 
-Explanation foreign_root(const Failure& failure) {
-  return {.exit = Exit::conflict,
-          .sentence = "the root qdisc of " + failure.word_after("dev") +
-                      " was not created by graftd; -force replaces it permanently"};
+Diagnosis unowned_root(const Failure& failure) {
+  return {.exit_code = ExitCode::conflict,
+          .message = fmt::format(
+              "the root qdisc of {} was not created by graftd; -force replaces it permanently",
+              failure.arg_after("dev"))};
 }
 
-Explanation nothing_to_clear(const Failure&) { return harmless("nothing to clear"); }
+Diagnosis nothing_to_clear(const Failure&) { return harmless("nothing to clear"); }
 
-Explanation not_ours(const Failure& failure) {
-  if (failure.deletes()) {
+Diagnosis not_ours(const Failure& failure) {
+  if (failure.is_delete()) {
     return harmless("nothing to clear: already removed, or not created by graftd");
   }
-  return {.exit = Exit::rolled_back, .sentence = first_line(failure.outcome.err)};
+  return {.exit_code = ExitCode::rolled_back, .message = first_line(failure.result.err)};
 }
 
-Explanation own_mistake(const Failure& failure) {
-  return {.exit = Exit::rolled_back,
-          .sentence = "graftd ran an invalid command, which is a bug in graftd: " +
-                      to_shell(failure.command) + ": " + first_line(failure.outcome.err)};
+Diagnosis invalid_command(const Failure& failure) {
+  return {.exit_code = ExitCode::rolled_back,
+          .message = fmt::format("graftd ran an invalid command, which is a bug in graftd: {}: {}",
+                                 to_shell(failure.command),
+                                 first_line(failure.result.err))};
 }
 
-Explanation use_replace(const Failure&) {
-  return {.exit = Exit::rolled_back,
-          .sentence =
+Diagnosis qdisc_vanished(const Failure&) {
+  return {.exit_code = ExitCode::rolled_back,
+          .message =
               "the qdisc to change no longer exists because another process cleared the device; "
               "try again"};
 }
 
-Explanation nothing_or_else(const Failure& failure) {
-  return failure.deletes() ? harmless("nothing to clear") : own_mistake(failure);
+Diagnosis invalid_command_unless_delete(const Failure& failure) {
+  return failure.is_delete() ? harmless("nothing to clear") : invalid_command(failure);
 }
 
-Explanation bad_argument(const Failure& failure) {
-  return {.exit = Exit::usage,
-          .sentence = "tc rejected the value: " + first_line(failure.outcome.err)};
+Diagnosis bad_argument(const Failure& failure) {
+  return {.exit_code = ExitCode::usage,
+          .message = "tc rejected the value: " + first_line(failure.result.err)};
 }
 
-Explanation too_large(const Failure&) {
-  return {.exit = Exit::usage,
-          .sentence =
+Diagnosis time_too_large(const Failure&) {
+  return {.exit_code = ExitCode::usage,
+          .message =
               "this version of tc does not support times of 275 s or more; use a shorter time, or "
               "use iproute2 6.9"};
 }
 
-Explanation no_seed(const Failure&) {
-  return {.exit = Exit::usage,
-          .sentence = "this version of tc does not support -seed; omit it, or use iproute2 6.6"};
+Diagnosis seed_unsupported(const Failure&) {
+  return {.exit_code = ExitCode::usage,
+          .message = "this version of tc does not support -seed; omit it, or use iproute2 6.6"};
 }
 
-Explanation no_distribution(const Failure&) {
-  return {.exit = Exit::usage,
-          .sentence =
+Diagnosis no_distribution(const Failure&) {
+  return {.exit_code = ExitCode::usage,
+          .message =
               "tc has no table for that distribution; normal, pareto and paretonormal come with "
               "iproute2, and uniform needs no table"};
 }
 
-Explanation chain_exists(const Failure&) { return harmless("the chain already exists"); }
+Diagnosis chain_exists(const Failure&) { return harmless("the chain already exists"); }
 
-Explanation no_such_table(const Failure& failure) {
-  return failure.deletes() ? harmless("nothing to clear") : own_mistake(failure);
+Diagnosis no_such_table(const Failure& failure) {
+  return failure.is_delete() ? harmless("nothing to clear") : invalid_command(failure);
 }
 
 // The first row that fits counts: the more telling ones stand first.
-constexpr std::array rows = {
-    Row{"", "Operation not permitted", no_privilege},
-    Row{"", "Permission denied", no_privilege},
-    Row{"tc", "Specified qdisc kind is unknown", no_qdisc},
-    Row{"tc", "Specified qdisc not found", no_qdisc},
-    Row{"tc", "TC classifier not found", no_classifier},
-    Row{"tc", "Specified filter kind does not match existing one", no_classifier},
-    Row{"tc", "Failed to load TC action module", no_action},
-    Row{"ip", "Unknown device type", no_ifb},
-    Row{"nft", "cache initialization failed: Invalid argument", no_nf_tables},
-    Row{"nft", "Operation not supported", no_nf_tables},
-    Row{"nft", "Protocol not supported", no_nf_tables},
-    Row{"", "Cannot find device", no_device},
-    Row{"tc", "Exclusivity flag on", exists_already},
-    Row{"", "RTNETLINK answers: File exists", exists_already},
-    Row{"tc", "NLM_F_REPLACE needed to override", foreign_root},
-    Row{"tc", "Cannot delete qdisc with handle of zero", nothing_to_clear},
-    Row{"tc", "Invalid handle", not_ours},
-    Row{"tc", "Cannot find specified qdisc on specified device", not_ours},
-    Row{"tc", "Invalid qdisc name", own_mistake},
-    Row{"tc", "Specified class not found", own_mistake},
-    Row{"tc", "Qdisc not found. To create specify NLM_F_CREATE flag", use_replace},
-    Row{"tc", "time (too large)", too_large},
-    Row{"tc", "What is \"seed\"", no_seed},
-    Row{"tc", "No distribution data", no_distribution},
-    Row{"tc", "Illegal \"", bad_argument},
-    Row{"tc", "What is \"", bad_argument},
-    Row{"tc", "RTNETLINK answers: No such file or directory", qdisc_or_nothing},
-    Row{"tc", "RTNETLINK answers: Invalid argument", nothing_or_else},
-    Row{"iptables", "Chain already exists", chain_exists},
-    Row{"ip6tables", "Chain already exists", chain_exists},
-    Row{"nft", "No such file or directory", no_such_table},
+constexpr std::array error_patterns = {
+    ErrorPattern{"", "Operation not permitted", no_privilege},
+    ErrorPattern{"", "Permission denied", no_privilege},
+    ErrorPattern{"tc", "Specified qdisc kind is unknown", no_qdisc},
+    ErrorPattern{"tc", "Specified qdisc not found", no_qdisc},
+    ErrorPattern{"tc", "TC classifier not found", no_classifier},
+    ErrorPattern{"tc", "Specified filter kind does not match existing one", no_classifier},
+    ErrorPattern{"tc", "Failed to load TC action module", no_action},
+    ErrorPattern{"ip", "Unknown device type", no_ifb},
+    ErrorPattern{"nft", "cache initialization failed: Invalid argument", no_nf_tables},
+    ErrorPattern{"nft", "Operation not supported", no_nf_tables},
+    ErrorPattern{"nft", "Protocol not supported", no_nf_tables},
+    ErrorPattern{"", "Cannot find device", no_device},
+    ErrorPattern{"tc", "Exclusivity flag on", already_exists},
+    ErrorPattern{"", "RTNETLINK answers: File exists", already_exists},
+    ErrorPattern{"tc", "NLM_F_REPLACE needed to override", unowned_root},
+    ErrorPattern{"tc", "Cannot delete qdisc with handle of zero", nothing_to_clear},
+    ErrorPattern{"tc", "Invalid handle", not_ours},
+    ErrorPattern{"tc", "Cannot find specified qdisc on specified device", not_ours},
+    ErrorPattern{"tc", "Invalid qdisc name", invalid_command},
+    ErrorPattern{"tc", "Specified class not found", invalid_command},
+    ErrorPattern{"tc", "Qdisc not found. To create specify NLM_F_CREATE flag", qdisc_vanished},
+    ErrorPattern{"tc", "time (too large)", time_too_large},
+    ErrorPattern{"tc", "What is \"seed\"", seed_unsupported},
+    ErrorPattern{"tc", "No distribution data", no_distribution},
+    ErrorPattern{"tc", "Illegal \"", bad_argument},
+    ErrorPattern{"tc", "What is \"", bad_argument},
+    ErrorPattern{"tc", "RTNETLINK answers: No such file or directory", no_qdisc_unless_delete},
+    ErrorPattern{"tc", "RTNETLINK answers: Invalid argument", invalid_command_unless_delete},
+    ErrorPattern{"iptables", "Chain already exists", chain_exists},
+    ErrorPattern{"ip6tables", "Chain already exists", chain_exists},
+    ErrorPattern{"nft", "No such file or directory", no_such_table},
 };
 
 bool is_iptables(const std::string& tool) { return tool == "iptables" || tool == "ip6tables"; }
 
 }  // namespace
 
-std::string privilege_sentence() {
+std::string missing_privilege_message() {
   return "changing this machine's network requires CAP_NET_ADMIN; start the container with `docker "
          "run --cap-add NET_ADMIN`, or run as root, or use an in-process fault, which needs no "
          "privilege: -on node:HOST:PORT";
 }
 
-std::string package_sentence(const std::string& tool) {
+std::string missing_tool_message(const std::string& tool) {
   if (tool == "nft") {
     return "command not found: nft; install the package nftables, or use -backend iptables or "
            "-backend tc";
   }
   if (is_iptables(tool)) {
-    return "there is no " + tool +
-           " command on this machine; install the package iptables, or use -backend nft";
+    return fmt::format(
+        "there is no {} command on this machine; install the package iptables, or use -backend nft",
+        tool);
   }
-  return "there is no " + tool +
-         " command on this machine; install iproute2 (Debian, Ubuntu), iproute2-tc (Alpine) or "
-         "iproute-tc (Fedora, RHEL)";
+  return fmt::format(
+      "there is no {} command on this machine; install iproute2 (Debian, Ubuntu), iproute2-tc "
+      "(Alpine) or iproute-tc (Fedora, RHEL)",
+      tool);
 }
 
-Explanation explain(const Command& command, const Outcome& outcome) {
-  const Failure failure{command, outcome};
-  switch (outcome.end) {
-    case Outcome::End::missing:
-      return {.exit = Exit::unsupported, .sentence = package_sentence(failure.tool())};
-    case Outcome::End::timed_out:
-      return {.exit = Exit::rolled_back,
-              .sentence = to_shell(command) + " timed out and was killed"};
-    case Outcome::End::no_namespace:
-      return {.exit = Exit::no_privilege,
-              .sentence =
+Diagnosis diagnose(const Command& command, const CommandResult& result) {
+  const Failure failure{command, result};
+  switch (result.termination) {
+    case CommandResult::Termination::not_found:
+      return {.exit_code = ExitCode::unsupported, .message = missing_tool_message(failure.tool())};
+    case CommandResult::Termination::timed_out:
+      return {.exit_code = ExitCode::rolled_back,
+              .message = to_shell(command) + " timed out and was killed"};
+    case CommandResult::Termination::unshare_failed:
+      return {.exit_code = ExitCode::no_privilege,
+              .message =
                   "no permission to create a temporary network namespace, so kernel support cannot "
                   "be tested in advance"};
-    case Outcome::End::exited:
+    case CommandResult::Termination::exited:
       break;
   }
-  for (const Row& row : rows) {
-    if ((row.tool.empty() || row.tool == failure.tool()) && failure.says(row.words)) {
-      return row.explain(failure);
+  for (const ErrorPattern& pattern : error_patterns) {
+    if ((pattern.tool.empty() || pattern.tool == failure.tool()) &&
+        failure.stderr_contains(pattern.text)) {
+      return pattern.diagnose(failure);
     }
   }
-  if (is_iptables(failure.tool()) && failure.deletes()) {
+  if (is_iptables(failure.tool()) && failure.is_delete()) {
     return harmless("nothing to clear");
   }
-  const std::string said = first_line(outcome.err);
-  return {.exit = Exit::rolled_back,
-          .sentence = to_shell(command) + " failed with exit status " +
-                      std::to_string(outcome.status) + (said.empty() ? "" : ": " + said)};
+  const std::string detail = first_line(result.err);
+  return {.exit_code = ExitCode::rolled_back,
+          .message = fmt::format("{} failed with exit status {}{}",
+                                 to_shell(command),
+                                 result.exit_status,
+                                 detail.empty() ? "" : ": " + detail)};
 }
 
 }  // namespace graftd::chaos

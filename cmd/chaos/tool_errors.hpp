@@ -9,9 +9,9 @@
 namespace graftd::chaos {
 
 // What the words of tc, ip, nft and iptables mean for a user. Pure.
-struct Explanation {
-  Exit exit = Exit::done;
-  std::string sentence;
+struct Diagnosis {
+  ExitCode exit_code = ExitCode::ok;
+  std::string message;
   // Nothing was wrong: there was nothing to take away, or it was there already.
   bool harmless = false;
   // The kernel has no such classifier: another one may do.
@@ -19,31 +19,31 @@ struct Explanation {
 };
 
 // For a command that did not end with status 0.
-Explanation explain(const Command& command, const Outcome& outcome);
+Diagnosis diagnose(const Command& command, const CommandResult& result);
 
 // "no NET_ADMIN ...", for the check before anything is run.
-std::string privilege_sentence();
+std::string missing_privilege_message();
 
 // Which package brings a tool.
-std::string package_sentence(const std::string& tool);
+std::string missing_tool_message(const std::string& tool);
 
 // How far the steps came.
-struct StepsEnd {
-  bool done = true;
-  bool changed_something = false;
+struct StepsResult {
+  bool succeeded = true;
+  bool changed = false;
   // Of the step that stopped them.
-  Command failed;
-  Explanation why;
+  Command failed_command;
+  Diagnosis diagnosis;
 };
 
 // In order, until one fails; what is harmless to fail does not count.
-StepsEnd run_steps(Host& host, const std::vector<Step>& steps);
+StepsResult run_steps(Host& host, const std::vector<Step>& steps);
 
 // All of them, whatever fails; the first failure is told.
-StepsEnd run_all_steps(Host& host, const std::vector<Step>& steps);
+StepsResult run_all_steps(Host& host, const std::vector<Step>& steps);
 
 // For people: one command a line.
-std::vector<std::string> to_lines(const std::vector<Step>& steps);
-std::string to_text(const std::vector<std::string>& lines, const std::string& indent);
+std::vector<std::string> format_steps(const std::vector<Step>& steps);
+std::string join_lines(const std::vector<std::string>& lines, const std::string& indent);
 
 }  // namespace graftd::chaos

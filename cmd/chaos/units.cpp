@@ -4,6 +4,8 @@
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -19,19 +21,21 @@ struct Unit {
 };
 
 // tc knows neither minutes nor hours.
-constexpr std::array<Unit, 4> time_units = {
+constexpr std::array<Unit, 4> tc_time_units = {
     {{"ns", 1}, {"us", 1'000}, {"ms", 1'000'000}, {"s", 1'000'000'000}}};
 constexpr std::array<Unit, 4> rate_units = {
     {{"bit", 1}, {"kbit", 1'000}, {"mbit", 1'000'000}, {"gbit", 1'000'000'000}}};
 constexpr double rate_max = 4e18;  // more than any link carries
 
-std::string sentence(std::string_view what, std::string_view text, const std::string& why) {
-  return std::string(what) + " \"" + std::string(text) + "\" " + why;
+std::string invalid_value_message(std::string_view label,
+                                  std::string_view text,
+                                  const std::string& reason) {
+  return fmt::format("{} \"{}\" {}", label, text, reason);
 }
 
 bool is_number_char(char c) { return (c >= '0' && c <= '9') || c == '.'; }
 
-std::optional<double> read_number(std::string_view text) {
+std::optional<double> parse_decimal(std::string_view text) {
   double value = 0;
   const auto [end, error] =
       std::from_chars(text.data(), text.data() + text.size(), value, std::chars_format::fixed);
@@ -43,14 +47,14 @@ std::optional<double> read_number(std::string_view text) {
 }
 
 // The shortest digits that mean the same number.
-std::string decimal(double value) {
+std::string format_decimal(double value) {
   std::array<char, 512> digits{};
   const auto [end, error] =
       std::to_chars(digits.data(), digits.data() + digits.size(), value, std::chars_format::fixed);
   return {digits.data(), error == std::errc() ? end : digits.data()};
 }
 
-std::string in_largest_unit(const std::array<Unit, 4>& units, std::int64_t value) {
+std::string format_in_largest_unit(const std::array<Unit, 4>& units, std::int64_t value) {
   const Unit* best = &units.front();
   for (const Unit& unit : units) {
     if (value % unit.scale == 0 && unit.scale >= best->scale) {
@@ -60,208 +64,213 @@ std::string in_largest_unit(const std::array<Unit, 4>& units, std::int64_t value
   return std::to_string(value / best->scale) + std::string(best->name);
 }
 
-using Words = std::vector<std::string>;
+using Args = std::vector<std::string>;
 
 // A time as typed, if tc reads it alike: the seed's command is repeated letter by letter.
-std::string time_word(const ChaosOptions& options, const std::string& typed) {
-  const std::string time = tc_time(parse_time("the time", typed));
-  const std::size_t digits = typed.find_first_not_of("0123456789");
-  const std::string unit = typed.substr(std::min(digits, typed.size()));
-  const bool known = unit == "s" || unit == "ms" || unit == "us";
-  return options.seed_compatible && known ? typed : time;
+std::string time_arg(const Options& options, const std::string& text) {
+  const std::string time = format_tc_time(parse_time("the time", text));
+  const std::size_t digits = text.find_first_not_of("0123456789");
+  const std::string unit = text.substr(std::min(digits, text.size()));
+  const bool unit_supported = unit == "s" || unit == "ms" || unit == "us";
+  return options.seed_compatible && unit_supported ? text : time;
 }
 
-std::string percent_word(const std::string& what, const std::string& typed) {
-  return tc_percent(parse_percent(what, typed));
+std::string percent_arg(const std::string& label, const std::string& text) {
+  return format_tc_percent(parse_percent(label, text));
 }
 
-void expect_words(const ChaosOptions& options,
-                  std::size_t at_least,
-                  std::size_t at_most,
-                  const std::string& form) {
-  if (options.words.size() < at_least || options.words.size() > at_most) {
-    throw BadUsage("usage: graftd chaos " + options.verb + " " + form);
+void require_operands(const Options& options,
+                      std::size_t min_count,
+                      std::size_t max_count,
+                      const std::string& usage) {
+  if (options.operands.size() < min_count || options.operands.size() > max_count) {
+    throw cli::UsageError(fmt::format("usage: graftd chaos {} {}", options.subcommand, usage));
   }
 }
 
-Words delay_words(const ChaosOptions& options) {
-  expect_words(options, 1, 3, "TIME [JITTER [CORRELATION%]]");
-  Words words = {"delay", time_word(options, options.words[0])};
-  if (options.words.size() > 1) {
-    words.push_back(time_word(options, options.words[1]));
+Args delay_args(const Options& options) {
+  require_operands(options, 1, 3, "TIME [JITTER [CORRELATION%]]");
+  Args args = {"delay", time_arg(options, options.operands[0])};
+  if (options.operands.size() > 1) {
+    args.push_back(time_arg(options, options.operands[1]));
   }
-  if (options.words.size() > 2) {
-    words.push_back(percent_word("the correlation", options.words[2]));
+  if (options.operands.size() > 2) {
+    args.push_back(percent_arg("the correlation", options.operands[2]));
   }
   const std::string& distribution = options.distribution;
   if (distribution.empty() || distribution == "uniform") {
-    return words;  // uniform is what the kernel does by itself
+    return args;  // uniform is what the kernel does by itself
   }
   if (distribution != "normal" && distribution != "pareto" && distribution != "paretonormal") {
-    throw BadUsage("-distribution \"" + distribution +
-                   "\" must be one of normal, pareto, paretonormal, uniform");
+    throw cli::UsageError(fmt::format(
+        "-distribution \"{}\" must be one of normal, pareto, paretonormal, uniform", distribution));
   }
-  if (options.words.size() < 2) {
-    throw BadUsage(
+  if (options.operands.size() < 2) {
+    throw cli::UsageError(
         "-distribution requires a jitter: graftd chaos delay TIME JITTER -distribution " +
         distribution);
   }
-  words.insert(words.end(), {"distribution", distribution});
-  return words;
+  args.insert(args.end(), {"distribution", distribution});
+  return args;
 }
 
-Words model_words(const std::string& name, const std::string& list, std::size_t at_most) {
-  Words words = {"loss", name};
+Args loss_model_args(const std::string& name, const std::string& list, std::size_t max_count) {
+  Args args = {"loss", name};
   std::size_t begin = 0;
   while (begin <= list.size()) {
     const std::size_t comma = std::min(list.find(',', begin), list.size());
-    words.push_back(percent_word("-" + name, list.substr(begin, comma - begin)));
+    args.push_back(percent_arg("-" + name, list.substr(begin, comma - begin)));
     begin = comma + 1;
   }
-  if (words.size() > 2 + at_most) {
-    throw BadUsage("-" + name + " takes at most " + std::to_string(at_most) + " percentages");
+  if (args.size() > 2 + max_count) {
+    throw cli::UsageError(fmt::format("-{} takes at most {} percentages", name, max_count));
   }
-  return words;
+  return args;
 }
 
-Words loss_words(const ChaosOptions& options) {
-  Words words;
-  const bool model = !options.state.empty() || !options.gemodel.empty();
-  if (model && (!options.words.empty() || (!options.state.empty() && !options.gemodel.empty()))) {
-    throw BadUsage("loss takes exactly one of PERCENT, -state and -gemodel");
+Args loss_args(const Options& options) {
+  Args args;
+  const bool has_model = !options.state.empty() || !options.gemodel.empty();
+  if (has_model &&
+      (!options.operands.empty() || (!options.state.empty() && !options.gemodel.empty()))) {
+    throw cli::UsageError("loss takes exactly one of PERCENT, -state and -gemodel");
   }
   if (!options.state.empty()) {
-    words = model_words("state", options.state, 5);
+    args = loss_model_args("state", options.state, 5);
   } else if (!options.gemodel.empty()) {
-    words = model_words("gemodel", options.gemodel, 4);
+    args = loss_model_args("gemodel", options.gemodel, 4);
   } else {
-    expect_words(options, 1, 2, "PERCENT [CORRELATION%]");
-    words = {"loss", percent_word("the loss", options.words[0])};
-    if (options.words.size() > 1) {
-      words.push_back(percent_word("the correlation", options.words[1]));
+    require_operands(options, 1, 2, "PERCENT [CORRELATION%]");
+    args = {"loss", percent_arg("the loss", options.operands[0])};
+    if (options.operands.size() > 1) {
+      args.push_back(percent_arg("the correlation", options.operands[1]));
     }
   }
   if (options.ecn) {
-    words.emplace_back("ecn");
+    args.emplace_back("ecn");
   }
-  return words;
+  return args;
 }
 
-Words reorder_words(const ChaosOptions& options) {
-  expect_words(options, 1, 2, "PERCENT [CORRELATION%] -delay TIME");
+Args reorder_args(const Options& options) {
+  require_operands(options, 1, 2, "PERCENT [CORRELATION%] -delay TIME");
   if (options.delay.empty()) {
-    throw BadUsage(
+    throw cli::UsageError(
         "reorder requires -delay TIME, because packets are reordered by overtaking delayed ones");
   }
-  Words words = {"delay", time_word(options, options.delay), "reorder"};
-  words.push_back(percent_word("the percentage", options.words[0]));
-  if (options.words.size() > 1) {
-    words.push_back(percent_word("the correlation", options.words[1]));
+  Args args = {"delay", time_arg(options, options.delay), "reorder"};
+  args.push_back(percent_arg("the percentage", options.operands[0]));
+  if (options.operands.size() > 1) {
+    args.push_back(percent_arg("the correlation", options.operands[1]));
   }
   if (options.gap) {
-    words.insert(words.end(), {"gap", std::to_string(*options.gap)});
+    args.insert(args.end(), {"gap", std::to_string(*options.gap)});
   }
-  return words;
+  return args;
 }
 
-Words words_of_verb(const ChaosOptions& options) {
-  if (options.verb == "delay") {
-    return delay_words(options);
+Args subcommand_netem_args(const Options& options) {
+  if (options.subcommand == "delay") {
+    return delay_args(options);
   }
-  if (options.verb == "loss") {
-    return loss_words(options);
+  if (options.subcommand == "loss") {
+    return loss_args(options);
   }
-  if (options.verb == "reorder") {
-    return reorder_words(options);
+  if (options.subcommand == "reorder") {
+    return reorder_args(options);
   }
-  if (options.verb == "rate") {
-    expect_words(options, 1, 1, "RATE");
-    return {"rate", tc_rate(parse_rate("the rate", options.words[0]))};
+  if (options.subcommand == "rate") {
+    require_operands(options, 1, 1, "RATE");
+    return {"rate", format_tc_rate(parse_rate("the rate", options.operands[0]))};
   }
-  expect_words(options, 1, 1, "PERCENT");
-  return {options.verb, percent_word("the percentage", options.words[0])};
+  require_operands(options, 1, 1, "PERCENT");
+  return {options.subcommand, percent_arg("the percentage", options.operands[0])};
 }
 
 }  // namespace
 
-Nanoseconds parse_time(std::string_view what, std::string_view text, std::string_view usual_unit) {
-  const auto read = read_time(text);
-  if (const auto* time = std::get_if<Nanoseconds>(&read)) {
+Nanoseconds parse_time(std::string_view label,
+                       std::string_view text,
+                       std::string_view suggested_unit) {
+  const auto parsed = parse_duration(text);
+  if (const auto* time = std::get_if<Nanoseconds>(&parsed)) {
     return *time;
   }
-  const TimeFault fault = std::get<TimeFault>(read);
-  if (fault == TimeFault::no_unit && std::ranges::all_of(text, is_number_char)) {
-    throw BadUsage(
-        sentence(what, text, "needs a unit: write " + std::string(text) + std::string(usual_unit)));
+  const DurationError error = std::get<DurationError>(parsed);
+  if (error == DurationError::no_unit && std::ranges::all_of(text, is_number_char)) {
+    throw cli::UsageError(invalid_value_message(
+        label, text, fmt::format("needs a unit: write {}{}", text, suggested_unit)));
   }
-  throw BadUsage(
-      sentence(what,
-               text,
-               fault == TimeFault::too_long
-                   ? "is too long"
-                   : "is not a valid duration; use a form such as 200ms, 1.5s or 1m30s"));
+  throw cli::UsageError(invalid_value_message(
+      label,
+      text,
+      error == DurationError::overflow
+          ? "is too long"
+          : "is not a valid duration; use a form such as 200ms, 1.5s or 1m30s"));
 }
 
-std::string tc_time(Nanoseconds time) {
-  return time.count() == 0 ? "0ms" : in_largest_unit(time_units, time.count());
+std::string format_tc_time(Nanoseconds time) {
+  return time.count() == 0 ? "0ms" : format_in_largest_unit(tc_time_units, time.count());
 }
 
-double parse_percent(std::string_view what, std::string_view text) {
+double parse_percent(std::string_view label, std::string_view text) {
   std::string_view digits = text;
   if (digits.ends_with('%')) {
     digits.remove_suffix(1);
   }
-  const std::optional<double> percent = read_number(digits);
+  const std::optional<double> percent = parse_decimal(digits);
   if (!percent || *percent < 0 || *percent > 100) {
-    throw BadUsage(
-        sentence(what, text, "is not a valid percentage; use a value such as 5%, from 0% to 100%"));
+    throw cli::UsageError(invalid_value_message(
+        label, text, "is not a valid percentage; use a value such as 5%, from 0% to 100%"));
   }
   return *percent;
 }
 
-std::string tc_percent(double percent) { return decimal(percent) + "%"; }
+std::string format_tc_percent(double percent) { return format_decimal(percent) + "%"; }
 
-std::uint64_t parse_rate(std::string_view what, std::string_view text) {
+std::uint64_t parse_rate(std::string_view label, std::string_view text) {
   const auto digits =
       static_cast<std::size_t>(std::ranges::find_if_not(text, is_number_char) - text.begin());
-  const std::optional<double> number = read_number(text.substr(0, digits));
+  const std::optional<double> number = parse_decimal(text.substr(0, digits));
   const std::string_view unit = text.substr(digits);
   if (number && unit.ends_with("bps")) {
     const std::string bit = std::string(unit.substr(0, unit.size() - 3)) + "bit";
-    throw BadUsage(sentence(
-        what,
+    throw cli::UsageError(invalid_value_message(
+        label,
         text,
-        "is ambiguous: bps means bytes per second in tc but bits per second elsewhere; write " +
-            decimal(*number) + bit + " for bits or " + decimal(*number * 8) + bit + " for bytes"));
+        fmt::format("is ambiguous: bps means bytes per second in tc but bits per second elsewhere; "
+                    "write {}{} for bits or {}{} for bytes",
+                    format_decimal(*number),
+                    bit,
+                    format_decimal(*number * 8),
+                    bit)));
   }
   if (number && unit.empty()) {
-    throw BadUsage(sentence(
-        what,
-        text,
-        "needs a unit: write " + std::string(text) + "kbit or " + std::string(text) + "mbit"));
+    throw cli::UsageError(invalid_value_message(
+        label, text, fmt::format("needs a unit: write {}kbit or {}mbit", text, text)));
   }
   const auto scale = std::ranges::find(rate_units, unit, &Unit::name);
   if (!number || scale == rate_units.end()) {
-    throw BadUsage(
-        sentence(what, text, "is not a valid rate; use a form such as 500kbit, 1mbit or 1gbit"));
+    throw cli::UsageError(invalid_value_message(
+        label, text, "is not a valid rate; use a form such as 500kbit, 1mbit or 1gbit"));
   }
   const double bits = *number * static_cast<double>(scale->scale);
   if (bits < 1 || bits > rate_max) {
-    throw BadUsage(sentence(what, text, "is out of range"));
+    throw cli::UsageError(invalid_value_message(label, text, "is out of range"));
   }
   return static_cast<std::uint64_t>(std::llround(bits));
 }
 
-std::string tc_rate(std::uint64_t bits_per_second) {
-  return in_largest_unit(rate_units, static_cast<std::int64_t>(bits_per_second));
+std::string format_tc_rate(std::uint64_t bits_per_second) {
+  return format_in_largest_unit(rate_units, static_cast<std::int64_t>(bits_per_second));
 }
 
-std::vector<std::string> netem_words(const ChaosOptions& options) {
-  Words words = words_of_verb(options);
+std::vector<std::string> build_netem_args(const Options& options) {
+  Args args = subcommand_netem_args(options);
   if (options.seed) {
-    words.insert(words.end(), {"seed", std::to_string(*options.seed)});
+    args.insert(args.end(), {"seed", std::to_string(*options.seed)});
   }
-  return words;
+  return args;
 }
 
 }  // namespace graftd::chaos

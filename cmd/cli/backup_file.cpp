@@ -3,6 +3,8 @@
 #include "cmd/cli/bad_usage.hpp"
 #include "store/etcd/snapshot.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <fcntl.h>
 #include <fstream>
@@ -11,28 +13,28 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::cli {
 
 namespace {
 
 [[noreturn]] void throw_unreadable(const std::string& path) {
-  throw BadUsage("cannot read " + path + ": " + std::generic_category().message(errno));
+  throw UsageError(fmt::format("cannot read {}: {}", path, std::generic_category().message(errno)));
 }
 
 // All of a file at hand, without a copy: etcd's is read here and there.
 class MappedFile {
  public:
   explicit MappedFile(const std::string& path) {
-    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
 
-    struct stat facts {};
+    struct stat file_status {};
 
-    if (file < 0 || ::fstat(file, &facts) != 0) {
+    if (fd < 0 || ::fstat(fd, &file_status) != 0) {
       throw_unreadable(path);
     }
-    size_ = static_cast<std::size_t>(facts.st_size);
-    begin_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, file, 0);
-    ::close(file);
+    size_ = static_cast<std::size_t>(file_status.st_size);
+    begin_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, fd, 0);
+    ::close(fd);
     if (begin_ == MAP_FAILED) {
       throw_unreadable(path);
     }
@@ -52,24 +54,25 @@ class MappedFile {
 
 }  // namespace
 
-BackupFlaw read_backup(const std::string& path, const BackupReader::Take& take) {
+kv::BackupError read_backup(const std::string& path,
+                            const kv::BackupReader::ChunkCallback& on_chunk) {
   std::ifstream file(path, std::ios::binary);
   if (!file) {
     throw_unreadable(path);
   }
-  BackupReader reader;
-  std::string bytes(std::size_t{1} << 20, '\0');
-  BackupFlaw flaw;
-  for (bool is_first = true; file && !flaw; is_first = false) {
-    file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    const std::string_view part =
-        std::string_view(bytes).substr(0, static_cast<std::size_t>(file.gcount()));
-    if (is_first && is_etcd_snapshot(part)) {
-      return read_etcd_snapshot(MappedFile(path).bytes(), take);
+  kv::BackupReader reader;
+  std::string buffer(std::size_t{1} << 20, '\0');
+  kv::BackupError error;
+  for (bool is_first = true; file && !error; is_first = false) {
+    file.read(buffer.data(), static_cast<std::streamsize>(buffer.size()));
+    const std::string_view chunk =
+        std::string_view(buffer).substr(0, static_cast<std::size_t>(file.gcount()));
+    if (is_first && store::etcd::is_snapshot(chunk)) {
+      return store::etcd::read_snapshot(MappedFile(path).bytes(), on_chunk);
     }
-    flaw = reader.read(part, take);
+    error = reader.feed(chunk, on_chunk);
   }
-  return flaw ? flaw : reader.finish();
+  return error ? error : reader.finish();
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

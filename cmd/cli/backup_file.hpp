@@ -4,10 +4,11 @@
 
 #include <string>
 
-namespace graftd {
+namespace graftd::cli {
 
 // Reads all of a backup, or of a snapshot of etcd, each part to `take`, until it is not as it was
 // written. Throws BadUsage when there is no such file.
-BackupFlaw read_backup(const std::string& path, const BackupReader::Take& take);
+kv::BackupError read_backup(const std::string& path,
+                            const kv::BackupReader::ChunkCallback& on_chunk);
 
-}  // namespace graftd
+}  // namespace graftd::cli

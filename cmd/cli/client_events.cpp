@@ -5,9 +5,11 @@
 #include "core/event/json_line.hpp"
 #include "net/sinks/sinks.hpp"
 
+#include <fmt/core.h>
+
 #include <chrono>
 
-namespace graftd {
+namespace graftd::cli {
 
 namespace {
 
@@ -22,68 +24,68 @@ std::int64_t now_us() {
 
 }  // namespace
 
-bool surely_without_effect(unsigned status, bool of_node) {
-  constexpr unsigned elsewhere = 300;
+bool is_definite_failure(unsigned status, bool from_node) {
+  constexpr unsigned redirect = 300;
   constexpr unsigned server_error = 500;
   constexpr unsigned unavailable = 503;
-  return of_node ? status < server_error || status == unavailable
-                 : status >= elsewhere && status < server_error;
+  return from_node ? status < server_error || status == unavailable
+                   : status >= redirect && status < server_error;
 }
 
-ClientEvents::ClientEvents(const std::string& vizor_url, EventSinkLimits limits)
-    : client_("client" + std::to_string(random_number() % client_names_max)),
-      clock_(machine_boot_id() + time_namespace()),
+OperationReporter::OperationReporter(const std::string& vizor_url, sinks::RunnerLimits limits)
+    : client_name_(fmt::format("client{}", random_number() % client_names_max)),
+      clock_id_(machine_boot_id() + time_namespace()),
       incarnation_(static_cast<std::uint64_t>(now_us<std::chrono::system_clock>())),
-      sink_(std::make_unique<EventSinkRunner>(
+      sink_runner_(std::make_unique<sinks::Runner>(
           "vizor",
-          make_vizor_sink(vizor_url, credentials_for_vizor(vizor_url)),
+          sinks::make_vizor_sink(vizor_url, credentials_for_vizor(vizor_url)),
           limits,
           [](const event::TraceGap&) {})) {}
 
-std::uint64_t ClientEvents::called(std::string_view kind,
-                                   std::string_view key,
-                                   std::optional<std::string_view> value) {
-  if (!sink_) {
+std::uint64_t OperationReporter::emit_invoke(std::string_view kind,
+                                             std::string_view key,
+                                             std::optional<std::string_view> value) {
+  if (!sink_runner_) {
     return 0;
   }
-  const std::string name = std::to_string(++operations_);
-  tell(ClientCall{.op = name, .kind = kind, .key = key, .value = value});
-  return operations_;
+  const std::string name = std::to_string(++last_operation_id_);
+  emit(event::ClientInvoke{.op = name, .kind = kind, .key = key, .value = value});
+  return last_operation_id_;
 }
 
-void ClientEvents::returned(std::uint64_t operation,
-                            std::string_view status,
-                            std::optional<std::string_view> value) {
-  if (operation == 0) {
+void OperationReporter::emit_return(std::uint64_t operation_id,
+                                    std::string_view status,
+                                    std::optional<std::string_view> value) {
+  if (operation_id == 0) {
     return;
   }
-  const std::string name = std::to_string(operation);
-  tell(ClientReturn{.op = name, .status = status, .value = value});
+  const std::string name = std::to_string(operation_id);
+  emit(event::ClientReturn{.op = name, .status = status, .value = value});
 }
 
-template <typename Said>
-void ClientEvents::tell(const Said& said) {
-  ++told_;
-  EventLines line{.first = told_, .last = told_, .count = 1, .text = {}};
-  append_client_event(line.text,
-                      {.run = {},
-                       .client = client_,
-                       .incarnation = incarnation_,
-                       .number = told_,
-                       .wall_us = now_us<std::chrono::system_clock>(),
-                       .mono_us = now_us<std::chrono::steady_clock>(),
-                       .clock = clock_},
-                      said);
-  sink_->push(line);
+template <typename Event>
+void OperationReporter::emit(const Event& payload) {
+  ++last_seq_;
+  sinks::Lines line{.first_seq = last_seq_, .last_seq = last_seq_, .count = 1, .text = {}};
+  event::append_client_event(line.text,
+                             {.cluster_id = {},
+                              .client = client_name_,
+                              .incarnation = incarnation_,
+                              .seq = last_seq_,
+                              .wall_us = now_us<std::chrono::system_clock>(),
+                              .mono_us = now_us<std::chrono::steady_clock>(),
+                              .clock = clock_id_},
+                             payload);
+  sink_runner_->push(line);
 }
 
-std::uint64_t ClientEvents::finish(Duration timeout) {
-  if (!sink_) {
+std::uint64_t OperationReporter::finish(Duration timeout) {
+  if (!sink_runner_) {
     return 0;
   }
-  sink_->finish(std::chrono::steady_clock::now() + timeout);
-  sink_->join();
-  return sink_->lost();
+  sink_runner_->finish(std::chrono::steady_clock::now() + timeout);
+  sink_runner_->join();
+  return sink_runner_->lost();
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

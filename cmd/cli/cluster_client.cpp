@@ -6,6 +6,7 @@
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
@@ -13,33 +14,34 @@
 #include <optional>
 #include <thread>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
-constexpr Duration pause_between_rounds = std::chrono::milliseconds(50);
+constexpr Duration retry_delay = std::chrono::milliseconds(50);
 constexpr Duration connect_timeout_max = std::chrono::seconds(1);
-constexpr Duration share_min = std::chrono::milliseconds(100);
+constexpr Duration attempt_timeout_min = std::chrono::milliseconds(100);
 // The server is told to give up a little earlier than the client does: its answer says more.
-constexpr std::int64_t answer_reserve_percent = 10;
+constexpr std::int64_t response_margin_percent = 10;
 constexpr Duration server_timeout_max = std::chrono::minutes(1);
 
-HttpRequest make_request(const std::string& method,
-                         const std::string& path,
-                         const std::string& query,
-                         const std::string& body) {
-  HttpRequest request;
+http::Request make_request(const std::string& method,
+                           const std::string& path,
+                           const std::string& query,
+                           const std::string& body) {
+  http::Request request;
   request.method = method;
   request.path = path;
   request.query = query;
-  request.target = query.empty() ? path : path + "?" + query;
+  request.target = query.empty() ? path : fmt::format("{}?{}", path, query);
   request.body = body;
   return request;
 }
 
-std::string with_timeout(const std::string& query, Duration share) {
-  const Duration asked = std::min(share * (100 - answer_reserve_percent) / 100, server_timeout_max);
-  const std::int64_t ms = asked.count() / 1000;
-  return query + (query.empty() ? "" : "&") + "timeout=" + std::to_string(ms) + "ms";
+std::string with_timeout(const std::string& query, Duration attempt_timeout) {
+  const Duration server_timeout =
+      std::min(attempt_timeout * (100 - response_margin_percent) / 100, server_timeout_max);
+  const std::int64_t ms = server_timeout.count() / 1000;
+  return fmt::format("{}{}timeout={}ms", query, query.empty() ? "" : "&", ms);
 }
 
 struct ErrorBody {
@@ -47,10 +49,10 @@ struct ErrorBody {
   std::string message;
 };
 
-std::optional<ErrorBody> parse_error(const HttpResponse& response) {
-  boost::system::error_code failure;
-  const boost::json::value body = boost::json::parse(response.body, failure);
-  if (failure || !body.is_object()) {
+std::optional<ErrorBody> parse_error(const http::Response& response) {
+  boost::system::error_code ec;
+  const boost::json::value body = boost::json::parse(response.body, ec);
+  if (ec || !body.is_object()) {
     return std::nullopt;
   }
   const boost::json::value* error = body.as_object().if_contains("error");
@@ -68,88 +70,91 @@ std::optional<ErrorBody> parse_error(const HttpResponse& response) {
   return parsed;
 }
 
-enum class Verdict : std::uint8_t { answered, not_now, unknown };
+enum class AttemptOutcome : std::uint8_t { completed, retryable, unknown };
 
-Verdict judge(const HttpResponse& response) {
-  constexpr unsigned busy = 429;
+AttemptOutcome classify(const http::Response& response) {
+  constexpr unsigned too_many_requests = 429;
   constexpr unsigned unavailable = 503;
-  const bool of_node = is_of_node(response);
-  if (of_node && (response.status == busy || response.status == unavailable)) {
-    return Verdict::not_now;
+  const bool from_node = http::is_from_node(response);
+  if (from_node && (response.status == too_many_requests || response.status == unavailable)) {
+    return AttemptOutcome::retryable;
   }
   const bool success = response.status < 300;
-  if (of_node && (success || surely_without_effect(response.status, true))) {
-    return Verdict::answered;
+  if (from_node && (success || is_definite_failure(response.status, true))) {
+    return AttemptOutcome::completed;
   }
-  return surely_without_effect(response.status, of_node) ? Verdict::not_now : Verdict::unknown;
+  return is_definite_failure(response.status, from_node) ? AttemptOutcome::retryable
+                                                         : AttemptOutcome::unknown;
 }
 
-Verdict judge(const HttpResult& result) {
+AttemptOutcome classify(const HttpResult& result) {
   if (result.has_value()) {
-    return judge(*result);
+    return classify(*result);
   }
-  return result.error().maybe_handled ? Verdict::unknown : Verdict::not_now;
+  return result.error().maybe_handled ? AttemptOutcome::unknown : AttemptOutcome::retryable;
 }
 
 // What each endpoint said last, with its name.
-class Sayings {
+class EndpointErrors {
  public:
-  explicit Sayings(const std::vector<HostPort>& endpoints) : was_asked_(endpoints.size()) {
+  explicit EndpointErrors(const std::vector<HostPort>& endpoints) : was_tried_(endpoints.size()) {
     for (const HostPort& endpoint : endpoints) {
-      said_.push_back(to_string(endpoint) + ": not tried before the timeout");
+      messages_.push_back(to_string(endpoint) + ": not tried before the timeout");
     }
   }
 
   // An attempt that the caller's own deadline has cut short tells less than any before it.
-  void note(std::size_t endpoint, std::string saying, bool is_cut_short) {
-    if (!is_cut_short || !was_asked_[endpoint]) {
-      said_[endpoint] = std::move(saying);
+  void record(std::size_t endpoint, std::string message, bool hit_deadline) {
+    if (!hit_deadline || !was_tried_[endpoint]) {
+      messages_[endpoint] = std::move(message);
     }
-    was_asked_[endpoint] = true;
+    was_tried_[endpoint] = true;
   }
 
   std::string text() const {
     std::string text;
-    for (const std::string& saying : said_) {
-      text += (text.empty() ? "" : "\n  ") + saying;
+    for (const std::string& message : messages_) {
+      text += (text.empty() ? "" : "\n  ") + message;
     }
-    return said_.size() > 1 ? "\n  " + text : text;
+    return messages_.size() > 1 ? "\n  " + text : text;
   }
 
  private:
-  std::vector<std::string> said_;
-  std::vector<bool> was_asked_;
+  std::vector<std::string> messages_;
+  std::vector<bool> was_tried_;
 };
 
 }  // namespace
 
-std::string error_message(const HttpResponse& response) {
+std::string error_message(const http::Response& response) {
   const std::optional<ErrorBody> error = parse_error(response);
   if (error && !error->message.empty()) {
     return error->message;
   }
-  return "HTTP status " + std::to_string(response.status) + " " +
-         std::string(reason_phrase(response.status));
+  return fmt::format("HTTP status {} {}", response.status, http::reason_phrase(response.status));
 }
 
-std::string saying_of(const HostPort& endpoint, const HttpResult& result) {
+std::string describe_failure(const HostPort& endpoint, const HttpResult& result) {
   const std::string name = to_string(endpoint);
   if (result.has_value()) {
-    return name + ": " +
-           (is_of_node(*result) ? error_message(*result)
-                                : "not a graftd node, or a proxy that cannot reach one: HTTP " +
-                                      std::to_string(result->status) + " " +
-                                      std::string(reason_phrase(result->status)));
+    return fmt::format(
+        "{}: {}",
+        name,
+        http::is_from_node(*result)
+            ? error_message(*result)
+            : fmt::format("not a graftd node, or a proxy that cannot reach one: HTTP {} {}",
+                          result->status,
+                          http::reason_phrase(result->status)));
   }
   const std::string& message = result.error().message;
-  return message.find(name) == std::string::npos ? name + ": " + message : message;
+  return message.find(name) == std::string::npos ? fmt::format("{}: {}", name, message) : message;
 }
 
-ClientWorld real_client_world() {
+ClientEnv default_client_env() {
   return {.call =
-              [](const HostPort& endpoint, const HttpRequest& request, Duration timeout) {
-                HttpConnection connection =
-                    connection_to_node(endpoint, std::min(timeout, connect_timeout_max));
+              [](const HostPort& endpoint, const http::Request& request, Duration timeout) {
+                http::Client connection =
+                    make_node_client(endpoint, std::min(timeout, connect_timeout_max));
                 return connection.call(request, timeout);
               },
           .now =
@@ -157,95 +162,106 @@ ClientWorld real_client_world() {
                 return Instant(std::chrono::duration_cast<Duration>(
                     std::chrono::steady_clock::now().time_since_epoch()));
               },
-          .pause = [](Duration duration) { std::this_thread::sleep_for(duration); }};
+          .sleep = [](Duration duration) { std::this_thread::sleep_for(duration); }};
 }
 
-std::string random_session() {
-  return "client-" + std::to_string(random_number()) + "-" + std::to_string(random_number());
+std::string random_session_id() {
+  return fmt::format("client-{}-{}", random_number(), random_number());
 }
 
-Caller::Caller(std::vector<HostPort> endpoints,
-               Duration timeout,
-               ClientWorld world,
-               std::string session)
+ClusterClient::ClusterClient(std::vector<HostPort> endpoints,
+                             Duration timeout,
+                             ClientEnv env,
+                             std::string session_id)
     : endpoints_(std::move(endpoints)),
       timeout_(timeout),
-      world_(std::move(world)),
-      session_(std::move(session)) {}
+      env_(std::move(env)),
+      session_id_(std::move(session_id)) {}
 
-CallAnswer Caller::ask(const std::string& method,
-                       const std::string& path,
-                       const std::string& query,
-                       const std::string& body,
-                       Effect effect,
-                       const HttpHeaders& headers) {
-  const Instant deadline = world_.now() + timeout_;
-  const std::string key = effect == Effect::write_once ? next_key() : std::string();
-  std::optional<std::string> unknown;  // what was said when it may have been applied
-  Sayings sayings(endpoints_);
+CallResult ClusterClient::call(const std::string& method,
+                               const std::string& path,
+                               const std::string& query,
+                               const std::string& body,
+                               RequestKind kind,
+                               const http::Headers& headers) {
+  const Instant deadline = env_.now() + timeout_;
+  const std::string idempotency_key =
+      kind == RequestKind::idempotent_write ? next_idempotency_key() : std::string();
+  std::optional<std::string> unknown_outcome;  // what was said when it may have been applied
+  EndpointErrors errors(endpoints_);
   for (;;) {
-    bool is_hopeless = !unknown;
-    std::int64_t left = static_cast<std::int64_t>(endpoints_.size());
+    bool all_errors_permanent = !unknown_outcome;
+    std::int64_t endpoints_left = static_cast<std::int64_t>(endpoints_.size());
     for (std::size_t i = 0; i < endpoints_.size(); ++i) {
       const HostPort& endpoint = endpoints_[i];
-      const Duration share = std::max((deadline - world_.now()) / left--, share_min);
-      HttpRequest request = make_request(method, path, with_timeout(query, share), body);
+      const Duration attempt_timeout =
+          std::max((deadline - env_.now()) / endpoints_left--, attempt_timeout_min);
+      http::Request request =
+          make_request(method, path, with_timeout(query, attempt_timeout), body);
       request.headers.insert(request.headers.end(), headers.begin(), headers.end());
-      if (!key.empty()) {
-        request.headers.emplace_back("idempotency-key", key);
+      if (!idempotency_key.empty()) {
+        request.headers.emplace_back("idempotency-key", idempotency_key);
       }
-      HttpResult result = call(endpoint, request, share);
-      const Verdict verdict = judge(result);
-      const std::string saying = saying_of(endpoint, result);
-      sayings.note(i, saying, result.has_error() && world_.now() >= deadline);
-      is_hopeless = is_hopeless && result.has_error() && result.error().lasts;
-      if (verdict == Verdict::answered) {
+      HttpResult result = call_endpoint(endpoint, request, attempt_timeout);
+      const AttemptOutcome outcome = classify(result);
+      const std::string message = describe_failure(endpoint, result);
+      errors.record(i, message, result.has_error() && env_.now() >= deadline);
+      all_errors_permanent =
+          all_errors_permanent && result.has_error() && result.error().is_permanent;
+      if (outcome == AttemptOutcome::completed) {
         // A refusal speaks of the last attempt only; that a condition did not hold, of the first.
-        const bool refused = unknown && result->status >= 400 && result->status != 412;
-        return refused ? CallAnswer(OutcomeUnknown{saying}) : CallAnswer(*std::move(result));
+        const bool rejected_after_unknown =
+            unknown_outcome && result->status >= 400 && result->status != 412;
+        return rejected_after_unknown ? CallResult(OutcomeUnknown{message})
+                                      : CallResult(*std::move(result));
       }
-      if (verdict == Verdict::unknown && effect != Effect::read) {
-        unknown = saying;
+      if (outcome == AttemptOutcome::unknown && kind != RequestKind::read) {
+        unknown_outcome = message;
       }
-      if (unknown && (effect == Effect::write || world_.now() >= deadline)) {
-        return OutcomeUnknown{*unknown};
+      if (unknown_outcome && (kind == RequestKind::write || env_.now() >= deadline)) {
+        return OutcomeUnknown{*unknown_outcome};
       }
-      if (world_.now() >= deadline || (is_hopeless && left == 0)) {
-        return NoAnswer{sayings.text()};
+      if (env_.now() >= deadline || (all_errors_permanent && endpoints_left == 0)) {
+        return Unavailable{errors.text()};
       }
     }
-    world_.pause(pause_between_rounds);
+    env_.sleep(retry_delay);
   }
 }
 
-std::string Caller::next_key() { return session_ + ":" + std::to_string(++sequence_); }
-
-HttpResult Caller::ask_one(const HostPort& endpoint, const std::string& path) {
-  return call(endpoint, make_request("GET", path, "", ""), timeout_);
+std::string ClusterClient::next_idempotency_key() {
+  return fmt::format("{}:{}", session_id_, ++sequence_);
 }
 
-std::vector<HttpResult> Caller::ask_each(const std::vector<HostPort>& endpoints,
-                                         const std::string& path,
-                                         Duration timeout) {
-  const HttpRequest request = make_request("GET", path, "", "");
-  std::vector<std::future<HttpResult>> answers;
+HttpResult ClusterClient::get_from(const HostPort& endpoint, const std::string& path) {
+  return call_endpoint(endpoint, make_request("GET", path, "", ""), timeout_);
+}
+
+std::vector<HttpResult> ClusterClient::get_from_each(const std::vector<HostPort>& endpoints,
+                                                     const std::string& path,
+                                                     Duration timeout) {
+  const http::Request request = make_request("GET", path, "", "");
+  std::vector<std::future<HttpResult>> futures;
   for (const HostPort& endpoint : endpoints) {
-    answers.push_back(std::async(std::launch::async, [this, &endpoint, &request, timeout] {
-      return world_.call(endpoint, request, timeout);
+    futures.push_back(std::async(std::launch::async, [this, &endpoint, &request, timeout] {
+      return env_.call(endpoint, request, timeout);
     }));
   }
   std::vector<HttpResult> results;
-  for (std::future<HttpResult>& answer : answers) {
-    results.push_back(answer.get());
-    heard_ = heard_ || (results.back().has_value() && is_of_node(*results.back()));
+  for (std::future<HttpResult>& future : futures) {
+    results.push_back(future.get());
+    has_node_responded_ =
+        has_node_responded_ || (results.back().has_value() && http::is_from_node(*results.back()));
   }
   return results;
 }
 
-HttpResult Caller::call(const HostPort& endpoint, const HttpRequest& request, Duration timeout) {
-  HttpResult result = world_.call(endpoint, request, timeout);
-  heard_ = heard_ || (result.has_value() && is_of_node(*result));
+HttpResult ClusterClient::call_endpoint(const HostPort& endpoint,
+                                        const http::Request& request,
+                                        Duration timeout) {
+  HttpResult result = env_.call(endpoint, request, timeout);
+  has_node_responded_ = has_node_responded_ || (result.has_value() && http::is_from_node(*result));
   return result;
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

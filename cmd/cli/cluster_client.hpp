@@ -9,14 +9,14 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
 
 // Whether a request changes something: then it is never sent again once it may have been applied,
 // unless it is carried out once however often it comes.
-enum class Effect : std::uint8_t { read, write, write_once };
+enum class RequestKind : std::uint8_t { read, write, idempotent_write };
 
 // Nobody answered, or only to say that it was surely not applied.
-struct NoAnswer {
+struct Unavailable {
   std::string message;  // what each endpoint said
 };
 
@@ -25,71 +25,73 @@ struct OutcomeUnknown {
   std::string message;
 };
 
-using CallAnswer = std::variant<HttpResponse, NoAnswer, OutcomeUnknown>;
-using HttpResult = boost::system::result<HttpResponse, HttpFailure>;
+using CallResult = std::variant<http::Response, Unavailable, OutcomeUnknown>;
+using HttpResult = boost::system::result<http::Response, http::ClientError>;
 
 // What the caller needs of the world; tests bring their own.
-struct ClientWorld {
-  std::function<HttpResult(const HostPort&, const HttpRequest&, Duration timeout)> call;
+struct ClientEnv {
+  std::function<HttpResult(const HostPort&, const http::Request&, Duration timeout)> call;
   std::function<Instant()> now;
-  std::function<void(Duration)> pause;
+  std::function<void(Duration)> sleep;
 };
 
-ClientWorld real_client_world();
+ClientEnv default_client_env();
 
 // A name for a client that no other one has.
-std::string random_session();
+std::string random_session_id();
 
 // Asks one endpoint after the other, again and again, until a node gives an answer or the time is
 // up: whoever starts a node and writes right away need not wait for it. Each gets a fair share of
 // what is left. Once a write in a session may have been applied, they are asked for its outcome.
 // What is not of a node is no answer (net/http/served_by_header.hpp).
-class Caller {
+class ClusterClient {
  public:
   // `session` is the name under which writes of the kind write_once are carried out once.
-  Caller(std::vector<HostPort> endpoints,
-         Duration timeout,
-         ClientWorld world,
-         std::string session = "");
+  ClusterClient(std::vector<HostPort> endpoints,
+                Duration timeout,
+                ClientEnv env,
+                std::string session_id = "");
 
   // `query` as "level=local", or empty; `timeout=` is added to it.
-  CallAnswer ask(const std::string& method,
-                 const std::string& path,
-                 const std::string& query,
-                 const std::string& body,
-                 Effect effect,
-                 const HttpHeaders& headers = {});
+  CallResult call(const std::string& method,
+                  const std::string& path,
+                  const std::string& query,
+                  const std::string& body,
+                  RequestKind kind,
+                  const http::Headers& headers = {});
 
   // One endpoint, once.
-  HttpResult ask_one(const HostPort& endpoint, const std::string& path);
+  HttpResult get_from(const HostPort& endpoint, const std::string& path);
 
   // Each of them once, all at the same time: who hangs holds up nobody. In their order.
-  std::vector<HttpResult> ask_each(const std::vector<HostPort>& endpoints,
-                                   const std::string& path,
-                                   Duration timeout);
+  std::vector<HttpResult> get_from_each(const std::vector<HostPort>& endpoints,
+                                        const std::string& path,
+                                        Duration timeout);
 
   const std::vector<HostPort>& endpoints() const { return endpoints_; }
 
   // Whether any node has answered, whatever it said.
-  bool has_heard() const { return heard_; }
+  bool has_node_responded() const { return has_node_responded_; }
 
  private:
-  HttpResult call(const HostPort& endpoint, const HttpRequest& request, Duration timeout);
-  std::string next_key();
+  HttpResult call_endpoint(const HostPort& endpoint,
+                           const http::Request& request,
+                           Duration timeout);
+  std::string next_idempotency_key();
 
   std::vector<HostPort> endpoints_;
   Duration timeout_;
-  ClientWorld world_;
-  std::string session_;
+  ClientEnv env_;
+  std::string session_id_;
   std::uint64_t sequence_ = 0;  // of the last write in the session
-  bool heard_ = false;
+  bool has_node_responded_ = false;
 };
 
 // One sentence that begins with the endpoint: what a node refused, who else answered there, or why
 // nobody did.
-std::string saying_of(const HostPort& endpoint, const HttpResult& result);
+std::string describe_failure(const HostPort& endpoint, const HttpResult& result);
 
 // The message of a JSON error, or the status when the body is no such error.
-std::string error_message(const HttpResponse& response);
+std::string error_message(const http::Response& response);
 
-}  // namespace graftd
+}  // namespace graftd::cli

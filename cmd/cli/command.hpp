@@ -21,21 +21,21 @@
 //   hints.hpp         "did you mean", and the table of other products' commands and flags
 //
 // Include this header only in source files, because CLI11 is slow to compile.
-namespace graftd {
+namespace graftd::cli {
 
 // A CLI11 subcommand with graftd's conventions. Flags are declared by their name without dashes,
 // get an environment variable, and may be given only once unless they are repeatable. A command
 // also accepts the flags of its ancestors. The variables that flags are bound to must outlive
 // parsing; see make_state().
-class CliCommand : public CLI::App {
+class Command : public CLI::App {
  public:
   // Returns the exit code. Throws BadUsage, or another exception with a message for the user.
   using Action = std::function<int(const Invocation&)>;
 
-  explicit CliCommand(CommandSpec spec);
+  explicit Command(CommandSpec spec);
 
   // Adds a subcommand. Without an action of its own, it runs that of its nearest ancestor.
-  CliCommand& add_command(CommandSpec spec, Action action = {});
+  Command& add_command(CommandSpec spec, Action action = {});
 
   void set_action(Action action) { action_ = std::move(action); }
 
@@ -57,7 +57,7 @@ class CliCommand : public CLI::App {
   // the help; "a|b|c" also lists the choices for completion.
   template <class Value>
   CLI::Option* option(const std::string& name, Value& target, const std::string& help) {
-    return with_variable(add_option("--" + name, target, help));
+    return bind_env_var(add_option("--" + name, target, help));
   }
 
   // Declares a repeatable flag.
@@ -74,7 +74,7 @@ class CliCommand : public CLI::App {
     const auto store = [&target, convert, flag = "-" + name](const std::string& text) {
       target = convert(flag, text);
     };
-    return with_variable(add_option_function<std::string>("--" + name, store, help));
+    return bind_env_var(add_option_function<std::string>("--" + name, store, help));
   }
 
   // Declares a flag with an integer from `min` to `max`.
@@ -93,10 +93,10 @@ class CliCommand : public CLI::App {
   const CommandSpec& spec() const { return spec_; }
 
   // Returns null for the root.
-  const CliCommand* parent() const { return static_cast<const CliCommand*>(get_parent()); }
+  const Command* parent() const { return static_cast<const Command*>(get_parent()); }
 
   // Returns the ancestor directly below the root, such as `client`; the root returns itself.
-  const CliCommand& program() const;
+  const Command& program() const;
 
   // Returns the names from the root to this command: {"graftd", "client", "put"}.
   std::vector<std::string> path() const;
@@ -105,10 +105,10 @@ class CliCommand : public CLI::App {
   std::string full_name() const { return CLI::detail::join(path(), " "); }
 
   // Returns the subcommands that the help lists, in the order of declaration.
-  std::vector<const CliCommand*> commands() const;
+  std::vector<const Command*> commands() const;
 
   // Returns the subcommand with this name or alias, or null.
-  const CliCommand* find_command(const std::string& word) const;
+  const Command* find_command(const std::string& name_or_alias) const;
 
   // Returns the flags declared on this command itself that the help lists.
   std::vector<const CLI::Option*> own_flags() const;
@@ -131,10 +131,10 @@ class CliCommand : public CLI::App {
   static CLI::Validator range_validator(const std::string& name,
                                         std::int64_t min,
                                         std::int64_t max);
-  CLI::Option* with_variable(CLI::Option* option);
+  CLI::Option* bind_env_var(CLI::Option* option);
 
   // Returns the parent if this command inherits its flags, otherwise null.
-  const CliCommand* flag_parent() const { return spec_.standalone ? nullptr : parent(); }
+  const Command* flag_parent() const { return spec_.standalone ? nullptr : parent(); }
 
   CommandSpec spec_;
   Action action_;
@@ -154,4 +154,4 @@ bool has_optional_value(const CLI::Option& flag);
 // Returns the placeholder for the value: "FILE", "N", "text|json" or "..."; empty for a boolean.
 std::string value_name(const CLI::Option& flag);
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
 
 // One use of a command tree: parses the arguments, then runs the selected command.
 //
@@ -16,7 +16,7 @@ namespace graftd {
 class CommandLine {
  public:
   // `root` must outlive this object and can be parsed only once.
-  CommandLine(CliCommand& root, Environment environment);
+  CommandLine(Command& root, Environment environment);
 
   // Selects the command and stores the values of its flags. `arguments` are the words after
   // "graftd". Throws BadUsage.
@@ -27,21 +27,21 @@ class CommandLine {
   int run(const Streams& streams) const;
 
   // Returns the selected command; after an error in parse(), the innermost one that was recognized.
-  const CliCommand& command() const { return *command_; }
+  const Command& command() const { return *command_; }
 
   bool wants_help() const { return wants_help_; }
 
  private:
-  void read_environment(CliCommand& command);
-  void read_config_file(CliCommand& command);
+  void read_environment(Command& command);
+  void read_config_file(Command& command);
   std::string with_origin(const std::string& message) const;
 
-  CliCommand& root_;
+  Command& root_;
   const Environment environment_;
-  const CliCommand* command_;
+  const Command* command_;
   bool wants_help_ = false;
   // For each flag that was not set on the command line: "set in line 3 of node0.conf".
   std::map<std::string, std::string> origins_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::cli

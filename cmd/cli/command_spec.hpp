@@ -10,12 +10,12 @@
 
 // The types with which modules declare their commands. This header does not include CLI11, which is
 // slow to compile; only source files include cmd/cli/command.hpp.
-namespace graftd {
+namespace graftd::cli {
 
-class CliCommand;
+class Command;
 
 // A titled paragraph of the help, which is a section of its own in the man page.
-struct HelpNote {
+struct HelpSection {
   std::string title;
   std::string text;
 };
@@ -27,8 +27,8 @@ struct CommandSpec {
   std::vector<std::string> hidden_aliases{};  // Accepted, but not shown in the help.
   std::string operands{};                     // For the usage line: "KEY VALUE".
   std::string summary{};                      // A phrase. Without one, the command is not listed.
-  std::string text{};                         // Sentences; each line is a paragraph.
-  std::vector<HelpNote> notes{};              // Also shown in the help of subcommands.
+  std::string description{};                  // Sentences; each line is a paragraph.
+  std::vector<HelpSection> sections{};        // Also shown in the help of subcommands.
   bool standalone = false;                    // Does not inherit the parent's flags and notes.
   std::string examples{};                     // One command per line.
   std::vector<CommandSpec> commands{};        // Subcommands without flags or an action.
@@ -38,7 +38,7 @@ struct CommandSpec {
 
   // The prefix of the flags' environment variables. An empty prefix disables them, and nullopt
   // inherits the parent's.
-  std::optional<std::string> variable_prefix{};
+  std::optional<std::string> env_prefix{};
   // Flags that fall back to GRAFTD_<FLAG> if the variable with the command's prefix is not set.
   std::vector<std::string> shared_flags{};
 
@@ -58,7 +58,7 @@ struct CommandSpec {
 
 // What the action of a command receives. The flags are already stored in their variables.
 struct Invocation {
-  const CliCommand& command;  // The innermost command on the command line.
+  const Command& command;  // The innermost command on the command line.
   const std::vector<std::string>& operands;
   const Environment& environment;
   const Streams& streams;
@@ -70,9 +70,9 @@ using OptionsHandler = std::function<int(const Options&, const Invocation&)>;
 
 // Runs `arguments` (the words after "graftd") on a command tree that has only what `declare` adds
 // to its root, and returns the exit code. Throws BadUsage, and whatever the command throws.
-int run_command(const std::function<void(CliCommand& graftd)>& declare,
+int run_command(const std::function<void(Command& graftd)>& declare,
                 const std::vector<std::string>& arguments,
                 const Environment& environment,
                 const Streams& streams);
 
-}  // namespace graftd
+}  // namespace graftd::cli

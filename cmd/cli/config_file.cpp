@@ -2,17 +2,19 @@
 
 #include "cmd/cli/bad_usage.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <fstream>
 #include <istream>
 #include <system_error>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 constexpr std::size_t settings_max = 10'000;  // no file of settings has more; a log may
 
-std::string trimmed(const std::string& text) {
+std::string trim(const std::string& text) {
   constexpr const char* spaces = " \t\r";
   const std::size_t begin = text.find_first_not_of(spaces);
   return begin == std::string::npos ? ""
@@ -20,12 +22,12 @@ std::string trimmed(const std::string& text) {
 }
 
 // A '#' begins a comment where a word could begin: an address may hold one. In quotes it is text.
-std::string without_comment(const std::string& text) {
+std::string strip_comment(const std::string& text) {
   bool is_quoted = false;
   bool after_blank = true;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '#' && after_blank && !is_quoted) {
-      return trimmed(text.substr(0, i));
+      return trim(text.substr(0, i));
     }
     is_quoted = is_quoted != (text[i] == '"');
     after_blank = text[i] == ' ' || text[i] == '\t';
@@ -33,21 +35,23 @@ std::string without_comment(const std::string& text) {
   return text;
 }
 
-std::string unquoted(const std::string& value) {
+std::string unquote(const std::string& value) {
   const bool quoted = value.size() > 1 && value.front() == '"' && value.back() == '"';
   return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
-Setting read_line(const std::string& line, const std::string& where) {
+Setting parse_line(const std::string& line, const std::string& location) {
   const std::size_t equals = line.find('=');
-  const std::string name = trimmed(line.substr(0, equals));
+  const std::string name = trim(line.substr(0, equals));
   if (equals == std::string::npos || name.empty()) {
-    throw BadUsage(where + ": \"" + line +
-                   "\" is not a setting; write name = value, as in haddr = 0.0.0.0:11000");
+    throw UsageError(
+        fmt::format("{}: \"{}\" is not a setting; write name = value, as in haddr = 0.0.0.0:11000",
+                    location,
+                    line));
   }
   return {.name = name.substr(std::min(name.find_first_not_of('-'), name.size())),
-          .value = unquoted(without_comment(trimmed(line.substr(equals + 1)))),
-          .where = where};
+          .value = unquote(strip_comment(trim(line.substr(equals + 1)))),
+          .location = location};
 }
 
 }  // namespace
@@ -55,16 +59,16 @@ Setting read_line(const std::string& line, const std::string& where) {
 std::vector<Setting> read_settings(std::istream& in, const std::string& path) {
   std::vector<Setting> settings;
   std::string line;
-  for (std::size_t number = 1; std::getline(in, line); ++number) {
-    line = trimmed(line);
+  for (std::size_t line_number = 1; std::getline(in, line); ++line_number) {
+    line = trim(line);
     if (line.empty() || line.front() == '#') {
       continue;
     }
-    const std::string where = "line " + std::to_string(number) + " of " + path;
+    const std::string location = fmt::format("line {} of {}", line_number, path);
     if (settings.size() >= settings_max) {
-      throw BadUsage(where + ": more than " + std::to_string(settings_max) + " settings");
+      throw UsageError(fmt::format("{}: more than {} settings", location, settings_max));
     }
-    settings.push_back(read_line(line, where));
+    settings.push_back(parse_line(line, location));
   }
   return settings;
 }
@@ -75,10 +79,11 @@ std::vector<Setting> read_settings(const std::string& path) {
   if (!file || file.peek() == std::ifstream::traits_type::eof()) {
     const int error = errno;
     if (!file.is_open() || file.bad()) {
-      throw BadUsage("-config: cannot read " + path + ": " + std::system_category().message(error));
+      throw UsageError(
+          fmt::format("-config: cannot read {}: {}", path, std::system_category().message(error)));
     }
   }
   return read_settings(file, path);
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

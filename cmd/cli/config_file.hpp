@@ -4,13 +4,13 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
 
 // A line of a file of settings: `election-timeout = 1s`.
 struct Setting {
   std::string name;
   std::string value;
-  std::string where;  // "line 3 of /etc/graftd/node0.conf"
+  std::string location;  // "line 3 of /etc/graftd/node0.conf"
 };
 
 // Empty lines say nothing, nor does what stands behind a '#' at the beginning or after a blank; a
@@ -19,4 +19,4 @@ struct Setting {
 std::vector<Setting> read_settings(const std::string& path);
 std::vector<Setting> read_settings(std::istream& in, const std::string& path);
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -8,12 +8,12 @@
 #include <string_view>
 
 // What this process shows to whom it calls. It is one party, so that is said once, at its start.
-namespace graftd {
+namespace graftd::cli {
 
-class CliCommand;
+class Command;
 
 // The flags -certs, -token and -token-file.
-struct CredentialWords {
+struct CredentialFlags {
   std::string certs;
   std::string token;
   std::string token_file;
@@ -26,25 +26,26 @@ constexpr const char* token_help =
 constexpr const char* token_file_help = "authenticate with the token in this file";
 
 // Declares -certs, -token and -token-file on `command`.
-void declare_credentials(CliCommand& command, CredentialWords& words);
+void declare_credential_flags(Command& command, CredentialFlags& flags);
 
 // That of -token, else of -token-file, else `inherited`, the one of the environment; empty: none.
 // Throws BadUsage, which never quotes it.
-std::string token_of(const CredentialWords& words, const std::optional<std::string>& inherited);
+std::string resolve_token(const CredentialFlags& flags,
+                          const std::optional<std::string>& env_token);
 
 // Null for no folder. Warns on standard error in the name of `speaker`; throws std::runtime_error.
-std::shared_ptr<Certificates> client_certificates(const std::string& folder,
-                                                  const std::string& speaker);
+std::shared_ptr<tls::Certificates> load_client_certificates(const std::string& directory,
+                                                            const std::string& log_prefix);
 
 // Throws BadUsage when an address in `text` asks for TLS, and there is no folder.
-void require_certs_for(std::string_view flag, std::string_view text, const std::string& folder);
+void require_certs_for(std::string_view flag, std::string_view text, const std::string& directory);
 
 // From any thread. What is empty stays as it is: vizor runs commands in its own name.
-void use_credentials(HttpCredentials credentials);
-HttpCredentials own_credentials();
+void set_process_credentials(http::Credentials credentials);
+http::Credentials process_credentials();
 
-HttpConnection connection_to_node(const HostPort& node, Duration connect_timeout);
+http::Client make_node_client(const HostPort& node, Duration connect_timeout);
 // With TLS and a token only as the URL says; never with the token for nodes.
-HttpCredentials credentials_for_vizor(std::string_view url);
+http::Credentials credentials_for_vizor(std::string_view url);
 
-}  // namespace graftd
+}  // namespace graftd::cli

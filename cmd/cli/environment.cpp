@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::cli {
 
 std::optional<std::string> process_environment(const std::string& name) {
   const char* value = std::getenv(name.c_str());
@@ -12,7 +12,7 @@ std::optional<std::string> process_environment(const std::string& name) {
 
 std::optional<std::string> empty_environment(const std::string&) { return std::nullopt; }
 
-std::string variable_for_flag(std::string_view flag, std::string_view prefix) {
+std::string env_var_for_flag(std::string_view flag, std::string_view prefix) {
   std::string name(prefix);
   for (const char c : flag) {
     name += c == '-' ? '_' : (c >= 'a' && c <= 'z') ? static_cast<char>(c - 'a' + 'A') : c;
@@ -25,7 +25,7 @@ bool is_flag_value(std::string_view value) {
          !value.starts_with("sctp://");
 }
 
-std::vector<std::string> process_variable_names() {
+std::vector<std::string> process_env_var_names() {
   std::vector<std::string> names;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
     const std::string_view text = *entry;
@@ -37,4 +37,4 @@ std::vector<std::string> process_variable_names() {
   return names;
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

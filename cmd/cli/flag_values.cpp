@@ -1,139 +1,149 @@
 #include "cmd/cli/flag_values.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <optional>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
-std::string words_for(TimeFault fault) {
-  switch (fault) {
-    case TimeFault::empty:
+std::string describe_duration_error(DurationError error) {
+  switch (error) {
+    case DurationError::empty:
       return "is empty";
-    case TimeFault::negative:
+    case DurationError::negative:
       return "is negative";
-    case TimeFault::no_number:
+    case DurationError::no_number:
       return "is not a duration";
-    case TimeFault::no_unit:
+    case DurationError::no_unit:
       return "has no unit";
-    case TimeFault::unknown_unit:
+    case DurationError::unknown_unit:
       return "has an unknown unit (known: us, ms, s, m, h)";
-    case TimeFault::too_fine:
+    case DurationError::too_precise:
       return "is finer than a microsecond";
-    case TimeFault::too_long:
+    case DurationError::overflow:
       return "is too long";
   }
   return "";
 }
 
 // Few are seconds: nobody means two milliseconds. Many may be either.
-std::string with_likely_unit(std::string_view number) {
-  constexpr std::size_t digits_of_seconds = 2;
+std::string suggest_unit(std::string_view number) {
+  constexpr std::size_t seconds_digits_max = 2;
   const std::string text(number);
   const std::size_t digits = std::min(text.find('.'), text.size());
-  return digits <= digits_of_seconds ? text + "s for seconds"
-                                     : text + "ms for milliseconds, or " + text + "s for seconds";
+  return digits <= seconds_digits_max
+             ? text + "s for seconds"
+             : fmt::format("{}ms for milliseconds, or {}s for seconds", text, text);
 }
 
 // "11000" and ":11000": empty for all else. No machine has a name of digits.
-std::string_view lone_port(std::string_view text) {
+std::string_view bare_port(std::string_view text) {
   text.remove_prefix(text.starts_with(':') ? 1 : 0);
   return text.find_first_not_of("0123456789") == std::string_view::npos ? text : "";
 }
 
-[[noreturn]] void refuse_address(std::string_view what, const std::string& sentence) {
-  throw BadUsage(std::string(what) + ": " + sentence);
+[[noreturn]] void throw_bad_address(std::string_view flag, const std::string& message) {
+  throw UsageError(fmt::format("{}: {}", flag, message));
 }
 
-constexpr std::string_view between_lists = ",;";
-constexpr std::string_view blanks = " \t\r\n";
+constexpr std::string_view list_separators = ",;";
+constexpr std::string_view whitespace = " \t\r\n";
 
-std::string_view trimmed_text(std::string_view text) {
-  const std::size_t begin = std::min(text.find_first_not_of(blanks), text.size());
+std::string_view trim_whitespace(std::string_view text) {
+  const std::size_t begin = std::min(text.find_first_not_of(whitespace), text.size());
   text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
+  return text.substr(0, text.find_last_not_of(whitespace) + 1);
 }
 
 }  // namespace
 
-HostPort parse_host_port(std::string_view what,
-                         std::string_view text,
-                         std::uint16_t port_default,
-                         std::string_view host_default) {
-  const std::string quoted = "\"" + std::string(text) + "\"";
-  const std::string_view port = lone_port(text);
-  const std::string whole = "host:" + std::string(port);
-  auto read = read_endpoint(port.empty() ? text : whole, port_default);
-  if (const BadAddress* bad = std::get_if<BadAddress>(&read)) {
-    refuse_address(what, port.empty() ? bad->sentence : quoted + " is not a port from 1 to 65535");
+HostPort parse_address_flag(std::string_view flag,
+                            std::string_view text,
+                            std::uint16_t default_port,
+                            std::string_view default_host) {
+  const std::string quoted = fmt::format("\"{}\"", text);
+  const std::string_view port = bare_port(text);
+  const std::string with_dummy_host = "host:" + std::string(port);
+  auto parsed = parse_endpoint(port.empty() ? text : with_dummy_host, default_port);
+  if (const AddressError* error = std::get_if<AddressError>(&parsed)) {
+    throw_bad_address(flag,
+                      port.empty() ? error->message : quoted + " is not a port from 1 to 65535");
   }
-  HostPort address = std::get<HostPort>(std::move(read));
+  HostPort address = std::get<HostPort>(std::move(parsed));
   if (!port.empty()) {
-    address.host = host_default;
+    address.host = default_host;
   }
   return address;
 }
 
-std::vector<HostPort> parse_endpoints(std::string_view what,
+std::vector<HostPort> parse_endpoints(std::string_view flag,
                                       std::string_view text,
-                                      std::uint16_t port_default) {
+                                      std::uint16_t default_port) {
   std::vector<HostPort> endpoints;
-  for (std::string_view rest = trimmed_text(text); !rest.empty() || endpoints.empty();) {
-    const std::size_t end = std::min(rest.find_first_of(between_lists), rest.size());
-    std::string_view part = trimmed_text(rest.substr(0, end));
-    if (part.empty()) {
-      refuse_address(what,
-                     "\"" + std::string(text) +
-                         "\" has an empty address; write the list as node0:11000,node1:11000");
+  for (std::string_view remaining = trim_whitespace(text);
+       !remaining.empty() || endpoints.empty();) {
+    const std::size_t end = std::min(remaining.find_first_of(list_separators), remaining.size());
+    std::string_view item = trim_whitespace(remaining.substr(0, end));
+    if (item.empty()) {
+      throw_bad_address(
+          flag,
+          fmt::format("\"{}\" has an empty address; write the list as node0:11000,node1:11000",
+                      text));
     }
-    while (!part.empty()) {
-      const std::size_t blank = std::min(part.find_first_of(blanks), part.size());
-      endpoints.push_back(parse_host_port(what, part.substr(0, blank), port_default));
-      part = trimmed_text(part.substr(blank));
+    while (!item.empty()) {
+      const std::size_t blank = std::min(item.find_first_of(whitespace), item.size());
+      endpoints.push_back(parse_address_flag(flag, item.substr(0, blank), default_port));
+      item = trim_whitespace(item.substr(blank));
     }
-    rest = trimmed_text(rest.substr(std::min(end + 1, rest.size())));
+    remaining = trim_whitespace(remaining.substr(std::min(end + 1, remaining.size())));
   }
   return endpoints;
 }
 
-Duration parse_duration(std::string_view what, std::string_view text) {
+Duration parse_duration_flag(std::string_view flag, std::string_view text) {
   if (text == "0") {
     return Duration(0);
   }
-  const auto read = read_time(text);
-  const auto* time = std::get_if<std::chrono::nanoseconds>(&read);
-  const auto whole = time == nullptr ? Duration(0) : std::chrono::floor<Duration>(*time);
-  if (time != nullptr && whole == *time) {
-    return whole;
+  const auto parsed = parse_duration(text);
+  const auto* nanoseconds = std::get_if<std::chrono::nanoseconds>(&parsed);
+  const auto duration =
+      nanoseconds == nullptr ? Duration(0) : std::chrono::floor<Duration>(*nanoseconds);
+  if (nanoseconds != nullptr && duration == *nanoseconds) {
+    return duration;
   }
-  const TimeFault fault = time == nullptr ? std::get<TimeFault>(read) : TimeFault::too_fine;
-  const bool number = text.find_first_not_of("0123456789.") == std::string_view::npos;
-  if (fault == TimeFault::no_unit && number) {
-    throw BadUsage(std::string(what) + ": \"" + std::string(text) + "\" has no unit; write " +
-                   with_likely_unit(text));
+  const DurationError error =
+      nanoseconds == nullptr ? std::get<DurationError>(parsed) : DurationError::too_precise;
+  const bool is_number = text.find_first_not_of("0123456789.") == std::string_view::npos;
+  if (error == DurationError::no_unit && is_number) {
+    throw UsageError(
+        fmt::format("{}: \"{}\" has no unit; write {}", flag, text, suggest_unit(text)));
   }
-  throw BadUsage(std::string(what) + ": \"" + std::string(text) + "\" " + words_for(fault) +
-                 "; durations look like 150ms, 1s or 1m30s");
+  throw UsageError(fmt::format("{}: \"{}\" {}; durations look like 150ms, 1s or 1m30s",
+                               flag,
+                               text,
+                               describe_duration_error(error)));
 }
 
-std::string to_string(Duration duration) {
+std::string format_duration(Duration duration) {
   if (duration.count() == 0) {
     return "0s";
   }
   std::string text = duration.count() < 0 ? "-" : "";
-  auto rest = static_cast<std::uint64_t>(duration.count());
+  auto remaining_us = static_cast<std::uint64_t>(duration.count());
   if (duration.count() < 0) {
-    rest = ~rest + 1;
+    remaining_us = ~remaining_us + 1;
   }
   for (const TimeUnit& unit : time_units) {
-    const auto us = static_cast<std::uint64_t>(unit.ns / 1000);
-    if (us > 0 && rest >= us) {
-      text += std::to_string(rest / us) + std::string(unit.name);
-      rest %= us;
+    const auto unit_us = static_cast<std::uint64_t>(unit.ns / 1000);
+    if (unit_us > 0 && remaining_us >= unit_us) {
+      text += std::to_string(remaining_us / unit_us) + std::string(unit.name);
+      remaining_us %= unit_us;
     }
   }
   return text;
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

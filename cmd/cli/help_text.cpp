@@ -2,9 +2,11 @@
 
 #include "cmd/cli/command.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 constexpr std::size_t line_width = 100;
@@ -12,43 +14,44 @@ constexpr std::size_t command_column = 34;
 constexpr std::size_t flag_column = 26;
 
 // Two columns; the right one begins on a line of its own when the left one is too long.
-std::string entry(const std::string& left, std::size_t column, const std::string& right) {
+std::string format_entry(const std::string& left, std::size_t column, const std::string& right) {
   std::string text = "  " + left;
   if (right.empty()) {
     return text + "\n";
   }
   text += text.size() + 2 > column ? "\n" + std::string(column, ' ')
                                    : std::string(column - text.size(), ' ');
-  return text + wrapped(right, column, line_width - column) + "\n";
+  return fmt::format("{}{}\n", text, wrap_text(right, column, line_width - column));
 }
 
-std::string entry(const CLI::Option* flag) {
+std::string format_entry(const CLI::Option* flag) {
   // The description lists the choices.
   const std::string name = value_name(*flag);
   const std::string value = name.find('|') == std::string::npos ? name : "...";
   const std::string suffix = value.empty()               ? ""
-                             : has_optional_value(*flag) ? "[=" + value + "]"
+                             : has_optional_value(*flag) ? fmt::format("[={}]", value)
                                                          : " " + value;
-  return entry("-" + flag_name(*flag) + suffix, flag_column, flag->get_description());
+  return format_entry(
+      fmt::format("-{}{}", flag_name(*flag), suffix), flag_column, flag->get_description());
 }
 
-std::string entry(const CliCommand* command) {
+std::string format_entry(const Command* command) {
   const std::string& operands = command->spec().operands;
-  return entry(command->get_name() + (operands.empty() ? "" : " " + operands),
-               command_column,
-               command->get_description());
+  return format_entry(command->get_name() + (operands.empty() ? "" : " " + operands),
+                      command_column,
+                      command->get_description());
 }
 
 template <class Entries>
-std::string section(const std::string& title, const Entries& entries) {
+std::string format_section(const std::string& title, const Entries& entries) {
   std::string text;
-  for (const auto& one : entries) {
-    text += entry(one);
+  for (const auto& item : entries) {
+    text += format_entry(item);
   }
-  return text.empty() ? "" : "\n" + title + ":\n" + text;
+  return text.empty() ? "" : fmt::format("\n{}:\n{}", title, text);
 }
 
-std::string indented(const std::string& lines) {
+std::string indent_lines(const std::string& lines) {
   std::string text = "  ";
   for (const char c : lines) {
     text += c;
@@ -58,18 +61,19 @@ std::string indented(const std::string& lines) {
 }
 
 // Returns the inherited notes, followed by the command's own.
-std::string notes_text(const CliCommand& command) {
+std::string format_extra_sections(const Command& command) {
   const bool inherits = command.parent() != nullptr && !command.spec().standalone;
-  std::string text = inherits ? notes_text(*command.parent()) : "";
-  for (const HelpNote& note : command.spec().notes) {
-    text += "\n" + wrapped(note.title + ": " + note.text, 0, line_width) + "\n";
+  std::string text = inherits ? format_extra_sections(*command.parent()) : "";
+  for (const HelpSection& section : command.spec().sections) {
+    text += fmt::format(
+        "\n{}\n", wrap_text(fmt::format("{}: {}", section.title, section.text), 0, line_width));
   }
   return text;
 }
 
 }  // namespace
 
-std::string usage_line(const CliCommand& command) {
+std::string usage_line(const Command& command) {
   std::string text = command.full_name();
   const std::string& operands = command.spec().operands;
   if (!command.listed_flags().empty() && operands.find("[flags]") == std::string::npos) {
@@ -78,26 +82,29 @@ std::string usage_line(const CliCommand& command) {
   return text + (operands.empty() ? "" : " " + operands);
 }
 
-std::string help_text(const CliCommand& command) {
+std::string help_text(const Command& command) {
   const CommandSpec& spec = command.spec();
   std::string text =
-      wrapped(command.full_name() + ": " + command.get_description(), 0, line_width) + "\n";
-  if (!spec.text.empty()) {
-    text += "\n" + wrapped(spec.text, 0, line_width) + "\n";
+      wrap_text(
+          fmt::format("{}: {}", command.full_name(), command.get_description()), 0, line_width) +
+      "\n";
+  if (!spec.description.empty()) {
+    text += fmt::format("\n{}\n", wrap_text(spec.description, 0, line_width));
   }
-  text += "\nUsage: " + usage_line(command) + "\n";
+  text += fmt::format("\nUsage: {}\n", usage_line(command));
   if (!spec.aliases.empty()) {
-    text += "Aliases: " + CLI::detail::join(spec.aliases, ", ") + "\n";
+    text += fmt::format("Aliases: {}\n", CLI::detail::join(spec.aliases, ", "));
   }
-  text += section("Commands", command.commands()) + section("Flags", command.listed_flags());
-  text += notes_text(command);
+  text += format_section("Commands", command.commands()) +
+          format_section("Flags", command.listed_flags());
+  text += format_extra_sections(command);
   if (!spec.examples.empty()) {
-    text += "\nExample:\n" + indented(spec.examples) + "\n";
+    text += "\nExample:\n" + indent_lines(spec.examples) + "\n";
   }
   return text;
 }
 
-std::string wrapped(std::string_view text, std::size_t indent, std::size_t width) {
+std::string wrap_text(std::string_view text, std::size_t indent, std::size_t width) {
   std::string result;
   std::size_t column = 0;
   while (!text.empty()) {
@@ -119,4 +126,4 @@ std::string wrapped(std::string_view text, std::size_t indent, std::size_t width
   return result;
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -3,22 +3,24 @@
 #include "cmd/cli/command.hpp"
 #include "core/ascii.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 // Commands and flags of etcd, etcdctl, Consul, rqlite, redis-cli and others.
-struct ForeignAlias {
+struct ThirdPartyAlias {
   std::string_view scope;          // The graftd command after which they are typed.
   std::string_view typed;          // Alternatives, separated by '|'. Flags have one dash.
-  std::string_view ours;           // The equivalent subcommand of `scope`, or the equivalent flag.
+  std::string_view equivalent;     // The equivalent subcommand of `scope`, or the equivalent flag.
   std::string_view explanation{};  // Shown if there is no equivalent.
 };
 
-constexpr ForeignAlias foreign_aliases[] = {
+constexpr ThirdPartyAlias third_party_aliases[] = {
     {"graftd", "server|agent|start|run", "node"},
     {"graftd", "ctl|cli", "client"},
     {"graftd", "certs|tls", "cert"},
@@ -158,25 +160,26 @@ constexpr ForeignAlias foreign_aliases[] = {
     {"graftd chaos", "-duration", "-for"},
 };
 
-std::vector<std::string> alternatives(const ForeignAlias& alias) {
+std::vector<std::string> alternatives(const ThirdPartyAlias& alias) {
   return CLI::detail::split(std::string(alias.typed), '|');
 }
 
 // Returns the hint for the longest alias with which `words` begin. Aliases of descendants count
 // too, so that `graftd kv get` finds `graftd client get`.
-std::string foreign_command_hint(const CliCommand& command, const std::vector<std::string>& words) {
-  const std::string line = lower(CLI::detail::join(words, " ")) + " ";
+std::string third_party_command_hint(const Command& command,
+                                     const std::vector<std::string>& words) {
+  const std::string line = to_lower(CLI::detail::join(words, " ")) + " ";
   const std::string scope = command.full_name();
   std::string hint;
   std::size_t longest = 0;
-  for (const ForeignAlias& alias : foreign_aliases) {
+  for (const ThirdPartyAlias& alias : third_party_aliases) {
     for (const std::string& typed : alternatives(alias)) {
       if (alias.scope.starts_with(scope) && !typed.starts_with('-') && typed.size() > longest &&
           line.starts_with(typed + " ")) {
         longest = typed.size();
-        hint = alias.ours.empty() ? std::string(alias.explanation)
-                                  : "did you mean `" + std::string(alias.scope) + " " +
-                                        std::string(alias.ours) + "`?";
+        hint = alias.equivalent.empty()
+                   ? std::string(alias.explanation)
+                   : fmt::format("did you mean `{} {}`?", alias.scope, alias.equivalent);
       }
     }
   }
@@ -185,29 +188,31 @@ std::string foreign_command_hint(const CliCommand& command, const std::vector<st
 
 // Returns the descendant whose name or alias is nearest to `word`, or null. Ties go to the
 // descendant that is closest to `command`.
-const CliCommand* similar_command(const CliCommand& command, const std::string& word) {
-  std::vector<const CliCommand*> descendants = command.commands();
+const Command* similar_command(const Command& command, const std::string& word) {
+  std::vector<const Command*> descendants = command.commands();
   std::vector<std::string> names;
   for (std::size_t i = 0; i < descendants.size(); ++i) {
-    const CliCommand& descendant = *descendants[i];
-    const std::vector<const CliCommand*> children = descendant.commands();
+    const Command& descendant = *descendants[i];
+    const std::vector<const Command*> children = descendant.commands();
     descendants.insert(descendants.end(), children.begin(), children.end());
     names.push_back(descendant.get_name());
     names.insert(names.end(), descendant.get_aliases().begin(), descendant.get_aliases().end());
   }
   const std::string name = nearest_name(word, names);
   const auto found = std::ranges::find_if(
-      descendants, [&](const CliCommand* one) { return one->check_name(name); });
+      descendants, [&](const Command* candidate) { return candidate->check_name(name); });
   return found == descendants.end() ? nullptr : *found;
 }
 
 // Returns "put, get and del".
-std::string command_names(const CliCommand& command, const std::string& conjunction) {
-  const std::vector<const CliCommand*> commands = command.commands();
+std::string command_names(const Command& command, const std::string& conjunction) {
+  const std::vector<const Command*> commands = command.commands();
   std::string names;
-  for (const CliCommand* one : commands) {
-    names += names.empty() ? "" : one == commands.back() ? " " + conjunction + " " : ", ";
-    names += one->get_name();
+  for (const Command* subcommand : commands) {
+    names += names.empty()                   ? ""
+             : subcommand == commands.back() ? fmt::format(" {} ", conjunction)
+                                             : ", ";
+    names += subcommand->get_name();
   }
   return names;
 }
@@ -223,8 +228,9 @@ std::size_t edit_distance(const std::string& from, const std::string& to) {
         cost[i][j] = i + j;
         continue;
       }
-      const std::size_t change = from[i - 1] == to[j - 1] ? 0 : 1;
-      cost[i][j] = std::min({cost[i - 1][j] + 1, cost[i][j - 1] + 1, cost[i - 1][j - 1] + change});
+      const std::size_t substitution_cost = from[i - 1] == to[j - 1] ? 0 : 1;
+      cost[i][j] = std::min(
+          {cost[i - 1][j] + 1, cost[i][j - 1] + 1, cost[i - 1][j - 1] + substitution_cost});
       if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1]) {
         cost[i][j] = std::min(cost[i][j], cost[i - 2][j - 2] + 1);
       }
@@ -247,34 +253,33 @@ std::string nearest_name(const std::string& word, const std::vector<std::string>
   return best;
 }
 
-std::string unknown_command_message(const CliCommand& command,
-                                    const std::vector<std::string>& words) {
-  const std::string error = "unknown command \"" + words.front() + "\"; ";
-  if (const std::string hint = foreign_command_hint(command, words); !hint.empty()) {
+std::string unknown_command_message(const Command& command, const std::vector<std::string>& words) {
+  const std::string error = fmt::format("unknown command \"{}\"; ", words.front());
+  if (const std::string hint = third_party_command_hint(command, words); !hint.empty()) {
     return error + hint;
   }
-  if (const CliCommand* similar = similar_command(command, lower(words.front()))) {
-    return error + "did you mean `" + similar->full_name() + "`?";
+  if (const Command* similar = similar_command(command, to_lower(words.front()))) {
+    return fmt::format("{}did you mean `{}`?", error, similar->full_name());
   }
-  return error + "the commands are " + command_names(command, "and");
+  return fmt::format("{}the commands are {}", error, command_names(command, "and"));
 }
 
-std::string missing_command_message(const CliCommand& command) {
+std::string missing_command_message(const Command& command) {
   return "missing command; use one of: " + command_names(command, "or");
 }
 
-std::string foreign_flag_hint(const CliCommand& command, const std::string& typed) {
+std::string third_party_flag_hint(const Command& command, const std::string& typed) {
   const std::string scope = command.program().full_name();
-  for (const ForeignAlias& alias : foreign_aliases) {
+  for (const ThirdPartyAlias& alias : third_party_aliases) {
     if (alias.scope == scope && std::ranges::count(alternatives(alias), typed) > 0) {
-      return alias.ours.empty() ? std::string(alias.explanation)
-                                : "did you mean " + std::string(alias.ours) + "?";
+      return alias.equivalent.empty() ? std::string(alias.explanation)
+                                      : fmt::format("did you mean {}?", alias.equivalent);
     }
   }
   return "";
 }
 
-std::string similar_flag(const CliCommand& command, const std::string& name) {
+std::string similar_flag(const Command& command, const std::string& name) {
   constexpr std::array<std::string_view, 6> dangerous = {
       "all", "allow-chaos", "chaos", "remove-unreachable-after", "force", "force-new-cluster"};
   std::vector<std::string> names;
@@ -287,48 +292,49 @@ std::string similar_flag(const CliCommand& command, const std::string& name) {
   return nearest == name || std::ranges::count(dangerous, nearest) == 0 ? nearest : "";
 }
 
-std::string unknown_flag_message(const CliCommand& command, const std::string& argument) {
+std::string unknown_flag_message(const Command& command, const std::string& argument) {
   const std::string typed = argument.substr(0, argument.find('='));
   const std::string name = typed.substr(std::min(typed.find_first_not_of('-'), typed.size()));
-  const std::string error = "unknown flag " + typed + "; ";
+  const std::string error = fmt::format("unknown flag {}; ", typed);
   if (command.parent() == nullptr) {
     return error + "flags follow the command, as in `graftd node -id node0 ~/node0`";
   }
-  if (const std::string hint = foreign_flag_hint(command, "-" + name); !hint.empty()) {
+  if (const std::string hint = third_party_flag_hint(command, "-" + name); !hint.empty()) {
     return error + hint;
   }
   const std::string similar = similar_flag(command, name);
   return error + (similar.empty() ? "if it is not a flag, write -- before it"
-                                  : "did you mean -" + similar + "?");
+                                  : fmt::format("did you mean -{}?", similar));
 }
 
-void reject_misspelled_variables(const CliCommand& command,
+void reject_misspelled_variables(const Command& command,
                                  const std::vector<std::string>& variables) {
-  const CliCommand& program = command.program();
-  const CliCommand& root = program.parent() == nullptr ? program : *program.parent();
+  const Command& program = command.program();
+  const Command& root = program.parent() == nullptr ? program : *program.parent();
   const std::vector<const CLI::Option*> flags = program.subtree_flags();
   // The common prefix must not count toward the length of a name, which limits the typos.
   std::vector<std::string> suffixes;
   for (const CLI::Option* flag : flags) {
     if (!flag->get_envname().empty()) {
-      suffixes.push_back(flag->get_envname().substr(variable_prefix.size()));
+      suffixes.push_back(flag->get_envname().substr(default_env_prefix.size()));
     }
   }
   for (const std::string& variable : variables) {
-    if (!variable.starts_with(variable_prefix) ||
+    if (!variable.starts_with(default_env_prefix) ||
         std::ranges::count(root.subtree_flags(), variable, &CLI::Option::get_envname) > 0) {
       continue;
     }
-    const std::string suffix = nearest_name(variable.substr(variable_prefix.size()), suffixes);
-    const std::string meant = std::string(variable_prefix) + suffix;
-    const auto is_given = [&](const CLI::Option* flag) {
-      return flag->get_envname() == meant && flag->count() > 0;
+    const std::string suffix = nearest_name(variable.substr(default_env_prefix.size()), suffixes);
+    const std::string suggestion = std::string(default_env_prefix) + suffix;
+    const auto is_set = [&](const CLI::Option* flag) {
+      return flag->get_envname() == suggestion && flag->count() > 0;
     };
-    if (!suffix.empty() && std::ranges::count(variables, meant) == 0 &&
-        std::ranges::none_of(flags, is_given)) {
-      throw BadUsage(variable + " is set but not recognized; did you mean " + meant + "?");
+    if (!suffix.empty() && std::ranges::count(variables, suggestion) == 0 &&
+        std::ranges::none_of(flags, is_set)) {
+      throw UsageError(
+          fmt::format("{} is set but not recognized; did you mean {}?", variable, suggestion));
     }
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -4,6 +4,7 @@
 #include "net/tls/certificates.hpp"
 
 #include <climits>
+#include <fmt/core.h>
 
 #include <array>
 #include <cerrno>
@@ -14,81 +15,81 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 // A standard stream that is a file. The kernel knows its name only until it is renamed.
-struct Stream {
-  int descriptor;
+struct StandardStream {
+  int fd;
   mode_t mode = 0;
   std::array<char, PATH_MAX> path{};  // empty: no file
 };
 
-std::array<Stream, 2> standard_streams = {
-    {{.descriptor = STDOUT_FILENO}, {.descriptor = STDERR_FILENO}}};
+std::array<StandardStream, 2> standard_streams = {{{.fd = STDOUT_FILENO}, {.fd = STDERR_FILENO}}};
 
-void remember(Stream& stream) {
+void record_path(StandardStream& stream) {
   struct stat open_file {};
 
   struct stat named_file {};
 
-  const std::string link = "/proc/self/fd/" + std::to_string(stream.descriptor);
+  const std::string link = fmt::format("/proc/self/fd/{}", stream.fd);
   const ssize_t size = readlink(link.c_str(), stream.path.data(), stream.path.size() - 1);
-  const bool known = size > 0 && fstat(stream.descriptor, &open_file) == 0 &&
-                     S_ISREG(open_file.st_mode) && stat(stream.path.data(), &named_file) == 0 &&
-                     named_file.st_ino == open_file.st_ino && named_file.st_dev == open_file.st_dev;
+  const bool is_named_file =
+      size > 0 && fstat(stream.fd, &open_file) == 0 && S_ISREG(open_file.st_mode) &&
+      stat(stream.path.data(), &named_file) == 0 && named_file.st_ino == open_file.st_ino &&
+      named_file.st_dev == open_file.st_dev;
   stream.mode = open_file.st_mode & 0777;
-  if (!known) {
+  if (!is_named_file) {
     stream.path.fill('\0');
   }
 }
 
 // Only what a signal handler may call.
-void say_kept(const Stream& stream) {
-  const auto say = [](const char* text) {
+void log_reopen_failure(const StandardStream& stream) {
+  const auto print = [](const char* text) {
     [[maybe_unused]] const ssize_t ignored = write(STDERR_FILENO, text, std::strlen(text));
   };
-  say("graftd: SIGHUP: cannot reopen ");
-  say(stream.path.data());
-  say("; still writing to the old file. Check that this user has write permission\n");
+  print("graftd: SIGHUP: cannot reopen ");
+  print(stream.path.data());
+  print("; still writing to the old file. Check that this user has write permission\n");
 }
 
-void open_anew(const Stream& stream) {
+void reopen_stream(const StandardStream& stream) {
   if (stream.path.front() == '\0') {
     return;
   }
-  const int file = open(stream.path.data(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, stream.mode);
-  if (file < 0) {
-    return say_kept(stream);
+  const int fd = open(stream.path.data(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, stream.mode);
+  if (fd < 0) {
+    return log_reopen_failure(stream);
   }
-  dup2(file, stream.descriptor);
-  close(file);
+  dup2(fd, stream.fd);
+  close(fd);
 }
 
-void on_hangup(int /*signal*/) {
-  const int error = errno;
-  for (const Stream& stream : standard_streams) {
-    open_anew(stream);
+void on_sighup(int /*signal*/) {
+  const int saved_errno = errno;
+  for (const StandardStream& stream : standard_streams) {
+    reopen_stream(stream);
   }
-  open_event_files_anew();
-  read_certificates_anew();
-  errno = error;
+  sinks::request_reopen();
+  tls::request_reload();
+  errno = saved_errno;
 }
 
 }  // namespace
 
-void outlive_hangups() {
-  for (Stream& stream : standard_streams) {
-    remember(stream);
+void install_sighup_handler() {
+  for (StandardStream& stream : standard_streams) {
+    record_path(stream);
   }
 
   struct sigaction action {};
 
-  action.sa_handler = on_hangup;
+  action.sa_handler = on_sighup;
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
   sigaction(SIGHUP, &action, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -3,19 +3,23 @@
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/system_info.hpp"
 
-namespace graftd {
+#include <fmt/core.h>
 
-std::string loopback_rule() {
+namespace graftd::cli {
+
+std::string loopback_only_hint() {
   return "without certificates graftd listens on loopback only, because any client could read and "
          "write all keys; add -certs DIR (see `graftd cert new`), or -insecure on a trusted "
          "network";
 }
 
 void require_loopback(std::string_view flag, const HostPort& address) {
-  if (!is_this_machine(address.host)) {
-    throw BadUsage(std::string(flag) + ": " + to_string(address) +
-                   " is not a loopback address, and " + loopback_rule());
+  if (!is_loopback_host(address.host)) {
+    throw UsageError(fmt::format("{}: {} is not a loopback address, and {}",
+                                 flag,
+                                 to_string(address),
+                                 loopback_only_hint()));
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -3,13 +3,14 @@
 #include "core/json_writer.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
 
-namespace graftd {
-std::string base64(const std::string& bytes) {
+namespace graftd::cli {
+std::string to_base64(const std::string& bytes) {
   constexpr std::string_view digits =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   std::string text;
@@ -28,7 +29,7 @@ std::string base64(const std::string& bytes) {
   return text;
 }
 
-std::string table(const std::vector<Row>& rows) {
+std::string format_table(const std::vector<Row>& rows) {
   std::vector<std::size_t> widths;
   for (const Row& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
@@ -39,8 +40,8 @@ std::string table(const std::vector<Row>& rows) {
   std::string text;
   for (const Row& row : rows) {
     for (std::size_t i = 0; i < row.size(); ++i) {
-      const bool last = i + 1 == row.size();
-      text += row[i] + (last ? "" : std::string(widths[i] - row[i].size() + 2, ' '));
+      const bool is_last = i + 1 == row.size();
+      text += row[i] + (is_last ? "" : std::string(widths[i] - row[i].size() + 2, ' '));
     }
     text.erase(text.find_last_not_of(' ') + 1);
     text += "\n";
@@ -48,22 +49,22 @@ std::string table(const std::vector<Row>& rows) {
   return text;
 }
 
-std::string table(const Streams& streams,
-                  const std::vector<Row>& rows,
-                  const std::vector<std::optional<Colour>>& colours) {
-  const std::string lines = table(rows);
+std::string format_table(const Streams& streams,
+                         const std::vector<Row>& rows,
+                         const std::vector<std::optional<Color>>& colors) {
+  const std::string lines = format_table(rows);
   std::string text;
   std::size_t begin = 0;
-  for (const std::optional<Colour>& colour : colours) {
+  for (const std::optional<Color>& color : colors) {
     const std::size_t end = lines.find('\n', begin);
     const std::string line = lines.substr(begin, end - begin);
-    text += (colour ? coloured(streams, *colour, line) : line) + "\n";
+    text += (color ? colorize(streams, *color, line) : line) + "\n";
     begin = end + 1;
   }
   return text;
 }
 
-std::string cell(const boost::json::value& object, std::string_view name) {
+std::string field_text(const boost::json::value& object, std::string_view name) {
   const boost::json::value* value =
       object.is_object() ? object.as_object().if_contains(name) : nullptr;
   if (value == nullptr || value->is_null()) {
@@ -78,16 +79,16 @@ std::string cell(const boost::json::value& object, std::string_view name) {
   return boost::json::serialize(*value);
 }
 
-std::string value_json(const std::string& key,
-                       const std::string& value,
-                       const std::string& revision) {
+std::string format_key_value_json(const std::string& key,
+                                  const std::string& value,
+                                  const std::string& revision) {
   std::string text = "{\"key\":";
   append_json_string(text, key);
   std::string quoted;
   if (append_json_string(quoted, value)) {
     text += ",\"value\":" + quoted;
   } else {
-    text += ",\"value_base64\":\"" + base64(value) + "\"";
+    text += fmt::format(",\"value_base64\":\"{}\"", to_base64(value));
   }
   if (!revision.empty()) {
     text += ",\"revision\":" + revision;
@@ -95,4 +96,4 @@ std::string value_json(const std::string& key,
   return text + "}\n";
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -1,12 +1,12 @@
 #include "cmd/cli/quoting.hpp"
 
-namespace graftd {
+namespace graftd::cli {
 
-std::string for_shell(const std::string& word, std::string_view plain_too) {
-  const std::string plain =
+std::string shell_quote(const std::string& word, std::string_view extra_safe_chars) {
+  const std::string safe_chars =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=+:,./@%" +
-      std::string(plain_too);
-  if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) {
+      std::string(extra_safe_chars);
+  if (!word.empty() && word.find_first_not_of(safe_chars) == std::string::npos) {
     return word;
   }
   std::string text = "'";
@@ -16,11 +16,11 @@ std::string for_shell(const std::string& word, std::string_view plain_too) {
   return text + "'";
 }
 
-std::string with_logins_hidden(std::string text) {
-  constexpr std::string_view mark = "://";
-  for (std::size_t begin = text.find(mark); begin != std::string::npos;
-       begin = text.find(mark, begin)) {
-    begin += mark.size();
+std::string redact_url_credentials(std::string text) {
+  constexpr std::string_view scheme_separator = "://";
+  for (std::size_t begin = text.find(scheme_separator); begin != std::string::npos;
+       begin = text.find(scheme_separator, begin)) {
+    begin += scheme_separator.size();
     const std::size_t at = text.rfind('@', text.find_first_of(" \n", begin));
     if (at != std::string::npos && at > begin) {
       text.replace(begin, at - begin, "***");
@@ -29,4 +29,4 @@ std::string with_logins_hidden(std::string text) {
   return text;
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -4,27 +4,27 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 constexpr const char* clear_line = "\r\x1b[K";
 
 // /dev/null and terminals are character devices; a service without input has one of them.
-bool brings_data(int descriptor) {
+bool is_pipe_or_file(int fd) {
   struct stat status {};
 
-  return fstat(descriptor, &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISREG(status.st_mode));
+  return fstat(fd, &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISREG(status.st_mode));
 }
 
-const char* code_of(Colour colour) {
-  switch (colour) {
-    case Colour::red:
+const char* ansi_code(Color color) {
+  switch (color) {
+    case Color::red:
       return "31";
-    case Colour::green:
+    case Color::green:
       return "32";
-    case Colour::yellow:
+    case Color::yellow:
       return "33";
-    case Colour::grey:
+    case Color::gray:
       return "90";
   }
   return "0";
@@ -37,31 +37,32 @@ Streams process_streams(const Environment& environment) {
   return {.in = std::cin,
           .out = std::cout,
           .err = std::cerr,
-          .in_brings_data = brings_data(STDIN_FILENO),
+          .in_is_redirected = is_pipe_or_file(STDIN_FILENO),
           .out_is_terminal = out_is_terminal,
           .err_is_terminal = isatty(STDERR_FILENO) == 1,
-          .colours = out_is_terminal && environment("NO_COLOR").value_or("").empty() &&
-                     environment("TERM").value_or("dumb") != "dumb"};
+          .use_color = out_is_terminal && environment("NO_COLOR").value_or("").empty() &&
+                       environment("TERM").value_or("dumb") != "dumb"};
 }
 
-std::string coloured(const Streams& streams, Colour colour, const std::string& text) {
-  return streams.colours ? "\x1b[" + std::string(code_of(colour)) + "m" + text + "\x1b[0m" : text;
+std::string colorize(const Streams& streams, Color color, const std::string& text) {
+  return streams.use_color ? "\x1b[" + std::string(ansi_code(color)) + "m" + text + "\x1b[0m"
+                           : text;
 }
 
 ProgressLine::ProgressLine(const Streams& streams)
     : err_(streams.err_is_terminal ? &streams.err : nullptr) {}
 
 ProgressLine::~ProgressLine() {
-  if (told_) {
+  if (is_visible_) {
     *err_ << clear_line << std::flush;
   }
 }
 
-void ProgressLine::tell(const std::string& text) {
+void ProgressLine::update(const std::string& text) {
   if (err_ != nullptr) {
     *err_ << clear_line << text << std::flush;
-    told_ = true;
+    is_visible_ = true;
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

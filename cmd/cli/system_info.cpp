@@ -20,17 +20,17 @@
 #include <unistd.h>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
 
 namespace asio = boost::asio;
 using asio::ip::udp;
 
 namespace {
 
-constexpr const char* crockford = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+constexpr const char* crockford_alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 // Programs that this one starts may close every number below their limit, one by one.
-constexpr rlim_t files_max = 65536;
+constexpr rlim_t open_files_max = 65536;
 
 struct InterfaceAddress {
   std::string text;
@@ -39,21 +39,21 @@ struct InterfaceAddress {
   bool link_local = false;  // of IPv6: leads nowhere without the name of an interface
 };
 
-std::optional<InterfaceAddress> describe(const ifaddrs& one) {
-  if (one.ifa_addr == nullptr || (one.ifa_flags & IFF_UP) == 0U) {
+std::optional<InterfaceAddress> to_interface_address(const ifaddrs& entry) {
+  if (entry.ifa_addr == nullptr || (entry.ifa_flags & IFF_UP) == 0U) {
     return std::nullopt;
   }
   InterfaceAddress address;
-  address.loopback = (one.ifa_flags & IFF_LOOPBACK) != 0U;
+  address.loopback = (entry.ifa_flags & IFF_LOOPBACK) != 0U;
   std::array<char, INET6_ADDRSTRLEN> text{};
-  if (one.ifa_addr->sa_family == AF_INET) {
+  if (entry.ifa_addr->sa_family == AF_INET) {
     sockaddr_in ipv4{};
-    std::memcpy(&ipv4, one.ifa_addr, sizeof(ipv4));
+    std::memcpy(&ipv4, entry.ifa_addr, sizeof(ipv4));
     inet_ntop(AF_INET, &ipv4.sin_addr, text.data(), text.size());
     address.ipv4 = true;
-  } else if (one.ifa_addr->sa_family == AF_INET6) {
+  } else if (entry.ifa_addr->sa_family == AF_INET6) {
     sockaddr_in6 ipv6{};
-    std::memcpy(&ipv6, one.ifa_addr, sizeof(ipv6));
+    std::memcpy(&ipv6, entry.ifa_addr, sizeof(ipv6));
     inet_ntop(AF_INET6, &ipv6.sin6_addr, text.data(), text.size());
     address.link_local = IN6_IS_ADDR_LINKLOCAL(&ipv6.sin6_addr);
   } else {
@@ -70,8 +70,8 @@ std::vector<InterfaceAddress> interface_addresses() {
   }
   const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> owner(first, &freeifaddrs);
   std::vector<InterfaceAddress> addresses;
-  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
-    if (const auto address = describe(*one)) {
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    if (const auto address = to_interface_address(*entry)) {
       addresses.push_back(*address);
     }
   }
@@ -109,10 +109,10 @@ std::int64_t resident_bytes() {
 Duration cpu_time() {
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
-  const auto us = [](const timeval& time) {
+  const auto to_duration = [](const timeval& time) {
     return std::chrono::seconds(time.tv_sec) + Duration(time.tv_usec);
   };
-  return us(usage.ru_utime) + us(usage.ru_stime);
+  return to_duration(usage.ru_utime) + to_duration(usage.ru_stime);
 }
 
 std::uint64_t random_number() {
@@ -120,26 +120,26 @@ std::uint64_t random_number() {
   return (static_cast<std::uint64_t>(device()) << 32) | device();
 }
 
-std::size_t raise_open_files() {
+std::size_t raise_open_file_limit() {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
-    return files_max;
+    return open_files_max;
   }
-  const rlim_t before = limit.rlim_cur;
-  limit.rlim_cur = std::max(before, std::min(limit.rlim_max, files_max));
-  return setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : before;
+  const rlim_t old_limit = limit.rlim_cur;
+  limit.rlim_cur = std::max(old_limit, std::min(limit.rlim_max, open_files_max));
+  return setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : old_limit;
 }
 
 ClusterId make_cluster_id() {
-  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
+  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
   auto milliseconds = static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count());
+      std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count());
   std::string text(26, '0');
   for (std::size_t i = 10; i-- > 0; milliseconds >>= 5) {
-    text[i] = crockford[milliseconds & 31];
+    text[i] = crockford_alphabet[milliseconds & 31];
   }
   for (std::size_t i = 10; i < text.size(); ++i) {
-    text[i] = crockford[random_number() & 31];
+    text[i] = crockford_alphabet[random_number() & 31];
   }
   return {text};
 }
@@ -155,14 +155,14 @@ std::vector<std::string> reachable_addresses() {
   return ipv4.empty() ? ipv6 : ipv4;
 }
 
-std::string every_address() {
-  const std::vector<std::string> own = reachable_addresses();
-  return own.empty() || own.front().find(':') == std::string::npos ? "0.0.0.0" : "::";
+std::string wildcard_address() {
+  const std::vector<std::string> addresses = reachable_addresses();
+  return addresses.empty() || addresses.front().find(':') == std::string::npos ? "0.0.0.0" : "::";
 }
 
 namespace {
 
-std::optional<udp::endpoint> look_up(asio::io_context& loop, const HostPort& address) {
+std::optional<udp::endpoint> resolve_ipv4(asio::io_context& loop, const HostPort& address) {
   boost::system::error_code ec;
   const auto found =
       udp::resolver(loop).resolve(udp::v4(), address.host, std::to_string(address.port), ec);
@@ -172,31 +172,31 @@ std::optional<udp::endpoint> look_up(asio::io_context& loop, const HostPort& add
 }  // namespace
 
 // Connecting UDP sends nothing, but chooses a route.
-std::optional<std::string> ipv4_address_towards(const HostPort& other) {
+std::optional<std::string> source_ipv4_address_for(const HostPort& destination) {
   asio::io_context loop;
-  const std::optional<udp::endpoint> there = look_up(loop, other);
-  if (!there) {
+  const std::optional<udp::endpoint> resolved = resolve_ipv4(loop, destination);
+  if (!resolved) {
     return std::nullopt;
   }
   udp::socket socket(loop);
   boost::system::error_code ec;
-  socket.connect(*there, ec);
+  socket.connect(*resolved, ec);
   const auto local = ec ? udp::endpoint() : socket.local_endpoint(ec);
   return ec || local.address().is_loopback() ? std::nullopt
                                              : std::optional(local.address().to_string());
 }
 
-bool leads_here(const HostPort& address) {
+bool resolves_to_local_address(const HostPort& address) {
   asio::io_context loop;
-  const std::optional<udp::endpoint> there = look_up(loop, address);
-  return there && is_local_address(there->address().to_string());
+  const std::optional<udp::endpoint> resolved = resolve_ipv4(loop, address);
+  return resolved && is_local_address(resolved->address().to_string());
 }
 
-bool is_this_machine(const std::string& host) {
-  in_addr four{};
-  if (inet_pton(AF_INET, host.c_str(), &four) == 1) {
-    constexpr std::uint32_t loopback = 127;
-    return ntohl(four.s_addr) >> 24U == loopback;
+bool is_loopback_host(const std::string& host) {
+  in_addr ipv4{};
+  if (inet_pton(AF_INET, host.c_str(), &ipv4) == 1) {
+    constexpr std::uint32_t loopback_first_octet = 127;
+    return ntohl(ipv4.s_addr) >> 24U == loopback_first_octet;
   }
   return host == "localhost" || host == "::1";
 }
@@ -206,29 +206,29 @@ bool is_local_address(const std::string& address) {
     in_addr parsed{};
     return inet_pton(AF_INET, address.c_str(), &parsed) == 1;
   }
-  for (const InterfaceAddress& own : interface_addresses()) {
-    if (own.text == address) {
+  for (const InterfaceAddress& local : interface_addresses()) {
+    if (local.text == address) {
       return true;
     }
   }
   return false;
 }
 
-int file_of(const std::string& text) {
-  const int file = ::memfd_create("value", MFD_CLOEXEC);
+int make_memfd(const std::string& text) {
+  const int fd = ::memfd_create("value", MFD_CLOEXEC);
   std::size_t written = 0;
-  while (file >= 0 && written < text.size()) {
-    const ssize_t size = ::write(file, text.data() + written, text.size() - written);
+  while (fd >= 0 && written < text.size()) {
+    const ssize_t size = ::write(fd, text.data() + written, text.size() - written);
     if (size < 0 && errno != EINTR) {
-      ::close(file);
+      ::close(fd);
       return -1;
     }
     written += size > 0 ? static_cast<std::size_t>(size) : 0;
   }
-  if (file >= 0) {
-    ::lseek(file, 0, SEEK_SET);
+  if (fd >= 0) {
+    ::lseek(fd, 0, SEEK_SET);
   }
-  return file;
+  return fd;
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
 
 // What the operating system says of this process and its machine; zeros and empty texts where it
 // says nothing.
@@ -22,11 +22,11 @@ Duration cpu_time();
 std::uint64_t random_number();
 
 // A file without a name that holds this, to be read from its beginning; -1 with errno.
-int file_of(const std::string& text);
+int make_memfd(const std::string& text);
 
 // Lets this process open more files than the 1024 that most systems begin with, as far as it may,
 // and returns how many it can.
-std::size_t raise_open_files();
+std::size_t raise_open_file_limit();
 
 // 48 bits of milliseconds and 80 of chance in Crockford's base 32 (github.com/ulid/spec).
 ClusterId make_cluster_id();
@@ -36,19 +36,19 @@ ClusterId make_cluster_id();
 std::vector<std::string> reachable_addresses();
 
 // The one of IPv4 from which this machine reaches `other`; nothing when none does.
-std::optional<std::string> ipv4_address_towards(const HostPort& other);
+std::optional<std::string> source_ipv4_address_for(const HostPort& destination);
 
 // Where a server listens that is to be reached at all addresses: 0.0.0.0, or [::] on a machine that
 // has only IPv6. It means nothing to others.
-std::string every_address();
+std::string wildcard_address();
 
 // Whether an address in digits belongs to an interface of this machine, loopback included.
 bool is_local_address(const std::string& address);
 
 // The same for names, which are looked up and may take a while.
-bool leads_here(const HostPort& address);
+bool resolves_to_local_address(const HostPort& address);
 
 // Whether only this machine reaches it: a loopback address or the name "localhost".
-bool is_this_machine(const std::string& host);
+bool is_loopback_host(const std::string& host);
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -6,33 +6,37 @@
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
 
+#include <fmt/core.h>
+
 #include <iostream>
 #include <utility>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-std::string plan_text(const BenchOptions& options) {
-  std::string text = std::to_string(options.connections) + " connections, ";
+std::string describe_workload(const bench::Options& options) {
+  std::string text = fmt::format("{} connections, ", options.connections);
   text += options.rate == 0 ? "one request in flight on each"
-                            : std::to_string(options.rate) + " requests per second";
-  text += "; " + std::to_string(options.value_bytes) + "-byte values, " +
-          std::to_string(options.keys) + " keys, " + std::to_string(options.reads_percent) +
-          " % reads\n";
+                            : fmt::format("{} requests per second", options.rate);
+  text += fmt::format("; {}-byte values, {} keys, {} % reads\n",
+                      options.value_bytes,
+                      options.keys,
+                      options.reads_percent);
   return text;
 }
 
 // What came in the second that has just passed.
-class Pace {
+class ProgressFormatter {
  public:
-  std::string text(const BenchResult& result, bool warming_up) {
-    const std::string second = std::to_string(++seconds_) + " s: ";
+  std::string next_line(const bench::Result& result, bool warming_up) {
+    const std::string prefix = fmt::format("{} s: ", ++seconds_);
     if (warming_up) {
-      return second + "warming up";
+      return prefix + "warming up";
     }
-    const std::uint64_t done = result.successes() - std::exchange(successes_, result.successes());
+    const std::uint64_t succeeded =
+        result.successes() - std::exchange(successes_, result.successes());
     const std::uint64_t failed = result.failures() - std::exchange(failures_, result.failures());
-    return second + std::to_string(done) + " succeeded, " + std::to_string(failed) + " failed";
+    return fmt::format("{}{} succeeded, {} failed", prefix, succeeded, failed);
   }
 
  private:
@@ -41,61 +45,64 @@ class Pace {
   std::uint64_t failures_ = 0;
 };
 
-void remove_keys(ClientRun& run, const BenchResult& result, const BenchWorld& world) {
-  constexpr Duration longest = std::chrono::seconds(30);
-  std::size_t left = 0;
+void clean_up_bench_keys(Context& context, const bench::Result& result, const bench::Env& env) {
+  constexpr Duration cleanup_timeout = std::chrono::seconds(30);
+  std::size_t remaining = 0;
   {
-    ProgressLine line(run.streams);
-    line.tell("deleting " + std::to_string(result.written.size()) + " keys; press Ctrl-C to skip");
-    left = remove_bench_keys(result.written, run.options.bench, world, longest);
+    cli::ProgressLine line(context.streams);
+    line.update(fmt::format("deleting {} keys; press Ctrl-C to skip", result.written_keys.size()));
+    remaining =
+        bench::delete_keys(result.written_keys, context.options.bench, env, cleanup_timeout);
   }
-  if (left > 0) {
-    run.streams.err << "graftd client: " << left << " keys named bench-NUMBER remain because they "
-                    << "could not be deleted within " << to_string(longest)
-                    << "; run bench again when the cluster is healthy, or delete them with del\n";
+  if (remaining > 0) {
+    context.streams.err
+        << "graftd client: " << remaining << " keys named bench-NUMBER remain because they "
+        << "could not be deleted within " << cli::format_duration(cleanup_timeout)
+        << "; run bench again when the cluster is healthy, or delete them with del\n";
   }
 }
 
-BenchResult run_with_progress(ClientRun& run, BenchWorld world) {
-  ProgressLine line(run.streams);
-  Pace pace;
-  world.progress = [&](const BenchResult& result, bool warming_up) {
-    line.tell(pace.text(result, warming_up));
+bench::Result run_with_progress(Context& context, bench::Env env) {
+  cli::ProgressLine line(context.streams);
+  ProgressFormatter formatter;
+  env.on_progress = [&](const bench::Result& result, bool warming_up) {
+    line.update(formatter.next_line(result, warming_up));
   };
-  return run_bench(run.options.bench, world);
+  return bench::run_benchmark(context.options.bench, env);
 }
 
 }  // namespace
 
-int load_cluster(ClientRun& run) {
-  if (!run.operands.empty()) {
-    throw BadUsage("bench takes flags only: bench -connections 64 -duration 30s");
+int run_bench(Context& context) {
+  if (!context.operands.empty()) {
+    throw cli::UsageError("bench takes flags only: bench -connections 64 -duration 30s");
   }
-  const BenchOptions& options = run.options.bench;
-  BenchWorld world{.targets = resolve_targets(run.caller.endpoints()),
-                   .timeout = run.options.timeout,
-                   .local = run.options.local,
-                   .session = "bench-" + std::to_string(random_number()),
-                   .events = &run.events,
-                   .progress = {}};
-  if (run.options.output == Output::text) {
-    run.streams.err << plan_text(options);
+  const bench::Options& options = context.options.bench;
+  bench::Env env{.targets = bench::resolve_targets(context.cluster.endpoints()),
+                 .timeout = context.options.timeout,
+                 .local = context.options.local,
+                 .session_prefix = fmt::format("bench-{}", cli::random_number()),
+                 .reporter = &context.reporter,
+                 .on_progress = {}};
+  if (context.options.output == OutputFormat::text) {
+    context.streams.err << describe_workload(options);
   }
-  const BenchResult result = run_with_progress(run, world);
+  const bench::Result result = run_with_progress(context, env);
   if (result.successes() + result.failures() == 0) {
-    run.streams.err << "graftd client: the benchmark ended before anything was measured"
-                    << (result.answered ? " (requests during -warm-up are not measured)\n"
-                                        : "; no endpoint responded\n");
+    context.streams.err << "graftd client: the benchmark ended before anything was measured"
+                        << (result.any_succeeded ? " (requests during -warm-up are not measured)\n"
+                                                 : "; no endpoint responded\n");
   }
-  run.streams.out << (run.options.output == Output::text ? bench_text(result) : bench_json(result));
-  run.streams.out.flush();
-  if (!options.keep && result.answered) {
-    remove_keys(run, result, world);
+  context.streams.out << (context.options.output == OutputFormat::text ? bench::to_text(result)
+                                                                       : bench::to_json(result));
+  context.streams.out.flush();
+  if (!options.keep_keys && result.any_succeeded) {
+    clean_up_bench_keys(context, result, env);
   }
   if (result.successes() == 0) {
-    return client_exit_unreachable;
+    return exit_unavailable;
   }
-  return result.failures() == 0 ? 0 : client_exit_negative;
+  return result.failures() == 0 ? 0 : exit_failure;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

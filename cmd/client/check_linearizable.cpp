@@ -16,6 +16,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>
@@ -29,124 +30,129 @@
 #include <thread>
 #include <vector>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-using viz::Linearizability;
-using viz::Operation;
-using viz::OperationKind;
-
-constexpr std::size_t clients = 16;
-constexpr std::size_t keys_at_once = 4;
+constexpr std::size_t check_client_count = 16;
+constexpr std::size_t active_key_count = 4;
 // Then another key takes its place: a search is short where few operations are at one.
-constexpr std::size_t operations_a_key = 200;
+constexpr std::size_t operations_per_key = 200;
 constexpr Duration request_timeout = std::chrono::seconds(2);
-constexpr Duration pause_unanswered = std::chrono::milliseconds(50);
+constexpr Duration check_retry_delay = std::chrono::milliseconds(50);
 
-struct Done {
-  Operation operation;
-  std::string where;  // who was asked
+struct HistoryEntry {
+  viz::check::Operation operation;
+  std::string endpoint;  // who was asked
 };
 
 // What all clients did, with one clock for all of them: the order of calls and returns.
-class Notes {
+class OperationHistory {
  public:
-  explicit Notes(std::string run) : run_(std::move(run)) {}
+  explicit OperationHistory(std::string key_prefix) : key_prefix_(std::move(key_prefix)) {}
 
-  std::size_t begin(std::string& key, Operation operation, const std::string& where) {
+  std::size_t record_invoke(std::string& key,
+                            viz::check::Operation operation,
+                            const std::string& endpoint) {
     const std::lock_guard lock(mutex_);
-    const std::size_t place = random_.below(keys_at_once);
-    std::size_t& current = current_[place];
-    if (current == 0 || keys_[current - 1].size() >= operations_a_key) {
+    const std::size_t slot = random_.below(active_key_count);
+    std::size_t& current = key_by_slot_[slot];
+    if (current == 0 || keys_[current - 1].size() >= operations_per_key) {
       keys_.emplace_back();
       current = keys_.size();
     }
-    key = run_ + "/" + std::to_string(current);
-    operation.called = ++time_;
-    keys_[current - 1].push_back({std::move(operation), where});
-    return (current - 1) * 2 * operations_a_key + keys_[current - 1].size() - 1;
+    key = fmt::format("{}/{}", key_prefix_, current);
+    operation.called = ++logical_time_;
+    keys_[current - 1].push_back({std::move(operation), endpoint});
+    return (current - 1) * 2 * operations_per_key + keys_[current - 1].size() - 1;
   }
 
   // With the outcome in it; nothing: it surely did nothing.
-  void end(std::size_t number, std::optional<Operation> operation, bool is_known) {
+  void record_return(std::size_t operation_id,
+                     std::optional<viz::check::Operation> operation,
+                     bool is_outcome_known) {
     const std::lock_guard lock(mutex_);
-    Done& done = keys_[number / (2 * operations_a_key)][number % (2 * operations_a_key)];
+    HistoryEntry& entry =
+        keys_[operation_id / (2 * operations_per_key)][operation_id % (2 * operations_per_key)];
     if (!operation) {
-      operation = Operation{};  // a read without an answer tells nothing
-      is_known = false;
+      operation = viz::check::Operation{};  // a read without an answer tells nothing
+      is_outcome_known = false;
     }
-    operation->called = done.operation.called;
-    operation->returned = is_known ? std::optional(++time_) : std::nullopt;
-    done.operation = std::move(*operation);
+    operation->called = entry.operation.called;
+    operation->returned = is_outcome_known ? std::optional(++logical_time_) : std::nullopt;
+    entry.operation = std::move(*operation);
   }
 
-  const std::deque<std::vector<Done>>& keys() const { return keys_; }
+  const std::deque<std::vector<HistoryEntry>>& keys() const { return keys_; }
 
  private:
-  std::string run_;
+  std::string key_prefix_;
   std::mutex mutex_;
-  Random random_{random_number()};
-  std::size_t current_[keys_at_once] = {};
-  std::deque<std::vector<Done>> keys_;
-  std::uint64_t time_ = 0;
+  Random random_{cli::random_number()};
+  std::size_t key_by_slot_[active_key_count] = {};
+  std::deque<std::vector<HistoryEntry>> keys_;
+  std::uint64_t logical_time_ = 0;
 };
 
-std::string quoted(const std::optional<std::string>& value) {
-  return value ? "\"" + *value + "\"" : "nothing";
+std::string quote_value(const std::optional<std::string>& value) {
+  return value ? fmt::format("\"{}\"", *value) : "nothing";
 }
 
-class Prober {
+class CheckClient {
  public:
-  Prober(const ClientRun& run, Notes& notes, std::size_t number)
-      : notes_(notes),
-        is_local_(run.options.local),
-        number_(number),
-        endpoints_(run.caller.endpoints()),
-        random_(random_number() + number) {}
+  CheckClient(const Context& context, OperationHistory& history, std::size_t client_id)
+      : history_(history),
+        is_local_(context.options.local),
+        client_id_(client_id),
+        endpoints_(context.cluster.endpoints()),
+        random_(cli::random_number() + client_id) {}
 
-  void work(const std::atomic<bool>& is_over) {
-    while (!is_over) {
+  void run(const std::atomic<bool>& should_stop) {
+    while (!should_stop) {
       const HostPort& endpoint = endpoints_[random_.below(endpoints_.size())];
       if (!connection_ || connection_->endpoint() != endpoint) {
-        connection_ = connection_to_node(endpoint, request_timeout);
+        connection_ = cli::make_node_client(endpoint, request_timeout);
       }
-      if (!act()) {
-        std::this_thread::sleep_for(pause_unanswered);
+      if (!perform_operation()) {
+        std::this_thread::sleep_for(check_retry_delay);
       }
     }
   }
 
  private:
   // False: nobody answered.
-  bool act() {
+  bool perform_operation() {
     const std::uint64_t choice = random_.below(10);
-    Operation operation;
-    operation.kind = choice < 5   ? OperationKind::read
-                     : choice < 8 ? OperationKind::write
-                                  : OperationKind::compare_and_set;
-    if (operation.kind != OperationKind::read) {
-      operation.value = std::to_string(number_) + "." + std::to_string(++written_);
+    viz::check::Operation operation;
+    operation.kind = choice < 5   ? viz::check::OperationKind::read
+                     : choice < 8 ? viz::check::OperationKind::write
+                                  : viz::check::OperationKind::compare_and_set;
+    if (operation.kind != viz::check::OperationKind::read) {
+      operation.value = fmt::format("{}.{}", client_id_, ++write_count_);
       operation.expected = last_seen_;
     }
     std::string key;
-    const std::size_t number = notes_.begin(key, operation, to_string(connection_->endpoint()));
-    const HttpResult result = connection_->call(request_of(operation, key), request_timeout);
-    return note(number, std::move(operation), result);
+    const std::size_t operation_id =
+        history_.record_invoke(key, operation, to_string(connection_->endpoint()));
+    const cli::HttpResult result =
+        connection_->call(build_request(operation, key), request_timeout);
+    return record_result(operation_id, std::move(operation), result);
   }
 
-  HttpRequest request_of(const Operation& operation, const std::string& key) const {
-    HttpRequest request;
-    request.method = operation.kind == OperationKind::read    ? "GET"
-                     : operation.kind == OperationKind::write ? "PUT"
-                                                              : "POST";
-    request.target = "/v1/kv/" + percent_encode(key) + "?timeout=1s";
-    if (operation.kind == OperationKind::read) {
+  http::Request build_request(const viz::check::Operation& operation,
+                              const std::string& key) const {
+    http::Request request;
+    request.method = operation.kind == viz::check::OperationKind::read    ? "GET"
+                     : operation.kind == viz::check::OperationKind::write ? "PUT"
+                                                                          : "POST";
+    request.target = fmt::format("/v1/kv/{}?timeout=1s", http::percent_encode(key));
+    if (operation.kind == viz::check::OperationKind::read) {
       request.target += is_local_ ? "&level=local" : "";
-    } else if (operation.kind == OperationKind::write) {
+    } else if (operation.kind == viz::check::OperationKind::write) {
       request.body = *operation.value;
     } else {
-      const std::string condition = operation.expected ? "\"value\":\"" + *operation.expected + "\""
-                                                       : std::string("\"version\":0");
+      const std::string condition = operation.expected
+                                        ? fmt::format("\"value\":\"{}\"", *operation.expected)
+                                        : std::string("\"version\":0");
       request.target = "/v1/txn?timeout=1s";
       request.body = "{\"if\":[{\"key\":\"" + key + "\"," + condition + "}],\"then\":[{\"put\":\"" +
                      key + "\",\"value\":\"" + *operation.value + "\"}]}";
@@ -154,132 +160,148 @@ class Prober {
     return request;
   }
 
-  bool note(std::size_t number, Operation operation, const HttpResult& result) {
-    const bool is_answer = result.has_value() && is_of_node(*result);
-    const unsigned status = is_answer ? result->status : 0;
-    const bool is_done = status / 100 == 2;
-    if (operation.kind == OperationKind::read) {
-      const bool is_told = is_done || status == status_not_found;
-      operation.value = is_done ? std::optional(result->body) : std::nullopt;
-      last_seen_ = is_told ? operation.value : last_seen_;
-      notes_.end(number, is_told ? std::optional(operation) : std::nullopt, true);
-      return is_told;
+  bool record_result(std::size_t operation_id,
+                     viz::check::Operation operation,
+                     const cli::HttpResult& result) {
+    const bool is_node_response = result.has_value() && http::is_from_node(*result);
+    const unsigned status = is_node_response ? result->status : 0;
+    const bool is_ok = status / 100 == 2;
+    if (operation.kind == viz::check::OperationKind::read) {
+      const bool has_read_result = is_ok || status == status_not_found;
+      operation.value = is_ok ? std::optional(result->body) : std::nullopt;
+      last_seen_ = has_read_result ? operation.value : last_seen_;
+      history_.record_return(
+          operation_id, has_read_result ? std::optional(operation) : std::nullopt, true);
+      return has_read_result;
     }
-    operation.succeeded = operation.kind == OperationKind::write ||
-                          (is_done && result->body.starts_with("{\"succeeded\":true"));
-    const bool is_sure = is_answer ? surely_without_effect(status, true) && !is_done
+    operation.succeeded = operation.kind == viz::check::OperationKind::write ||
+                          (is_ok && result->body.starts_with("{\"succeeded\":true"));
+    const bool had_no_effect = is_node_response
+                                   ? cli::is_definite_failure(status, true) && !is_ok
                                    : !result.has_value() && !result.error().maybe_handled;
-    notes_.end(number, is_sure ? std::nullopt : std::optional(operation), is_done);
-    return is_done;
+    history_.record_return(
+        operation_id, had_no_effect ? std::nullopt : std::optional(operation), is_ok);
+    return is_ok;
   }
 
-  Notes& notes_;
+  OperationHistory& history_;
   bool is_local_;
-  std::size_t number_;
+  std::size_t client_id_;
   std::vector<HostPort> endpoints_;
   Random random_;
-  std::optional<HttpConnection> connection_;
+  std::optional<http::Client> connection_;
   std::optional<std::string> last_seen_;
-  std::uint64_t written_ = 0;
+  std::uint64_t write_count_ = 0;
 };
 
 // As if everybody had stopped looking then.
-std::vector<Operation> up_to(const std::vector<Done>& all, std::uint64_t time) {
-  std::vector<Operation> some;
-  for (const Done& done : all) {
-    if (done.operation.called <= time) {
-      some.push_back(done.operation);
-      if (some.back().returned > time) {
-        some.back().returned.reset();
+std::vector<viz::check::Operation> history_prefix(const std::vector<HistoryEntry>& entries,
+                                                  std::uint64_t time) {
+  std::vector<viz::check::Operation> operations;
+  for (const HistoryEntry& entry : entries) {
+    if (entry.operation.called <= time) {
+      operations.push_back(entry.operation);
+      if (operations.back().returned > time) {
+        operations.back().returned.reset();
       }
     }
   }
-  return some;
+  return operations;
 }
 
-std::string sentence_of(const Operation& operation) {
+std::string describe_operation(const viz::check::Operation& operation) {
   switch (operation.kind) {
-    case OperationKind::read:
-      return "read " + quoted(operation.value);
-    case OperationKind::write:
-      return "wrote " + quoted(operation.value);
+    case viz::check::OperationKind::read:
+      return "read " + quote_value(operation.value);
+    case viz::check::OperationKind::write:
+      return "wrote " + quote_value(operation.value);
     default:
-      return (operation.succeeded ? "changed " : "did not change ") + quoted(operation.expected) +
-             " to " + quoted(operation.value);
+      return fmt::format("{}{} to {}",
+                         operation.succeeded ? "changed " : "did not change ",
+                         quote_value(operation.expected),
+                         quote_value(operation.value));
   }
 }
 
-struct Line {
-  const Done* done = nullptr;
-  bool is_wrong = false;
+struct ViolationLine {
+  const HistoryEntry* entry = nullptr;
+  bool is_violation = false;
 };
 
 // The answer that first made no sense, and what was done and seen before it.
-std::vector<Line> lines_before_violation(std::vector<Done>& all) {
-  constexpr std::size_t told = 12;
-  std::erase_if(all, [](const Done& done) { return !done.operation.returned; });
-  std::ranges::sort(all, {}, [](const Done& done) { return *done.operation.returned; });
-  const auto wrong = std::ranges::find_if(all, [&](const Done& done) {
-    return viz::check_linearizability(up_to(all, *done.operation.returned)) == Linearizability::no;
+std::vector<ViolationLine> lines_before_violation(std::vector<HistoryEntry>& entries) {
+  constexpr std::size_t lines_max = 12;
+  std::erase_if(entries, [](const HistoryEntry& entry) { return !entry.operation.returned; });
+  std::ranges::sort(
+      entries, {}, [](const HistoryEntry& entry) { return *entry.operation.returned; });
+  const auto violation = std::ranges::find_if(entries, [&](const HistoryEntry& entry) {
+    return viz::check::check_linearizability(history_prefix(entries, *entry.operation.returned)) ==
+           viz::check::Linearizability::no;
   });
-  const auto end = wrong == all.end() ? wrong : std::next(wrong);
-  const auto count = std::min<std::ptrdiff_t>(end - all.begin(), told);
-  std::vector<Line> lines;
-  for (auto done = end - count; done != end; ++done) {
-    lines.push_back({.done = &*done, .is_wrong = done == wrong});
+  const auto end = violation == entries.end() ? violation : std::next(violation);
+  const auto count = std::min<std::ptrdiff_t>(end - entries.begin(), lines_max);
+  std::vector<ViolationLine> lines;
+  for (auto entry = end - count; entry != end; ++entry) {
+    lines.push_back({.entry = &*entry, .is_violation = entry == violation});
   }
   return lines;
 }
 
-void tell_violation(std::ostream& out, std::vector<Done> all) {
-  for (const auto& [done, is_wrong] : lines_before_violation(all)) {
-    out << (is_wrong ? "> " : "  ") << done->operation.called << " to " << *done->operation.returned
-        << ", at " << done->where << ": " << sentence_of(done->operation) << "\n";
+void print_violation(std::ostream& out, std::vector<HistoryEntry> entries) {
+  for (const auto& [entry, is_violation] : lines_before_violation(entries)) {
+    out << (is_violation ? "> " : "  ") << entry->operation.called << " to "
+        << *entry->operation.returned << ", at " << entry->endpoint << ": "
+        << describe_operation(entry->operation) << "\n";
   }
 }
 
-std::string violation_json(std::vector<Done> all) {
+std::string format_violation_json(std::vector<HistoryEntry> entries) {
   std::string json;
-  for (const auto& [done, is_wrong] : lines_before_violation(all)) {
+  for (const auto& [entry, is_violation] : lines_before_violation(entries)) {
     json += (json.empty() ? "" : ",") + std::string("{\"called\":") +
-            std::to_string(done->operation.called) +
-            ",\"returned\":" + std::to_string(*done->operation.returned) + ",\"at\":\"" +
-            done->where + "\",\"text\":";
-    append_json_string(json, sentence_of(done->operation));
-    json += is_wrong ? ",\"wrong\":true}" : "}";
+            std::to_string(entry->operation.called) +
+            ",\"returned\":" + std::to_string(*entry->operation.returned) + ",\"at\":\"" +
+            entry->endpoint + "\",\"text\":";
+    append_json_string(json, describe_operation(entry->operation));
+    json += is_violation ? ",\"wrong\":true}" : "}";
   }
-  return "[" + json + "]";
+  return fmt::format("[{}]", json);
 }
 
 // Why it does not hold, or cannot be told; the exit code.
-int tell_failure(const ClientRun& run, Linearizability verdict, const std::vector<Done>& key) {
-  const bool is_no = verdict == Linearizability::no;
-  if (run.options.output == Output::json) {
-    run.streams.out << "{\"linearizable\":" << (is_no ? "false" : "null")
-                    << ",\"answers\":" << violation_json(key) << "}\n";
+int report_check_failure(const Context& context,
+                         viz::check::Linearizability verdict,
+                         const std::vector<HistoryEntry>& key_history) {
+  const bool is_violated = verdict == viz::check::Linearizability::no;
+  if (context.options.output == OutputFormat::json) {
+    context.streams.out << "{\"linearizable\":" << (is_violated ? "false" : "null")
+                        << ",\"answers\":" << format_violation_json(key_history) << "}\n";
   } else {
-    run.streams.out
-        << (is_no ? "not linearizable: no order of operations explains the responses for one key\n"
-                  : "undecided: too many responses were lost\n");
-    tell_violation(run.streams.out, key);
+    context.streams.out
+        << (is_violated
+                ? "not linearizable: no order of operations explains the responses for one key\n"
+                : "undecided: too many responses were lost\n");
+    print_violation(context.streams.out, key_history);
   }
-  return client_exit_negative;
+  return exit_failure;
 }
 
-std::size_t answers_in(const Notes& notes) {
-  std::size_t answers = 0;
-  for (const std::vector<Done>& key : notes.keys()) {
-    answers += static_cast<std::size_t>(std::ranges::count_if(
-        key, [](const Done& done) { return done.operation.returned.has_value(); }));
+std::size_t count_responses(const OperationHistory& history) {
+  std::size_t responses = 0;
+  for (const std::vector<HistoryEntry>& key_history : history.keys()) {
+    responses +=
+        static_cast<std::size_t>(std::ranges::count_if(key_history, [](const HistoryEntry& entry) {
+          return entry.operation.returned.has_value();
+        }));
   }
-  return answers;
+  return responses;
 }
 
 // Ctrl-C ends it earlier: what was seen by then is judged, and its keys are deleted all the same.
-void wait_unless_interrupted(Duration longest) {
+void wait_unless_interrupted(Duration duration) {
   boost::asio::io_context loop(1);
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
-  boost::asio::steady_timer timer(loop, longest);
+  boost::asio::steady_timer timer(loop, duration);
   signals.async_wait([&](const boost::system::error_code&, int) { loop.stop(); });
   timer.async_wait([&](const boost::system::error_code&) { loop.stop(); });
   loop.run();
@@ -287,55 +309,60 @@ void wait_unless_interrupted(Duration longest) {
 
 }  // namespace
 
-int check_consistency(ClientRun& run) {
-  if (run.operands.size() == 1 && run.operands.front() == "etcd") {
-    return check_etcd_api(run);
+int run_check(Context& context) {
+  if (context.operands.size() == 1 && context.operands.front() == "etcd") {
+    return run_check_etcd(context);
   }
-  if (run.operands.size() != 1 || run.operands.front() != "linearizable") {
-    throw BadUsage("name the check to run: check linearizable, or check etcd");
+  if (context.operands.size() != 1 || context.operands.front() != "linearizable") {
+    throw cli::UsageError("name the check to run: check linearizable, or check etcd");
   }
-  if (run.options.compact) {
-    throw BadUsage("-compact applies only to check etcd");
+  if (context.options.compact) {
+    throw cli::UsageError("-compact applies only to check etcd");
   }
-  const std::string name = "check-" + std::to_string(random_number());
-  Notes notes(name);
-  std::atomic<bool> is_over = false;
+  const std::string key_prefix = fmt::format("check-{}", cli::random_number());
+  OperationHistory history(key_prefix);
+  std::atomic<bool> should_stop = false;
   std::vector<std::thread> threads;
-  std::deque<Prober> all;
-  for (std::size_t i = 0; i < clients; ++i) {
-    Prober& client = all.emplace_back(run, notes, i);
-    threads.emplace_back([&client, &is_over] { client.work(is_over); });
+  std::deque<CheckClient> clients;
+  for (std::size_t i = 0; i < check_client_count; ++i) {
+    CheckClient& client = clients.emplace_back(context, history, i);
+    threads.emplace_back([&client, &should_stop] { client.run(should_stop); });
   }
   {
-    ProgressLine line(run.streams);
-    line.tell(std::to_string(clients) + " clients are reading and writing for " +
-              to_string(run.options.bench.length) + "; press Ctrl-C to stop early");
-    wait_unless_interrupted(run.options.bench.length);
+    cli::ProgressLine line(context.streams);
+    line.update(fmt::format("{} clients are reading and writing for {}; press Ctrl-C to stop early",
+                            check_client_count,
+                            cli::format_duration(context.options.bench.duration)));
+    wait_unless_interrupted(context.options.bench.duration);
   }
-  is_over = true;
+  should_stop = true;
   for (std::thread& thread : threads) {
     thread.join();
   }
-  const std::size_t answered = answers_in(notes);
-  if (answered == 0) {
-    run.streams.err << "graftd client: no endpoint responded, so nothing was checked\n";
-    return client_exit_unreachable;
+  const std::size_t response_count = count_responses(history);
+  if (response_count == 0) {
+    context.streams.err << "graftd client: no endpoint responded, so nothing was checked\n";
+    return exit_unavailable;
   }
-  run.caller.ask("DELETE", "/v1/kv", "prefix=" + name + "/", "", Effect::write);
-  for (const std::vector<Done>& key : notes.keys()) {
-    const Linearizability verdict = viz::check_linearizability(up_to(key, ~std::uint64_t{0}));
-    if (verdict != Linearizability::yes) {
-      return tell_failure(run, verdict, key);
+  context.cluster.call(
+      "DELETE", "/v1/kv", fmt::format("prefix={}/", key_prefix), "", cli::RequestKind::write);
+  for (const std::vector<HistoryEntry>& key_history : history.keys()) {
+    const viz::check::Linearizability verdict =
+        viz::check::check_linearizability(history_prefix(key_history, ~std::uint64_t{0}));
+    if (verdict != viz::check::Linearizability::yes) {
+      return report_check_failure(context, verdict, key_history);
     }
   }
-  if (run.options.output == Output::json) {
-    run.streams.out << "{\"linearizable\":true,\"answered\":" << answered
-                    << ",\"clients\":" << clients << ",\"keys\":" << notes.keys().size() << "}\n";
+  if (context.options.output == OutputFormat::json) {
+    context.streams.out << "{\"linearizable\":true,\"answered\":" << response_count
+                        << ",\"clients\":" << check_client_count
+                        << ",\"keys\":" << history.keys().size() << "}\n";
   } else {
-    run.streams.out << "linearizable: " << answered << " responses to " << clients << " clients on "
-                    << notes.keys().size() << " keys\n";
+    context.streams.out << "linearizable: " << response_count << " responses to "
+                        << check_client_count << " clients on " << history.keys().size()
+                        << " keys\n";
   }
   return 0;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -7,94 +7,103 @@
 #include "cmd/subcommands.hpp"
 #include "net/url_userinfo.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <sstream>
 #include <thread>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 // When all is done: so long for telling it.
-constexpr Duration vizor_timeout = std::chrono::seconds(2);
+constexpr Duration vizor_flush_timeout = std::chrono::seconds(2);
 
-int run_verb(const ClientVerb& verb, ClientRun& run) {
-  const int exit_code = verb.run(run);
-  if (exit_code == client_exit_unreachable && !run.options.endpoints_told &&
-      !run.caller.has_heard()) {
-    run.streams.err << "No endpoint was specified, so the default " +
-                           to_string(run.caller.endpoints().front()) +
-                           " was used; set -endpoints HOST:PORT or GRAFTD_ENDPOINTS\n";
+int run_subcommand(const Subcommand& subcommand, Context& context) {
+  const int exit_code = subcommand.run(context);
+  if (exit_code == exit_unavailable && !context.options.has_explicit_endpoints &&
+      !context.cluster.has_node_responded()) {
+    context.streams.err << fmt::format(
+        "No endpoint was specified, so the default {} was used; set -endpoints HOST:PORT or "
+        "GRAFTD_ENDPOINTS\n",
+        to_string(context.cluster.endpoints().front()));
   }
   return exit_code;
 }
 
 // On a terminal an answer takes the place of the one before, in one go, so that nothing flickers.
-void show_in_place(const ClientVerb& verb, const ClientRun& run) {
+void run_and_redraw(const Subcommand& subcommand, const Context& context) {
   constexpr const char* clear_screen = "\x1b[H\x1b[2J";
-  std::ostringstream said;
-  ClientRun once{
-      .options = run.options,
-      .operands = run.operands,
-      .caller = run.caller,
-      .events = run.events,
-      .streams = {.in = run.streams.in, .out = said, .err = said, .colours = run.streams.colours}};
-  run_verb(verb, once);
-  run.streams.out << clear_screen << said.str() << std::flush;
+  std::ostringstream output;
+  Context buffered{.options = context.options,
+                   .operands = context.operands,
+                   .cluster = context.cluster,
+                   .reporter = context.reporter,
+                   .streams = {.in = context.streams.in,
+                               .out = output,
+                               .err = output,
+                               .use_color = context.streams.use_color}};
+  run_subcommand(subcommand, buffered);
+  context.streams.out << clear_screen << output.str() << std::flush;
 }
 
 // Until somebody ends it.
-[[noreturn]] void repeat(const ClientVerb& verb, ClientRun& run) {
-  const bool only_reads = run.operands.empty() || verb.spec.commands.empty();
-  if (!verb.only_reads || !only_reads) {
-    throw BadUsage("-w applies only to read-only commands: get, status, members or leader");
+[[noreturn]] void run_repeatedly(const Subcommand& subcommand, Context& context) {
+  const bool is_read_form = context.operands.empty() || subcommand.spec.commands.empty();
+  if (!subcommand.is_read_only || !is_read_form) {
+    throw cli::UsageError("-w applies only to read-only commands: get, status, members or leader");
   }
   for (;;) {
-    const auto next = std::chrono::steady_clock::now() + *run.options.watch;
-    if (run.streams.out_is_terminal) {
-      show_in_place(verb, run);
+    const auto next = std::chrono::steady_clock::now() + *context.options.repeat_interval;
+    if (context.streams.out_is_terminal) {
+      run_and_redraw(subcommand, context);
     } else {
-      run_verb(verb, run);
-      run.streams.out << std::flush;
+      run_subcommand(subcommand, context);
+      context.streams.out << std::flush;
     }
     std::this_thread::sleep_until(next);
   }
 }
 
-int run_with_options(const ClientOptions& options, const Invocation& call) {
-  const ClientVerb& verb = *std::ranges::find(
-      client_verbs(), options.words.front(), [](const ClientVerb& one) { return one.spec.name; });
-  const Streams& streams = call.streams;
-  use_credentials_of(options, call.environment);
-  ClientEvents events =
-      options.vizor_url.empty() ? ClientEvents() : ClientEvents(options.vizor_url);
-  Caller caller(options.endpoints, options.timeout, real_client_world(), random_session());
-  ClientRun run{.options = options,
-                .operands = {options.words.begin() + 1, options.words.end()},
-                .caller = caller,
-                .events = events,
-                .streams = streams};
-  if (options.watch) {
-    repeat(verb, run);
+int run_with_options(const Options& options, const cli::Invocation& invocation) {
+  const Subcommand& subcommand =
+      *std::ranges::find(subcommands(), options.arguments.front(), [](const Subcommand& candidate) {
+        return candidate.spec.name;
+      });
+  const cli::Streams& streams = invocation.streams;
+  configure_credentials(options, invocation.environment);
+  cli::OperationReporter reporter = options.vizor_url.empty()
+                                        ? cli::OperationReporter()
+                                        : cli::OperationReporter(options.vizor_url);
+  cli::ClusterClient cluster(
+      options.endpoints, options.timeout, cli::default_client_env(), cli::random_session_id());
+  Context context{.options = options,
+                  .operands = {options.arguments.begin() + 1, options.arguments.end()},
+                  .cluster = cluster,
+                  .reporter = reporter,
+                  .streams = streams};
+  if (options.repeat_interval) {
+    run_repeatedly(subcommand, context);
   }
-  const int exit_code = run_verb(verb, run);
-  if (const std::uint64_t lost = events.finish(vizor_timeout); lost > 0) {
+  const int exit_code = run_subcommand(subcommand, context);
+  if (const std::uint64_t lost = reporter.finish(vizor_flush_timeout); lost > 0) {
     streams.err << "graftd client: " << lost << " events did not reach vizor at "
-                << without_login(options.vizor_url) << "; it cannot check these operations\n";
+                << net::strip_userinfo(options.vizor_url) << "; it cannot check these operations\n";
   }
   return exit_code;
 }
 
 }  // namespace
 
-void add_client_command(CliCommand& graftd) { declare_client(graftd, run_with_options); }
+void add_client_command(cli::Command& graftd) { declare_command(graftd, run_with_options); }
 
 int run_client(std::vector<std::string> arguments,
-               const Environment& environment,
-               const Streams& streams) {
+               const cli::Environment& environment,
+               const cli::Streams& streams) {
   arguments.insert(arguments.begin(), "client");
-  return run_command(add_client_command, arguments, environment, streams);
+  return cli::run_command(add_client_command, arguments, environment, streams);
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

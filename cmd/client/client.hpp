@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::client {
 
 // Runs `graftd client ARGUMENTS...` in this process and returns the exit code. Throws BadUsage.
 int run_client(std::vector<std::string> arguments,
-               const Environment& environment,
-               const Streams& streams);
+               const cli::Environment& environment,
+               const cli::Streams& streams);
 
-}  // namespace graftd
+}  // namespace graftd::client

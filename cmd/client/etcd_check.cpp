@@ -8,15 +8,16 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <fmt/core.h>
 
 #include <csignal>
 #include <ostream>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-modelcheck::Report run_until_interrupted(const ClientRun& run) {
-  const HttpCredentials credentials = own_credentials();
+modelcheck::Report run_until_interrupted(const Context& context) {
+  const http::Credentials credentials = cli::process_credentials();
   boost::asio::io_context loop(1);
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
   bool is_interrupted = false;
@@ -24,16 +25,16 @@ modelcheck::Report run_until_interrupted(const ClientRun& run) {
     is_interrupted = true;
     signals.clear();  // a second Ctrl-C ends the process
   });
-  ProgressLine line(run.streams);
-  line.tell("checking the etcd API for " + to_string(run.options.bench.length) +
-            "; press Ctrl-C to stop early");
-  return modelcheck::run_model_check({.endpoints = run.options.endpoints,
+  cli::ProgressLine line(context.streams);
+  line.update(fmt::format("checking the etcd API for {}; press Ctrl-C to stop early",
+                          cli::format_duration(context.options.bench.duration)));
+  return modelcheck::run_model_check({.endpoints = context.options.endpoints,
                                       .certificates = credentials.certificates,
                                       .token = credentials.token,
-                                      .duration = run.options.bench.length,
-                                      .timeout = run.options.timeout,
-                                      .compact = run.options.compact,
-                                      .seed = random_number()},
+                                      .duration = context.options.bench.duration,
+                                      .timeout = context.options.timeout,
+                                      .compact = context.options.compact,
+                                      .seed = cli::random_number()},
                                      [&] {
                                        loop.poll();
                                        return is_interrupted;
@@ -42,17 +43,19 @@ modelcheck::Report run_until_interrupted(const ClientRun& run) {
 
 }  // namespace
 
-int check_etcd_api(ClientRun& run) {
-  if (run.options.local) {
-    throw BadUsage(
+int run_check_etcd(Context& context) {
+  if (context.options.local) {
+    throw cli::UsageError(
         "-local applies only to check linearizable; check etcd sends both kinds of read");
   }
-  const modelcheck::Report report = run_until_interrupted(run);
-  run.streams.out << (run.options.output == Output::json ? to_json(report) : to_text(report));
+  const modelcheck::Report report = run_until_interrupted(context);
+  context.streams.out << (context.options.output == OutputFormat::json
+                              ? modelcheck::to_json(report)
+                              : modelcheck::to_text(report));
   if (report.verdict() == modelcheck::Verdict::inconclusive) {
-    return client_exit_unreachable;
+    return exit_unavailable;
   }
-  return report.verdict() == modelcheck::Verdict::pass ? 0 : client_exit_negative;
+  return report.verdict() == modelcheck::Verdict::pass ? 0 : exit_failure;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

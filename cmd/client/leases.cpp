@@ -5,74 +5,87 @@
 #include "core/ascii.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-std::string time_text(const boost::json::value& lease, std::string_view name) {
+std::string format_ms_field(const boost::json::value& lease, std::string_view name) {
   const boost::json::value* ms = lease.as_object().if_contains(name);
-  return ms != nullptr && ms->is_int64() ? to_string(std::chrono::milliseconds(ms->get_int64()))
-                                         : "-";
+  return ms != nullptr && ms->is_int64()
+             ? cli::format_duration(std::chrono::milliseconds(ms->get_int64()))
+             : "-";
 }
 
-std::string grant_text(const boost::json::value& body) { return cell(body, "lease") + "\n"; }
+std::string format_grant(const boost::json::value& body) {
+  return cli::field_text(body, "lease") + "\n";
+}
 
-std::string leases_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"LEASE", "TTL", "REMAINING", "KEYS"}};
+std::string format_leases(const boost::json::value& body) {
+  std::vector<cli::Row> rows = {{"LEASE", "TTL", "REMAINING", "KEYS"}};
   const boost::json::value* leases = body.as_object().if_contains("leases");
-  for (const boost::json::value& one :
+  for (const boost::json::value& lease :
        leases == nullptr ? boost::json::array() : leases->as_array()) {
-    rows.push_back({cell(one, "lease"),
-                    time_text(one, "ttl_ms"),
-                    time_text(one, "left_ms"),
-                    cell(one, "keys")});
+    rows.push_back({cli::field_text(lease, "lease"),
+                    format_ms_field(lease, "ttl_ms"),
+                    format_ms_field(lease, "left_ms"),
+                    cli::field_text(lease, "keys")});
   }
-  return table(rows);
+  return cli::format_table(rows);
 }
 
-std::string lease_text(const boost::json::value& body) {
-  std::string text =
-      "TTL " + time_text(body, "ttl_ms") + ", " + time_text(body, "left_ms") + " remaining\n";
+std::string format_lease(const boost::json::value& body) {
+  std::string text = fmt::format(
+      "TTL {}, {} remaining\n", format_ms_field(body, "ttl_ms"), format_ms_field(body, "left_ms"));
   const boost::json::value* keys = body.as_object().if_contains("keys");
-  for (const boost::json::value& one : keys == nullptr ? boost::json::array() : keys->as_array()) {
-    text += cell(one, "key") + "\n";
+  for (const boost::json::value& entry :
+       keys == nullptr ? boost::json::array() : keys->as_array()) {
+    text += cli::field_text(entry, "key") + "\n";
   }
   return text;
 }
 
 }  // namespace
 
-int manage_leases(ClientRun& run) {
-  const std::string what = run.operands.empty() ? "list" : run.operands.front();
-  if (what == "list" && run.operands.size() <= 1) {
-    return report(run, run.caller.ask("GET", "/v1/leases", "", "", Effect::read), leases_text);
+int run_lease(Context& context) {
+  const std::string action = context.operands.empty() ? "list" : context.operands.front();
+  if (action == "list" && context.operands.size() <= 1) {
+    return report_read(context,
+                       context.cluster.call("GET", "/v1/leases", "", "", cli::RequestKind::read),
+                       format_leases);
   }
-  if (run.operands.size() != 2) {
-    throw BadUsage("lease takes list, grant TIME, show ID, renew ID or revoke ID: lease grant 30s");
+  if (context.operands.size() != 2) {
+    throw cli::UsageError(
+        "lease takes list, grant TIME, show ID, renew ID or revoke ID: lease grant 30s");
   }
-  const std::string& word = run.operands[1];
-  if (what == "grant") {
-    const Duration time = parse_duration("lease grant", word);
-    const std::string query = "ttl=" + std::to_string(time.count() / 1000) + "ms";
-    return report(
-        run, run.caller.ask("POST", "/v1/leases", query, "", Effect::write_once), grant_text);
+  const std::string& operand = context.operands[1];
+  if (action == "grant") {
+    const Duration ttl = cli::parse_duration_flag("lease grant", operand);
+    const std::string query = fmt::format("ttl={}ms", ttl.count() / 1000);
+    return report_read(
+        context,
+        context.cluster.call("POST", "/v1/leases", query, "", cli::RequestKind::idempotent_write),
+        format_grant);
   }
-  if (!std::ranges::all_of(word, is_digit)) {
-    throw BadUsage("\"" + word +
-                   "\" is not a lease ID; use the number that `lease grant 30s` prints");
+  if (!std::ranges::all_of(operand, is_digit)) {
+    throw cli::UsageError(fmt::format(
+        "\"{}\" is not a lease ID; use the number that `lease grant 30s` prints", operand));
   }
-  const std::string path = "/v1/leases/" + word;
-  if (what == "show") {
-    return report(run, run.caller.ask("GET", path, "", "", Effect::read), lease_text);
+  const std::string path = "/v1/leases/" + operand;
+  if (action == "show") {
+    return report_read(
+        context, context.cluster.call("GET", path, "", "", cli::RequestKind::read), format_lease);
   }
-  if (what == "renew") {
-    return report_write(run, run.caller.ask("POST", path + "/keepalive", "", "", Effect::read));
+  if (action == "renew") {
+    return report_write(
+        context, context.cluster.call("POST", path + "/keepalive", "", "", cli::RequestKind::read));
   }
-  return report_write(run, run.caller.ask("DELETE", path, "", "", Effect::write_once));
+  return report_write(
+      context, context.cluster.call("DELETE", path, "", "", cli::RequestKind::idempotent_write));
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -13,6 +13,7 @@
 #include "net/http/message.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>
@@ -21,332 +22,341 @@
 #include <thread>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 namespace json = boost::json;
 
-constexpr Duration pause_after_silence = std::chrono::milliseconds(100);
-constexpr Duration connect_within = std::chrono::milliseconds(500);
+constexpr Duration lock_retry_delay = std::chrono::milliseconds(100);
+constexpr Duration lock_connect_timeout = std::chrono::milliseconds(500);
 
-volatile std::sig_atomic_t signal_seen = 0;
+volatile std::sig_atomic_t pending_signal = 0;
 
-void see_signal(int signal) { signal_seen = signal; }
+void record_signal(int signal) { pending_signal = signal; }
 
 // While somebody holds a name, a signal is for the program that runs for it.
-class Signals {
+class SignalHandlers {
  public:
-  Signals() {
+  SignalHandlers() {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
       struct sigaction action {};
 
-      action.sa_handler = see_signal;
+      action.sa_handler = record_signal;
       ::sigaction(signal, &action, nullptr);
     }
   }
 };
 
-std::uint64_t number_in(const json::object& cell, std::string_view name) {
-  const json::value* value = cell.if_contains(name);
+std::uint64_t uint_field(const json::object& object, std::string_view name) {
+  const json::value* value = object.if_contains(name);
   return value != nullptr && value->is_int64() ? static_cast<std::uint64_t>(value->get_int64()) : 0;
 }
 
 // What the list of those who want a name says of us.
-struct Place {
-  std::uint64_t fence = 0;
+struct QueuePosition {
+  std::uint64_t fencing_token = 0;
   std::uint64_t lease = 0;
-  std::string before;          // the key that has to go first; empty: it is our turn
-  std::uint64_t revision = 0;  // of the list
+  std::string predecessor_key;  // the key that has to go first; empty: it is our turn
+  std::uint64_t revision = 0;   // of the list
 };
 
 // An answer that will not change.
-struct Refusal : std::runtime_error {
+struct RejectedError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-class Holder {
+class LockClient {
  public:
   // Who is patient asks until somebody answers.
-  Holder(ClientRun& run, bool is_patient)
-      : run_(run),
-        is_patient_(is_patient),
-        name_(run.operands.front()),
-        command_(run.operands.begin() + 1, run.operands.end()),
-        time_(run.options.ttl.value_or(std::chrono::seconds(10))),
+  LockClient(Context& context, bool retry_forever)
+      : context_(context),
+        retry_forever_(retry_forever),
+        name_(context.operands.front()),
+        command_(context.operands.begin() + 1, context.operands.end()),
+        ttl_(context.options.ttl.value_or(std::chrono::seconds(10))),
         // Of one question: a renewal has to have several tries.
-        caller_(run.caller.endpoints(),
-                std::clamp<Duration>(time_ / 8, std::chrono::milliseconds(200), connect_within * 4),
-                real_client_world(),
-                random_session()) {}
+        cluster_(context.cluster.endpoints(),
+                 std::clamp<Duration>(
+                     ttl_ / 8, std::chrono::milliseconds(200), lock_connect_timeout * 4),
+                 cli::default_client_env(),
+                 cli::random_session_id()) {}
 
   // The exit code of the program; nothing: the name was lost.
-  std::optional<int> hold_once() {
-    while (signal_seen == 0) {
-      if (const std::optional<Place> place = enter()) {
-        if (await_turn(*place)) {
-          const std::optional<int> exit_code = run_program_for(*place);
-          release(*place);
+  std::optional<int> acquire_and_run() {
+    while (pending_signal == 0) {
+      if (const std::optional<QueuePosition> position = enqueue()) {
+        if (wait_for_lock(*position)) {
+          const std::optional<int> exit_code = run_while_locked(*position);
+          release(*position);
           return exit_code;
         }
-        release(*place);
+        release(*position);
       }
     }
-    return 128 + signal_seen;
+    return 128 + pending_signal;
   }
 
  private:
   // The key has a name of its own, so that a try whose answer was lost is found again.
-  std::optional<Place> enter() {
-    key_ = name_ + "/" + std::to_string(random_number());
-    const Instant begin = awake_or_asleep();
-    const std::string query = "ttl=" + std::to_string(time_.count() / 1000) + "ms";
-    const Instant give_up = begin + std::max(run_.options.timeout, time_);
-    while (signal_seen == 0) {
-      const Instant asked = awake_or_asleep();
-      const CallAnswer answer = caller_.ask("PUT",
-                                            "/v1/kv/" + percent_encode(key_),
-                                            query,
-                                            holder_text(),
-                                            Effect::write_once,
-                                            {{"If-None-Match", "*"}});
-      const std::optional<Place> place = find_place();
-      if (place && place->fence > 0) {
-        ends_ = (std::holds_alternative<HttpResponse>(answer) ? asked : begin) + time_;
-        return place;
+  std::optional<QueuePosition> enqueue() {
+    key_ = fmt::format("{}/{}", name_, cli::random_number());
+    const Instant started_at = boottime_now();
+    const std::string query = fmt::format("ttl={}ms", ttl_.count() / 1000);
+    const Instant deadline = started_at + std::max(context_.options.timeout, ttl_);
+    while (pending_signal == 0) {
+      const Instant sent_at = boottime_now();
+      const cli::CallResult result = cluster_.call("PUT",
+                                                   "/v1/kv/" + http::percent_encode(key_),
+                                                   query,
+                                                   owner_description(),
+                                                   cli::RequestKind::idempotent_write,
+                                                   {{"If-None-Match", "*"}});
+      const std::optional<QueuePosition> position = fetch_position();
+      if (position && position->fencing_token > 0) {
+        lease_expiry_ =
+            (std::holds_alternative<http::Response>(result) ? sent_at : started_at) + ttl_;
+        return position;
       }
-      const auto* response = std::get_if<HttpResponse>(&answer);
+      const auto* response = std::get_if<http::Response>(&result);
       if (response != nullptr && response->status / 100 == 4 && response->status != 412) {
-        throw Refusal(error_message(*response));
+        throw RejectedError(cli::error_message(*response));
       }
-      if (awake_or_asleep() > give_up) {
-        complain("cannot request the lock: " + said_by(answer));
+      if (boottime_now() > deadline) {
+        fail_or_warn("cannot request the lock: " + failure_message(result));
       }
-      std::this_thread::sleep_for(pause_after_silence);
+      std::this_thread::sleep_for(lock_retry_delay);
     }
     return std::nullopt;
   }
 
-  void complain(const std::string& sentence) {
-    if (!is_patient_) {
-      throw std::runtime_error(sentence);
+  void fail_or_warn(const std::string& message) {
+    if (!retry_forever_) {
+      throw std::runtime_error(message);
     }
-    if (!std::exchange(has_complained_, true)) {
-      run_.streams.err << "graftd client: " << sentence << "\ngraftd client: retrying\n"
-                       << std::flush;
+    if (!std::exchange(has_warned_, true)) {
+      context_.streams.err << "graftd client: " << message << "\ngraftd client: retrying\n"
+                           << std::flush;
     }
   }
 
-  static std::string said_by(const CallAnswer& answer) {
-    if (const auto* none = std::get_if<NoAnswer>(&answer)) {
-      return none->message;
+  static std::string failure_message(const cli::CallResult& result) {
+    if (const auto* unavailable = std::get_if<cli::Unavailable>(&result)) {
+      return unavailable->message;
     }
-    const auto* unknown = std::get_if<OutcomeUnknown>(&answer);
+    const auto* unknown = std::get_if<cli::OutcomeUnknown>(&result);
     return unknown != nullptr ? unknown->message : "no quorum";
   }
 
   // For people who look who holds it.
-  static std::string holder_text() {
+  static std::string owner_description() {
     std::string host(256, '\0');
     ::gethostname(host.data(), host.size() - 1);
-    return std::string(host.c_str()) + ":" + std::to_string(::getpid());
+    return fmt::format("{}:{}", host.c_str(), ::getpid());
   }
 
-  std::optional<Place> find_place() {
-    const CallAnswer answer =
-        caller_.ask("GET", "/v1/kv", "prefix=" + percent_encode(name_ + "/"), "", Effect::read);
-    const auto* response = std::get_if<HttpResponse>(&answer);
-    boost::system::error_code failure;
-    const json::value body =
-        response == nullptr ? json::value() : json::parse(response->body, failure);
+  std::optional<QueuePosition> fetch_position() {
+    const cli::CallResult result = cluster_.call(
+        "GET", "/v1/kv", "prefix=" + http::percent_encode(name_ + "/"), "", cli::RequestKind::read);
+    const auto* response = std::get_if<http::Response>(&result);
+    boost::system::error_code ec;
+    const json::value body = response == nullptr ? json::value() : json::parse(response->body, ec);
     const json::value* keys = body.is_object() ? body.get_object().if_contains("keys") : nullptr;
     if (keys == nullptr || !keys->is_array()) {
       return std::nullopt;
     }
-    Place place{.revision = number_in(body.get_object(), "revision")};
-    const auto is_ours = [&](const json::value& one) {
-      return bytes_in(one.as_object(), "key") == key_;
+    QueuePosition position{.revision = uint_field(body.get_object(), "revision")};
+    const auto is_own_key = [&](const json::value& entry) {
+      return bytes_field(entry.as_object(), "key") == key_;
     };
-    const auto* ours = std::ranges::find_if(keys->get_array(), is_ours);
-    if (ours == keys->get_array().end()) {
-      return place;
+    const auto* own_entry = std::ranges::find_if(keys->get_array(), is_own_key);
+    if (own_entry == keys->get_array().end()) {
+      return position;
     }
-    place.fence = number_in(ours->as_object(), "create_revision");
-    place.lease = number_in(ours->as_object(), "lease");
-    std::uint64_t nearest = 0;
-    for (const json::value& one : keys->get_array()) {
-      const std::uint64_t created = number_in(one.as_object(), "create_revision");
-      if (created < place.fence && created > nearest) {
-        nearest = created;
-        place.before = bytes_in(one.as_object(), "key");
+    position.fencing_token = uint_field(own_entry->as_object(), "create_revision");
+    position.lease = uint_field(own_entry->as_object(), "lease");
+    std::uint64_t predecessor_revision = 0;
+    for (const json::value& entry : keys->get_array()) {
+      const std::uint64_t create_revision = uint_field(entry.as_object(), "create_revision");
+      if (create_revision < position.fencing_token && create_revision > predecessor_revision) {
+        predecessor_revision = create_revision;
+        position.predecessor_key = bytes_field(entry.as_object(), "key");
       }
     }
-    return place;
+    return position;
   }
 
   // False: our own key is gone.
-  bool await_turn(Place& place) {
-    while (signal_seen == 0 && !place.before.empty()) {
-      watch(place);
-      if (!renew(place) && awake_or_asleep() >= ends_) {
+  bool wait_for_lock(QueuePosition& position) {
+    while (pending_signal == 0 && !position.predecessor_key.empty()) {
+      watch_predecessor(position);
+      if (!renew(position) && boottime_now() >= lease_expiry_) {
         return false;
       }
-      if (const std::optional<Place> now = find_place()) {
-        if (now->fence == 0) {
+      if (const std::optional<QueuePosition> current = fetch_position()) {
+        if (current->fencing_token == 0) {
           return false;
         }
-        place = *now;
+        position = *current;
       }
     }
-    while (signal_seen == 0 && !renew(place)) {
-      if (is_lost_ || awake_or_asleep() >= ends_ - time_ / 2) {
+    while (pending_signal == 0 && !renew(position)) {
+      if (is_lease_lost_ || boottime_now() >= lease_expiry_ - ttl_ / 2) {
         return false;
       }
-      std::this_thread::sleep_for(pause_after_silence);
+      std::this_thread::sleep_for(lock_retry_delay);
     }
-    return signal_seen == 0;
+    return pending_signal == 0;
   }
 
-  bool await_turn(const Place& from) {
-    Place place = from;
-    return await_turn(place);
+  bool wait_for_lock(const QueuePosition& initial) {
+    QueuePosition position = initial;
+    return wait_for_lock(position);
   }
 
   // Until the key before ours is gone, or it is time to renew.
-  void watch(const Place& place) {
-    const Instant until = ends_ - time_ * 3 / 4;
-    HttpRequest request;
+  void watch_predecessor(const QueuePosition& position) {
+    const Instant renew_at = lease_expiry_ - ttl_ * 3 / 4;
+    http::Request request;
     request.method = "GET";
-    request.target = "/v1/watch?key=" + percent_encode(place.before) +
-                     "&start_revision=" + std::to_string(place.revision + 1) +
-                     "&progress_interval=200ms";
+    request.target = fmt::format("/v1/watch?key={}&start_revision={}&progress_interval=200ms",
+                                 http::percent_encode(position.predecessor_key),
+                                 position.revision + 1);
     request.headers.emplace_back("Accept", "application/x-ndjson");
-    for (const HostPort& endpoint : run_.caller.endpoints()) {
-      bool is_gone = false;
-      connection_to_node(endpoint, connect_within)
-          .follow(request, std::chrono::seconds(1), [&](std::string_view part) {
-            is_gone = part.find("\"deleted\"") != std::string_view::npos;
-            return !is_gone && signal_seen == 0 && awake_or_asleep() < until;
+    for (const HostPort& endpoint : context_.cluster.endpoints()) {
+      bool is_deleted = false;
+      cli::make_node_client(endpoint, lock_connect_timeout)
+          .stream(request, std::chrono::seconds(1), [&](std::string_view chunk) {
+            is_deleted = chunk.find("\"deleted\"") != std::string_view::npos;
+            return !is_deleted && pending_signal == 0 && boottime_now() < renew_at;
           });
-      if (is_gone || signal_seen != 0 || awake_or_asleep() >= until) {
+      if (is_deleted || pending_signal != 0 || boottime_now() >= renew_at) {
         return;
       }
     }
-    std::this_thread::sleep_for(pause_after_silence);
+    std::this_thread::sleep_for(lock_retry_delay);
   }
 
   // What a renewal promises counts from before it was asked for.
-  bool renew(const Place& place) {
-    const Instant asked = awake_or_asleep();
-    const CallAnswer answer = caller_.ask(
-        "POST", "/v1/leases/" + std::to_string(place.lease) + "/keepalive", "", "", Effect::read);
-    const auto* response = std::get_if<HttpResponse>(&answer);
-    is_lost_ = response != nullptr && response->status == status_not_found;
+  bool renew(const QueuePosition& position) {
+    const Instant sent_at = boottime_now();
+    const cli::CallResult result =
+        cluster_.call("POST",
+                      fmt::format("/v1/leases/{}/keepalive", position.lease),
+                      "",
+                      "",
+                      cli::RequestKind::read);
+    const auto* response = std::get_if<http::Response>(&result);
+    is_lease_lost_ = response != nullptr && response->status == status_not_found;
     if (response == nullptr || !is_success(*response)) {
-      const bool is_refused = response != nullptr && response->status / 100 == 4;
-      why_not_renewed_ = is_refused ? error_message(*response) : "";
+      const bool is_rejected = response != nullptr && response->status / 100 == 4;
+      renewal_error_ = is_rejected ? cli::error_message(*response) : "";
       return false;
     }
-    why_not_renewed_.clear();
-    ends_ = asked + time_;
+    renewal_error_.clear();
+    lease_expiry_ = sent_at + ttl_;
     return true;
   }
 
-  std::optional<int> run_program_for(const Place& place) {
-    run_.streams.err << "graftd client: acquired " << name_ << " with fencing token " << place.fence
-                     << "\n"
-                     << std::flush;
-    GuardedProgram program(command_,
-                           {{"GRAFTD_FENCE", std::to_string(place.fence)},
-                            {"GRAFTD_KEY", key_},
-                            {"GRAFTD_LEASE", std::to_string(place.lease)}},
-                           time_,
-                           ends_);
+  std::optional<int> run_while_locked(const QueuePosition& position) {
+    context_.streams.err << "graftd client: acquired " << name_ << " with fencing token "
+                         << position.fencing_token << "\n"
+                         << std::flush;
+    SupervisedProcess program(command_,
+                              {{"GRAFTD_FENCE", std::to_string(position.fencing_token)},
+                               {"GRAFTD_KEY", key_},
+                               {"GRAFTD_LEASE", std::to_string(position.lease)}},
+                              ttl_,
+                              lease_expiry_);
     for (;;) {
-      const Instant renew_at = ends_ - time_ * 3 / 4;
-      const Duration left = std::max(renew_at - awake_or_asleep(), Duration(1000));
-      const std::optional<int> exit_code = program.wait(is_lost_ ? time_ : left);
+      const Instant renew_at = lease_expiry_ - ttl_ * 3 / 4;
+      const Duration wait_time = std::max(renew_at - boottime_now(), Duration(1000));
+      const std::optional<int> exit_code = program.wait(is_lease_lost_ ? ttl_ : wait_time);
       if (exit_code) {
-        const bool was_ended = is_lost_ || awake_or_asleep() >= ends_ - time_ / 3;
-        if (was_ended && !why_not_renewed_.empty()) {
-          run_.streams.err << "graftd client: " << why_not_renewed_ << "\n";
+        const bool was_terminated = is_lease_lost_ || boottime_now() >= lease_expiry_ - ttl_ / 3;
+        if (was_terminated && !renewal_error_.empty()) {
+          context_.streams.err << "graftd client: " << renewal_error_ << "\n";
         }
-        return was_ended ? std::nullopt : exit_code;
+        return was_terminated ? std::nullopt : exit_code;
       }
-      if (signal_seen != 0) {
-        program.send(std::exchange(signal_seen, 0));
-      } else if (!is_lost_ && awake_or_asleep() >= renew_at) {
-        if (renew(place)) {
-          program.prolong(ends_);
-        } else if (is_lost_) {
-          program.end_now();
+      if (pending_signal != 0) {
+        program.send_signal(std::exchange(pending_signal, 0));
+      } else if (!is_lease_lost_ && boottime_now() >= renew_at) {
+        if (renew(position)) {
+          program.extend_deadlines(lease_expiry_);
+        } else if (is_lease_lost_) {
+          program.terminate();
         } else {
-          std::this_thread::sleep_for(pause_after_silence);
+          std::this_thread::sleep_for(lock_retry_delay);
         }
       }
     }
   }
 
   // Else the next one waits until the lease has ended.
-  void release(const Place& place) {
-    caller_.ask("DELETE", "/v1/leases/" + std::to_string(place.lease), "", "", Effect::read);
+  void release(const QueuePosition& position) {
+    cluster_.call(
+        "DELETE", fmt::format("/v1/leases/{}", position.lease), "", "", cli::RequestKind::read);
   }
 
-  ClientRun& run_;
-  const bool is_patient_;
-  bool has_complained_ = false;
+  Context& context_;
+  const bool retry_forever_;
+  bool has_warned_ = false;
   std::string name_;
   std::vector<std::string> command_;
-  Duration time_;
-  Caller caller_;
+  Duration ttl_;
+  cli::ClusterClient cluster_;
   std::string key_;
-  Instant ends_;  // our lease, at the earliest
-  bool is_lost_ = false;
-  std::string why_not_renewed_;  // as the cluster said it
+  Instant lease_expiry_;  // our lease, at the earliest
+  bool is_lease_lost_ = false;
+  std::string renewal_error_;  // as the cluster said it
 };
 
-void expect_name_and_program(const ClientRun& run, const std::string& verb) {
-  if (run.operands.size() < 2 || run.operands.front().empty()) {
-    throw BadUsage(verb + " takes a lock name and a program to run while the lock is held: " +
-                   verb + " backup -- ./backup.sh");
+void expect_name_and_program(const Context& context, const std::string& subcommand) {
+  if (context.operands.size() < 2 || context.operands.front().empty()) {
+    throw cli::UsageError(
+        fmt::format("{} takes a lock name and a program to run while the lock is held: {} backup "
+                    "-- ./backup.sh",
+                    subcommand,
+                    subcommand));
   }
 }
 
-std::optional<int> hold(ClientRun& run, bool is_patient) {
-  const Signals signals;
+std::optional<int> run_with_lock(Context& context, bool retry_forever) {
+  const SignalHandlers signals;
   try {
-    return Holder(run, is_patient).hold_once();
-  } catch (const Refusal& refusal) {
-    run.streams.err << "graftd client: " << refusal.what() << "\n";
-    return client_exit_negative;
-  } catch (const std::runtime_error& failure) {
-    run.streams.err << "graftd client: " << failure.what() << "\n";
-    return client_exit_unreachable;
+    return LockClient(context, retry_forever).acquire_and_run();
+  } catch (const RejectedError& rejection) {
+    context.streams.err << "graftd client: " << rejection.what() << "\n";
+    return exit_failure;
+  } catch (const std::runtime_error& error) {
+    context.streams.err << "graftd client: " << error.what() << "\n";
+    return exit_unavailable;
   }
 }
 
 }  // namespace
 
-int hold_lock(ClientRun& run) {
-  expect_name_and_program(run, "lock");
-  const std::optional<int> exit_code = hold(run, false);
+int run_lock(Context& context) {
+  expect_name_and_program(context, "lock");
+  const std::optional<int> exit_code = run_with_lock(context, false);
   if (!exit_code) {
-    run.streams.err << "graftd client: lost " << run.operands.front()
-                    << ": its lease could not be renewed, so the program was terminated before "
-                       "another client could acquire the lock\n";
+    context.streams.err << "graftd client: lost " << context.operands.front()
+                        << ": its lease could not be renewed, so the program was terminated before "
+                           "another client could acquire the lock\n";
   }
-  return exit_code.value_or(client_exit_negative);
+  return exit_code.value_or(exit_failure);
 }
 
-int stand_for_election(ClientRun& run) {
-  expect_name_and_program(run, "elect");
+int run_elect(Context& context) {
+  expect_name_and_program(context, "elect");
   for (;;) {
-    if (const std::optional<int> exit_code = hold(run, true)) {
+    if (const std::optional<int> exit_code = run_with_lock(context, true)) {
       return *exit_code;
     }
-    run.streams.err << "graftd client: lost " << run.operands.front()
-                    << "; terminated the program and rejoined the election\n"
-                    << std::flush;
+    context.streams.err << "graftd client: lost " << context.operands.front()
+                        << "; terminated the program and rejoined the election\n"
+                        << std::flush;
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

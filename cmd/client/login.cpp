@@ -5,100 +5,113 @@
 #include "net/password_hash.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <filesystem>
 #include <fstream>
 #include <termios.h>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 // One for each endpoint, and only with TLS: a token goes to no other cluster, and never as it is.
-std::vector<std::filesystem::path> login_files(const ClientOptions& options,
-                                               const Environment& environment) {
+std::vector<std::filesystem::path> login_token_files(const Options& options,
+                                                     const cli::Environment& environment) {
   const std::string home = environment("HOME").value_or("");
-  std::string state = environment("XDG_STATE_HOME").value_or("");
-  state = state.empty() && !home.empty() ? home + "/.local/state" : state;
-  std::error_code missing;
-  const std::string certs = std::filesystem::canonical(options.credentials.certs, missing);
+  std::string state_home = environment("XDG_STATE_HOME").value_or("");
+  state_home = state_home.empty() && !home.empty() ? home + "/.local/state" : state_home;
+  std::error_code ec;
+  const std::string certs = std::filesystem::canonical(options.credentials.certs, ec);
   std::vector<std::filesystem::path> files;
-  if (!missing && !state.empty()) {
+  if (!ec && !state_home.empty()) {
     for (const HostPort& endpoint : options.endpoints) {
-      files.emplace_back(state + "/graftd/logins/" + sha256(certs + " " + to_string(endpoint)));
+      files.emplace_back(
+          fmt::format("{}/graftd/logins/{}",
+                      state_home,
+                      net::sha256(fmt::format("{} {}", certs, to_string(endpoint)))));
     }
   }
   return files;
 }
 
-void keep_login(const std::filesystem::path& file, const std::string& token) {
+void save_login_token(const std::filesystem::path& file, const std::string& token) {
   using std::filesystem::perms;
   std::filesystem::create_directories(file.parent_path());
   std::filesystem::permissions(file.parent_path(), perms::owner_all);
   if (!(std::ofstream(file) << token << std::endl)) {
-    throw std::runtime_error("cannot write " + file.string() +
-                             "; set XDG_STATE_HOME to use another directory");
+    throw std::runtime_error(
+        fmt::format("cannot write {}; set XDG_STATE_HOME to use another directory", file.string()));
   }
   std::filesystem::permissions(file, perms::owner_read | perms::owner_write);
 }
 
-std::string whoami_text(const boost::json::value& body) {
-  return cell(body, "auth_enabled") == "true"
-             ? cell(body, "name") + ": " + rights_text(body) + "\n"
+std::string format_whoami(const boost::json::value& body) {
+  return cli::field_text(body, "auth_enabled") == "true"
+             ? fmt::format("{}: {}\n", cli::field_text(body, "name"), format_permissions(body))
              : "authentication is disabled: this cluster has no admin user\n";
 }
 
-int log_in(ClientRun& run) {
-  if (run.operands.empty()) {
-    return report(run, run.caller.ask("GET", "/v1/login", "", "", Effect::read), whoami_text);
+int run_login(Context& context) {
+  if (context.operands.empty()) {
+    return report_read(context,
+                       context.cluster.call("GET", "/v1/login", "", "", cli::RequestKind::read),
+                       format_whoami);
   }
-  expect_operands(run, 1, "login takes a user name and prompts for the password: login ann");
-  const auto files = login_files(run.options, process_environment);
+  expect_operands(context, 1, "login takes a user name and prompts for the password: login ann");
+  const auto files = login_token_files(context.options, cli::process_environment);
   if (files.empty()) {
-    throw BadUsage(run.options.credentials.certs.empty()
-                       ? "passwords are sent only over TLS: add -certs DIR/anybody"
-                       : "cannot store the login token: set HOME or XDG_STATE_HOME");
+    throw cli::UsageError(context.options.credentials.certs.empty()
+                              ? "passwords are sent only over TLS: add -certs DIR/anybody"
+                              : "cannot store the login token: set HOME or XDG_STATE_HOME");
   }
-  const std::string& user = run.operands.front();
-  const boost::json::object form = {{"user", user}, {"password", read_password(run, user)}};
-  const auto response =
-      answer_of(run, run.caller.ask("POST", "/v1/login", "", serialize(form), Effect::read));
+  const std::string& user = context.operands.front();
+  const boost::json::object request_body = {{"user", user},
+                                            {"password", read_password(context, user)}};
+  const auto response = response_or_report(
+      context,
+      context.cluster.call(
+          "POST", "/v1/login", "", serialize(request_body), cli::RequestKind::read));
   if (!response || !is_success(*response)) {
-    return response ? refuse(run, *response) : client_exit_unreachable;
+    return response ? report_error(context, *response) : exit_unavailable;
   }
-  const std::string token = cell(boost::json::parse(response->body), "token");
+  const std::string token = cli::field_text(boost::json::parse(response->body), "token");
   for (const std::filesystem::path& file : files) {
-    keep_login(file, token);
+    save_login_token(file, token);
   }
-  return report(run, *response, [](const boost::json::value& body) {
-    return "logged in as " + cell(body, "user") + " until " + cell(body, "expires_at") + "\n";
+  return report_read(context, *response, [](const boost::json::value& body) {
+    return fmt::format("logged in as {} until {}\n",
+                       cli::field_text(body, "user"),
+                       cli::field_text(body, "expires_at"));
   });
 }
 
-int log_out(ClientRun& run) {
-  constexpr unsigned status_unknown_token = 401;
-  expect_operands(run, 0, "logout takes no arguments");
-  const std::string token = kept_login(run.options, process_environment);
+int run_logout(Context& context) {
+  constexpr unsigned status_unauthorized = 401;
+  expect_operands(context, 0, "logout takes no arguments");
+  const std::string token = load_login_token(context.options, cli::process_environment);
   if (token.empty()) {
-    run.streams.err << "graftd client: not logged in with this -certs and these endpoints\n";
-    return client_exit_negative;
+    context.streams.err << "graftd client: not logged in with this -certs and these endpoints\n";
+    return exit_failure;
   }
-  use_credentials({.token = token});  // whatever else the environment has
-  const auto response = answer_of(run, run.caller.ask("DELETE", "/v1/login", "", "", Effect::read));
-  if (!response || (!is_success(*response) && response->status != status_unknown_token)) {
-    return response ? refuse(run, *response) : client_exit_unreachable;
+  cli::set_process_credentials({.token = token});  // whatever else the environment has
+  const auto response = response_or_report(
+      context, context.cluster.call("DELETE", "/v1/login", "", "", cli::RequestKind::read));
+  if (!response || (!is_success(*response) && response->status != status_unauthorized)) {
+    return response ? report_error(context, *response) : exit_unavailable;
   }
-  for (const std::filesystem::path& file : login_files(run.options, process_environment)) {
+  for (const std::filesystem::path& file :
+       login_token_files(context.options, cli::process_environment)) {
     std::filesystem::remove(file);
   }
-  return report_write(run, HttpResponse{});
+  return report_write(context, http::Response{});
 }
 
 }  // namespace
 
-std::string kept_login(const ClientOptions& options, const Environment& environment) {
+std::string load_login_token(const Options& options, const cli::Environment& environment) {
   std::string token;
-  for (const std::filesystem::path& file : login_files(options, environment)) {
+  for (const std::filesystem::path& file : login_token_files(options, environment)) {
     if (std::ifstream(file) >> token) {
       break;
     }
@@ -106,39 +119,41 @@ std::string kept_login(const ClientOptions& options, const Environment& environm
   return token;
 }
 
-std::string read_password(ClientRun& run, const std::string& user) {
-  termios before{};
-  const bool is_typed = !run.streams.in_brings_data && ::tcgetattr(STDIN_FILENO, &before) == 0;
-  if (is_typed) {
-    termios hidden = before;
-    hidden.c_lflag = (hidden.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
-    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-    run.streams.err << "Password for " << user << ": " << std::flush;
+std::string read_password(Context& context, const std::string& user) {
+  termios saved{};
+  const bool is_terminal =
+      !context.streams.in_is_redirected && ::tcgetattr(STDIN_FILENO, &saved) == 0;
+  if (is_terminal) {
+    termios no_echo = saved;
+    no_echo.c_lflag = (no_echo.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo);
+    context.streams.err << "Password for " << user << ": " << std::flush;
   }
   std::string password;
-  std::getline(run.streams.in, password);
-  if (is_typed) {
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &before);
+  std::getline(context.streams.in, password);
+  if (is_terminal) {
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
   }
   return password;
 }
 
-ClientVerb login_verb() {
+Subcommand login_subcommand() {
   return {{.name = "login",
            .aliases = {"whoami"},
            .operands = "[USER]",
            .summary = "log in with a password, or show the current user and permissions",
-           .text = "Prompts for the password, or reads it from standard input. For the next 12 "
-                   "hours, commands with the same -certs and -endpoints authenticate as that user.",
+           .description =
+               "Prompts for the password, or reads it from standard input. For the next 12 "
+               "hours, commands with the same -certs and -endpoints authenticate as that user.",
            .examples = "graftd client -certs certs/anybody login ann"},
-          log_in};
+          run_login};
 }
 
-ClientVerb logout_verb() {
+Subcommand logout_subcommand() {
   return {{.name = "logout",
            .summary = "revoke the login token and delete the local copy",
            .examples = "graftd client -certs certs/anybody logout"},
-          log_out};
+          run_logout};
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

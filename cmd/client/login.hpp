@@ -5,21 +5,21 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::client {
 
 // The token that `login` has kept for this -certs and one of these endpoints; empty: none.
-std::string kept_login(const ClientOptions& options, const Environment& environment);
+std::string load_login_token(const Options& options, const cli::Environment& environment);
 
 // The first line of the standard input; a terminal asks for it, and does not show it.
-std::string read_password(ClientRun& run, const std::string& user);
+std::string read_password(Context& context, const std::string& user);
 
 // "read=a/ write=b/ observe", of a role or a user as a node tells them.
-std::string rights_text(const boost::json::value& told);
+std::string format_permissions(const boost::json::value& object);
 
-ClientVerb login_verb();
-ClientVerb logout_verb();
-ClientVerb user_verb();  // this and the next two: users.cpp
-ClientVerb role_verb();
-ClientVerb token_verb();
+Subcommand login_subcommand();
+Subcommand logout_subcommand();
+Subcommand user_subcommand();  // this and the next two: users.cpp
+Subcommand role_subcommand();
+Subcommand token_subcommand();
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -6,139 +6,157 @@
 #include "net/http/message.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <sstream>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-std::string members_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"ID",
-                            "ROLE",
-                            "LEADER",
-                            "REACHABLE",
-                            "PEER ADDRESS",
-                            "CLIENT ADDRESS",
-                            "MATCH INDEX",
-                            "LAG"}};
-  for (const boost::json::value& one : members_in(body)) {
-    Row row;
+std::string format_members(const boost::json::value& body) {
+  std::vector<cli::Row> rows = {{"ID",
+                                 "ROLE",
+                                 "LEADER",
+                                 "REACHABLE",
+                                 "PEER ADDRESS",
+                                 "CLIENT ADDRESS",
+                                 "MATCH INDEX",
+                                 "LAG"}};
+  for (const boost::json::value& member : parse_members(body)) {
+    cli::Row row;
     for (const char* name :
          {"id", "role", "is_leader", "reachable", "raft_address", "http_address", "match", "lag"}) {
-      row.push_back(cell(one, name));
+      row.push_back(cli::field_text(member, name));
     }
     rows.push_back(std::move(row));
   }
-  return table(rows);
+  return cli::format_table(rows);
 }
 
 // Empty when nobody tells.
-boost::json::array members_of(Caller& caller) {
-  const CallAnswer answer = caller.ask("GET", "/v1/members", "", "", Effect::read);
-  const auto* response = std::get_if<HttpResponse>(&answer);
-  return response == nullptr ? boost::json::array() : members_in(*response);
+boost::json::array fetch_members(cli::ClusterClient& cluster) {
+  const cli::CallResult result = cluster.call("GET", "/v1/members", "", "", cli::RequestKind::read);
+  const auto* response = std::get_if<http::Response>(&result);
+  return response == nullptr ? boost::json::array() : parse_members(*response);
 }
 
 // Why nobody is called so: who there is, and whose address it may be. Empty when somebody is.
-std::string fault_of_name(const std::string& id, const boost::json::array& members) {
+std::string unknown_member_error(const std::string& id, const boost::json::array& members) {
   std::string names;
-  std::string of_address;
+  std::string address_hint;
   for (const boost::json::value& member : members) {
-    const std::string name = cell(member, "id");
+    const std::string name = cli::field_text(member, "id");
     if (name == id) {
       return "";
     }
     names += (names.empty() ? "" : ", ") + name;
-    if (cell(member, "http_address") == id || cell(member, "raft_address") == id) {
-      of_address = "; that is the address of " + name;
+    if (cli::field_text(member, "http_address") == id ||
+        cli::field_text(member, "raft_address") == id) {
+      address_hint = "; that is the address of " + name;
     }
   }
-  return names.empty() ? ""
-                       : "unknown member \"" + id + "\"" +
-                             (of_address.empty() ? "; the members are " + names : of_address);
+  return names.empty()
+             ? ""
+             : fmt::format("unknown member \"{}\"{}",
+                           id,
+                           address_hint.empty() ? "; the members are " + names : address_hint);
 }
 
 // Of a change to one member. Refusals do not always say that there is none of that name.
-int report_change(ClientRun& run, const std::string& id, CallAnswer answer) {
-  const auto* response = std::get_if<HttpResponse>(&answer);
+int report_member_change(Context& context, const std::string& id, cli::CallResult result) {
+  const auto* response = std::get_if<http::Response>(&result);
   if (response != nullptr && !is_success(*response)) {
-    if (const std::string fault = fault_of_name(id, members_of(run.caller)); !fault.empty()) {
-      run.streams.err << "graftd client: " << fault << "\n";
-      return client_exit_negative;
+    if (const std::string error = unknown_member_error(id, fetch_members(context.cluster));
+        !error.empty()) {
+      context.streams.err << "graftd client: " << error << "\n";
+      return exit_failure;
     }
   }
-  return report_write(run, std::move(answer));
+  return report_write(context, std::move(result));
 }
 
-int add_member(ClientRun& run) {
-  const bool learner = run.operands.size() == 4 && run.operands[3] == "learner";
-  if (run.operands.size() != 3 && !learner) {
-    throw BadUsage(
+int add_member(Context& context) {
+  const bool is_learner = context.operands.size() == 4 && context.operands[3] == "learner";
+  if (context.operands.size() != 3 && !is_learner) {
+    throw cli::UsageError(
         "members add takes an ID, a peer address and optionally the word learner: members add "
         "node3 10.0.0.4:12000");
   }
   std::string body = "{\"id\":";
-  append_json_string(body, run.operands[1]);
+  append_json_string(body, context.operands[1]);
   body += ",\"addr\":";
-  append_json_string(body, run.operands[2]);
-  body += learner ? ",\"role\":\"learner\"}" : "}";
-  return report_write(run, run.caller.ask("POST", "/v1/members", "", body, Effect::write));
+  append_json_string(body, context.operands[2]);
+  body += is_learner ? ",\"role\":\"learner\"}" : "}";
+  return report_write(
+      context, context.cluster.call("POST", "/v1/members", "", body, cli::RequestKind::write));
 }
 
-std::string leader_text(const boost::json::value& body) {
-  const std::string id = cell(body, "id");
-  return (id == "-" ? cell(body, "leader") : id) + " " + cell(body, "http_address") + "\n";
+std::string format_leader(const boost::json::value& body) {
+  const std::string id = cli::field_text(body, "id");
+  return fmt::format("{} {}\n",
+                     id == "-" ? cli::field_text(body, "leader") : id,
+                     cli::field_text(body, "http_address"));
 }
 
 }  // namespace
 
-int manage_members(ClientRun& run) {
-  const std::string what = run.operands.empty() ? "list" : run.operands.front();
-  if (what == "list" && run.operands.size() <= 1) {
-    const std::string level = run.options.local ? "level=local" : "";
-    return report(run, run.caller.ask("GET", "/v1/members", level, "", Effect::read), members_text);
+int run_members(Context& context) {
+  const std::string action = context.operands.empty() ? "list" : context.operands.front();
+  if (action == "list" && context.operands.size() <= 1) {
+    const std::string level = context.options.local ? "level=local" : "";
+    return report_read(
+        context,
+        context.cluster.call("GET", "/v1/members", level, "", cli::RequestKind::read),
+        format_members);
   }
-  if (what == "add") {
-    return add_member(run);
+  if (action == "add") {
+    return add_member(context);
   }
-  if ((what != "remove" && what != "promote") || run.operands.size() != 2) {
-    throw BadUsage(
+  if ((action != "remove" && action != "promote") || context.operands.size() != 2) {
+    throw cli::UsageError(
         "members takes list, add ID ADDRESS [learner], remove ID or promote ID: members remove "
         "node2");
   }
-  const std::string path = "/v1/members/" + percent_encode(run.operands[1]);
-  return report_change(run,
-                       run.operands[1],
-                       what == "remove"
-                           ? run.caller.ask("DELETE", path, "", "", Effect::write)
-                           : run.caller.ask("POST", path + "/promote", "", "", Effect::write));
+  const std::string path = "/v1/members/" + http::percent_encode(context.operands[1]);
+  return report_member_change(
+      context,
+      context.operands[1],
+      action == "remove"
+          ? context.cluster.call("DELETE", path, "", "", cli::RequestKind::write)
+          : context.cluster.call("POST", path + "/promote", "", "", cli::RequestKind::write));
 }
 
-int lead(ClientRun& run) {
-  if (run.operands.empty()) {
-    return report(run, run.caller.ask("GET", "/v1/leader", "", "", Effect::read), leader_text);
+int run_leader(Context& context) {
+  if (context.operands.empty()) {
+    return report_read(context,
+                       context.cluster.call("GET", "/v1/leader", "", "", cli::RequestKind::read),
+                       format_leader);
   }
-  if (run.operands.size() > 2) {
-    throw BadUsage(
+  if (context.operands.size() > 2) {
+    throw cli::UsageError(
         "leader takes no arguments, or transfer and an optional ID: leader transfer node1");
   }
   constexpr const char* path = "/v1/leader/transfer";
-  if (run.operands.size() == 1) {
-    return report_write(run, run.caller.ask("POST", path, "", "", Effect::write));
+  if (context.operands.size() == 1) {
+    return report_write(context,
+                        context.cluster.call("POST", path, "", "", cli::RequestKind::write));
   }
-  const std::string& id = run.operands[1];
-  return report_change(
-      run, id, run.caller.ask("POST", path, "to=" + percent_encode(id), "", Effect::write));
+  const std::string& id = context.operands[1];
+  return report_member_change(
+      context,
+      id,
+      context.cluster.call(
+          "POST", path, "to=" + http::percent_encode(id), "", cli::RequestKind::write));
 }
 
-std::vector<std::string> members_to_offer(const std::vector<std::string>& typed) {
-  constexpr Duration patience = std::chrono::milliseconds(500);
+std::vector<std::string> complete_member_ids(const std::vector<std::string>& typed) {
+  constexpr Duration completion_timeout = std::chrono::milliseconds(500);
   std::vector<std::string> names;
-  const auto list_members = [&](const ClientOptions& options, const Invocation& call) {
-    use_credentials_of(options, call.environment);
-    Caller caller(options.endpoints, patience, real_client_world());
-    for (const boost::json::value& member : members_of(caller)) {
-      names.push_back(cell(member, "id"));
+  const auto list_members = [&](const Options& options, const cli::Invocation& invocation) {
+    configure_credentials(options, invocation.environment);
+    cli::ClusterClient cluster(options.endpoints, completion_timeout, cli::default_client_env());
+    for (const boost::json::value& member : fetch_members(cluster)) {
+      names.push_back(cli::field_text(member, "id"));
     }
     return 0;
   };
@@ -146,14 +164,14 @@ std::vector<std::string> members_to_offer(const std::vector<std::string>& typed)
   arguments.insert(arguments.end(), typed.begin(), typed.end());
   std::stringstream unused;
   try {
-    run_command([&](CliCommand& graftd) { declare_client(graftd, list_members); },
-                arguments,
-                process_environment,
-                {.in = unused, .out = unused, .err = unused});
+    cli::run_command([&](cli::Command& graftd) { declare_command(graftd, list_members); },
+                     arguments,
+                     cli::process_environment,
+                     {.in = unused, .out = unused, .err = unused});
   } catch (const std::exception&) {
     // A shell shows no errors; whoever runs the command gets them.
   }
   return names;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

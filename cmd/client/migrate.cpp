@@ -9,36 +9,36 @@
 #include <iostream>
 #include <stdexcept>
 
-namespace graftd {
+namespace graftd::client {
 
-int migrate(ClientRun& run) {
-  expect_operands(run, 0, "migrate takes flags only: migrate -from 10.0.0.1:2379");
-  if (run.options.from.empty()) {
-    throw BadUsage("-from is required, for example -from 10.0.0.1:2379");
+int run_migrate(Context& context) {
+  expect_operands(context, 0, "migrate takes flags only: migrate -from 10.0.0.1:2379");
+  if (context.options.etcd_endpoints.empty()) {
+    throw cli::UsageError("-from is required, for example -from 10.0.0.1:2379");
   }
-  const MigrationWorld world{
-      .tell =
-          [&](const boost::json::object& object, const std::string& sentence) {
-            const bool is_json = run.options.output == Output::json;
-            run.streams.out << (is_json ? boost::json::serialize(object) : sentence) << "\n"
-                            << std::flush;
+  const migrate::Callbacks callbacks{
+      .on_progress =
+          [&](const boost::json::object& object, const std::string& message) {
+            const bool is_json = context.options.output == OutputFormat::json;
+            context.streams.out << (is_json ? boost::json::serialize(object) : message) << "\n"
+                                << std::flush;
           },
-      .warn =
-          [&](const std::string& sentence) {
-            run.streams.err << "graftd client: " << sentence << "\n";
+      .on_warning =
+          [&](const std::string& message) {
+            context.streams.err << "graftd client: " << message << "\n";
           }};
   try {
-    migrate_keys({.from = run.options.from,
-                  .to = run.options.endpoints,
-                  .timeout = run.options.timeout,
-                  .overwrite = run.options.overwrite},
-                 run.caller,
-                 world);
-  } catch (const std::runtime_error& failure) {
-    world.warn(failure.what());
-    const bool rejected = std::string(failure.what()).starts_with("the target store is not empty");
-    return rejected ? client_exit_negative : client_exit_unreachable;
+    migrate::run_migration({.source_endpoints = context.options.etcd_endpoints,
+                            .target_endpoints = context.options.endpoints,
+                            .timeout = context.options.timeout,
+                            .overwrite = context.options.overwrite},
+                           context.cluster,
+                           callbacks);
+  } catch (const std::runtime_error& error) {
+    callbacks.on_warning(error.what());
+    const bool rejected = std::string(error.what()).starts_with("the target store is not empty");
+    return rejected ? exit_failure : exit_unavailable;
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

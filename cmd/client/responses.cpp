@@ -7,97 +7,102 @@
 
 #include <iostream>
 
-namespace graftd {
+namespace graftd::client {
 
-bool is_success(const HttpResponse& response) {
+bool is_success(const http::Response& response) {
   return response.status >= 200 && response.status < 300;
 }
 
-std::string header_or(const HttpResponse& response, std::string_view name) {
+std::string header_or_empty(const http::Response& response, std::string_view name) {
   const std::string* value = response.header(name);
   return value == nullptr ? std::string() : *value;
 }
 
-std::optional<HttpResponse> answer_of(ClientRun& run, CallAnswer answer) {
+std::optional<http::Response> response_or_report(Context& context, cli::CallResult result) {
   return std::visit(
-      overloaded{[](HttpResponse& response) { return std::optional(std::move(response)); },
-                 [&](const NoAnswer& none) {
-                   run.streams.err
-                       << "graftd client: "
-                       << (run.caller.has_heard() ? "request failed: " : "no response: ")
-                       << none.message << "\n";
-                   return std::optional<HttpResponse>();
+      overloaded{[](http::Response& response) { return std::optional(std::move(response)); },
+                 [&](const cli::Unavailable& unavailable) {
+                   context.streams.err << "graftd client: "
+                                       << (context.cluster.has_node_responded() ? "request failed: "
+                                                                                : "no response: ")
+                                       << unavailable.message << "\n";
+                   return std::optional<http::Response>();
                  },
-                 [&](const OutcomeUnknown& unknown) {
-                   run.streams.err << "graftd client: outcome unknown: " << unknown.message
-                                   << "\nThe write may have been applied, or may still be. Read "
-                                      "the key before you retry.\n";
-                   return std::optional<HttpResponse>();
+                 [&](const cli::OutcomeUnknown& unknown) {
+                   context.streams.err
+                       << "graftd client: outcome unknown: " << unknown.message
+                       << "\nThe write may have been applied, or may still be. Read "
+                          "the key before you retry.\n";
+                   return std::optional<http::Response>();
                  }},
-      answer);
+      result);
 }
 
-int refuse(ClientRun& run, const HttpResponse& response) {
-  run.streams.err << "graftd client: " << error_message(response) << "\n";
-  return client_exit_negative;
+int report_error(Context& context, const http::Response& response) {
+  context.streams.err << "graftd client: " << cli::error_message(response) << "\n";
+  return exit_failure;
 }
 
-int report_write(ClientRun& run, CallAnswer answer) {
-  const std::optional<HttpResponse> response = answer_of(run, std::move(answer));
+int report_write(Context& context, cli::CallResult result) {
+  const std::optional<http::Response> response = response_or_report(context, std::move(result));
   if (!response) {
-    return client_exit_unreachable;
+    return exit_unavailable;
   }
   if (!is_success(*response)) {
-    return refuse(run, *response);
+    return report_error(context, *response);
   }
-  if (run.options.output == Output::json) {
-    run.streams.out << "{\"ok\":true";
+  if (context.options.output == OutputFormat::json) {
+    context.streams.out << "{\"ok\":true";
     for (const std::string field : {"index", "revision"}) {
-      if (const std::string number = header_or(*response, "x-graftd-" + field); !number.empty()) {
-        run.streams.out << ",\"" << field << "\":" << number;
+      if (const std::string number = header_or_empty(*response, "x-graftd-" + field);
+          !number.empty()) {
+        context.streams.out << ",\"" << field << "\":" << number;
       }
     }
-    run.streams.out << "}\n";
-  } else if (run.options.output == Output::text) {
-    run.streams.out << "OK\n";
+    context.streams.out << "}\n";
+  } else if (context.options.output == OutputFormat::text) {
+    context.streams.out << "OK\n";
   }
   return 0;
 }
 
-boost::json::array members_in(const boost::json::value& body) {
+boost::json::array parse_members(const boost::json::value& body) {
   const boost::json::value* members =
       body.is_object() ? body.as_object().if_contains("members") : nullptr;
   return members != nullptr && members->is_array() ? members->as_array() : boost::json::array();
 }
 
-boost::json::array members_in(const HttpResponse& response) {
-  boost::system::error_code failure;
-  return members_in(boost::json::parse(response.body, failure));
+boost::json::array parse_members(const http::Response& response) {
+  boost::system::error_code ec;
+  return parse_members(boost::json::parse(response.body, ec));
 }
 
-void expect_operands(const ClientRun& run, std::size_t count, const char* sentence) {
-  if (run.operands.size() != count) {
-    throw BadUsage(sentence);
+void expect_operands(const Context& context, std::size_t count, const char* message) {
+  if (context.operands.size() != count) {
+    throw cli::UsageError(message);
   }
 }
 
-int report(ClientRun& run, CallAnswer answer, std::string (*as_text)(const boost::json::value&)) {
-  const std::optional<HttpResponse> response = answer_of(run, std::move(answer));
+int report_read(Context& context,
+                cli::CallResult result,
+                std::string (*format_text)(const boost::json::value&)) {
+  const std::optional<http::Response> response = response_or_report(context, std::move(result));
   if (!response) {
-    return client_exit_unreachable;
+    return exit_unavailable;
   }
   if (!is_success(*response)) {
-    return refuse(run, *response);
+    return report_error(context, *response);
   }
-  boost::system::error_code failure;
-  const boost::json::value body = boost::json::parse(response->body, failure);
-  if (failure) {
-    run.streams.err << "graftd client: the response is not JSON; is this a graftd node?\n";
-    return client_exit_unreachable;
+  boost::system::error_code ec;
+  const boost::json::value body = boost::json::parse(response->body, ec);
+  if (ec) {
+    context.streams.err << "graftd client: the response is not JSON; is this a graftd node?\n";
+    return exit_unavailable;
   }
-  run.streams.out << (run.options.output == Output::text ? as_text(body)
-                                                         : boost::json::serialize(body) + "\n");
+  context.streams.out << (context.options.output == OutputFormat::text
+                              ? format_text(body)
+                              : boost::json::serialize(body) + "\n");
   return 0;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

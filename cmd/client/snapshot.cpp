@@ -9,6 +9,8 @@
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <fcntl.h>
@@ -16,140 +18,148 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-struct Contents {
-  BackupHead head;
-  BackupEnd end;
+struct BackupSummary {
+  kv::BackupHeader header;
+  kv::BackupTrailer trailer;
 
-  void note(const BackupPart& part) {
-    if (const auto* begin = std::get_if<BackupHead>(&part)) {
-      head = *begin;
-    } else if (const auto* last = std::get_if<BackupEnd>(&part)) {
-      end = *last;
+  void observe(const kv::BackupChunk& chunk) {
+    if (const auto* header_chunk = std::get_if<kv::BackupHeader>(&chunk)) {
+      header = *header_chunk;
+    } else if (const auto* trailer_chunk = std::get_if<kv::BackupTrailer>(&chunk)) {
+      trailer = *trailer_chunk;
     }
   }
 };
 
-void tell(ClientRun& run, const std::string& path, const Contents& contents) {
-  const auto seconds = static_cast<std::int64_t>(contents.head.time_us / 1'000'000);
+void print_backup_summary(Context& context, const std::string& path, const BackupSummary& summary) {
+  const auto seconds = static_cast<std::int64_t>(summary.header.time_us / 1'000'000);
   const std::string time = format_rfc3339(seconds);
-  if (run.options.output == Output::json) {
+  if (context.options.output == OutputFormat::json) {
     std::string cluster;
-    append_json_string(cluster, contents.head.cluster.text);  // as the file says
-    run.streams.out << "{\"cluster\":" << cluster
-                    << ",\"revision\":" << contents.head.revision.value
-                    << ",\"keys\":" << contents.end.keys << ",\"time\":\"" << time << "\"}\n";
+    append_json_string(cluster, summary.header.cluster.text);  // as the file says
+    context.streams.out << "{\"cluster\":" << cluster
+                        << ",\"revision\":" << summary.header.revision.value
+                        << ",\"keys\":" << summary.trailer.key_count << ",\"time\":\"" << time
+                        << "\"}\n";
   } else {
-    run.streams.out << path << " has " << contents.end.keys
-                    << (contents.end.keys == 1 ? " key" : " keys") << " at revision "
-                    << contents.head.revision.value << " of cluster " << contents.head.cluster.text
-                    << (seconds == 0 ? "" : ", saved at " + time) << "\n";
+    context.streams.out << path << " has " << summary.trailer.key_count
+                        << (summary.trailer.key_count == 1 ? " key" : " keys") << " at revision "
+                        << summary.header.revision.value << " of cluster "
+                        << summary.header.cluster.text << (seconds == 0 ? "" : ", saved at " + time)
+                        << "\n";
   }
 }
 
 // A file beside the wanted one, which takes its place when it is whole and on the disk.
-class FreshFile {
+class AtomicFileWriter {
  public:
-  explicit FreshFile(std::string path)
-      : path_(std::move(path)), fresh_(path_ + ".part"), file_(std::fopen(fresh_.c_str(), "we")) {
+  explicit AtomicFileWriter(std::string path)
+      : path_(std::move(path)),
+        temp_path_(path_ + ".part"),
+        file_(std::fopen(temp_path_.c_str(), "we")) {
     check(file_ != nullptr);
   }
 
-  ~FreshFile() {
+  ~AtomicFileWriter() {
     if (file_ != nullptr) {
       std::fclose(file_);
-      std::remove(fresh_.c_str());
+      std::remove(temp_path_.c_str());
     }
   }
 
-  FreshFile(const FreshFile&) = delete;
-  FreshFile& operator=(const FreshFile&) = delete;
+  AtomicFileWriter(const AtomicFileWriter&) = delete;
+  AtomicFileWriter& operator=(const AtomicFileWriter&) = delete;
 
   // In steps, each with its sync: where a node has the same disk, its log would wait for all of it.
   void write(std::string_view bytes) {
-    constexpr std::size_t step = std::size_t{1} << 20;
+    constexpr std::size_t sync_interval_bytes = std::size_t{1} << 20;
     check(std::fwrite(bytes.data(), 1, bytes.size(), file_) == bytes.size());
-    unsynced_ += bytes.size();
-    if (unsynced_ >= step) {
+    unsynced_bytes_ += bytes.size();
+    if (unsynced_bytes_ >= sync_interval_bytes) {
       sync();
     }
   }
 
-  void finish() {
+  void commit() {
     sync();
     std::fclose(std::exchange(file_, nullptr));
-    check(std::rename(fresh_.c_str(), path_.c_str()) == 0);
+    check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);
   }
 
  private:
   void sync() {
     check(std::fflush(file_) == 0 && ::fsync(::fileno(file_)) == 0);
-    unsynced_ = 0;
+    unsynced_bytes_ = 0;
   }
 
-  void check(bool is_done) const {
-    if (!is_done) {
-      throw std::runtime_error("cannot write " + fresh_ + ": " +
-                               std::generic_category().message(errno));
+  void check(bool ok) const {
+    if (!ok) {
+      throw std::runtime_error(
+          fmt::format("cannot write {}: {}", temp_path_, std::generic_category().message(errno)));
     }
   }
 
   std::string path_;
-  std::string fresh_;
+  std::string temp_path_;
   std::FILE* file_;
-  std::size_t unsynced_ = 0;
+  std::size_t unsynced_bytes_ = 0;
 };
 
-int save(ClientRun& run, const std::string& path) {
-  HttpRequest request;
+int save_snapshot(Context& context, const std::string& path) {
+  http::Request request;
   request.method = "GET";
   request.target = "/v1/snapshot";
-  std::string said;
-  for (const HostPort& endpoint : run.caller.endpoints()) {
-    FreshFile file(path);
-    BackupReader reader;
-    Contents contents;
-    BackupFlaw flaw;
-    const HttpResult result =
-        connection_to_node(endpoint, std::chrono::seconds(1))
-            .follow(request, std::chrono::seconds(30), [&](std::string_view part) {
-              flaw = reader.read(part, [&](const BackupPart& one) { contents.note(one); });
-              file.write(part);
-              return !flaw;
+  std::string errors;
+  for (const HostPort& endpoint : context.cluster.endpoints()) {
+    AtomicFileWriter file(path);
+    kv::BackupReader reader;
+    BackupSummary summary;
+    kv::BackupError error;
+    const cli::HttpResult result =
+        cli::make_node_client(endpoint, std::chrono::seconds(1))
+            .stream(request, std::chrono::seconds(30), [&](std::string_view bytes) {
+              error =
+                  reader.feed(bytes, [&](const kv::BackupChunk& chunk) { summary.observe(chunk); });
+              file.write(bytes);
+              return !error;
             });
-    const bool is_answer = result.has_value() && result->status == 200 && is_of_node(*result);
-    flaw = is_answer && !flaw ? reader.finish() : flaw;
-    if (is_answer && !flaw) {
-      file.finish();
-      tell(run, path, contents);
+    const bool is_ok = result.has_value() && result->status == 200 && http::is_from_node(*result);
+    error = is_ok && !error ? reader.finish() : error;
+    if (is_ok && !error) {
+      file.commit();
+      print_backup_summary(context, path, summary);
       return 0;
     }
-    said += "\n  " + (flaw ? to_string(endpoint) + ": " + *flaw : saying_of(endpoint, result));
+    errors += "\n  " + (error ? fmt::format("{}: {}", to_string(endpoint), *error)
+                              : cli::describe_failure(endpoint, result));
   }
-  run.streams.err << "graftd client: backup failed:" << said << "\n";
-  return client_exit_unreachable;
+  context.streams.err << "graftd client: backup failed:" << errors << "\n";
+  return exit_unavailable;
 }
 
-int inspect(ClientRun& run, const std::string& path) {
-  Contents contents;
-  const BackupFlaw flaw = read_backup(path, [&](const BackupPart& part) { contents.note(part); });
-  if (flaw) {
-    run.streams.err << "graftd client: " << path << ": " << *flaw << "\n";
-    return client_exit_negative;
+int inspect_snapshot(Context& context, const std::string& path) {
+  BackupSummary summary;
+  const kv::BackupError error =
+      cli::read_backup(path, [&](const kv::BackupChunk& chunk) { summary.observe(chunk); });
+  if (error) {
+    context.streams.err << "graftd client: " << path << ": " << *error << "\n";
+    return exit_failure;
   }
-  tell(run, path, contents);
+  print_backup_summary(context, path, summary);
   return 0;
 }
 
 }  // namespace
 
-int manage_snapshots(ClientRun& run) {
-  if (run.operands.size() != 2) {
-    throw BadUsage("snapshot takes save FILE or inspect FILE: snapshot save store.backup");
+int run_snapshot(Context& context) {
+  if (context.operands.size() != 2) {
+    throw cli::UsageError("snapshot takes save FILE or inspect FILE: snapshot save store.backup");
   }
-  return run.operands[0] == "save" ? save(run, run.operands[1]) : inspect(run, run.operands[1]);
+  return context.operands[0] == "save" ? save_snapshot(context, context.operands[1])
+                                       : inspect_snapshot(context, context.operands[1]);
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

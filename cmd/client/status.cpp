@@ -5,6 +5,7 @@
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
@@ -14,155 +15,158 @@
 #include <set>
 #include <utility>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 constexpr const char* catching_up = "catching up";
 
 // What one endpoint said of itself, or why it said nothing.
 struct EndpointStatus {
-  HostPort at;
+  HostPort address;
   std::string endpoint;
   boost::json::value status;
-  std::string silence;  // empty when it answered
-  std::optional<IncidentLine> incident;
+  std::string error;  // empty when it answered
+  std::optional<IncidentSummary> incident;
 };
 
-EndpointStatus status_in(const HostPort& endpoint, const HttpResult& result) {
-  EndpointStatus asked{.at = endpoint, .endpoint = to_string(endpoint)};
-  if (!result.has_value() || !is_of_node(*result) || !is_success(*result)) {
-    asked.silence = saying_of(endpoint, result);
-    return asked;
+EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& result) {
+  EndpointStatus node{.address = endpoint, .endpoint = to_string(endpoint)};
+  if (!result.has_value() || !http::is_from_node(*result) || !is_success(*result)) {
+    node.error = cli::describe_failure(endpoint, result);
+    return node;
   }
-  boost::system::error_code failure;
-  asked.status = boost::json::parse(result->body, failure);
-  if (failure || !asked.status.is_object()) {
-    asked.silence = asked.endpoint + ": the response is not JSON";
+  boost::system::error_code ec;
+  node.status = boost::json::parse(result->body, ec);
+  if (ec || !node.status.is_object()) {
+    node.error = node.endpoint + ": the response is not JSON";
   }
-  return asked;
+  return node;
 }
 
-void ask_statuses(ClientRun& run,
-                  const std::vector<HostPort>& endpoints,
-                  std::vector<EndpointStatus>& all) {
-  const std::vector<HttpResult> results =
-      run.caller.ask_each(endpoints, "/v1/status", run.options.glance);
+void fetch_statuses(Context& context,
+                    const std::vector<HostPort>& endpoints,
+                    std::vector<EndpointStatus>& nodes) {
+  const std::vector<cli::HttpResult> results =
+      context.cluster.get_from_each(endpoints, "/v1/status", context.options.status_timeout);
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
-    all.push_back(status_in(endpoints[i], results[i]));
+    nodes.push_back(parse_status(endpoints[i], results[i]));
   }
 }
 
 // What a person would want to know first; empty when all is well.
-std::string trouble_of(const EndpointStatus& asked) {
-  if (!asked.silence.empty()) {
+std::string describe_problem(const EndpointStatus& node) {
+  if (!node.error.empty()) {
     return "no response";
   }
-  if (cell(asked.status, "member") == "no") {
+  if (cli::field_text(node.status, "member") == "no") {
     return "not in the cluster";
   }
-  if (cell(asked.status, "leader") == "-") {
+  if (cli::field_text(node.status, "leader") == "-") {
     return "no leader";
   }
-  if (const std::string space = cell(asked.status, "disk_space");
+  if (const std::string space = cli::field_text(node.status, "disk_space");
       space == "low" || space == "none") {
     return "disk full: writes rejected";
   }
-  return cell(asked.status, "caught_up") == "no" ? catching_up : "";
+  return cli::field_text(node.status, "caught_up") == "no" ? catching_up : "";
 }
 
 // Who catches up needs only time.
-bool is_in_trouble(const EndpointStatus& asked) {
-  const std::string trouble = trouble_of(asked);
-  return !trouble.empty() && trouble != catching_up;
+bool has_problem(const EndpointStatus& node) {
+  const std::string problem = describe_problem(node);
+  return !problem.empty() && problem != catching_up;
 }
 
-std::string status_table(const Streams& streams, const std::vector<EndpointStatus>& all) {
-  std::vector<Row> rows = {
+std::string format_status_table(const cli::Streams& streams,
+                                const std::vector<EndpointStatus>& nodes) {
+  std::vector<cli::Row> rows = {
       {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "KEYS", "PROBLEM"}};
-  std::vector<std::optional<Colour>> colours = {Colour::grey};
-  for (const EndpointStatus& asked : all) {
-    Row row = {asked.endpoint};
+  std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
+  for (const EndpointStatus& node : nodes) {
+    cli::Row row = {node.endpoint};
     for (const char* name :
          {"id", "role", "term", "leader", "commit_index", "applied_index", "last_index", "keys"}) {
-      row.push_back(cell(asked.status, name));
+      row.push_back(cli::field_text(node.status, name));
     }
-    row.push_back(trouble_of(asked));
-    colours.push_back(!asked.silence.empty() ? std::optional(Colour::red)
-                      : !row.back().empty()  ? std::optional(Colour::yellow)
-                      : row[2] == "leader"   ? std::optional(Colour::green)
-                                             : std::nullopt);
+    row.push_back(describe_problem(node));
+    colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
+                     : !row.back().empty() ? std::optional(cli::Color::yellow)
+                     : row[2] == "leader"  ? std::optional(cli::Color::green)
+                                           : std::nullopt);
     rows.push_back(std::move(row));
   }
-  return table(streams, rows, colours);
+  return cli::format_table(streams, rows, colors);
 }
 
-std::string status_json(const std::vector<EndpointStatus>& all) {
+std::string format_status_json(const std::vector<EndpointStatus>& nodes) {
   std::string json;
-  for (const EndpointStatus& asked : all) {
-    json += std::string(json.empty() ? "" : ",") + "{\"endpoint\":\"" + asked.endpoint + "\",";
-    json +=
-        asked.silence.empty() ? "\"status\":" + boost::json::serialize(asked.status) : "\"error\":";
-    if (!asked.silence.empty()) {
-      append_json_string(json, asked.silence);
+  for (const EndpointStatus& node : nodes) {
+    json += std::string(json.empty() ? "" : ",") + "{\"endpoint\":\"" + node.endpoint + "\",";
+    json += node.error.empty() ? "\"status\":" + boost::json::serialize(node.status) : "\"error\":";
+    if (!node.error.empty()) {
+      append_json_string(json, node.error);
     }
-    if (asked.incident) {
-      json += ",\"incident\":{\"from\":" + std::to_string(asked.incident->at_us) + ",\"text\":";
-      append_json_string(json, asked.incident->text);
+    if (node.incident) {
+      json += ",\"incident\":{\"from\":" + std::to_string(node.incident->at_us) + ",\"text\":";
+      append_json_string(json, node.incident->text);
       json += "}";
     }
     json += "}";
   }
-  return "[" + json + "]\n";
+  return fmt::format("[{}]\n", json);
 }
 
 // A sentence when the endpoints are not of one cluster: what is written to one is not in the other.
-std::string foreigners(const std::vector<EndpointStatus>& all) {
+std::string cluster_mismatch_warning(const std::vector<EndpointStatus>& nodes) {
   std::map<std::string, std::string> clusters;  // with their endpoints
-  for (const EndpointStatus& asked : all) {
-    if (const std::string cluster = cell(asked.status, "cluster"); cluster != "-") {
+  for (const EndpointStatus& node : nodes) {
+    if (const std::string cluster = cli::field_text(node.status, "cluster"); cluster != "-") {
       std::string& endpoints = clusters[cluster];
-      endpoints += (endpoints.empty() ? "" : ", ") + asked.endpoint;
+      endpoints += (endpoints.empty() ? "" : ", ") + node.endpoint;
     }
   }
-  std::string sentence;
+  std::string message;
   for (const auto& [cluster, endpoints] : clusters) {
-    sentence += "\n  cluster " + cluster + ": " + endpoints;
+    message += fmt::format("\n  cluster {}: {}", cluster, endpoints);
   }
   return clusters.size() < 2 ? ""
                              : "these endpoints belong to different clusters, which do not share "
                                "their keys; list only one cluster in -endpoints:" +
-                                   sentence;
+                                   message;
 }
 
 // What happened last, below the table. Nearly always all nodes have one vizor, and it one answer.
-std::string incidents_text(const std::vector<EndpointStatus>& all) {
+std::string format_incidents(const std::vector<EndpointStatus>& nodes) {
   const std::int64_t now_us = std::chrono::duration_cast<std::chrono::microseconds>(
                                   std::chrono::system_clock::now().time_since_epoch())
                                   .count();
   std::set<std::string> lines;
-  for (const EndpointStatus& asked : all) {
-    if (asked.incident) {
-      lines.insert(to_text(*asked.incident, now_us));
+  for (const EndpointStatus& node : nodes) {
+    if (node.incident) {
+      lines.insert(to_text(*node.incident, now_us));
     }
   }
   std::string text;
   for (const std::string& line : lines) {
-    text += "\n" + line + "\n";
+    text += fmt::format("\n{}\n", line);
   }
   return text;
 }
 
-boost::json::array ask_members(ClientRun& run, const EndpointStatus& asked, const char* path) {
-  const HttpResult result = run.caller.ask_one(asked.at, path);
-  return result.has_value() && is_success(*result) ? members_in(*result) : boost::json::array();
+boost::json::array fetch_members_from(Context& context,
+                                      const EndpointStatus& node,
+                                      const char* path) {
+  const cli::HttpResult result = context.cluster.get_from(node.address, path);
+  return result.has_value() && is_success(*result) ? parse_members(*result) : boost::json::array();
 }
 
 // Only a leader hears all others. Empty without one.
-boost::json::array members_of_leader(ClientRun& run, const std::vector<EndpointStatus>& all) {
-  for (const EndpointStatus& asked : all) {
-    boost::json::array members = cell(asked.status, "leader") == "-"
+boost::json::array fetch_leader_members(Context& context,
+                                        const std::vector<EndpointStatus>& nodes) {
+  for (const EndpointStatus& node : nodes) {
+    boost::json::array members = cli::field_text(node.status, "leader") == "-"
                                      ? boost::json::array()
-                                     : ask_members(run, asked, "/v1/members?timeout=1s");
+                                     : fetch_members_from(context, node, "/v1/members?timeout=1s");
     if (!members.empty()) {
       return members;
     }
@@ -171,10 +175,10 @@ boost::json::array members_of_leader(ClientRun& run, const std::vector<EndpointS
 }
 
 // As the first that answers knows them, with or without a leader.
-boost::json::array members_known(ClientRun& run, const std::vector<EndpointStatus>& all) {
-  for (const EndpointStatus& asked : all) {
-    boost::json::array members = asked.silence.empty()
-                                     ? ask_members(run, asked, "/v1/members?level=local")
+boost::json::array fetch_local_members(Context& context, const std::vector<EndpointStatus>& nodes) {
+  for (const EndpointStatus& node : nodes) {
+    boost::json::array members = node.error.empty()
+                                     ? fetch_members_from(context, node, "/v1/members?level=local")
                                      : boost::json::array();
     if (!members.empty()) {
       return members;
@@ -183,89 +187,93 @@ boost::json::array members_known(ClientRun& run, const std::vector<EndpointStatu
   return {};
 }
 
-bool was_asked(const std::vector<EndpointStatus>& all, const boost::json::value& member) {
-  const std::string id = cell(member, "id");
-  const std::string address = cell(member, "http_address");
-  return std::ranges::any_of(all, [&](const EndpointStatus& one) {
-    return one.endpoint == address || cell(one.status, "id") == id;
+bool was_queried(const std::vector<EndpointStatus>& nodes, const boost::json::value& member) {
+  const std::string id = cli::field_text(member, "id");
+  const std::string address = cli::field_text(member, "http_address");
+  return std::ranges::any_of(nodes, [&](const EndpointStatus& node) {
+    return node.endpoint == address || cli::field_text(node.status, "id") == id;
   });
 }
 
-void ask_other_members(ClientRun& run,
-                       const boost::json::array& members,
-                       std::vector<EndpointStatus>& all) {
+void fetch_other_statuses(Context& context,
+                          const boost::json::array& members,
+                          std::vector<EndpointStatus>& nodes) {
   if (members.empty()) {
-    run.streams.err << "graftd client: no endpoint returned the member list\n";
+    context.streams.err << "graftd client: no endpoint returned the member list\n";
   }
   std::vector<HostPort> others;
-  std::vector<EndpointStatus> unknown;
+  std::vector<EndpointStatus> without_address;
   for (const boost::json::value& member : members) {
-    if (was_asked(all, member)) {
+    if (was_queried(nodes, member)) {
       continue;
     }
-    const std::string id = cell(member, "id");
-    const auto address = read_endpoint(cell(member, "http_address"));
+    const std::string id = cli::field_text(member, "id");
+    const auto address = parse_endpoint(cli::field_text(member, "http_address"));
     if (const auto* endpoint = std::get_if<HostPort>(&address)) {
       others.push_back(*endpoint);
     } else {
-      unknown.push_back({.endpoint = id, .silence = id + ": its HTTP address is not known yet"});
+      without_address.push_back(
+          {.endpoint = id, .error = id + ": its HTTP address is not known yet"});
     }
   }
-  ask_statuses(run, others, all);
-  all.insert(all.end(), unknown.begin(), unknown.end());
+  fetch_statuses(context, others, nodes);
+  nodes.insert(nodes.end(), without_address.begin(), without_address.end());
 }
 
 // Whom nobody asked here may be gone all the same. `members` are the leader's.
-std::string missing_members(const boost::json::array& members,
-                            const std::vector<EndpointStatus>& all) {
-  std::string missing;
+std::string unreachable_members_warning(const boost::json::array& members,
+                                        const std::vector<EndpointStatus>& nodes) {
+  std::string unreachable;
   for (const boost::json::value& member : members) {
-    if (cell(member, "reachable") == "no" && !was_asked(all, member)) {
-      missing += (missing.empty() ? "" : ", ") + cell(member, "id");
+    if (cli::field_text(member, "reachable") == "no" && !was_queried(nodes, member)) {
+      unreachable += (unreachable.empty() ? "" : ", ") + cli::field_text(member, "id");
     }
   }
-  return missing.empty() ? ""
-                         : "the leader cannot reach " + missing + "; -cluster shows all members";
+  return unreachable.empty()
+             ? ""
+             : fmt::format("the leader cannot reach {}; -cluster shows all members", unreachable);
 }
 
 }  // namespace
 
-int show_status(ClientRun& run) {
-  expect_operands(run,
+int run_status(Context& context) {
+  expect_operands(context,
                   0,
                   "status takes no operands; -endpoints selects the nodes, -cluster queries all "
                   "members, and -w=5s repeats every 5 seconds");
-  std::vector<EndpointStatus> all;
-  ask_statuses(run, run.caller.endpoints(), all);
-  const boost::json::array members = members_of_leader(run, all);
-  if (run.options.cluster) {
-    ask_other_members(run, members.empty() ? members_known(run, all) : members, all);
+  std::vector<EndpointStatus> nodes;
+  fetch_statuses(context, context.cluster.endpoints(), nodes);
+  const boost::json::array members = fetch_leader_members(context, nodes);
+  if (context.options.all_members) {
+    fetch_other_statuses(
+        context, members.empty() ? fetch_local_members(context, nodes) : members, nodes);
   }
-  NewestIncidents incidents;
-  for (EndpointStatus& asked : all) {
-    asked.incident = incidents.ask(asked.at, asked.status);
+  IncidentFetcher incidents;
+  for (EndpointStatus& node : nodes) {
+    node.incident = incidents.fetch_latest(node.address, node.status);
   }
-  const auto silent = static_cast<std::size_t>(std::ranges::count_if(
-      all, [](const EndpointStatus& asked) { return !asked.silence.empty(); }));
-  if (run.options.output == Output::json) {
-    run.streams.out << status_json(all);
-  } else if (silent < all.size()) {
-    run.streams.out << status_table(run.streams, all) << incidents_text(all);
+  const auto failed_count = static_cast<std::size_t>(
+      std::ranges::count_if(nodes, [](const EndpointStatus& node) { return !node.error.empty(); }));
+  if (context.options.output == OutputFormat::json) {
+    context.streams.out << format_status_json(nodes);
+  } else if (failed_count < nodes.size()) {
+    context.streams.out << format_status_table(context.streams, nodes) << format_incidents(nodes);
   }
-  for (const EndpointStatus& asked : all) {
-    if (!asked.silence.empty()) {
-      run.streams.err << "graftd client: " << asked.silence << "\n";
+  for (const EndpointStatus& node : nodes) {
+    if (!node.error.empty()) {
+      context.streams.err << "graftd client: " << node.error << "\n";
     }
   }
-  const std::string mixed = foreigners(all);
-  const std::string missing = missing_members(members, all);
-  for (const std::string& sentence : {mixed, missing}) {
-    if (!sentence.empty()) {
-      run.streams.err << "graftd client: " << sentence << "\n";
+  const std::string mismatch = cluster_mismatch_warning(nodes);
+  const std::string unreachable = unreachable_members_warning(members, nodes);
+  for (const std::string& message : {mismatch, unreachable}) {
+    if (!message.empty()) {
+      context.streams.err << "graftd client: " << message << "\n";
     }
   }
-  const bool is_well = mixed.empty() && missing.empty() && std::ranges::none_of(all, is_in_trouble);
-  return silent == all.size() ? client_exit_unreachable : is_well ? 0 : client_exit_negative;
+  const bool is_healthy =
+      mismatch.empty() && unreachable.empty() && std::ranges::none_of(nodes, has_problem);
+  return failed_count == nodes.size() ? exit_unavailable : is_healthy ? 0 : exit_failure;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

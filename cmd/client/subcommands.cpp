@@ -2,14 +2,14 @@
 
 #include "cmd/client/login.hpp"
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
-CommandSpec members_spec() {
+cli::CommandSpec members_spec() {
   return {.name = "members",
           .operands = "[COMMAND ...]",
           .summary = "list, add, remove or promote members",
-          .text =
+          .description =
               "A learner replicates the log but does not vote. A change that would leave the "
               "cluster without a quorum is rejected. The list comes from the leader; -local "
               "returns any node's own view, which also works without a leader.",
@@ -27,20 +27,20 @@ CommandSpec members_spec() {
                         .aliases = {"rm"},
                         .operands = "ID",
                         .summary = "remove a member",
-                        .complete = members_to_offer},
+                        .complete = complete_member_ids},
                        {.name = "promote",
                         .operands = "ID",
                         .summary = "promote a learner to voter",
-                        .complete = members_to_offer}}};
+                        .complete = complete_member_ids}}};
 }
 
-CommandSpec put_spec() {
+cli::CommandSpec put_spec() {
   return {
       .name = "put",
       .aliases = {"set"},
       .operands = "KEY VALUE [KEY VALUE ...]",
       .summary = "write a key, or several keys atomically",
-      .text =
+      .description =
           "VALUE is literal text, @FILE for the contents of a file, - for standard input, or @@x "
           "for the text @x. If VALUE is omitted, it is read from piped or redirected input.",
       .examples =
@@ -54,12 +54,12 @@ CommandSpec put_spec() {
       .operands_are_pairs = true};
 }
 
-CommandSpec get_spec() {
+cli::CommandSpec get_spec() {
   return {
       .name = "get",
       .operands = "KEY...",
       .summary = "print the value of a key; -o raw omits the newline",
-      .text =
+      .description =
           "Reads are linearizable: they see every acknowledged write. -local reads the node's own "
           "state, which may be stale. With several keys, each line has a key, a tab and the value.",
       .examples =
@@ -70,11 +70,11 @@ CommandSpec get_spec() {
       .operands_are_data = true};
 }
 
-CommandSpec transaction_spec() {
+cli::CommandSpec txn_spec() {
   return {.name = "txn",
           .operands = "[@FILE]",
           .summary = "run a transaction: conditional reads, writes and deletes",
-          .text =
+          .description =
               "The transaction is JSON: a list of conditions (if), the operations to run if all "
               "are true (then), and those to run otherwise (else). The exit code is 1 if a "
               "condition is false.",
@@ -84,12 +84,12 @@ CommandSpec transaction_spec() {
               "| graftd client txn"};
 }
 
-CommandSpec watch_spec() {
+cli::CommandSpec watch_spec() {
   return {
       .name = "watch",
       .operands = "KEY [-- PROGRAM ...]",
       .summary = "print the changes to a key, or run a program for each change",
-      .text =
+      .description =
           "Runs until interrupted and resumes on another endpoint if a node fails; every change is "
           "delivered exactly once. The program receives the change in GRAFTD_EVENT (put or del), "
           "GRAFTD_KEY, GRAFTD_VALUE and GRAFTD_REVISION, and the value on standard input.",
@@ -99,11 +99,11 @@ CommandSpec watch_spec() {
           "graftd client watch app/config -- systemctl reload app"};
 }
 
-CommandSpec lock_spec() {
+cli::CommandSpec lock_spec() {
   return {.name = "lock",
           .operands = "NAME -- PROGRAM ...",
           .summary = "run a program while holding a distributed lock",
-          .text =
+          .description =
               "Waits until the lock is free. If the cluster becomes unreachable, the program "
               "receives SIGTERM and then SIGKILL before another client can acquire the lock, even "
               "if this command is paused or killed. GRAFTD_FENCE is a fencing token that increases "
@@ -113,23 +113,23 @@ CommandSpec lock_spec() {
           .examples = "graftd client lock backup -- ./backup.sh"};
 }
 
-CommandSpec elect_spec() {
+cli::CommandSpec elect_spec() {
   return {.name = "elect",
           .operands = "NAME -- PROGRAM ...",
           .summary = "join a leader election and run a program while elected",
-          .text =
+          .description =
               "Run this command on each machine: one runs the program, and another takes over if "
               "it fails. If the cluster becomes unreachable, the program is terminated as with "
               "lock, and the command rejoins the election.",
           .examples = "graftd client elect -ttl 5s scheduler -- ./scheduler"};
 }
 
-CommandSpec lease_spec() {
+cli::CommandSpec lease_spec() {
   return {
       .name = "lease",
       .operands = "[COMMAND ...]",
       .summary = "list, grant, show, renew or revoke leases",
-      .text =
+      .description =
           "A lease expires if it is not renewed within its TTL. Its keys are deleted when it "
           "expires or is revoked.",
       .examples =
@@ -152,11 +152,11 @@ CommandSpec lease_spec() {
           {.name = "revoke", .operands = "ID", .summary = "revoke a lease and delete its keys"}}};
 }
 
-CommandSpec snapshot_spec() {
+cli::CommandSpec snapshot_spec() {
   return {.name = "snapshot",
           .operands = "COMMAND FILE",
           .summary = "save a backup of the store to a file, or inspect one",
-          .text =
+          .description =
               "The backup is a consistent point-in-time copy, taken while the cluster keeps "
               "serving requests. `graftd restore` creates a new cluster from it.",
           .examples =
@@ -169,12 +169,12 @@ CommandSpec snapshot_spec() {
                         .summary = "verify a backup and print a summary"}}};
 }
 
-CommandSpec check_spec() {
+cli::CommandSpec check_spec() {
   return {
       .name = "check",
       .operands = "linearizable|etcd",
       .summary = "run concurrent clients and check that all responses are consistent",
-      .text =
+      .description =
           "`check linearizable` runs reads, writes and compare-and-swaps through the HTTP API and "
           "checks that the history is linearizable; with -local it reads stale values "
           "on purpose. `check etcd` compares the reads, transactions, leases and watches of any "
@@ -186,22 +186,22 @@ CommandSpec check_spec() {
           "graftd client -endpoints 10.0.0.1:2379,10.0.0.2:2379 check etcd -compact"};
 }
 
-CommandSpec compact_spec() {
+cli::CommandSpec compact_spec() {
   return {.name = "compact",
           .aliases = {"compaction"},
           .operands = "[REVISION]",
           .summary = "discard key history before a revision (default: the current one)",
-          .text =
+          .description =
               "Manual compaction is optional: the cluster compacts automatically according to "
               "-history-bytes-max.",
           .examples = "graftd client compact 4711"};
 }
 
-CommandSpec migrate_spec() {
+cli::CommandSpec migrate_spec() {
   return {
       .name = "migrate",
       .summary = "copy the keys of a running etcd and mirror changes until cutover",
-      .text =
+      .description =
           "After the initial copy, mirrors changes and leases until interrupted, and prints the "
           "last etcd revision copied. To cut over, stop the applications that write to etcd, wait "
           "until this command prints etcd's current revision, and restart them with graftd's "
@@ -210,11 +210,11 @@ CommandSpec migrate_spec() {
       .examples = "graftd client migrate -from 10.0.0.1:2379,10.0.0.2:2379"};
 }
 
-CommandSpec bench_spec() {
+cli::CommandSpec bench_spec() {
   return {
       .name = "bench",
       .summary = "measure throughput and latency",
-      .text =
+      .description =
           "Reports throughput, latency up to p99.9, and errors. Writes the keys bench-0, bench-1 "
           "and so on, and deletes them afterwards. The exit code is 1 if a request failed.",
       .examples =
@@ -222,16 +222,16 @@ CommandSpec bench_spec() {
           "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"};
 }
 
-std::vector<ClientVerb> all_verbs() {
+std::vector<Subcommand> make_subcommands() {
   return {
-      {put_spec(), put_keys},
-      {get_spec(), get_keys, true},
+      {put_spec(), run_put},
+      {get_spec(), run_get, true},
       {{.name = "ls",
         .aliases = {"keys"},
         .operands = "[PREFIX]",
         .summary = "list all keys, or those with a prefix",
         .examples = "graftd client ls app/"},
-       list_keys,
+       run_ls,
        true},
       {{.name = "del",
         .aliases = {"delete", "rm"},
@@ -240,26 +240,27 @@ std::vector<ClientVerb> all_verbs() {
         .examples = "graftd client del user\n"
                     "graftd client del -prefix app/",
         .operands_are_data = true},
-       delete_key},
-      {watch_spec(), watch_keys},
-      {lock_spec(), hold_lock},
-      {elect_spec(), stand_for_election},
-      {lease_spec(), manage_leases, true},
-      {transaction_spec(), run_transaction},
-      {compact_spec(), compact_history},
-      {check_spec(), check_consistency},
-      {snapshot_spec(), manage_snapshots},
-      {migrate_spec(), migrate},
+       run_del},
+      {watch_spec(), run_watch},
+      {lock_spec(), run_lock},
+      {elect_spec(), run_elect},
+      {lease_spec(), run_lease, true},
+      {txn_spec(), run_txn},
+      {compact_spec(), run_compact},
+      {check_spec(), run_check},
+      {snapshot_spec(), run_snapshot},
+      {migrate_spec(), run_migrate},
       {{.name = "status",
         .aliases = {"health"},
         .summary = "show the status and problems of each endpoint",
-        .text = "-cluster also queries the members that are not in -endpoints. The exit code is 0 "
-                "if all are healthy, 1 if there is a problem, and 3 if no endpoint responds.",
+        .description =
+            "-cluster also queries the members that are not in -endpoints. The exit code is 0 "
+            "if all are healthy, 1 if there is a problem, and 3 if no endpoint responds.",
         .examples = "graftd client status -cluster\n"
                     "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 status -w"},
-       show_status,
+       run_status,
        true},
-      {members_spec(), manage_members, true},
+      {members_spec(), run_members, true},
       {{.name = "leader",
         .operands = "[transfer [ID]]",
         .summary = "print the leader, or transfer leadership",
@@ -268,23 +269,23 @@ std::vector<ClientVerb> all_verbs() {
         .commands = {{.name = "transfer",
                       .operands = "[ID]",
                       .summary = "transfer leadership to ID, or to an up-to-date voter",
-                      .complete = members_to_offer}}},
-       lead,
+                      .complete = complete_member_ids}}},
+       run_leader,
        true},
-      login_verb(),
-      logout_verb(),
-      user_verb(),
-      role_verb(),
-      token_verb(),
-      {bench_spec(), load_cluster},
+      login_subcommand(),
+      logout_subcommand(),
+      user_subcommand(),
+      role_subcommand(),
+      token_subcommand(),
+      {bench_spec(), run_bench},
   };
 }
 
 }  // namespace
 
-const std::vector<ClientVerb>& client_verbs() {
-  static const std::vector<ClientVerb> verbs = all_verbs();
-  return verbs;
+const std::vector<Subcommand>& subcommands() {
+  static const std::vector<Subcommand> table = make_subcommands();
+  return table;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -7,51 +7,51 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::client {
 
-struct ClientVerb {
-  CommandSpec spec;
-  int (*run)(ClientRun& run);  // the exit code
-  bool only_reads = false;     // so that -w may repeat it
+struct Subcommand {
+  cli::CommandSpec spec;
+  int (*run)(Context& context);  // the exit code
+  bool is_read_only = false;     // so that -w may repeat it
 };
 
-const std::vector<ClientVerb>& client_verbs();
+const std::vector<Subcommand>& subcommands();
 
 // ---- what they do, each in a file of its own ----
 
-int put_keys(ClientRun& run);
-int get_keys(ClientRun& run);
-int delete_key(ClientRun& run);
-int list_keys(ClientRun& run);
-int run_transaction(ClientRun& run);
-int compact_history(ClientRun& run);
-int watch_keys(ClientRun& run);
-int manage_leases(ClientRun& run);
-int hold_lock(ClientRun& run);
-int stand_for_election(ClientRun& run);
-int manage_members(ClientRun& run);
-int lead(ClientRun& run);
-int show_status(ClientRun& run);
-int manage_snapshots(ClientRun& run);
-int migrate(ClientRun& run);
-int load_cluster(ClientRun& run);
-int check_consistency(ClientRun& run);
-int check_etcd_api(ClientRun& run);
+int run_put(Context& context);
+int run_get(Context& context);
+int run_del(Context& context);
+int run_ls(Context& context);
+int run_txn(Context& context);
+int run_compact(Context& context);
+int run_watch(Context& context);
+int run_lease(Context& context);
+int run_lock(Context& context);
+int run_elect(Context& context);
+int run_members(Context& context);
+int run_leader(Context& context);
+int run_status(Context& context);
+int run_snapshot(Context& context);
+int run_migrate(Context& context);
+int run_bench(Context& context);
+int run_check(Context& context);
+int run_check_etcd(Context& context);
 
 // ---- what they share ----
 
 // What a word stands for: "-" the standard input, "@file" a file, "@@text" the text @text.
-std::string read_word(ClientRun& run, const std::string& word);
+std::string read_operand(Context& context, const std::string& operand);
 
 // get and del with -prefix.
-int get_prefix(ClientRun& run, const std::string& prefix);
-int delete_prefix(ClientRun& run, const std::string& prefix);
+int get_prefix(Context& context, const std::string& prefix);
+int delete_prefix(Context& context, const std::string& prefix);
 
 // A text of an answer, or bytes that were packed because they are none.
-std::string bytes_in(const boost::json::object& cell, std::string_view name);
+std::string bytes_field(const boost::json::object& object, std::string_view name);
 
 // Names of the members, for a shell that completes what was typed behind `graftd client`; nothing
 // when no node says them at once.
-std::vector<std::string> members_to_offer(const std::vector<std::string>& typed);
+std::vector<std::string> complete_member_ids(const std::vector<std::string>& typed);
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -14,41 +14,44 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::client {
 
 // In microseconds of that clock. The guard reads it whenever it looks.
-struct GuardedProgram::Limits {
-  std::atomic<std::int64_t> ask = 0;    // from then on it is told to end
-  std::atomic<std::int64_t> force = 0;  // from then on it is killed
+struct SupervisedProcess::Deadlines {
+  std::atomic<std::int64_t> sigterm_at_us = 0;  // from then on it is told to end
+  std::atomic<std::int64_t> sigkill_at_us = 0;  // from then on it is killed
 };
 
 namespace {
 
-std::int64_t now_us() { return awake_or_asleep().time_since_epoch().count(); }
+std::int64_t boottime_us() { return boottime_now().time_since_epoch().count(); }
 
-bool has_ended(int handle, std::int64_t wait_ms) {
-  pollfd entry{.fd = handle, .events = POLLIN, .revents = 0};
-  return ::poll(&entry, 1, static_cast<int>(wait_ms)) > 0;
+bool wait_for_exit(int pidfd, std::int64_t timeout_ms) {
+  pollfd entry{.fd = pidfd, .events = POLLIN, .revents = 0};
+  return ::poll(&entry, 1, static_cast<int>(timeout_ms)) > 0;
 }
 
 // Calls nothing that a process with threads may not call behind fork().
-template <class Limits>
-[[noreturn]] void guard(int handle, pid_t target, const Limits& limits) {
-  constexpr std::int64_t look_every_ms = 500;  // limits are moved away, and seldom brought near
+template <class Deadlines>
+[[noreturn]] void run_watchdog(int pidfd, pid_t target, const Deadlines& deadlines) {
+  constexpr std::int64_t poll_interval_ms = 500;  // limits are moved away, and seldom brought near
   ::setsid();
-  bool was_asked = false;
-  while (!has_ended(handle, 0)) {
-    const std::int64_t now = now_us();
-    const std::int64_t force = limits.force;
-    const std::int64_t ask = limits.ask;
-    const std::int64_t due = was_asked ? force : std::min(ask, force);
-    if (now >= force) {
+  bool sent_sigterm = false;
+  while (!wait_for_exit(pidfd, 0)) {
+    const std::int64_t now = boottime_us();
+    const std::int64_t sigkill_at_us = deadlines.sigkill_at_us;
+    const std::int64_t sigterm_at_us = deadlines.sigterm_at_us;
+    const std::int64_t next_deadline_us =
+        sent_sigterm ? sigkill_at_us : std::min(sigterm_at_us, sigkill_at_us);
+    if (now >= sigkill_at_us) {
       ::kill(target, SIGKILL);
-    } else if (now >= ask && !was_asked) {
-      was_asked = true;
+    } else if (now >= sigterm_at_us && !sent_sigterm) {
+      sent_sigterm = true;
       ::kill(target, SIGTERM);
     }
-    if (has_ended(handle, std::clamp<std::int64_t>((due - now) / 1000 + 1, 1, look_every_ms))) {
+    if (wait_for_exit(
+            pidfd,
+            std::clamp<std::int64_t>((next_deadline_us - now) / 1000 + 1, 1, poll_interval_ms))) {
       break;
     }
   }
@@ -57,46 +60,46 @@ template <class Limits>
 
 }  // namespace
 
-Instant awake_or_asleep() {
+Instant boottime_now() {
   timespec time{};
   ::clock_gettime(CLOCK_BOOTTIME, &time);
   return Instant(std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec / 1000));
 }
 
 // On a terminal it stays in our group, to which Ctrl-C and Ctrl-Z go.
-GuardedProgram::GuardedProgram(const std::vector<std::string>& words,
-                               const Variables& variables,
-                               Duration time,
-                               Instant ends)
-    : time_(time), own_group_(::isatty(STDIN_FILENO) == 0) {
+SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
+                                     const EnvVars& env_vars,
+                                     Duration ttl,
+                                     Instant lease_expiry)
+    : ttl_(ttl), new_process_group_(::isatty(STDIN_FILENO) == 0) {
   static_assert(std::atomic<std::int64_t>::is_always_lock_free);
   void* page =
-      ::mmap(nullptr, sizeof(Limits), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+      ::mmap(nullptr, sizeof(Deadlines), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (page == MAP_FAILED) {
     throw std::runtime_error("cannot allocate memory for the watchdog process: " +
                              std::generic_category().message(errno));
   }
-  limits_ = new (page) Limits;
-  prolong(ends);
+  deadlines_ = new (page) Deadlines;
+  extend_deadlines(lease_expiry);
   // The watchdog starts first, because this process may be stopped at any moment.
   int error = 0;
-  const auto start_guard = [&](pid_t child) {
+  const auto start_watchdog = [&](pid_t child) {
     // The header that has pidfd_open() is for C alone in glibc 2.36.
-    handle_ = static_cast<int>(::syscall(SYS_pidfd_open, child, 0));
-    guard_ = handle_ < 0 ? -1 : ::fork();
-    if (guard_ == 0) {
-      guard(handle_, own_group_ ? -child : child, *limits_);
+    pidfd_ = static_cast<int>(::syscall(SYS_pidfd_open, child, 0));
+    watchdog_pid_ = pidfd_ < 0 ? -1 : ::fork();
+    if (watchdog_pid_ == 0) {
+      run_watchdog(pidfd_, new_process_group_ ? -child : child, *deadlines_);
     }
-    if (guard_ < 0) {
+    if (watchdog_pid_ < 0) {
       error = errno;
       ::kill(child, SIGKILL);
     }
   };
-  program_ = start_program({.words = words,
-                            .variables = variables,
-                            .own_group = own_group_,
-                            .before_exec = start_guard});
-  if (program_ < 0) {
+  child_pid_ = spawn_program({.argv = argv,
+                              .env_vars = env_vars,
+                              .new_process_group = new_process_group_,
+                              .before_exec = start_watchdog});
+  if (child_pid_ < 0) {
     exit_code_ = exit_not_found;
   } else if (error != 0) {
     throw std::runtime_error("cannot start the watchdog process, so the program did not run: " +
@@ -104,46 +107,47 @@ GuardedProgram::GuardedProgram(const std::vector<std::string>& words,
   }
 }
 
-GuardedProgram::~GuardedProgram() {
-  while (program_ >= 0 && !wait(std::chrono::seconds(1))) {
+SupervisedProcess::~SupervisedProcess() {
+  while (child_pid_ >= 0 && !wait(std::chrono::seconds(1))) {
   }
-  if (guard_ > 0) {
-    while (::waitpid(guard_, nullptr, 0) < 0 && errno == EINTR) {
+  if (watchdog_pid_ > 0) {
+    while (::waitpid(watchdog_pid_, nullptr, 0) < 0 && errno == EINTR) {
     }
   }
-  if (handle_ >= 0) {
-    ::close(handle_);
+  if (pidfd_ >= 0) {
+    ::close(pidfd_);
   }
-  ::munmap(limits_, sizeof(Limits));
+  ::munmap(deadlines_, sizeof(Deadlines));
 }
 
-void GuardedProgram::prolong(Instant ends) {
-  const std::int64_t end = ends.time_since_epoch().count();
-  limits_->force = end - time_.count() / 10;
-  limits_->ask = end - time_.count() / 3;
+void SupervisedProcess::extend_deadlines(Instant lease_expiry) {
+  const std::int64_t expiry_us = lease_expiry.time_since_epoch().count();
+  deadlines_->sigkill_at_us = expiry_us - ttl_.count() / 10;
+  deadlines_->sigterm_at_us = expiry_us - ttl_.count() / 3;
 }
 
-void GuardedProgram::end_now() {
-  constexpr std::int64_t a_moment = 1'000'000;
-  send(SIGTERM);
-  limits_->force = std::min(limits_->force.load(), now_us() + a_moment);
+void SupervisedProcess::terminate() {
+  constexpr std::int64_t grace_period_us = 1'000'000;
+  send_signal(SIGTERM);
+  deadlines_->sigkill_at_us =
+      std::min(deadlines_->sigkill_at_us.load(), boottime_us() + grace_period_us);
 }
 
-void GuardedProgram::send(int signal) {
+void SupervisedProcess::send_signal(int signal) {
   if (!exit_code_) {
-    ::kill(own_group_ ? -program_ : program_, signal);
+    ::kill(new_process_group_ ? -child_pid_ : child_pid_, signal);
   }
 }
 
-std::optional<int> GuardedProgram::wait(Duration most) {
-  if (exit_code_ || (handle_ >= 0 && !has_ended(handle_, most.count() / 1000))) {
+std::optional<int> SupervisedProcess::wait(Duration timeout) {
+  if (exit_code_ || (pidfd_ >= 0 && !wait_for_exit(pidfd_, timeout.count() / 1000))) {
     return exit_code_;
   }
   int status = 0;
-  if (::waitpid(program_, &status, 0) == program_) {
-    exit_code_ = exit_code_of(status);
+  if (::waitpid(child_pid_, &status, 0) == child_pid_) {
+    exit_code_ = to_exit_code(status);
   }
   return exit_code_;
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -7,46 +7,46 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::client {
 
 // On a clock that also counts while the machine sleeps.
-Instant awake_or_asleep();
+Instant boottime_now();
 
 // A program that must not go on when a lease has ended: it is told to end (SIGTERM) when a third of
 // the lease's time is left, and killed when a tenth is. This process may be stopped by then, or
 // dead; so a guard sees to it, a process in a session of its own, which only looks at the clock.
-class GuardedProgram {
+class SupervisedProcess {
  public:
   // `time` is what a lease lasts, `ends` when this one does.
-  GuardedProgram(const std::vector<std::string>& words,
-                 const Variables& variables,
-                 Duration time,
-                 Instant ends);
+  SupervisedProcess(const std::vector<std::string>& argv,
+                    const EnvVars& env_vars,
+                    Duration ttl,
+                    Instant lease_expiry);
   // Waits for the program.
-  ~GuardedProgram();
-  GuardedProgram(const GuardedProgram&) = delete;
-  GuardedProgram& operator=(const GuardedProgram&) = delete;
+  ~SupervisedProcess();
+  SupervisedProcess(const SupervisedProcess&) = delete;
+  SupervisedProcess& operator=(const SupervisedProcess&) = delete;
 
   // The lease was renewed.
-  void prolong(Instant ends);
+  void extend_deadlines(Instant lease_expiry);
   // It is lost.
-  void end_now();
+  void terminate();
   // To the program and all that it has started.
-  void send(int signal);
+  void send_signal(int signal);
 
   // Its exit code, as a shell has it; nothing: it runs on. A signal that comes ends the waiting.
-  std::optional<int> wait(Duration most);
+  std::optional<int> wait(Duration timeout);
 
  private:
-  struct Limits;
+  struct Deadlines;
 
-  const Duration time_;
-  const bool own_group_;
-  Limits* limits_ = nullptr;  // shared with the guard
-  pid_t program_ = -1;
-  pid_t guard_ = -1;
-  int handle_ = -1;  // of the program: readable when it has ended
+  const Duration ttl_;
+  const bool new_process_group_;
+  Deadlines* deadlines_ = nullptr;  // shared with the guard
+  pid_t child_pid_ = -1;
+  pid_t watchdog_pid_ = -1;
+  int pidfd_ = -1;  // of the program: readable when it has ended
   std::optional<int> exit_code_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -4,73 +4,77 @@
 #include "cmd/client/login.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <span>
 #include <sstream>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 // Each with a space and `mark` before it.
-std::string marked_words(const boost::json::value& list, const std::string& mark = "") {
+std::string join_with_prefix(const boost::json::value& list, const std::string& prefix = "") {
   std::string text;
-  for (const boost::json::value& word : list.as_array()) {
-    text += " " + mark + std::string(word.as_string());
+  for (const boost::json::value& item : list.as_array()) {
+    text += fmt::format(" {}{}", prefix, std::string(item.as_string()));
   }
   return text;
 }
 
-std::string or_dash(const std::string& words) { return words.empty() ? "-" : words.substr(1); }
+std::string or_dash(const std::string& joined) { return joined.empty() ? "-" : joined.substr(1); }
 
-std::string users_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"USER", "PASSWORD", "ROLES"}};
+std::string format_users(const boost::json::value& body) {
+  std::vector<cli::Row> rows = {{"USER", "PASSWORD", "ROLES"}};
   for (const boost::json::value& user : body.at("users").as_array()) {
-    rows.push_back({cell(user, "name"),
+    rows.push_back({cli::field_text(user, "name"),
                     user.at("has_password").as_bool() ? "yes" : "no",
-                    or_dash(marked_words(user.at("roles")))});
+                    or_dash(join_with_prefix(user.at("roles")))});
   }
-  return table(rows);
+  return cli::format_table(rows);
 }
 
-std::string roles_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"ROLE", "PERMISSIONS"}};
+std::string format_roles(const boost::json::value& body) {
+  std::vector<cli::Row> rows = {{"ROLE", "PERMISSIONS"}};
   for (const boost::json::value& role : body.at("roles").as_array()) {
-    rows.push_back({cell(role, "name"), rights_text(role)});
+    rows.push_back({cli::field_text(role, "name"), format_permissions(role)});
   }
-  return table(rows);
+  return cli::format_table(rows);
 }
 
-std::string tokens_text(const boost::json::value& body) {
-  std::vector<Row> rows = {{"ID", "USER", "LOGIN", "EXPIRES"}};
+std::string format_tokens(const boost::json::value& body) {
+  std::vector<cli::Row> rows = {{"ID", "USER", "LOGIN", "EXPIRES"}};
   for (const boost::json::value& token : body.at("tokens").as_array()) {
-    rows.push_back({cell(token, "id"),
-                    cell(token, "user"),
+    rows.push_back({cli::field_text(token, "id"),
+                    cli::field_text(token, "user"),
                     token.at("from_login").as_bool() ? "yes" : "no",
-                    cell(token, "expires_at")});
+                    cli::field_text(token, "expires_at")});
   }
-  return table(rows);
+  return cli::format_table(rows);
 }
 
 // Which of the verb's commands was typed, with as many operands as it takes. Throws BadUsage.
-std::string command_of(const ClientRun& run, const CommandSpec& verb) {
-  std::string all;
-  for (const CommandSpec& one : verb.commands) {
-    const std::size_t least = one.operands.empty() ? 1 : 2;
-    const std::size_t count = run.operands.size();
-    const bool fits = count == least || (count > least && one.operands.ends_with("...]"));
-    if (count == 0 || (fits && one.name == run.operands.front())) {
-      return one.name;
+std::string validate_action(const Context& context, const cli::CommandSpec& spec) {
+  std::string usage;
+  for (const cli::CommandSpec& action : spec.commands) {
+    const std::size_t count_min = action.operands.empty() ? 1 : 2;
+    const std::size_t count = context.operands.size();
+    const bool count_matches =
+        count == count_min || (count > count_min && action.operands.ends_with("...]"));
+    if (count == 0 || (count_matches && action.name == context.operands.front())) {
+      return action.name;
     }
-    all += (all.empty() ? "" : ", ") + one.name + (least == 1 ? "" : " ") + one.operands;
+    usage +=
+        (usage.empty() ? "" : ", ") + action.name + (count_min == 1 ? "" : " ") + action.operands;
   }
-  throw BadUsage("wrong number of arguments; " + verb.name + " takes one of: " + all);
+  throw cli::UsageError(
+      fmt::format("wrong number of arguments; {} takes one of: {}", spec.name, usage));
 }
 
 // "a,b" "c" as a, b and c.
-boost::json::array role_names(std::span<const std::string> words) {
+boost::json::array parse_role_names(std::span<const std::string> operands) {
   boost::json::array names;
-  for (const std::string& word : words) {
-    std::istringstream parts(word);
+  for (const std::string& operand : operands) {
+    std::istringstream parts(operand);
     for (std::string name; std::getline(parts, name, ',');) {
       names.emplace_back(name);
     }
@@ -78,101 +82,119 @@ boost::json::array role_names(std::span<const std::string> words) {
   return names;
 }
 
-boost::json::object rights_form(std::span<const std::string> words) {
+boost::json::object parse_permissions(std::span<const std::string> operands) {
   boost::json::array read;
   boost::json::array write;
-  boost::json::array rights;
-  for (const std::string& word : words) {
-    if (word.starts_with("read=") || word.starts_with("write=")) {
-      (word.front() == 'r' ? read : write).emplace_back(word.substr(word.find('=') + 1));
-    } else if (word == "observe" || word == "chaos" || word == "admin") {
-      rights.emplace_back(word);
+  boost::json::array permissions;
+  for (const std::string& operand : operands) {
+    if (operand.starts_with("read=") || operand.starts_with("write=")) {
+      (operand.front() == 'r' ? read : write).emplace_back(operand.substr(operand.find('=') + 1));
+    } else if (operand == "observe" || operand == "chaos" || operand == "admin") {
+      permissions.emplace_back(operand);
     } else {
-      throw BadUsage(
-          "\"" + word +
-          "\" is not a permission; use one of read=PREFIX, write=PREFIX, observe, chaos, admin");
+      throw cli::UsageError(fmt::format(
+          "\"{}\" is not a permission; use one of read=PREFIX, write=PREFIX, observe, chaos, admin",
+          operand));
     }
   }
-  return {{"read", read}, {"write", write}, {"permissions", rights}};
+  return {{"read", read}, {"write", write}, {"permissions", permissions}};
 }
 
-int set_named(ClientRun& run, const std::string& folder, const boost::json::object& form) {
-  const std::string path = folder + percent_encode(run.operands[1]);
-  return report_write(run, run.caller.ask("PUT", path, "", serialize(form), Effect::write));
+int put_resource(Context& context,
+                 const std::string& collection_path,
+                 const boost::json::object& request_body) {
+  const std::string path = collection_path + http::percent_encode(context.operands[1]);
+  return report_write(
+      context,
+      context.cluster.call("PUT", path, "", serialize(request_body), cli::RequestKind::write));
 }
 
-int remove_named(ClientRun& run, const std::string& folder, const std::string& name) {
-  const std::string path = folder + percent_encode(name);
-  return report_write(run, run.caller.ask("DELETE", path, "", "", Effect::write));
+int delete_resource(Context& context, const std::string& collection_path, const std::string& name) {
+  const std::string path = collection_path + http::percent_encode(name);
+  return report_write(context,
+                      context.cluster.call("DELETE", path, "", "", cli::RequestKind::write));
 }
 
-int manage_users(ClientRun& run) {
-  const std::string command = command_of(run, user_verb().spec);
-  if (command == "list") {
-    return report(run, run.caller.ask("GET", "/v1/users", "", "", Effect::read), users_text);
+int run_user(Context& context) {
+  const std::string action = validate_action(context, user_subcommand().spec);
+  if (action == "list") {
+    return report_read(context,
+                       context.cluster.call("GET", "/v1/users", "", "", cli::RequestKind::read),
+                       format_users);
   }
-  if (command == "remove") {
-    return remove_named(run, "/v1/users/", run.operands[1]);
+  if (action == "remove") {
+    return delete_resource(context, "/v1/users/", context.operands[1]);
   }
-  boost::json::object form;
-  if (command == "password") {
-    form["password"] = read_password(run, run.operands[1]);
+  boost::json::object request_body;
+  if (action == "password") {
+    request_body["password"] = read_password(context, context.operands[1]);
   } else {
-    form["roles"] = role_names(std::span(run.operands).subspan(2));
+    request_body["roles"] = parse_role_names(std::span(context.operands).subspan(2));
   }
-  return set_named(run, "/v1/users/", form);
+  return put_resource(context, "/v1/users/", request_body);
 }
 
-int manage_roles(ClientRun& run) {
-  const std::string command = command_of(run, role_verb().spec);
-  if (command == "list") {
-    return report(run, run.caller.ask("GET", "/v1/roles", "", "", Effect::read), roles_text);
+int run_role(Context& context) {
+  const std::string action = validate_action(context, role_subcommand().spec);
+  if (action == "list") {
+    return report_read(context,
+                       context.cluster.call("GET", "/v1/roles", "", "", cli::RequestKind::read),
+                       format_roles);
   }
-  return command == "remove"
-             ? remove_named(run, "/v1/roles/", run.operands[1])
-             : set_named(run, "/v1/roles/", rights_form(std::span(run.operands).subspan(2)));
+  return action == "remove"
+             ? delete_resource(context, "/v1/roles/", context.operands[1])
+             : put_resource(context,
+                            "/v1/roles/",
+                            parse_permissions(std::span(context.operands).subspan(2)));
 }
 
-int manage_tokens(ClientRun& run) {
-  const std::string command = command_of(run, token_verb().spec);
-  if (command == "list") {
-    return report(run, run.caller.ask("GET", "/v1/tokens", "", "", Effect::read), tokens_text);
+int run_token(Context& context) {
+  const std::string action = validate_action(context, token_subcommand().spec);
+  if (action == "list") {
+    return report_read(context,
+                       context.cluster.call("GET", "/v1/tokens", "", "", cli::RequestKind::read),
+                       format_tokens);
   }
-  const std::string& name = run.operands[1];
-  if (command == "revoke") {
-    return remove_named(run, "/v1/tokens/", name.substr(0, name.find('.')));
+  const std::string& name = context.operands[1];
+  if (action == "revoke") {
+    return delete_resource(context, "/v1/tokens/", name.substr(0, name.find('.')));
   }
-  boost::json::object form = {{"user", name}};
-  if (!run.options.roles.empty()) {
-    form["roles"] = role_names({&run.options.roles, 1});
+  boost::json::object request_body = {{"user", name}};
+  if (!context.options.roles.empty()) {
+    request_body["roles"] = parse_role_names({&context.options.roles, 1});
   }
-  if (run.options.ttl) {
-    form["ttl"] = std::to_string(*run.options.ttl / std::chrono::milliseconds(1)) + "ms";
+  if (context.options.ttl) {
+    request_body["ttl"] = fmt::format("{}ms", *context.options.ttl / std::chrono::milliseconds(1));
   }
-  return report(run,
-                run.caller.ask("POST", "/v1/tokens", "", serialize(form), Effect::write),
-                [](const boost::json::value& body) { return cell(body, "token") + "\n"; });
+  return report_read(
+      context,
+      context.cluster.call(
+          "POST", "/v1/tokens", "", serialize(request_body), cli::RequestKind::write),
+      [](const boost::json::value& body) { return cli::field_text(body, "token") + "\n"; });
 }
 
-CommandSpec removal_spec(const char* summary) {
+cli::CommandSpec remove_spec(const char* summary) {
   return {.name = "remove", .aliases = {"delete", "rm"}, .operands = "NAME", .summary = summary};
 }
 
 }  // namespace
 
-std::string rights_text(const boost::json::value& told) {
-  const bool has_ranges = !told.at("ranges").as_array().empty();
-  return or_dash(marked_words(told.at("read"), "read=") + marked_words(told.at("write"), "write=") +
-                 marked_words(told.at("permissions")) + (has_ranges ? " (more with -o json)" : ""));
+std::string format_permissions(const boost::json::value& object) {
+  const bool has_ranges = !object.at("ranges").as_array().empty();
+  return or_dash(join_with_prefix(object.at("read"), "read=") +
+                 join_with_prefix(object.at("write"), "write=") +
+                 join_with_prefix(object.at("permissions")) +
+                 (has_ranges ? " (more with -o json)" : ""));
 }
 
-ClientVerb user_verb() {
+Subcommand user_subcommand() {
   return {{.name = "user",
            .aliases = {"users"},
            .operands = "[COMMAND]",
            .summary = "manage users and their roles",
-           .text = "A user authenticates with a client certificate issued to that name, a token or "
-                   "a password.",
+           .description =
+               "A user authenticates with a client certificate issued to that name, a token or "
+               "a password.",
            .examples = "graftd client user set ann shop observe\n"
                        "graftd client user password ann",
            .commands = {{.name = "list", .summary = "list users"},
@@ -183,35 +205,37 @@ ClientVerb user_verb() {
                          .aliases = {"passwd"},
                          .operands = "NAME",
                          .summary = "set a new password and revoke the user's logins"},
-                        removal_spec("delete a user and the user's tokens")}},
-          manage_users};
+                        remove_spec("delete a user and the user's tokens")}},
+          run_user};
 }
 
-ClientVerb role_verb() {
+Subcommand role_subcommand() {
   return {{.name = "role",
            .aliases = {"roles"},
            .operands = "[COMMAND]",
            .summary = "manage roles and their permissions",
-           .text = "The permissions are read=PREFIX, write=PREFIX (includes read), observe (status "
-                   "and metrics), chaos (fault injection) and admin (everything). An empty PREFIX "
-                   "matches all keys. The roles observe, chaos and admin are built in.",
+           .description =
+               "The permissions are read=PREFIX, write=PREFIX (includes read), observe (status "
+               "and metrics), chaos (fault injection) and admin (everything). An empty PREFIX "
+               "matches all keys. The roles observe, chaos and admin are built in.",
            .examples = "graftd client role set shop write=shop/ read=config/",
            .commands = {{.name = "list", .summary = "list roles"},
                         {.name = "set",
                          .operands = "NAME [PERMISSION...]",
                          .summary = "create a role, or replace its permissions"},
-                        removal_spec("delete a role and remove it from all users")}},
-          manage_roles};
+                        remove_spec("delete a role and remove it from all users")}},
+          run_role};
 }
 
-ClientVerb token_verb() {
+Subcommand token_subcommand() {
   return {{.name = "token",
            .aliases = {"tokens"},
            .operands = "[COMMAND]",
            .summary = "manage authentication tokens",
-           .text = "A token is printed only once; the cluster stores only its hash. Creating the "
-                   "first user with the admin role enables authentication: unauthenticated "
-                   "requests are then rejected.",
+           .description =
+               "A token is printed only once; the cluster stores only its hash. Creating the "
+               "first user with the admin role enables authentication: unauthenticated "
+               "requests are then rejected.",
            .examples = "graftd client -certs certs/admin token new admin -role admin\n"
                        "graftd client -certs certs/admin token new checkout -role shop -ttl 720h",
            .commands = {{.name = "list", .summary = "list tokens, without their secrets"},
@@ -223,7 +247,7 @@ ClientVerb token_verb() {
                          .aliases = {"remove", "delete"},
                          .operands = "ID",
                          .summary = "revoke a token and close its watches"}}},
-          manage_tokens};
+          run_token};
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

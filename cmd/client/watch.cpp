@@ -10,13 +10,14 @@
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <chrono>
 #include <iostream>
 #include <optional>
 #include <thread>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 namespace json = boost::json;
@@ -24,135 +25,137 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Duration connect_timeout = std::chrono::seconds(1);
 // A node gives a sign of life so often; who misses two of them asks another node.
-constexpr std::string_view mark = "5s";
-constexpr Duration silence_max = std::chrono::seconds(11);
-constexpr Duration pause_between_rounds = std::chrono::milliseconds(100);
+constexpr std::string_view progress_interval = "5s";
+constexpr Duration watch_idle_timeout = std::chrono::seconds(11);
+constexpr Duration watch_retry_delay = std::chrono::milliseconds(100);
 
 class Watcher {
  public:
-  explicit Watcher(ClientRun& run)
-      : run_(run),
-        range_((run.options.prefix ? "prefix=" : "key=") + percent_encode(run.operands.front())),
-        command_(run.operands.begin() + 1, run.operands.end()),
-        next_(run.options.since) {}
+  explicit Watcher(Context& context)
+      : context_(context),
+        range_query_((context.options.prefix ? "prefix=" : "key=") +
+                     http::percent_encode(context.operands.front())),
+        command_(context.operands.begin() + 1, context.operands.end()),
+        next_revision_(context.options.start_revision) {}
 
   int watch() {
-    Clock::time_point heard = Clock::now();
+    Clock::time_point last_contact = Clock::now();
     for (;;) {
-      std::string said;
-      for (const HostPort& endpoint : run_.caller.endpoints()) {
-        heard_now_ = false;
-        const HttpResult result = follow(endpoint);
+      std::string errors;
+      for (const HostPort& endpoint : context_.cluster.endpoints()) {
+        received_message_ = false;
+        const cli::HttpResult result = stream_from(endpoint);
         if (exit_code_) {
           return *exit_code_;
         }
-        if (result.has_value() && is_of_node(*result) && result->status / 100 == 4 &&
-            result->status != status_busy) {
-          return refuse(run_, *result);
+        if (result.has_value() && http::is_from_node(*result) && result->status / 100 == 4 &&
+            result->status != status_too_many_requests) {
+          return report_error(context_, *result);
         }
-        said += "\n  " + saying_of(endpoint, result);
-        heard = heard_now_ ? Clock::now() : heard;
+        errors += "\n  " + cli::describe_failure(endpoint, result);
+        last_contact = received_message_ ? Clock::now() : last_contact;
       }
-      if (Clock::now() - heard > run_.options.timeout) {
-        run_.streams.err << "graftd client: watch failed on every endpoint:" << said << "\n";
-        return client_exit_unreachable;
+      if (Clock::now() - last_contact > context_.options.timeout) {
+        context_.streams.err << "graftd client: watch failed on every endpoint:" << errors << "\n";
+        return exit_unavailable;
       }
-      std::this_thread::sleep_for(pause_between_rounds);
+      std::this_thread::sleep_for(watch_retry_delay);
     }
   }
 
  private:
-  static constexpr unsigned status_busy = 429;
+  static constexpr unsigned status_too_many_requests = 429;
 
-  HttpResult follow(const HostPort& endpoint) {
-    HttpRequest request;
+  cli::HttpResult stream_from(const HostPort& endpoint) {
+    http::Request request;
     request.method = "GET";
-    request.target = "/v1/watch?" + range_ + "&progress_interval=" + std::string(mark) +
-                     (next_.empty() ? "" : "&start_revision=" + next_);
+    request.target = fmt::format("/v1/watch?{}&progress_interval={}{}",
+                                 range_query_,
+                                 progress_interval,
+                                 next_revision_.empty() ? "" : "&start_revision=" + next_revision_);
     request.headers.emplace_back("Accept", "application/x-ndjson");
-    std::string rest;  // of a line that is not whole yet
-    return connection_to_node(endpoint, connect_timeout)
-        .follow(request, silence_max, [&](std::string_view part) {
-          rest += part;
+    std::string partial_line;  // of a line that is not whole yet
+    return cli::make_node_client(endpoint, connect_timeout)
+        .stream(request, watch_idle_timeout, [&](std::string_view chunk) {
+          partial_line += chunk;
           std::size_t begin = 0;
-          for (std::size_t end = 0; (end = rest.find('\n', begin)) != std::string::npos;) {
-            if (!take(rest.substr(begin, end - begin))) {
+          for (std::size_t end = 0; (end = partial_line.find('\n', begin)) != std::string::npos;) {
+            if (!handle_line(partial_line.substr(begin, end - begin))) {
               return false;
             }
             begin = end + 1;
           }
-          rest.erase(0, begin);
+          partial_line.erase(0, begin);
           return true;
         });
   }
 
   // What one revision did, or a mark. False: there is no going on.
-  bool take(const std::string& line) {
-    boost::system::error_code failure;
-    const json::value said = json::parse(line, failure);
-    const json::object* message = failure ? nullptr : said.if_object();
+  bool handle_line(const std::string& line) {
+    boost::system::error_code ec;
+    const json::value parsed = json::parse(line, ec);
+    const json::object* message = ec ? nullptr : parsed.if_object();
     const json::value* revision = message != nullptr ? message->if_contains("revision") : nullptr;
     if (revision == nullptr || !revision->is_int64()) {
       return false;  // an error: whoever is asked next says it again, or knows better
     }
-    heard_now_ = true;
+    received_message_ = true;
     if (const json::value* changes = message->if_contains("changes")) {
-      if (run_.options.output == Output::json && command_.empty()) {
-        run_.streams.out << line << "\n";
-      } else if (const json::array* all = changes->if_array()) {
-        for (const json::value& change : *all) {
-          tell(change.as_object(), revision->get_int64());
+      if (context_.options.output == OutputFormat::json && command_.empty()) {
+        context_.streams.out << line << "\n";
+      } else if (const json::array* change_list = changes->if_array()) {
+        for (const json::value& change : *change_list) {
+          handle_change(change.as_object(), revision->get_int64());
         }
       }
-      run_.streams.out << std::flush;
-      if (!run_.streams.out) {  // nobody reads it any more
+      context_.streams.out << std::flush;
+      if (!context_.streams.out) {  // nobody reads it any more
         exit_code_ = 0;
         return false;
       }
     }
-    next_ = std::to_string(revision->get_int64() + 1);
+    next_revision_ = std::to_string(revision->get_int64() + 1);
     return true;
   }
 
-  void tell(const json::object& change, std::int64_t revision) {
-    const bool is_gone = change.contains("deleted");
-    const std::string key = bytes_in(change, "key");
-    const std::string value = bytes_in(change, "value");
+  void handle_change(const json::object& change, std::int64_t revision) {
+    const bool is_deleted = change.contains("deleted");
+    const std::string key = bytes_field(change, "key");
+    const std::string value = bytes_field(change, "value");
     if (command_.empty()) {
-      const bool is_raw = run_.options.output == Output::raw;
-      run_.streams.out << (is_raw    ? value
-                           : is_gone ? "del\t" + key + "\n"
-                                     : "put\t" + key + "\t" + value + "\n");
+      const bool is_raw = context_.options.output == OutputFormat::raw;
+      context_.streams.out << (is_raw       ? value
+                               : is_deleted ? fmt::format("del\t{}\n", key)
+                                            : fmt::format("put\t{}\t{}\n", key, value));
       return;
     }
-    const int exit_code =
-        run_program({.words = command_,
-                     .variables = {{"GRAFTD_EVENT", is_gone ? "del" : "put"},
-                                   {"GRAFTD_KEY", key},
-                                   {"GRAFTD_VALUE", value},
-                                   {"GRAFTD_REVISION", std::to_string(revision)}}},
-                    value);
+    const int exit_code = run_program({.argv = command_,
+                                       .env_vars = {{"GRAFTD_EVENT", is_deleted ? "del" : "put"},
+                                                    {"GRAFTD_KEY", key},
+                                                    {"GRAFTD_VALUE", value},
+                                                    {"GRAFTD_REVISION", std::to_string(revision)}}},
+                                      value);
     if (exit_code != 0) {
-      run_.streams.err << "graftd client: " << command_.front() << " exited with code " << exit_code
-                       << " after a change to " << key << "; continuing\n";
+      context_.streams.err << "graftd client: " << command_.front() << " exited with code "
+                           << exit_code << " after a change to " << key << "; continuing\n";
     }
   }
 
-  ClientRun& run_;
-  std::string range_;
+  Context& context_;
+  std::string range_query_;
   std::vector<std::string> command_;
-  std::string next_;  // the first revision that is to be told; empty: from now on
-  bool heard_now_ = false;
+  std::string next_revision_;  // the first revision that is to be told; empty: from now on
+  bool received_message_ = false;
   std::optional<int> exit_code_;
 };
 
 }  // namespace
 
-int watch_keys(ClientRun& run) {
-  if (run.operands.empty()) {
-    throw BadUsage("watch takes a key, or a key prefix with -prefix: watch app/config");
+int run_watch(Context& context) {
+  if (context.operands.empty()) {
+    throw cli::UsageError("watch takes a key, or a key prefix with -prefix: watch app/config");
   }
-  return Watcher(run).watch();
+  return Watcher(context).watch();
 }
 
-}  // namespace graftd
+}  // namespace graftd::client

@@ -5,61 +5,67 @@
 #include "cmd/help/man_page.hpp"
 #include "cmd/subcommands.hpp"
 
+#include <fmt/core.h>
+
 #include <ostream>
 
-namespace graftd {
+namespace graftd::help {
 namespace {
 
-int print_completion_script(const Invocation& call) {
-  call.streams.out << completion_script(call.operands.empty() ? call.command.get_name() : "");
+int print_completion_script(const cli::Invocation& invocation) {
+  invocation.streams.out << completion_script(
+      invocation.operands.empty() ? invocation.command.get_name() : "");
   return 0;
 }
 
-int print_candidates(const Invocation& call) {
-  call.streams.out << candidate_lines(candidates(*call.command.parent(), call.operands));
+int print_candidates(const cli::Invocation& invocation) {
+  invocation.streams.out << format_candidates(
+      completion_candidates(*invocation.command.parent(), invocation.operands));
   return 0;
 }
 
-int print_man_page(const Invocation& call) {
-  const CliCommand& graftd = *call.command.parent();
-  const CliCommand* program =
-      call.operands.empty() ? &graftd : program_of_page(graftd, call.operands.front());
-  if (program == nullptr || call.operands.size() > 1) {
-    throw BadUsage(
+int print_man_page(const cli::Invocation& invocation) {
+  const cli::Command& graftd = *invocation.command.parent();
+  const cli::Command* program = invocation.operands.empty()
+                                    ? &graftd
+                                    : find_program_for_page(graftd, invocation.operands.front());
+  if (program == nullptr || invocation.operands.size() > 1) {
+    throw cli::UsageError(
         "expected one of the pages graftd, graftd-node, graftd-client, graftd-vizor, graftd-cert "
         "or graftd-chaos: graftd man graftd-node");
   }
-  call.streams.out << man_page(graftd, *program, date_of_pages());
+  invocation.streams.out << render_man_page(graftd, *program, man_page_date());
   return 0;
 }
 
-int print_help(const Invocation& call) {
-  const CliCommand* command = call.command.parent();
-  for (auto word = call.operands.begin(); word != call.operands.end(); ++word) {
-    const CliCommand* next = command->find_command(*word);
+int print_help(const cli::Invocation& invocation) {
+  const cli::Command* command = invocation.command.parent();
+  for (auto word = invocation.operands.begin(); word != invocation.operands.end(); ++word) {
+    const cli::Command* next = command->find_command(*word);
     if (next == nullptr) {
-      throw BadUsage(command->commands().empty()
-                         ? command->full_name() + " has no command \"" + *word + "\""
-                         : unknown_command_message(*command, {word, call.operands.end()}));
+      throw cli::UsageError(
+          command->commands().empty()
+              ? fmt::format("{} has no command \"{}\"", command->full_name(), *word)
+              : cli::unknown_command_message(*command, {word, invocation.operands.end()}));
     }
     command = next;
   }
-  call.streams.out << help_text(*command);
+  invocation.streams.out << cli::help_text(*command);
   return 0;
 }
 
-int print_version(const Invocation& call) {
-  if (!call.operands.empty()) {
-    throw BadUsage("version takes no arguments");
+int print_version(const cli::Invocation& invocation) {
+  if (!invocation.operands.empty()) {
+    throw cli::UsageError("version takes no arguments");
   }
-  call.streams.out << "graftd " << GRAFTD_VERSION << "\n";
+  invocation.streams.out << "graftd " << GRAFTD_VERSION << "\n";
   return 0;
 }
 
 }  // namespace
 
-void add_help_commands(CliCommand& graftd) {
-  const CommandSpec completion{
+void add_help_commands(cli::Command& graftd) {
+  const cli::CommandSpec completion{
       .name = "completion",
       .operands = "bash|zsh|fish",
       .summary = "print a shell completion script",
@@ -82,4 +88,4 @@ void add_help_commands(CliCommand& graftd) {
   graftd.add_command({.name = "__complete"}, print_candidates);
 }
 
-}  // namespace graftd
+}  // namespace graftd::help

@@ -2,9 +2,11 @@
 
 #include "cmd/cli/command.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::help {
 namespace {
 
 constexpr std::string_view bash_script =
@@ -72,111 +74,117 @@ std::string without_dashes(const std::string& word) {
   return word.substr(std::min<std::size_t>(word.starts_with("--") ? 2 : 1, word.size()));
 }
 
-class Completion {
+class Completer {
  public:
-  Completion(const CliCommand& graftd, const std::vector<std::string>& words)
+  Completer(const cli::Command& graftd, const std::vector<std::string>& words)
       : words_(words), command_(&graftd) {}
 
-  std::vector<Candidate> read() {
+  std::vector<Candidate> complete() {
     const std::string last = words_.empty() ? "" : words_.back();
     for (std::size_t i = 0; i + 1 < words_.size(); ++i) {
-      take(words_[i]);
+      consume_word(words_[i]);
     }
     const std::size_t equals = last.find('=');
-    if (awaited_ != nullptr) {
-      offer_values(*awaited_, "");
-    } else if (flags_end_ || !last.starts_with('-')) {
-      offer_commands();
+    if (pending_flag_ != nullptr) {
+      add_value_candidates(*pending_flag_, "");
+    } else if (flags_ended_ || !last.starts_with('-')) {
+      add_command_candidates();
     } else if (equals == std::string::npos) {
-      offer_flags(last.starts_with("--") ? "--" : "-");
-    } else if (const CLI::Option* flag = flag_of(last.substr(0, equals))) {
-      offer_values(*flag, last.substr(0, equals + 1));
+      add_flag_candidates(last.starts_with("--") ? "--" : "-");
+    } else if (const CLI::Option* flag = find_flag(last.substr(0, equals))) {
+      add_value_candidates(*flag, last.substr(0, equals + 1));
     }
-    std::erase_if(offers_, [&](const Candidate& one) { return !one.word.starts_with(last); });
-    return std::move(offers_);
+    std::erase_if(candidates_,
+                  [&](const Candidate& candidate) { return !candidate.word.starts_with(last); });
+    return std::move(candidates_);
   }
 
  private:
   // A flag may come before the subcommand that declares it.
-  const CLI::Option* flag_of(const std::string& word) const {
+  const CLI::Option* find_flag(const std::string& word) const {
     const std::string name = without_dashes(word);
     const CLI::Option* flag = command_->find_flag(name);
     return flag != nullptr ? flag : command_->find_flag_in_subtree(name);
   }
 
-  void take(const std::string& word) {
-    if (awaited_ != nullptr) {
-      awaited_ = nullptr;
+  void consume_word(const std::string& word) {
+    if (pending_flag_ != nullptr) {
+      pending_flag_ = nullptr;
     } else if (word == "--") {
-      flags_end_ = true;
-    } else if (!flags_end_ && word.starts_with('-') && word.size() > 1) {
-      const CLI::Option* flag = flag_of(word);
-      if (flag != nullptr && takes_value(*flag) && !has_optional_value(*flag)) {
-        awaited_ = flag;
+      flags_ended_ = true;
+    } else if (!flags_ended_ && word.starts_with('-') && word.size() > 1) {
+      const CLI::Option* flag = find_flag(word);
+      if (flag != nullptr && cli::takes_value(*flag) && !cli::has_optional_value(*flag)) {
+        pending_flag_ = flag;
       }
-    } else if (const CliCommand* next = operands_ == 0 ? command_->find_command(word) : nullptr) {
+    } else if (const cli::Command* next =
+                   operand_count_ == 0 ? command_->find_command(word) : nullptr) {
       // The operands of `graftd help` are completed like a command line of their own.
       if (next->full_name() != "graftd help") {
         command_ = next;
       }
     } else {
-      ++operands_;
+      ++operand_count_;
     }
   }
 
-  void offer_values(const CLI::Option& flag, const std::string& before) {
-    const std::string choices = value_name(flag);
+  void add_value_candidates(const CLI::Option& flag, const std::string& prefix) {
+    const std::string choices = cli::value_name(flag);
     if (choices.find('|') == std::string::npos) {
       return;
     }
     for (std::size_t begin = 0; begin <= choices.size();) {
       const std::size_t end = std::min(choices.find('|', begin), choices.size());
-      offers_.push_back({.word = before + choices.substr(begin, end - begin), .what = {}});
+      candidates_.push_back(
+          {.word = prefix + choices.substr(begin, end - begin), .description = {}});
       begin = end + 1;
     }
   }
 
-  void offer_flags(const std::string& dashes) {
+  void add_flag_candidates(const std::string& dashes) {
     for (const CLI::Option* flag : command_->listed_flags()) {
-      offers_.push_back({.word = dashes + flag_name(*flag), .what = flag->get_description()});
+      candidates_.push_back(
+          {.word = dashes + cli::flag_name(*flag), .description = flag->get_description()});
     }
-    offers_.push_back({.word = dashes + "help", .what = "show help for this command"});
+    candidates_.push_back({.word = dashes + "help", .description = "show help for this command"});
   }
 
-  void offer_commands() {
-    if (operands_ > 0) {
+  void add_command_candidates() {
+    if (operand_count_ > 0) {
       return;
     }
-    for (const CliCommand* command : command_->commands()) {
-      offers_.push_back({.word = command->get_name(), .what = command->get_description()});
+    for (const cli::Command* command : command_->commands()) {
+      candidates_.push_back(
+          {.word = command->get_name(), .description = command->get_description()});
     }
     if (command_->spec().complete) {
       // Of the program, such as client, and all but the last word.
       const std::vector<std::string> typed(words_.begin() + 1, words_.end() - 1);
       for (const std::string& word : command_->spec().complete(typed)) {
-        offers_.push_back({.word = word, .what = {}});
+        candidates_.push_back({.word = word, .description = {}});
       }
     }
   }
 
   const std::vector<std::string>& words_;
-  const CliCommand* command_;
-  const CLI::Option* awaited_ = nullptr;  // the next word is its value
-  bool flags_end_ = false;
-  std::size_t operands_ = 0;
-  std::vector<Candidate> offers_;
+  const cli::Command* command_;
+  const CLI::Option* pending_flag_ = nullptr;  // the next word is its value
+  bool flags_ended_ = false;
+  std::size_t operand_count_ = 0;
+  std::vector<Candidate> candidates_;
 };
 
 }  // namespace
 
-std::vector<Candidate> candidates(const CliCommand& graftd, const std::vector<std::string>& words) {
-  return Completion(graftd, words).read();
+std::vector<Candidate> completion_candidates(const cli::Command& graftd,
+                                             const std::vector<std::string>& words) {
+  return Completer(graftd, words).complete();
 }
 
-std::string candidate_lines(const std::vector<Candidate>& candidates) {
+std::string format_candidates(const std::vector<Candidate>& candidates) {
   std::string text;
-  for (const Candidate& one : candidates) {
-    text += one.word + "\t" + one.what + "\n";
+  for (const Candidate& candidate : candidates) {
+    text += fmt::format("{}\t{}\n", candidate.word, candidate.description);
   }
   return text;
 }
@@ -191,7 +199,7 @@ std::string completion_script(std::string_view shell) {
   if (shell == "fish") {
     return std::string(fish_script);
   }
-  throw BadUsage("completion takes bash, zsh or fish: graftd completion bash");
+  throw cli::UsageError("completion takes bash, zsh or fish: graftd completion bash");
 }
 
-}  // namespace graftd
+}  // namespace graftd::help

@@ -4,24 +4,27 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
+class Command;
+}
 
-class CliCommand;
+namespace graftd::help {
 
 struct Candidate {
   std::string word;
-  std::string what;  // may be empty
+  std::string description;  // may be empty
 };
 
 // What may stand for the last word, which is being typed; the others are those behind "graftd".
 // Nothing where anything may follow: then shells offer files.
-std::vector<Candidate> candidates(const CliCommand& graftd, const std::vector<std::string>& words);
+std::vector<Candidate> completion_candidates(const cli::Command& graftd,
+                                             const std::vector<std::string>& words);
 
 // A line for each, as the scripts read them: the word, a tab, and what it is.
-std::string candidate_lines(const std::vector<Candidate>& candidates);
+std::string format_candidates(const std::vector<Candidate>& candidates);
 
 // The script that makes bash, zsh or fish ask `graftd __complete WORD...`, so that what they offer
 // is of the installed version. Throws BadUsage for other shells.
 std::string completion_script(std::string_view shell);
 
-}  // namespace graftd
+}  // namespace graftd::help

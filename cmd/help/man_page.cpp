@@ -4,23 +4,25 @@
 #include "cmd/cli/help_text.hpp"
 #include "core/time_format.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <ctime>
 
-namespace graftd {
+namespace graftd::help {
 namespace {
 
 constexpr std::size_t line_width = 78;
 
 // A word of roff that means itself. What stands between backquotes is typed, so it is bold.
-std::string escaped(const std::string& text) {
+std::string escape_roff(const std::string& text) {
   std::string result;
-  bool typed = false;
+  bool in_backquotes = false;
   for (const char c : text) {
     if (c == '`') {
-      typed = !typed;
-      result += typed ? "\\fB" : "\\fR";
+      in_backquotes = !in_backquotes;
+      result += in_backquotes ? "\\fB" : "\\fR";
     } else {
       result += c == '\\' ? "\\e" : c == '-' ? "\\-" : std::string(1, c);
     }
@@ -29,11 +31,11 @@ std::string escaped(const std::string& text) {
 }
 
 // Lines that begin with a dot or an apostrophe would be requests.
-std::string as_text(const std::string& lines) {
+std::string escape_control_lines(const std::string& lines) {
   std::string result;
   for (const char c : lines) {
-    const bool begins = result.empty() || result.back() == '\n';
-    result += begins && (c == '.' || c == '\'') ? "\\&" : "";
+    const bool at_line_start = result.empty() || result.back() == '\n';
+    result += at_line_start && (c == '.' || c == '\'') ? "\\&" : "";
     result += c;
   }
   return result + "\n";
@@ -44,94 +46,99 @@ std::string paragraphs(const std::string& text) {
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
     result += result.empty() ? "" : ".PP\n";
-    result += as_text(wrapped(escaped(text.substr(begin, end - begin)), 0, line_width));
+    result += escape_control_lines(
+        cli::wrap_text(escape_roff(text.substr(begin, end - begin)), 0, line_width));
     begin = end + 1;
   }
   return result;
 }
 
-std::string upper(std::string text) {
+std::string to_upper(std::string text) {
   std::ranges::transform(text, text.begin(), [](char c) {
     return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   });
   return text;
 }
 
-std::string heading(const std::string& title) { return ".SH " + upper(title) + "\n"; }
+std::string heading(const std::string& title) { return fmt::format(".SH {}\n", to_upper(title)); }
 
-std::string sentence(std::string words) {
-  if (!words.empty() && words[0] >= 'a' && words[0] <= 'z') {
-    words[0] = static_cast<char>(words[0] - 'a' + 'A');
+std::string to_sentence(std::string phrase) {
+  if (!phrase.empty() && phrase[0] >= 'a' && phrase[0] <= 'z') {
+    phrase[0] = static_cast<char>(phrase[0] - 'a' + 'A');
   }
-  return words + ".";
+  return phrase + ".";
 }
 
-std::string flag_entries(const CliCommand& command) {
+std::string flag_entries(const cli::Command& command) {
   std::string text;
   for (const CLI::Option* flag : command.own_flags()) {
-    text += ".TP\n\\fB\\-" + escaped(flag_name(*flag)) + "\\fR";
-    if (takes_value(*flag)) {
-      const std::string value = "\\fI" + escaped(value_name(*flag)) + "\\fR";
-      text += has_optional_value(*flag) ? "[=" + value + "]" : " " + value;
+    text += fmt::format(".TP\n\\fB\\-{}\\fR", escape_roff(cli::flag_name(*flag)));
+    if (cli::takes_value(*flag)) {
+      const std::string value = fmt::format("\\fI{}\\fR", escape_roff(cli::value_name(*flag)));
+      text += cli::has_optional_value(*flag) ? fmt::format("[={}]", value) : " " + value;
     }
     text += "\n" + paragraphs(flag->get_description());
   }
   return text;
 }
 
-std::string literal(const std::string& lines) {
-  return ".RS 4\n.nf\n" + as_text(escaped(lines)) + ".fi\n.RE\n";
+std::string literal_block(const std::string& lines) {
+  return ".RS 4\n.nf\n" + escape_control_lines(escape_roff(lines)) + ".fi\n.RE\n";
 }
 
-std::string also_called(const CommandSpec& command) {
+std::string aliases_paragraph(const cli::CommandSpec& command) {
   std::string names;
   for (const std::string& alias : command.aliases) {
     names += (names.empty() ? "" : ", ") + alias;
   }
-  return names.empty() ? "" : ".PP\nAliases: " + escaped(names) + ".\n";
+  return names.empty() ? "" : fmt::format(".PP\nAliases: {}.\n", escape_roff(names));
 }
 
 // What has commands of its own is followed by them.
-std::string command_entries(const CliCommand& parent, const std::string& before) {
+std::string command_entries(const cli::Command& parent, const std::string& prefix) {
   std::string text;
-  for (const CliCommand* child : parent.commands()) {
-    const CommandSpec& command = child->spec();
-    const std::string name = before + command.name;
-    const std::string operands = command.operands.empty() ? "" : " " + escaped(command.operands);
-    text += ".SS " + escaped(name) + operands + "\n" + paragraphs(sentence(command.summary));
-    text += command.text.empty() ? "" : ".PP\n" + paragraphs(command.text);
-    text += also_called(command) + flag_entries(*child);
-    text += command.examples.empty() ? "" : ".PP\n" + literal(command.examples);
+  for (const cli::Command* child : parent.commands()) {
+    const cli::CommandSpec& command = child->spec();
+    const std::string name = prefix + command.name;
+    const std::string operands =
+        command.operands.empty() ? "" : " " + escape_roff(command.operands);
+    text += fmt::format(
+        ".SS {}{}\n{}", escape_roff(name), operands, paragraphs(to_sentence(command.summary)));
+    text += command.description.empty() ? "" : ".PP\n" + paragraphs(command.description);
+    text += aliases_paragraph(command) + flag_entries(*child);
+    text += command.examples.empty() ? "" : ".PP\n" + literal_block(command.examples);
     text += command_entries(*child, name + " ");
   }
   return text;
 }
 
 // What has no flags needs no page.
-bool has_page(const CliCommand& program) { return !program.subtree_flags().empty(); }
+bool has_page(const cli::Command& program) { return !program.subtree_flags().empty(); }
 
 // On the page of graftd itself: the others say the rest.
-std::string program_entries(const CliCommand& graftd) {
+std::string program_entries(const cli::Command& graftd) {
   std::string text;
-  for (const CliCommand* child : graftd.commands()) {
-    const CommandSpec& program = child->spec();
-    text += ".TP\n\\fB" + escaped(program.name) + "\\fR " + escaped(program.operands) + "\n" +
-            paragraphs(sentence(program.summary));
+  for (const cli::Command* child : graftd.commands()) {
+    const cli::CommandSpec& program = child->spec();
+    text += fmt::format(".TP\n\\fB{}\\fR {}\n{}",
+                        escape_roff(program.name),
+                        escape_roff(program.operands),
+                        paragraphs(to_sentence(program.summary)));
   }
   return text;
 }
 
-std::string references(const CliCommand& graftd, const std::string& page) {
+std::string see_also_entries(const cli::Command& graftd, const std::string& page) {
   std::string text;
-  const auto refer = [&](const std::string& name) {
+  const auto add_reference = [&](const std::string& name) {
     if (name != page) {
-      text += (text.empty() ? "" : ",\n") + (".BR " + escaped(name)) + " (1)";
+      text += fmt::format("{}{} (1)", text.empty() ? "" : ",\n", ".BR " + escape_roff(name));
     }
   };
-  refer("graftd");
-  for (const CliCommand* program : graftd.commands()) {
+  add_reference("graftd");
+  for (const cli::Command* program : graftd.commands()) {
     if (has_page(*program)) {
-      refer("graftd-" + program->get_name());
+      add_reference("graftd-" + program->get_name());
     }
   }
   return text + "\n";
@@ -139,39 +146,43 @@ std::string references(const CliCommand& graftd, const std::string& page) {
 
 }  // namespace
 
-std::string man_page(const CliCommand& graftd, const CliCommand& program, const std::string& date) {
-  const CommandSpec& spec = program.spec();
-  const bool whole = &program == &graftd;
-  const std::string page = whole ? "graftd" : "graftd-" + spec.name;
+std::string render_man_page(const cli::Command& graftd,
+                            const cli::Command& program,
+                            const std::string& date) {
+  const cli::CommandSpec& spec = program.spec();
+  const bool is_root = &program == &graftd;
+  const std::string page = is_root ? "graftd" : "graftd-" + spec.name;
   std::string text =
-      ".TH \"" + upper(page) + "\" 1 \"" + date + "\" \"graftd " GRAFTD_VERSION "\"\n";
-  text += heading("name") + escaped(page) + " \\- " + escaped(spec.summary) + "\n";
-  text += heading("synopsis") + paragraphs("`" + usage_line(program) + "`");
-  text += spec.text.empty() ? "" : heading("description") + paragraphs(spec.text);
+      ".TH \"" + to_upper(page) + "\" 1 \"" + date + "\" \"graftd " GRAFTD_VERSION "\"\n";
+  text +=
+      fmt::format("{}{} \\- {}\n", heading("name"), escape_roff(page), escape_roff(spec.summary));
+  text += heading("synopsis") + paragraphs(fmt::format("`{}`", cli::usage_line(program)));
+  text += spec.description.empty() ? "" : heading("description") + paragraphs(spec.description);
   if (!program.commands().empty()) {
-    text += heading("commands") + (whole ? program_entries(program) : command_entries(program, ""));
+    text +=
+        heading("commands") + (is_root ? program_entries(program) : command_entries(program, ""));
   }
   text += program.own_flags().empty() ? "" : heading("options") + flag_entries(program);
-  for (const HelpNote& note : spec.notes) {
-    text += heading(note.title) + paragraphs(sentence(note.text));
+  for (const cli::HelpSection& section : spec.sections) {
+    text += heading(section.title) + paragraphs(to_sentence(section.text));
   }
-  text += spec.examples.empty() ? "" : heading("examples") + literal(spec.examples);
-  return text + heading("see also") + references(graftd, page);
+  text += spec.examples.empty() ? "" : heading("examples") + literal_block(spec.examples);
+  return text + heading("see also") + see_also_entries(graftd, page);
 }
 
-const CliCommand* program_of_page(const CliCommand& graftd, const std::string& page) {
+const cli::Command* find_program_for_page(const cli::Command& graftd, const std::string& page) {
   constexpr std::string_view prefix = "graftd-";
   if (page == graftd.get_name()) {
     return &graftd;
   }
-  const CliCommand* program =
+  const cli::Command* program =
       graftd.find_command(page.starts_with(prefix) ? page.substr(prefix.size()) : page);
   return program != nullptr && has_page(*program) ? program : nullptr;
 }
 
-std::string date_of_pages() {
+std::string man_page_date() {
   const char* epoch = std::getenv("SOURCE_DATE_EPOCH");
   return format_date(epoch == nullptr ? std::time(nullptr) : std::atoll(epoch));
 }
 
-}  // namespace graftd
+}  // namespace graftd::help

@@ -3,18 +3,22 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
+class Command;
+}
 
-class CliCommand;
+namespace graftd::help {
 
 // The page of section 1, in roff, of graftd itself or of one of its programs. `date` as 2026-01-31.
-std::string man_page(const CliCommand& graftd, const CliCommand& program, const std::string& date);
+std::string render_man_page(const cli::Command& graftd,
+                            const cli::Command& program,
+                            const std::string& date);
 
 // Of that name, as "graftd-node" or "node"; nullptr when there is no such page.
-const CliCommand* program_of_page(const CliCommand& graftd, const std::string& page);
+const cli::Command* find_program_for_page(const cli::Command& graftd, const std::string& page);
 
 // The day that SOURCE_DATE_EPOCH names in the environment, as builds set it that can be repeated;
 // else today.
-std::string date_of_pages();
+std::string man_page_date();
 
-}  // namespace graftd
+}  // namespace graftd::help

@@ -1,53 +1,54 @@
 #include "cmd/lessons/course.hpp"
 
-namespace graftd::sim {
+namespace graftd::lessons {
 
-void Course::begin(const Lesson& lesson) {
-  running_ = &lesson;
-  scene_.reset();
-  seen_[lesson.id] = 0;
-  next_look_ = cluster_.now();
-  cluster_.mend_all();
+void LessonRunner::begin(const Lesson& lesson) {
+  current_ = &lesson;
+  context_.reset();
+  completed_steps_[lesson.id] = 0;
+  next_poll_ = cluster_.now();
+  cluster_.restore_all();
 }
 
-void Course::look() {
-  if (running_ == nullptr || cluster_.now() < next_look_) {
+void LessonRunner::poll() {
+  if (current_ == nullptr || cluster_.now() < next_poll_) {
     return;
   }
-  if (!scene_) {
-    if (!cluster_.is_well()) {
+  if (!context_) {
+    if (!cluster_.is_healthy()) {
       return;
     }
     const std::size_t leader = *cluster_.leader();
-    const StatusReport status = *cluster_.status(leader);
-    scene_.emplace(Scene{.cluster = cluster_,
-                         .leader = leader,
-                         .term = status.term,
-                         .before = {status.last, status.last_term, status.chain}});
-    act();
+    const kv::StatusResponse status = *cluster_.status(leader);
+    context_.emplace(
+        LessonContext{.cluster = cluster_,
+                      .leader = leader,
+                      .term = status.term,
+                      .initial_last = {status.last_index, status.last_term, status.log_hash}});
+    run_action();
   }
-  std::size_t& seen = seen_[running_->id];
-  if (!running_->steps[seen].seen(*scene_)) {
+  std::size_t& completed = completed_steps_[current_->id];
+  if (!current_->steps[completed].is_done(*context_)) {
     return;
   }
-  next_look_ = cluster_.now() + pause;
-  if (++seen == running_->steps.size()) {
-    running_ = nullptr;
-    scene_.reset();
+  next_poll_ = cluster_.now() + step_delay;
+  if (++completed == current_->steps.size()) {
+    current_ = nullptr;
+    context_.reset();
   } else {
-    act();
+    run_action();
   }
 }
 
-void Course::act() {
-  if (const auto act = running_->steps[seen_[running_->id]].act) {
-    act(*scene_);
+void LessonRunner::run_action() {
+  if (const auto action = current_->steps[completed_steps_[current_->id]].action) {
+    action(*context_);
   }
 }
 
-std::size_t Course::seen(const Lesson& lesson) const {
-  const auto found = seen_.find(lesson.id);
-  return found == seen_.end() ? 0 : found->second;
+std::size_t LessonRunner::completed_steps(const Lesson& lesson) const {
+  const auto found = completed_steps_.find(lesson.id);
+  return found == completed_steps_.end() ? 0 : found->second;
 }
 
-}  // namespace graftd::sim
+}  // namespace graftd::lessons

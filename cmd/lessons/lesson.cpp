@@ -2,116 +2,130 @@
 
 #include <algorithm>
 
-namespace graftd::sim {
+namespace graftd::lessons {
 
 namespace {
 
 // ---- an election ----
 
-void stop_leader(Scene& scene) { scene.cluster.stop(scene.leader); }
+void stop_leader(LessonContext& context) { context.cluster.stop(context.leader); }
 
-bool leader_is_down(const Scene& scene) { return !scene.cluster.server(scene.leader).running(); }
+bool leader_is_down(const LessonContext& context) {
+  return !context.cluster.node(context.leader).running();
+}
 
-bool others_ask_for_votes(const Scene& scene) {
-  for (std::size_t i = 0; i < SmallCluster::servers; ++i) {
-    const std::optional<StatusReport> it = scene.cluster.status(i);
-    if (i != scene.leader && it && (it->role != RoleName::follower || it->term > scene.term)) {
+bool election_started(const LessonContext& context) {
+  for (std::size_t i = 0; i < SmallCluster::node_count; ++i) {
+    const std::optional<kv::StatusResponse> status = context.cluster.status(i);
+    if (i != context.leader && status &&
+        (status->role != RaftRole::follower || status->term > context.term)) {
       return true;
     }
   }
   return false;
 }
 
-bool another_leads(const Scene& scene) {
-  const std::optional<std::size_t> leader = scene.cluster.leader();
-  return leader && *leader != scene.leader && scene.cluster.status(*leader)->term > scene.term;
+bool has_new_leader(const LessonContext& context) {
+  const std::optional<std::size_t> leader = context.cluster.leader();
+  return leader && *leader != context.leader &&
+         context.cluster.status(*leader)->term > context.term;
 }
 
 // ---- a write ----
 
-void write_to_leader(Scene& scene) { scene.cluster.write(scene.leader, {"color", "blue"}); }
+void write_to_leader(LessonContext& context) {
+  context.cluster.write(context.leader, {"color", "blue"});
+}
 
 // What follows the last entry that all had, as it stands on the disk of the first leader.
-std::optional<Position> written(const Scene& scene) {
-  return scene.cluster.server(scene.leader).disk().position_at(scene.before.index.next());
+std::optional<Position> written_position(const LessonContext& context) {
+  return context.cluster.node(context.leader).disk().position_at(context.initial_last.index.next());
 }
 
-bool leader_has_it(const Scene& scene) { return written(scene).has_value(); }
-
-bool is_confirmed(const Scene& scene) {
-  const std::optional<StatusReport> leader = scene.cluster.status(scene.leader);
-  return leader && leader->commit > scene.before.index;
+bool leader_has_entry(const LessonContext& context) {
+  return written_position(context).has_value();
 }
 
-bool all_have_it(const Scene& scene) { return scene.cluster.is_well() && is_confirmed(scene); }
+bool is_committed(const LessonContext& context) {
+  const std::optional<kv::StatusResponse> leader = context.cluster.status(context.leader);
+  return leader && leader->commit_index > context.initial_last.index;
+}
+
+bool all_have_entry(const LessonContext& context) {
+  return context.cluster.is_healthy() && is_committed(context);
+}
 
 // ---- a partition ----
 
-void cut_off_leader(Scene& scene) { scene.cluster.cut_off(scene.leader); }
+void isolate_leader(LessonContext& context) { context.cluster.partition(context.leader); }
 
-bool is_cut_off(const Scene& scene) { return scene.cluster.is_cut_off(scene.leader); }
+bool leader_is_isolated(const LessonContext& context) {
+  return context.cluster.is_partitioned(context.leader);
+}
 
-bool gave_up(const Scene& scene) {
-  const std::optional<StatusReport> it = scene.cluster.status(scene.leader);
-  return it && it->role != RoleName::leader;
+bool leader_stepped_down(const LessonContext& context) {
+  const std::optional<kv::StatusResponse> status = context.cluster.status(context.leader);
+  return status && status->role != RaftRole::leader;
 }
 
 // ---- a thrown-away entry ----
 
-void write_to_cut_off_leader(Scene& scene) {
-  cut_off_leader(scene);
-  scene.cluster.write(scene.leader, {"color", "red"});
+void write_to_isolated_leader(LessonContext& context) {
+  isolate_leader(context);
+  context.cluster.write(context.leader, {"color", "red"});
 }
 
-void connect_again(Scene& scene) { scene.cluster.connect(scene.leader); }
+void reconnect_leader(LessonContext& context) { context.cluster.reconnect(context.leader); }
 
 // In its place stands what the next leader wrote.
-bool threw_it_away(const Scene& scene) {
-  const std::optional<Position> there = written(scene);
-  return there && there->term > scene.term && scene.cluster.is_well();
+bool entry_was_truncated(const LessonContext& context) {
+  const std::optional<Position> position = written_position(context);
+  return position && position->term > context.term && context.cluster.is_healthy();
 }
 
 // ---- a new member ----
 
-void add_member(Scene& scene) { scene.newcomer = scene.cluster.add(); }
+void add_member(LessonContext& context) { context.new_node = context.cluster.add_node(); }
 
-const Member* as_member(const Scene& scene) {
-  const std::optional<std::size_t> leader = scene.cluster.leader();
-  const Node& newcomer = scene.cluster.server(scene.newcomer);
+const Member* find_new_member(const LessonContext& context) {
+  const std::optional<std::size_t> leader = context.cluster.leader();
+  const sim::Node& new_node = context.cluster.node(context.new_node);
   const Member* member =
-      leader ? scene.cluster.server(*leader).configuration().find(newcomer.id()) : nullptr;
-  return member != nullptr && member->directory == newcomer.disk().directory() ? member : nullptr;
+      leader ? context.cluster.node(*leader).configuration().find(new_node.id()) : nullptr;
+  return member != nullptr && member->storage_id == new_node.disk().storage_id() ? member : nullptr;
 }
 
-bool is_let_in(const Scene& scene) { return as_member(scene) != nullptr; }
-
-bool has_all(const Scene& scene) {
-  return is_let_in(scene) &&
-         scene.cluster.server(scene.newcomer).disk().last_index() > scene.before.index;
+bool new_node_is_member(const LessonContext& context) {
+  return find_new_member(context) != nullptr;
 }
 
-bool may_vote(const Scene& scene) {
-  const Member* member = as_member(scene);
+bool new_node_caught_up(const LessonContext& context) {
+  return new_node_is_member(context) &&
+         context.cluster.node(context.new_node).disk().last_index() > context.initial_last.index;
+}
+
+bool new_node_is_voter(const LessonContext& context) {
+  const Member* member = find_new_member(context);
   return member != nullptr && member->role == MemberRole::voter;
 }
 
 // ---- the words ----
 
-Lesson election() {
+Lesson election_lesson() {
   return {
       .id = "election",
       .title = "An election",
       .text =
           "One node is the leader, and the others are followers. It sends them heartbeats. "
           "What happens when it stops?",
-      .deed = "Stop the leader",
+      .action_label = "Stop the leader",
       .steps = {{"The leader is down.", stop_leader, leader_is_down},
                 {"Heartbeats stop. A follower becomes a candidate and requests votes.",
                  nullptr,
-                 others_ask_for_votes},
-                {"It wins a majority and becomes leader.", nullptr, another_leads}},
+                 election_started},
+                {"It wins a majority and becomes leader.", nullptr, has_new_leader}},
       .question = "One of three nodes is down. How many votes does the next leader need?",
-      .replies = {
+      .answers = {
           {"One: its own.", "Then two nodes could win at the same time, each with its own vote."},
           {"Two.",
            "Two of three are a majority, or quorum. Any two quorums share a node, and no node "
@@ -120,18 +134,18 @@ Lesson election() {
           {"All three.", "Then no leader could be elected while any node is down."}}};
 }
 
-Lesson replicated_write() {
+Lesson write_lesson() {
   return {.id = "write",
           .title = "A write",
           .text =
               "Every write goes to the leader, which replicates it to the followers. Once a quorum "
               "has it on disk, it is committed and the client gets a response.",
-          .deed = "Write color = blue",
-          .steps = {{"The leader appends it to its log.", write_to_leader, leader_has_it},
-                    {"A quorum has it: it is committed.", nullptr, is_confirmed},
-                    {"All nodes have it.", nullptr, all_have_it}},
+          .action_label = "Write color = blue",
+          .steps = {{"The leader appends it to its log.", write_to_leader, leader_has_entry},
+                    {"A quorum has it: it is committed.", nullptr, is_committed},
+                    {"All nodes have it.", nullptr, all_have_entry}},
           .question = "The leader stops right after it commits a write. Is the write lost?",
-          .replies = {{"Yes: the leader had it.",
+          .answers = {{"Yes: the leader had it.",
                        "So did a follower: a write is committed only when a quorum has it."},
                       {"No.",
                        "A quorum has it, and the next leader needs a vote from one of those nodes. "
@@ -141,19 +155,20 @@ Lesson replicated_write() {
                        "The old leader is not needed: a follower has the write too."}}};
 }
 
-Lesson partition() {
+Lesson partition_lesson() {
   return {
       .id = "partition",
       .title = "A partition",
       .text =
           "Now the network is partitioned. The leader keeps running, but it and its followers "
           "cannot reach each other.",
-      .deed = "Isolate the leader",
-      .steps = {{"The leader is partitioned but has not noticed.", cut_off_leader, is_cut_off},
-                {"It gets no replies from a quorum, so it steps down.", nullptr, gave_up},
-                {"The others elect a new leader and continue.", nullptr, another_leads}},
+      .action_label = "Isolate the leader",
+      .steps =
+          {{"The leader is partitioned but has not noticed.", isolate_leader, leader_is_isolated},
+           {"It gets no replies from a quorum, so it steps down.", nullptr, leader_stepped_down},
+           {"The others elect a new leader and continue.", nullptr, has_new_leader}},
       .question = "For a moment two nodes may both act as leader. Can both commit writes?",
-      .replies = {{"Yes, each on its side.", "A write needs a quorum, and only one side has one."},
+      .answers = {{"Yes, each on its side.", "A write needs a quorum, and only one side has one."},
                   {"No: only the one that reaches a quorum.",
                    "The other one can append writes to its log, but cannot commit them.",
                    true},
@@ -161,23 +176,23 @@ Lesson partition() {
                    "Two of three nodes can reach each other. They form a quorum and continue."}}};
 }
 
-Lesson thrown_away() {
+Lesson uncommitted_write_lesson() {
   return {
       .id = "lost",
       .title = "An uncommitted write",
       .text =
           "A client writes to the leader just as it is partitioned. The leader appends the "
           "entry, but no follower receives it. Later the partition heals.",
-      .deed = "Write to an isolated leader",
-      .steps = {{"Only the leader has the write.", write_to_cut_off_leader, leader_has_it},
+      .action_label = "Write to an isolated leader",
+      .steps = {{"Only the leader has the write.", write_to_isolated_leader, leader_has_entry},
                 {"The others elect a new leader, which does not have the write.",
                  nullptr,
-                 another_leads},
+                 has_new_leader},
                 {"The old leader reconnects, discards the write and copies the new leader's log.",
-                 connect_again,
-                 threw_it_away}},
+                 reconnect_leader,
+                 entry_was_truncated}},
       .question = "A write is gone. Was a guarantee broken?",
-      .replies = {
+      .answers = {
           {"Yes: no write may ever be lost.",
            "Only committed writes are guaranteed. This one was on a single node and was never "
            "acknowledged."},
@@ -186,21 +201,21 @@ Lesson thrown_away() {
            true}}};
 }
 
-Lesson new_member() {
+Lesson membership_lesson() {
   return {
       .id = "member",
       .title = "A member joins",
       .text =
           "A cluster can grow while it runs. A new node joins as a learner, and becomes a "
           "voter once it has caught up.",
-      .deed = "Add a node",
+      .action_label = "Add a node",
       .steps = {{"The leader adds the node as a learner, which cannot vote.",
                  add_member,
-                 is_let_in},
-                {"The learner catches up with the log.", nullptr, has_all},
-                {"It is promoted to voter.", nullptr, may_vote}},
+                 new_node_is_member},
+                {"The learner catches up with the log.", nullptr, new_node_caught_up},
+                {"It is promoted to voter.", nullptr, new_node_is_voter}},
       .question = "How many of four nodes must have a write before it is committed?",
-      .replies = {
+      .answers = {
           {"Two: one half.", "Then two halves of a partitioned cluster could both commit writes."},
           {"Three.",
            "Three of four are a quorum. So four nodes tolerate one failure, the same as "
@@ -212,15 +227,19 @@ Lesson new_member() {
 }  // namespace
 
 const std::vector<Lesson>& all_lessons() {
-  static const std::vector<Lesson> lessons{
-      election(), replicated_write(), partition(), thrown_away(), new_member()};
+  static const std::vector<Lesson> lessons{election_lesson(),
+                                           write_lesson(),
+                                           partition_lesson(),
+                                           uncommitted_write_lesson(),
+                                           membership_lesson()};
   return lessons;
 }
 
 const Lesson* find_lesson(std::string_view id) {
-  const auto found = std::find_if(
-      all_lessons().begin(), all_lessons().end(), [&](const Lesson& it) { return it.id == id; });
+  const auto found = std::find_if(all_lessons().begin(),
+                                  all_lessons().end(),
+                                  [&](const Lesson& lesson) { return lesson.id == id; });
   return found == all_lessons().end() ? nullptr : &*found;
 }
 
-}  // namespace graftd::sim
+}  // namespace graftd::lessons

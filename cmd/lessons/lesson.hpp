@@ -8,40 +8,40 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd::sim {
+namespace graftd::lessons {
 
 // What the steps of a lesson know of each other.
-struct Scene {
+struct LessonContext {
   SmallCluster& cluster;
   std::size_t leader = 0;  // when it began
   Term term;               // of that leader
-  Position before;         // the last entry then, which all had
-  std::size_t newcomer = SmallCluster::servers - 1;
+  Position initial_last;   // the last entry then, which all had
+  std::size_t new_node = SmallCluster::node_count - 1;
 };
 
 // Something that follows from what the learner did. It is there to be watched: the next one begins
 // a moment after this one was seen.
-struct Step {
+struct LessonStep {
   std::string_view text;
-  void (*act)(Scene&) = nullptr;  // once
+  void (*action)(LessonContext&) = nullptr;  // once
   // Once true it stays true, however late it is looked at.
-  bool (*seen)(const Scene&);
+  bool (*is_done)(const LessonContext&);
 };
 
-struct Reply {
+struct QuizAnswer {
   std::string_view text;
-  std::string_view why;  // it is right, or wrong
-  bool right = false;
+  std::string_view explanation;  // it is right, or wrong
+  bool is_correct = false;
 };
 
 struct Lesson {
   std::string_view id;
   std::string_view title;
   std::string_view text;
-  std::string_view deed;  // what the learner does, on a button
-  std::vector<Step> steps;
+  std::string_view action_label;  // what the learner does, on a button
+  std::vector<LessonStep> steps;
   std::string_view question;
-  std::vector<Reply> replies;
+  std::vector<QuizAnswer> answers;
 };
 
 // In the order in which they build on each other.
@@ -49,4 +49,4 @@ const std::vector<Lesson>& all_lessons();
 
 const Lesson* find_lesson(std::string_view id);
 
-}  // namespace graftd::sim
+}  // namespace graftd::lessons

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::sim {
+namespace graftd::lessons {
 
 namespace {
 
@@ -11,91 +11,93 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 // A healthy server reports at least so often; vizor calls one silent that does not.
-constexpr Duration figures_interval = seconds(1);
-constexpr Duration patience = seconds(5);
+constexpr Duration stats_interval = seconds(1);
+constexpr Duration request_timeout = seconds(5);
 // A server that joins is a voter only when it has caught up, which takes election timeouts.
-constexpr Duration join_patience = seconds(20);
-constexpr Duration before_retry = seconds(1);
+constexpr Duration join_timeout = seconds(20);
+constexpr Duration retry_delay = seconds(1);
 
 // The same each time: a class sees one picture. All that waits for answers is slower by as much as
 // messages are, so that the protocol behaves as it does in a real cluster.
-Plan plan_of_lessons(Duration clocks_start) {
-  Plan plan;
+sim::Plan make_lesson_plan(Duration wall_start) {
+  sim::Plan plan;
   plan.seed = 1;
-  plan.called = "node";
-  plan.voters = SmallCluster::voters_first;
-  plan.spares = SmallCluster::servers - SmallCluster::voters_first;
+  plan.node_id_prefix = "node";
+  plan.voters = SmallCluster::initial_voters;
+  plan.spares = SmallCluster::node_count - SmallCluster::initial_voters;
   plan.options.heartbeat_interval = milliseconds(700);
   plan.options.election_timeout = seconds(3);
   plan.options.broken_link_delay_max = seconds(1);
-  plan.options.disk_stall_max = seconds(6);
-  plan.options.trace = Trace::full;
+  plan.options.disk_stall_timeout = seconds(6);
+  plan.options.trace = event::TraceLevel::full;
   plan.options.seed = plan.seed;
-  plan.pace = {.write_min = milliseconds(1),
-               .write_max = milliseconds(3),
-               .state_write_max = milliseconds(5),
-               .gather_max = {}};
+  plan.latencies = {.write_min = milliseconds(1),
+                    .write_max = milliseconds(3),
+                    .snapshot_write_max = milliseconds(5),
+                    .batch_delay_max = {}};
   plan.network.delay_min = milliseconds(80);
   plan.network.delay_max = milliseconds(140);
   plan.network.in_order = true;
-  plan.link_hints = 1'000'000;
-  plan.wall_start = clocks_start;
+  plan.link_notification_ppm = 1'000'000;
+  plan.wall_start = wall_start;
   plan.wall_spread = {};
   return plan;
 }
 
 }  // namespace
 
-SmallCluster::SmallCluster(Duration clocks_start, EventLines::Tell tell)
-    : cluster_(plan_of_lessons(clocks_start)),
-      lines_(cluster_.schedule, tell, clocks_start),
-      faults_(cluster_.schedule, tell, clocks_start) {
-  cluster_.on_death = [](std::size_t) {};
-  cluster_.tell(lines_, false);
-  cluster_.tell_faults(faults_);
+SmallCluster::SmallCluster(Duration wall_start, sim::EventEmitter::LineCallback on_line)
+    : cluster_(make_lesson_plan(wall_start)),
+      event_emitter_(cluster_.scheduler, on_line, wall_start),
+      fault_emitter_(cluster_.scheduler, on_line, wall_start) {
+  cluster_.crash_handler = [](std::size_t) {};
+  cluster_.set_event_emitter(event_emitter_, false);
+  cluster_.set_fault_emitter(fault_emitter_);
   cluster_.boot();
-  std::fill_n(there_.begin(), voters_first, true);
-  report_figures();
+  std::fill_n(started_.begin(), initial_voters, true);
+  emit_stats();
 }
 
-void SmallCluster::report_figures() {
-  for (const std::unique_ptr<Node>& node : cluster_.nodes) {
+void SmallCluster::emit_stats() {
+  for (const std::unique_ptr<sim::Node>& node : cluster_.nodes) {
     if (node->running() && !node->paused()) {
-      node->take(Report{event::NodeStat{}});
+      node->step(replica::ExternalEvent{event::NodeStat{}});
     }
   }
-  cluster_.schedule.after(figures_interval, [this] { report_figures(); });
+  cluster_.scheduler.after(stats_interval, [this] { emit_stats(); });
 }
 
-void SmallCluster::stop(std::size_t number) {
-  resume(number);
-  cluster_.nodes[number]->crash("killed");
+void SmallCluster::stop(std::size_t node_index) {
+  resume(node_index);
+  cluster_.nodes[node_index]->crash("killed");
 }
 
-void SmallCluster::start(std::size_t number) {
-  if (there_[number] && !server(number).running()) {
-    cluster_.start(number);
+void SmallCluster::start(std::size_t node_index) {
+  if (started_[node_index] && !node(node_index).running()) {
+    cluster_.start(node_index);
   }
 }
 
-void SmallCluster::pause(std::size_t number) {
-  if (server(number).running() && !server(number).paused()) {
-    cluster_.nodes[number]->pause();
-    pauses_.emplace(number, faults_.begins("pause", server(number).id().text));
+void SmallCluster::pause(std::size_t node_index) {
+  if (node(node_index).running() && !node(node_index).paused()) {
+    cluster_.nodes[node_index]->pause();
+    pause_faults_.emplace(node_index,
+                          fault_emitter_.emit_begin("pause", node(node_index).id().text));
   }
 }
 
-void SmallCluster::resume(std::size_t number) {
-  if (const auto pause = pauses_.extract(number); !pause.empty()) {
-    faults_.ends(pause.mapped());
-    cluster_.nodes[number]->resume();
+void SmallCluster::resume(std::size_t node_index) {
+  if (const auto pause = pause_faults_.extract(node_index); !pause.empty()) {
+    fault_emitter_.emit_end(pause.mapped());
+    cluster_.nodes[node_index]->resume();
   }
 }
 
-void SmallCluster::set_links(const Cut& cut, bool open) {
-  for (const std::size_t peer : cut.peers) {
-    for (const auto& [from, to] : {std::pair(cut.node, peer), std::pair(peer, cut.node)}) {
-      if (open) {
+void SmallCluster::set_links(const Partition& partition, bool connected) {
+  for (const std::size_t peer : partition.peers) {
+    for (const auto& [from, to] :
+         {std::pair(partition.node, peer), std::pair(peer, partition.node)}) {
+      if (connected) {
         cluster_.network.heal(from, to);
       } else {
         cluster_.network.cut(from, to);
@@ -104,136 +106,142 @@ void SmallCluster::set_links(const Cut& cut, bool open) {
   }
 }
 
-void SmallCluster::cut_off(std::size_t number, std::optional<std::size_t> peer) {
-  Cut cut{.node = number, .peers = {}, .fault = 0};
-  for (std::size_t i = 0; i < servers; ++i) {
-    if (i != number && i == peer.value_or(i)) {
-      cut.peers.push_back(i);
+void SmallCluster::partition(std::size_t node_index, std::optional<std::size_t> peer) {
+  Partition added{.node = node_index, .peers = {}, .fault_id = 0};
+  for (std::size_t i = 0; i < node_count; ++i) {
+    if (i != node_index && i == peer.value_or(i)) {
+      added.peers.push_back(i);
     }
   }
-  const auto is_same = [&](const Cut& other) {
-    return other.node == number && other.peers == cut.peers;
+  const auto is_same = [&](const Partition& other) {
+    return other.node == node_index && other.peers == added.peers;
   };
-  if (cut.peers.empty() || std::any_of(cuts_.begin(), cuts_.end(), is_same)) {
+  if (added.peers.empty() || std::any_of(partitions_.begin(), partitions_.end(), is_same)) {
     return;
   }
-  const std::string& name = server(number).id().text;
-  cut.fault = peer ? faults_.begins("partition", name, server(*peer).id().text)
-                   : faults_.begins("isolate", name);
-  set_links(cut, false);
-  cuts_.push_back(std::move(cut));
+  const std::string& name = node(node_index).id().text;
+  added.fault_id = peer ? fault_emitter_.emit_begin("partition", name, node(*peer).id().text)
+                        : fault_emitter_.emit_begin("isolate", name);
+  set_links(added, false);
+  partitions_.push_back(std::move(added));
 }
 
-void SmallCluster::connect(std::size_t number) {
-  std::erase_if(cuts_, [&](const Cut& cut) {
-    const bool concerned = cut.node == number || cut.peers == std::vector{number};
-    if (concerned) {
-      set_links(cut, true);
-      faults_.ends(cut.fault);
+void SmallCluster::reconnect(std::size_t node_index) {
+  std::erase_if(partitions_, [&](const Partition& partition) {
+    const bool affected =
+        partition.node == node_index || partition.peers == std::vector{node_index};
+    if (affected) {
+      set_links(partition, true);
+      fault_emitter_.emit_end(partition.fault_id);
     }
-    return concerned;
+    return affected;
   });
 }
 
-void SmallCluster::mend(std::size_t number) {
-  connect(number);
-  resume(number);
-  start(number);
+void SmallCluster::restore(std::size_t node_index) {
+  reconnect(node_index);
+  resume(node_index);
+  start(node_index);
 }
 
-void SmallCluster::mend_all() {
-  for (std::size_t i = 0; i < servers; ++i) {
-    mend(i);
+void SmallCluster::restore_all() {
+  for (std::size_t i = 0; i < node_count; ++i) {
+    restore(i);
   }
 }
 
-void SmallCluster::write(std::size_t number, const KeyValue& pair, Told told) {
-  const std::size_t operation = ++operations_;
-  const Request request = PutRequest{{pair}};
-  lines_.called(operation, request);
-  cluster_.desk.ask(*cluster_.nodes[number],
-                    request,
-                    patience,
-                    [this, operation, request, told = std::move(told)](const auto& outcome) {
-                      lines_.returned(operation, request, outcome);
-                      told(outcome);
-                    });
+void SmallCluster::write(std::size_t node_index,
+                         const kv::PutOp& pair,
+                         sim::ResponseCallback on_response) {
+  const std::size_t operation = ++last_operation_;
+  const kv::Request request = kv::PutRequest{{pair}};
+  event_emitter_.emit_invoke(operation, request);
+  cluster_.requests.submit(
+      *cluster_.nodes[node_index],
+      request,
+      request_timeout,
+      [this, operation, request, on_response = std::move(on_response)](const auto& response) {
+        event_emitter_.emit_return(operation, request, response);
+        on_response(response);
+      });
 }
 
-std::size_t SmallCluster::add() {
-  const auto free = std::find(there_.begin(), there_.end(), false);
-  if (free == there_.end()) {
+std::size_t SmallCluster::add_node() {
+  const auto unused = std::find(started_.begin(), started_.end(), false);
+  if (unused == started_.end()) {
     if (!std::exchange(leaving_, true)) {
-      leave_and_join(servers - 1);
+      remove_and_rejoin(node_count - 1);
     }
-    return servers - 1;
+    return node_count - 1;
   }
-  *free = true;
-  const auto number = static_cast<std::size_t>(free - there_.begin());
-  cluster_.start(number);
-  ask_to_join(number);
-  return number;
+  *unused = true;
+  const auto node_index = static_cast<std::size_t>(unused - started_.begin());
+  cluster_.start(node_index);
+  try_join(node_index);
+  return node_index;
 }
 
 // Through the leader, as long as it takes.
-void SmallCluster::ask_to_join(std::size_t number) {
-  const auto again = [this, number] {
-    cluster_.schedule.after(before_retry, [this, number] { ask_to_join(number); });
+void SmallCluster::try_join(std::size_t node_index) {
+  const auto retry = [this, node_index] {
+    cluster_.scheduler.after(retry_delay, [this, node_index] { try_join(node_index); });
   };
-  const std::optional<std::size_t> through = leader();
-  if (!through || !server(number).running()) {
-    again();
+  const std::optional<std::size_t> contact = leader();
+  if (!contact || !node(node_index).running()) {
+    retry();
     return;
   }
-  cluster_.desk.ask(*cluster_.nodes[*through],
-                    cluster_.join_request_of(number),
-                    join_patience,
-                    [again](const std::optional<Outcome>& outcome) {
-                      if (!outcome || !std::holds_alternative<Applied>(*outcome)) {
-                        again();
-                      }
-                    });
+  cluster_.requests.submit(
+      *cluster_.nodes[*contact],
+      cluster_.make_join_request(node_index),
+      join_timeout,
+      [retry](const std::optional<kv::Response>& response) {
+        if (!response || !std::holds_alternative<kv::AppliedResponse>(*response)) {
+          retry();
+        }
+      });
 }
 
 // When the others have agreed that it is gone, and not before: it might lead them.
-void SmallCluster::leave_and_join(std::size_t number) {
-  const std::optional<std::size_t> through = leader();
-  if (through && through != number && server(*through).replica().configuration_is_committed() &&
-      !server(*through).configuration().contains(server(number).id())) {
+void SmallCluster::remove_and_rejoin(std::size_t node_index) {
+  const std::optional<std::size_t> contact = leader();
+  if (contact && contact != node_index && node(*contact).replica().configuration_is_committed() &&
+      !node(*contact).configuration().contains(node(node_index).id())) {
     leaving_ = false;
-    stop(number);
-    cluster_.wipe(number);
-    cluster_.start(number);
-    ask_to_join(number);
+    stop(node_index);
+    cluster_.wipe(node_index);
+    cluster_.start(node_index);
+    try_join(node_index);
     return;
   }
-  if (through) {
-    cluster_.desk.ask(*cluster_.nodes[*through],
-                      RemoveRequest{server(number).id()},
-                      patience,
-                      [](const std::optional<Outcome>&) {});
+  if (contact) {
+    cluster_.requests.submit(*cluster_.nodes[*contact],
+                             kv::RemoveRequest{node(node_index).id()},
+                             request_timeout,
+                             [](const std::optional<kv::Response>&) {});
   }
-  cluster_.schedule.after(before_retry, [this, number] { leave_and_join(number); });
+  cluster_.scheduler.after(retry_delay, [this, node_index] { remove_and_rejoin(node_index); });
 }
 
-std::optional<StatusReport> SmallCluster::status(std::size_t number) const {
-  const Node& node = server(number);
-  return node.running() ? std::optional(node.replica().status(node.now().mono)) : std::nullopt;
+std::optional<kv::StatusResponse> SmallCluster::status(std::size_t node_index) const {
+  const sim::Node& target = node(node_index);
+  return target.running() ? std::optional(target.replica().status(target.now().mono))
+                          : std::nullopt;
 }
 
 std::vector<std::string> SmallCluster::names() const {
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < servers; ++i) {
-    if (there_[i]) {
-      names.push_back(server(i).id().text);
+  for (std::size_t i = 0; i < node_count; ++i) {
+    if (started_[i]) {
+      names.push_back(node(i).id().text);
     }
   }
   return names;
 }
 
-std::optional<std::size_t> SmallCluster::number_called(std::string_view name) const {
-  for (std::size_t i = 0; i < servers; ++i) {
-    if (there_[i] && server(i).id().text == name) {
+std::optional<std::size_t> SmallCluster::find_node(std::string_view name) const {
+  for (std::size_t i = 0; i < node_count; ++i) {
+    if (started_[i] && node(i).id().text == name) {
       return i;
     }
   }
@@ -242,39 +250,45 @@ std::optional<std::size_t> SmallCluster::number_called(std::string_view name) co
 
 std::optional<std::size_t> SmallCluster::leader() const {
   std::optional<std::size_t> leader;
-  Term latest;
-  for (std::size_t i = 0; i < servers; ++i) {
-    const std::optional<StatusReport> it = server(i).paused() ? std::nullopt : status(i);
-    if (it && it->role == RoleName::leader && it->term > latest) {
-      latest = it->term;
+  Term highest_term;
+  for (std::size_t i = 0; i < node_count; ++i) {
+    const std::optional<kv::StatusResponse> node_status =
+        node(i).paused() ? std::nullopt : status(i);
+    if (node_status && node_status->role == RaftRole::leader && node_status->term > highest_term) {
+      highest_term = node_status->term;
       leader = i;
     }
   }
   return leader;
 }
 
-bool SmallCluster::is_cut_off(std::size_t number) const {
-  return std::any_of(
-      cuts_.begin(), cuts_.end(), [&](const Cut& cut) { return cut.node == number; });
-}
-
-bool SmallCluster::follows(std::size_t number, const StatusReport& leader) const {
-  const std::optional<StatusReport> it = server(number).paused() ? std::nullopt : status(number);
-  return it && it->leader == leader.id && it->term == leader.term && it->commit == leader.last &&
-         it->last == leader.last;
-}
-
-bool SmallCluster::is_well() const {
-  const std::optional<std::size_t> first = leader();
-  if (!first || !cuts_.empty()) {
-    return false;
-  }
-  const StatusReport leading = *status(*first);
-  const Configuration& members = server(*first).configuration();
-  return std::all_of(members.members.begin(), members.members.end(), [&](const auto& member) {
-    const std::optional<std::size_t> number = number_called(member.first.text);
-    return number && follows(*number, leading);
+bool SmallCluster::is_partitioned(std::size_t node_index) const {
+  return std::any_of(partitions_.begin(), partitions_.end(), [&](const Partition& partition) {
+    return partition.node == node_index;
   });
 }
 
-}  // namespace graftd::sim
+bool SmallCluster::is_caught_up_with(std::size_t node_index,
+                                     const kv::StatusResponse& leader) const {
+  const std::optional<kv::StatusResponse> node_status =
+      node(node_index).paused() ? std::nullopt : status(node_index);
+  return node_status && node_status->leader == leader.id && node_status->term == leader.term &&
+         node_status->commit_index == leader.last_index &&
+         node_status->last_index == leader.last_index;
+}
+
+bool SmallCluster::is_healthy() const {
+  const std::optional<std::size_t> leader_index = leader();
+  if (!leader_index || !partitions_.empty()) {
+    return false;
+  }
+  const kv::StatusResponse leader_status = *status(*leader_index);
+  const Configuration& configuration = node(*leader_index).configuration();
+  return std::all_of(
+      configuration.members.begin(), configuration.members.end(), [&](const auto& member) {
+        const std::optional<std::size_t> node_index = find_node(member.first.text);
+        return node_index && is_caught_up_with(*node_index, leader_status);
+      });
+}
+
+}  // namespace graftd::lessons

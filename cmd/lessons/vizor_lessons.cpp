@@ -9,48 +9,51 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <fmt/core.h>
 
 #include <iostream>
 #include <stdexcept>
 
 // `graftd vizor lessons`: the web UI with a simulated cluster behind it.
 
-namespace graftd {
+namespace graftd::lessons {
 namespace {
 
 // Beside a vizor that runs already, whose page tells of these lessons.
-constexpr std::uint16_t port_default = 8095;
+constexpr std::uint16_t default_port = 8095;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 
-struct LessonWords {
-  std::string address = to_string(HostPort{"127.0.0.1", port_default});
+struct Flags {
+  std::string address = to_string(HostPort{"127.0.0.1", default_port});
 };
 
-void declare(CliCommand& command, LessonWords& words) {
-  command.option("addr", words.address, "loopback address of the web UI (default 127.0.0.1:8095)")
+void declare_flags(cli::Command& command, Flags& flags) {
+  command.option("addr", flags.address, "loopback address of the web UI (default 127.0.0.1:8095)")
       ->type_name("HOST:PORT");
 }
 
-viz::VizorOptions options_of(const LessonWords& words) {
-  const HostPort address = parse_host_port("-addr", words.address, port_default);
-  if (!is_this_machine(address.host)) {
-    throw BadUsage("-addr: the lessons listen on loopback only, but \"" + address.host +
-                   "\" is not a loopback address; omit the flag or use 127.0.0.1:PORT");
+viz::server::Options make_server_options(const Flags& flags) {
+  const HostPort address = cli::parse_address_flag("-addr", flags.address, default_port);
+  if (!cli::is_loopback_host(address.host)) {
+    throw cli::UsageError(
+        fmt::format("-addr: the lessons listen on loopback only, but \"{}\" is not a loopback "
+                    "address; omit the flag or use 127.0.0.1:PORT",
+                    address.host));
   }
   return {.host = address.host,
           .port = address.port,
-          .files_max = raise_open_files(),
-          .open_classroom =
-              [](boost::asio::io_context& loop, viz::SourceWorld world) {
-                return std::make_unique<sim::LessonRoom>(loop, std::move(world));
+          .open_files_max = cli::raise_open_file_limit(),
+          .make_lesson_cluster =
+              [](boost::asio::io_context& loop, viz::sources::Env env) {
+                return std::make_unique<LessonServer>(loop, std::move(env));
               },
-          .say = log_vizor_notice};
+          .logger = vizor::log_vizor_notice};
 }
 
-int serve(const viz::VizorOptions& options) {
-  start_log("vizor", LogLevel::info);
+int serve(const viz::server::Options& options) {
+  logging::initialize("vizor", logging::Level::info);
   boost::asio::io_context loop(1);
-  viz::VizorServer server(loop, options);
+  viz::server::Server server(loop, options);
   server.listen();
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
   signals.async_wait([&](const boost::system::error_code& ec, int) {
@@ -63,34 +66,35 @@ int serve(const viz::VizorOptions& options) {
             << std::endl;
   try {
     loop.run();
-  } catch (const sim::Broken& broken) {
+  } catch (const sim::InvariantViolation& violation) {
     throw std::runtime_error(std::string("the simulated cluster violated an invariant; this is "
                                          "a bug in graftd, please report it: ") +
-                             broken.what());
+                             violation.what());
   }
   return 0;
 }
 
 }  // namespace
 
-void add_lessons_command(CliCommand& vizor) {
-  CliCommand& command = vizor.add_command(
+void add_lessons_command(cli::Command& vizor) {
+  cli::Command& command = vizor.add_command(
       {.name = "lessons",
        .summary = "learn Raft in five short lessons on a simulated cluster",
-       .text = "Starts the web UI with a simulated three-node cluster. Stop the leader, "
-               "partition it or write to it, and see what happens. The lessons need no "
-               "network, nodes or files.",
+       .description = "Starts the web UI with a simulated three-node cluster. Stop the leader, "
+                      "partition it or write to it, and see what happens. The lessons need no "
+                      "network, nodes or files.",
        .standalone = true,
        .examples = "graftd vizor lessons"});
-  LessonWords& words = command.make_state<LessonWords>();
-  declare(command, words);
-  command.set_action([&words](const Invocation& call) {
-    if (!call.operands.empty()) {
-      throw BadUsage("unexpected argument \"" + call.operands.front() +
-                     "\": vizor lessons takes only flags");
+  Flags& flags = command.make_state<Flags>();
+  declare_flags(command, flags);
+  command.set_action([&flags](const cli::Invocation& invocation) {
+    if (!invocation.operands.empty()) {
+      throw cli::UsageError(
+          fmt::format("unexpected argument \"{}\": vizor lessons takes only flags",
+                      invocation.operands.front()));
     }
-    return serve(options_of(words));
+    return serve(make_server_options(flags));
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::lessons

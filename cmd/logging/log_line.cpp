@@ -3,30 +3,32 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <sys/stat.h>
 
-namespace graftd {
+namespace graftd::logging {
 
 namespace {
 
 constexpr std::array<const char*, 5> level_names = {"trace", "debug", "info", "warning", "error"};
 // Of syslog(3), as sd-daemon(3) has them.
-constexpr std::array<const char*, 5> priorities = {"<7>", "<7>", "<6>", "<4>", "<3>"};
+constexpr std::array<const char*, 5> syslog_priorities = {"<7>", "<7>", "<6>", "<4>", "<3>"};
 
 // "2026-12-20T11:38:52.123Z"
-std::string time_text(std::chrono::system_clock::time_point at) {
-  return format_rfc3339_ms(at.time_since_epoch() / std::chrono::milliseconds(1));
+std::string format_time(std::chrono::system_clock::time_point time) {
+  return format_rfc3339_ms(time.time_since_epoch() / std::chrono::milliseconds(1));
 }
 
-std::string json_text(const LogEntry& entry) {
-  std::string line = "{\"time\":\"" + time_text(entry.at) + "\",\"level\":\"" +
-                     level_names.at(static_cast<std::size_t>(entry.level)) + "\",\"node\":";
-  append_json_string(line, entry.node);
+std::string format_json_line(const Record& record) {
+  std::string line = "{\"time\":\"" + format_time(record.time) + "\",\"level\":\"" +
+                     level_names.at(static_cast<std::size_t>(record.level)) + "\",\"node\":";
+  append_json_string(line, record.node);
   line += ',';
-  line += entry.body;
+  line += record.body;
   return line + "}";
 }
 
@@ -39,17 +41,17 @@ bool needs_logfmt_quotes(const std::string& value) {
 
 }  // namespace
 
-std::string format_message(const LogMessage& message, LogFormat format) {
-  const bool is_json = format == LogFormat::json;
+std::string format_message(const Message& message, Format format) {
+  const bool is_json = format == Format::json;
   std::string body = is_json ? std::string("\"msg\":") : message.text;
   if (is_json) {
     append_json_string(body, message.text);
   }
-  for (const LogField& field : message.fields) {
+  for (const Field& field : message.fields) {
     if (field.value.empty()) {
       continue;
     }
-    body += is_json ? ",\"" + field.key + "\":" : " " + field.key + "=";
+    body += is_json ? fmt::format(",\"{}\":", field.key) : fmt::format(" {}=", field.key);
     if (is_json ? !field.is_number : needs_logfmt_quotes(field.value)) {
       append_json_string(body, field.value);
     } else {
@@ -59,24 +61,24 @@ std::string format_message(const LogMessage& message, LogFormat format) {
   return body;
 }
 
-std::string log_line(const LogShape& shape, const LogEntry& entry) {
-  const auto level = static_cast<std::size_t>(entry.level);
-  std::string line = shape.journal ? priorities.at(level) : "";
-  if (shape.format == LogFormat::json) {
-    line += json_text(entry);
+std::string format_line(const Layout& layout, const Record& record) {
+  const auto level = static_cast<std::size_t>(record.level);
+  std::string line = layout.journal ? syslog_priorities.at(level) : "";
+  if (layout.format == Format::json) {
+    line += format_json_line(record);
   } else {
-    line += shape.journal ? "" : time_text(entry.at) + " ";
-    line += std::string(entry.node) + " " + level_names.at(level) + ": ";
-    line += entry.body;
+    line += layout.journal ? "" : format_time(record.time) + " ";
+    line += fmt::format("{} {}: ", record.node, level_names.at(level));
+    line += record.body;
   }
   return line + "\n";
 }
 
-bool leads_to_journal(int descriptor, const std::optional<std::string>& journal_stream) {
-  struct stat facts {};
+bool is_journal_stream(int descriptor, const std::optional<std::string>& journal_stream) {
+  struct stat info {};
 
-  return journal_stream && !journal_stream->empty() && fstat(descriptor, &facts) == 0 &&
-         *journal_stream == std::to_string(facts.st_dev) + ":" + std::to_string(facts.st_ino);
+  return journal_stream && !journal_stream->empty() && fstat(descriptor, &info) == 0 &&
+         *journal_stream == fmt::format("{}:{}", info.st_dev, info.st_ino);
 }
 
-}  // namespace graftd
+}  // namespace graftd::logging

@@ -6,7 +6,7 @@
 #include <string>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::logging {
 namespace {
 
 // A pipe that polls as writable takes so much without blocking, and surely no more.
@@ -14,21 +14,21 @@ constexpr std::size_t line_bytes_max = PIPE_BUF;
 
 }  // namespace
 
-void LogSink::take(std::string_view whole) {
-  std::string line(whole.substr(0, line_bytes_max));
+void NonBlockingSink::write_line(std::string_view full_line) {
+  std::string line(full_line.substr(0, line_bytes_max));
   line.back() = '\n';
-  if (dropped_ > 0 && write(drop_notice_(dropped_))) {
+  if (dropped_ > 0 && try_write(format_drop_notice_(dropped_))) {
     dropped_ = 0;
   }
-  if (dropped_ > 0 || !write(line)) {
+  if (dropped_ > 0 || !try_write(line)) {
     ++dropped_;
   }
 }
 
-bool LogSink::write(std::string_view line) const {
-  pollfd ready{.fd = descriptor_, .events = POLLOUT, .revents = 0};
-  return ::poll(&ready, 1, 0) == 1 && (ready.revents & POLLOUT) != 0 &&
+bool NonBlockingSink::try_write(std::string_view line) const {
+  pollfd poll_fd{.fd = descriptor_, .events = POLLOUT, .revents = 0};
+  return ::poll(&poll_fd, 1, 0) == 1 && (poll_fd.revents & POLLOUT) != 0 &&
          ::write(descriptor_, line.data(), line.size()) == static_cast<ssize_t>(line.size());
 }
 
-}  // namespace graftd
+}  // namespace graftd::logging

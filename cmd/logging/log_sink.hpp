@@ -6,28 +6,28 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::logging {
 
 // Log lines for a descriptor that others read. A line that it does not take at once is dropped and
 // counted, and the next one that it takes says how many were: whoever stops reading must not stop a
 // node (reliability catalogue, R9).
-class LogSink {
+class NonBlockingSink {
  public:
   // Returns the line that reports `count` dropped lines, including its line break.
-  using DropNotice = std::function<std::string(std::uint64_t count)>;
+  using DropNoticeFormatter = std::function<std::string(std::uint64_t count)>;
 
-  LogSink(int descriptor, DropNotice drop_notice)
-      : descriptor_(descriptor), drop_notice_(std::move(drop_notice)) {}
+  NonBlockingSink(int descriptor, DropNoticeFormatter format_drop_notice)
+      : descriptor_(descriptor), format_drop_notice_(std::move(format_drop_notice)) {}
 
   // With its line break. One that is too long is cut.
-  void take(std::string_view line);
+  void write_line(std::string_view line);
 
  private:
-  bool write(std::string_view line) const;
+  bool try_write(std::string_view line) const;
 
   int descriptor_;
-  DropNotice drop_notice_;
+  DropNoticeFormatter format_drop_notice_;
   std::uint64_t dropped_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::logging

@@ -1,6 +1,7 @@
 #include "cmd/migrate/etcd_source.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
@@ -9,76 +10,77 @@
 #include <string_view>
 #include <thread>
 
-namespace graftd {
+namespace graftd::migrate {
 namespace {
 
 namespace json = boost::json;
 using Clock = std::chrono::steady_clock;
 
 constexpr Duration connect_timeout = std::chrono::seconds(1);
-constexpr Duration pause_between_rounds = std::chrono::milliseconds(100);
+constexpr Duration retry_delay = std::chrono::milliseconds(100);
 // After it a watch is begun anew: etcd gives no sign of life for ten minutes.
-constexpr Duration silence_max = std::chrono::seconds(3);
+constexpr Duration watch_idle_timeout = std::chrono::seconds(3);
 // So many values of 1.5 MiB, which is etcd's limit, fit into an answer.
-constexpr int page_keys = 100;
-constexpr std::size_t answer_bytes_max = std::size_t{256} << 20;
+constexpr int keys_per_page = 100;
+constexpr std::size_t response_bytes_max = std::size_t{256} << 20;
 constexpr int code_out_of_range = 11;  // gRPC's: compacted, or of the future
 
-const json::object& object_in(const json::object& from, std::string_view name) {
-  static const json::object none;
-  const json::value* found = from.if_contains(name);
-  return found != nullptr && found->is_object() ? found->get_object() : none;
+const json::object& object_field(const json::object& object, std::string_view name) {
+  static const json::object empty;
+  const json::value* found = object.if_contains(name);
+  return found != nullptr && found->is_object() ? found->get_object() : empty;
 }
 
-const json::array& array_in(const json::object& from, std::string_view name) {
-  static const json::array none;
-  const json::value* found = from.if_contains(name);
-  return found != nullptr && found->is_array() ? found->get_array() : none;
+const json::array& array_field(const json::object& object, std::string_view name) {
+  static const json::array empty;
+  const json::value* found = object.if_contains(name);
+  return found != nullptr && found->is_array() ? found->get_array() : empty;
 }
 
-std::string text_in(const json::object& from, std::string_view name) {
-  const json::value* found = from.if_contains(name);
+std::string string_field(const json::object& object, std::string_view name) {
+  const json::value* found = object.if_contains(name);
   return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
 }
 
-bool flag_in(const json::object& from, std::string_view name) {
-  const json::value* found = from.if_contains(name);
+bool bool_field(const json::object& object, std::string_view name) {
+  const json::value* found = object.if_contains(name);
   return found != nullptr && found->is_bool() && found->get_bool();
 }
 
 // What is left out is 0.
-std::int64_t number_in(const json::object& from, std::string_view name) {
-  const json::value* found = from.if_contains(name);
+std::int64_t int_field(const json::object& object, std::string_view name) {
+  const json::value* found = object.if_contains(name);
   if (found != nullptr && found->is_int64()) {
     return found->get_int64();
   }
-  const std::string text = text_in(from, name);
+  const std::string text = string_field(object, name);
   std::int64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
 }
 
-EtcdPair pair_of(const json::object& it) {
-  const std::string lease = text_in(it, "lease");
-  return {text_in(it, "key"), text_in(it, "value"), lease == "0" ? "" : lease};
+KeyValue parse_key_value(const json::object& object) {
+  const std::string lease = string_field(object, "lease");
+  return {string_field(object, "key"), string_field(object, "value"), lease == "0" ? "" : lease};
 }
 
 json::object parse_object(std::string_view text) {
-  boost::system::error_code failure;
-  json::value parsed = json::parse(text, failure);
-  return !failure && parsed.is_object() ? std::move(parsed.get_object()) : json::object();
+  boost::system::error_code ec;
+  json::value parsed = json::parse(text, ec);
+  return !ec && parsed.is_object() ? std::move(parsed.get_object()) : json::object();
 }
 
-EtcdNews news_of(const json::object& result) {
-  EtcdNews news{number_in(object_in(result, "header"), "revision"), {}};
-  for (const json::value& one : array_in(result, "events")) {
-    if (const json::object* event = one.if_object()) {
-      const json::object& pair = object_in(*event, "kv");
-      news.changes.push_back(
-          {number_in(pair, "mod_revision"), text_in(*event, "type") == "DELETE", pair_of(pair)});
+WatchBatch parse_watch_batch(const json::object& result) {
+  WatchBatch batch{int_field(object_field(result, "header"), "revision"), {}};
+  for (const json::value& item : array_field(result, "events")) {
+    if (const json::object* event = item.if_object()) {
+      const json::object& kv = object_field(*event, "kv");
+      batch.events.push_back({int_field(kv, "mod_revision"),
+                              string_field(*event, "type") == "DELETE",
+                              parse_key_value(kv)});
     }
   }
-  return news;
+  return batch;
 }
 
 }  // namespace
@@ -87,55 +89,59 @@ EtcdSource::EtcdSource(const std::vector<HostPort>& endpoints, Duration timeout)
     : timeout_(timeout) {
   for (const HostPort& endpoint : endpoints) {
     connections_.emplace_back(
-        endpoint, connect_timeout, HttpClientLimits{.body_bytes_max = answer_bytes_max});
+        endpoint, connect_timeout, http::ClientLimits{.body_bytes_max = response_bytes_max});
   }
 }
 
-EtcdPage EtcdSource::read(const std::string& from, std::int64_t revision) {
-  const json::object told = ask("/v3/kv/range",
-                                {{"key", from.empty() ? etcd_zero : from},
-                                 {"range_end", etcd_zero},
-                                 {"revision", revision},
-                                 {"limit", page_keys}});
-  EtcdPage page{{}, flag_in(told, "more"), number_in(object_in(told, "header"), "revision")};
-  for (const json::value& one : array_in(told, "kvs")) {
-    if (const json::object* pair = one.if_object()) {
-      page.pairs.push_back(pair_of(*pair));
+RangePage EtcdSource::read_range(const std::string& start_key, std::int64_t revision) {
+  const json::object response = call("/v3/kv/range",
+                                     {{"key", start_key.empty() ? zero_byte_base64 : start_key},
+                                      {"range_end", zero_byte_base64},
+                                      {"revision", revision},
+                                      {"limit", keys_per_page}});
+  RangePage page{
+      {}, bool_field(response, "more"), int_field(object_field(response, "header"), "revision")};
+  for (const json::value& item : array_field(response, "kvs")) {
+    if (const json::object* kv = item.if_object()) {
+      page.kvs.push_back(parse_key_value(*kv));
     }
   }
   return page;
 }
 
-std::optional<std::int64_t> EtcdSource::lease_seconds(const std::string& lease) {
+std::optional<std::int64_t> EtcdSource::granted_ttl_seconds(const std::string& lease) {
   const std::int64_t seconds =
-      number_in(ask("/v3/lease/timetolive", {{"ID", lease}}), "grantedTTL");
+      int_field(call("/v3/lease/timetolive", {{"ID", lease}}), "grantedTTL");
   return seconds > 0 ? std::optional(seconds) : std::nullopt;
 }
 
-void EtcdSource::follow(std::int64_t from, const std::function<void(const EtcdNews&)>& take) {
-  HttpRequest request;
+void EtcdSource::watch(std::int64_t start_revision,
+                       const std::function<void(const WatchBatch&)>& on_batch) {
+  http::Request request;
   request.method = "POST";
   request.target = "/v3/watch";
-  request.body = json::serialize(
-      json::object{{"create_request",
-                    {{"key", etcd_zero}, {"range_end", etcd_zero}, {"start_revision", from}}}});
-  std::string rest;  // of a line that is not whole yet
+  request.body = json::serialize(json::object{{"create_request",
+                                               {{"key", zero_byte_base64},
+                                                {"range_end", zero_byte_base64},
+                                                {"start_revision", start_revision}}}});
+  std::string partial_line;  // of a line that is not whole yet
   bool is_compacted = false;
   const auto result =
-      connections_[current_].follow(request, silence_max, [&](std::string_view part) {
-        rest += part;
+      connections_[current_].stream(request, watch_idle_timeout, [&](std::string_view chunk) {
+        partial_line += chunk;
         std::size_t begin = 0;
-        for (std::size_t end = 0; (end = rest.find('\n', begin)) != std::string::npos;
+        for (std::size_t end = 0; (end = partial_line.find('\n', begin)) != std::string::npos;
              begin = end + 1) {
-          const json::object line = parse_object(std::string_view(rest).substr(begin, end - begin));
-          const json::object& told = object_in(line, "result");
-          is_compacted = number_in(told, "compact_revision") > 0;
-          if (told.empty() || flag_in(told, "canceled")) {
+          const json::object line =
+              parse_object(std::string_view(partial_line).substr(begin, end - begin));
+          const json::object& response = object_field(line, "result");
+          is_compacted = int_field(response, "compact_revision") > 0;
+          if (response.empty() || bool_field(response, "canceled")) {
             return false;
           }
-          take(news_of(told));
+          on_batch(parse_watch_batch(response));
         }
-        rest.erase(0, begin);
+        partial_line.erase(0, begin);
         return true;
       });
   if (is_compacted) {
@@ -146,37 +152,41 @@ void EtcdSource::follow(std::int64_t from, const std::function<void(const EtcdNe
   }
 }
 
-json::object EtcdSource::ask(const std::string& path, const json::object& body) {
-  HttpRequest request;
+json::object EtcdSource::call(const std::string& path, const json::object& body) {
+  http::Request request;
   request.method = "POST";
   request.target = path;
   request.body = json::serialize(body);
   const Clock::time_point deadline = Clock::now() + timeout_;
   for (;;) {
-    std::string said;
+    std::string errors;
     for (std::size_t i = 0; i < connections_.size(); ++i) {
-      HttpConnection& connection = connections_[current_];
+      http::Client& connection = connections_[current_];
       const auto result = connection.call(request, timeout_);
-      const json::object told = result.has_value() ? parse_object(result->body) : json::object();
-      if (result.has_value() && result->status == 200 && told.contains("header")) {
-        return told;
+      const json::object response =
+          result.has_value() ? parse_object(result->body) : json::object();
+      if (result.has_value() && result->status == 200 && response.contains("header")) {
+        return response;
       }
-      if (number_in(told, "code") == code_out_of_range) {
+      if (int_field(response, "code") == code_out_of_range) {
         throw Compacted();
       }
-      const std::string why = text_in(told, "error");
-      said += "\n  " + to_string(connection.endpoint()) + ": " +
-              (!result.has_value() ? result.error().message
-               : !why.empty()      ? why
-                              : "expected the JSON gateway of etcd 3.4 or newer, but got HTTP " +
-                                    std::to_string(result->status));
+      const std::string error = string_field(response, "error");
+      errors += fmt::format(
+          "\n  {}: {}",
+          to_string(connection.endpoint()),
+          !result.has_value() ? result.error().message
+          : !error.empty()
+              ? error
+              : fmt::format("expected the JSON gateway of etcd 3.4 or newer, but got HTTP {}",
+                            result->status));
       current_ = (current_ + 1) % connections_.size();
     }
     if (Clock::now() >= deadline) {
-      throw std::runtime_error("cannot read from etcd (-from):" + said);
+      throw std::runtime_error("cannot read from etcd (-from):" + errors);
     }
-    std::this_thread::sleep_for(pause_between_rounds);
+    std::this_thread::sleep_for(retry_delay);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::migrate

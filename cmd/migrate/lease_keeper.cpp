@@ -9,84 +9,85 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::migrate {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Duration look_every = std::chrono::milliseconds(200);
-constexpr Duration patience = std::chrono::seconds(2);
+constexpr Duration poll_interval = std::chrono::milliseconds(200);
+constexpr Duration keep_alive_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
 LeaseKeeper::LeaseKeeper(std::vector<HostPort> endpoints)
-    : endpoints_(std::move(endpoints)), thread_([this] { work(); }) {}
+    : endpoints_(std::move(endpoints)), thread_([this] { run(); }) {}
 
 LeaseKeeper::~LeaseKeeper() {
   {
-    const std::lock_guard lock(guard_);
-    is_over_ = true;
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
   }
-  ends_.notify_all();
+  stop_requested_.notify_all();
   thread_.join();
 }
 
-void LeaseKeeper::keep(const std::string& lease, Duration time) {
-  const std::lock_guard lock(guard_);
-  leases_[lease] = {time, Clock::now() + time / 3};
+void LeaseKeeper::add(const std::string& lease, Duration ttl) {
+  const std::lock_guard lock(mutex_);
+  leases_[lease] = {ttl, Clock::now() + ttl / 3};
 }
 
-bool LeaseKeeper::has(const std::string& lease) const {
-  const std::lock_guard lock(guard_);
+bool LeaseKeeper::contains(const std::string& lease) const {
+  const std::lock_guard lock(mutex_);
   return leases_.contains(lease);
 }
 
-void LeaseKeeper::work() {
+void LeaseKeeper::run() {
   for (;;) {
     {
-      std::unique_lock lock(guard_);
-      if (ends_.wait_for(lock, look_every, [this] { return is_over_; })) {
+      std::unique_lock lock(mutex_);
+      if (stop_requested_.wait_for(lock, poll_interval, [this] { return is_stopping_; })) {
         return;
       }
     }
-    if (const std::string all = due(); !all.empty()) {
-      renew(all);
+    if (const std::string requests = collect_due_renewals(); !requests.empty()) {
+      renew(requests);
     }
   }
 }
 
-std::string LeaseKeeper::due() {
-  const std::lock_guard lock(guard_);
-  std::string all;
-  for (auto& [lease, kept] : leases_) {
-    if (kept.next <= Clock::now()) {
-      kept.next = Clock::now() + kept.time / 3;
-      all += boost::json::serialize(boost::json::object{{"ID", lease}});
+std::string LeaseKeeper::collect_due_renewals() {
+  const std::lock_guard lock(mutex_);
+  std::string requests;
+  for (auto& [lease, state] : leases_) {
+    if (state.next_renewal <= Clock::now()) {
+      state.next_renewal = Clock::now() + state.ttl / 3;
+      requests += boost::json::serialize(boost::json::object{{"ID", lease}});
     }
   }
-  return all;
+  return requests;
 }
 
 // An answer a line; of a lease that has ended it has no time.
-void LeaseKeeper::renew(const std::string& all) {
-  Caller caller(endpoints_, patience, real_client_world());
-  const CallAnswer answer = caller.ask("POST", "/v3/lease/keepalive", "", all, Effect::read);
-  const auto* told = std::get_if<HttpResponse>(&answer);
-  if (told == nullptr) {
+void LeaseKeeper::renew(const std::string& requests) {
+  cli::ClusterClient cluster(endpoints_, keep_alive_timeout, cli::default_client_env());
+  const cli::CallResult result =
+      cluster.call("POST", "/v3/lease/keepalive", "", requests, cli::RequestKind::read);
+  const auto* response = std::get_if<http::Response>(&result);
+  if (response == nullptr) {
     return;
   }
-  std::istringstream lines(told->body);
+  std::istringstream lines(response->body);
   for (std::string line; std::getline(lines, line);) {
-    boost::system::error_code failure;
-    const boost::json::value parsed = boost::json::parse(line, failure);
-    const boost::json::value* one =
-        !failure && parsed.is_object() ? parsed.get_object().if_contains("result") : nullptr;
-    if (one != nullptr && one->is_object() && !one->get_object().contains("TTL") &&
-        one->get_object().contains("ID")) {
-      const std::lock_guard lock(guard_);
-      leases_.erase(std::string(one->at("ID").as_string()));
+    boost::system::error_code ec;
+    const boost::json::value parsed = boost::json::parse(line, ec);
+    const boost::json::value* renewal =
+        !ec && parsed.is_object() ? parsed.get_object().if_contains("result") : nullptr;
+    if (renewal != nullptr && renewal->is_object() && !renewal->get_object().contains("TTL") &&
+        renewal->get_object().contains("ID")) {
+      const std::lock_guard lock(mutex_);
+      leases_.erase(std::string(renewal->at("ID").as_string()));
     }
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::migrate

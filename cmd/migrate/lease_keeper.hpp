@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-namespace graftd {
+namespace graftd::migrate {
 
 // Keeps leases alive for as long as it lives, on a thread of its own. Their names are etcd's, as
 // JSON has them.
@@ -22,28 +22,28 @@ class LeaseKeeper {
   LeaseKeeper(const LeaseKeeper&) = delete;
   LeaseKeeper& operator=(const LeaseKeeper&) = delete;
 
-  void keep(const std::string& lease, Duration time);
+  void add(const std::string& lease, Duration ttl);
   // False also when it has ended all the same, as without a leader for too long.
-  bool has(const std::string& lease) const;
+  bool contains(const std::string& lease) const;
 
  private:
-  void work();
-  void renew(const std::string& all);
+  void run();
+  void renew(const std::string& requests);
   // In one body; empty: none is due.
-  std::string due();
+  std::string collect_due_renewals();
 
-  struct Kept {
-    Duration time{};
-    std::chrono::steady_clock::time_point next;  // renewal
+  struct Lease {
+    Duration ttl{};
+    std::chrono::steady_clock::time_point next_renewal;  // renewal
   };
 
   const std::vector<HostPort> endpoints_;
-  mutable std::mutex guard_;  // of what follows
-  std::condition_variable ends_;
-  std::map<std::string, Kept> leases_;
-  bool is_over_ = false;
+  mutable std::mutex mutex_;  // of what follows
+  std::condition_variable stop_requested_;
+  std::map<std::string, Lease> leases_;
+  bool is_stopping_ = false;
 
   std::thread thread_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::migrate

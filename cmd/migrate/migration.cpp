@@ -5,26 +5,28 @@
 #include "cmd/migrate/target.hpp"
 #include "net/base64.hpp"
 
+#include <fmt/core.h>
+
 #include <chrono>
 #include <set>
 #include <stdexcept>
 
-namespace graftd {
+namespace graftd::migrate {
 namespace {
 
 constexpr std::uint64_t warnings_max = 20;
 
 class Migration {
  public:
-  Migration(const MigrationOptions& options, Caller& caller, const MigrationWorld& world)
-      : world_(world),
+  Migration(const Options& options, cli::ClusterClient& cluster, const Callbacks& callbacks)
+      : callbacks_(callbacks),
         overwrite_(options.overwrite),
-        from_(options.from, options.timeout),
-        to_(caller),
-        leases_(options.to) {}
+        source_(options.source_endpoints, options.timeout),
+        target_(cluster),
+        leases_(options.target_endpoints) {}
 
-  [[noreturn]] void go_on() {
-    if (!overwrite_ && !to_.keys("", "").empty()) {
+  [[noreturn]] void run() {
+    if (!overwrite_ && !target_.list_keys("", "").empty()) {
       throw std::runtime_error(
           "the target store is not empty; use -overwrite to replace its contents (deletes keys "
           "that are not in etcd)");
@@ -32,11 +34,13 @@ class Migration {
     for (bool is_first = true;; is_first = false) {
       try {
         if (!is_first) {
-          world_.warn("etcd compacted revisions that were not copied yet; copying all keys again");
+          callbacks_.on_warning(
+              "etcd compacted revisions that were not copied yet; copying all keys again");
         }
-        copy();
+        copy_all_keys();
         for (;;) {
-          from_.follow(done_ + 1, [this](const EtcdNews& news) { take(news); });
+          source_.watch(copied_revision_ + 1,
+                        [this](const WatchBatch& batch) { apply_batch(batch); });
         }
       } catch (const EtcdSource::Compacted&) {
       }
@@ -45,100 +49,106 @@ class Migration {
 
  private:
   // All as it was at one moment, in the order of the keys; what is only here goes.
-  void copy() {
+  void copy_all_keys() {
     std::uint64_t count = 0;
-    std::string from;
+    std::string start_key;
     std::int64_t revision = 0;
-    for (EtcdPage page{.more = true}; page.more;) {
-      page = from_.read(from, revision);
+    for (RangePage page{.more = true}; page.more;) {
+      page = source_.read_range(start_key, revision);
       revision = revision == 0 ? page.revision : revision;
-      const std::string to = page.more ? key_after(page.pairs.back().key) : "";
-      erase_others(page, from, to);
-      for (const EtcdPair& pair : page.pairs) {
-        put(pair);
+      const std::string end_key = page.more ? key_after(page.kvs.back().key) : "";
+      delete_extra_keys(page, start_key, end_key);
+      for (const KeyValue& kv : page.kvs) {
+        put(kv);
       }
-      count += page.pairs.size();
-      from = to;
+      count += page.kvs.size();
+      start_key = end_key;
     }
-    to_.flush();
-    done_ = revision;
-    world_.tell({{"copied", count}, {"revision", revision}},
-                "copied " + std::to_string(count) + (count == 1 ? " key" : " keys") +
-                    " at etcd revision " + std::to_string(revision));
+    target_.flush();
+    copied_revision_ = revision;
+    callbacks_.on_progress(
+        {{"copied", count}, {"revision", revision}},
+        fmt::format(
+            "copied {}{} at etcd revision {}", count, count == 1 ? " key" : " keys", revision));
   }
 
-  void erase_others(const EtcdPage& page, const std::string& from, const std::string& to) {
-    std::set<std::string> there;
-    for (const EtcdPair& pair : page.pairs) {
-      there.insert(pair.key);
+  void delete_extra_keys(const RangePage& page,
+                         const std::string& start_key,
+                         const std::string& end_key) {
+    std::set<std::string> source_keys;
+    for (const KeyValue& kv : page.kvs) {
+      source_keys.insert(kv.key);
     }
-    std::string begin = from;
-    for (std::vector<std::string> here = to_.keys(begin, to); !here.empty();) {
-      for (const std::string& key : here) {
-        if (!there.contains(key)) {
-          to_.erase(key);
+    std::string begin = start_key;
+    for (std::vector<std::string> target_keys = target_.list_keys(begin, end_key);
+         !target_keys.empty();) {
+      for (const std::string& key : target_keys) {
+        if (!source_keys.contains(key)) {
+          target_.delete_key(key);
         }
       }
-      begin = key_after(here.back());
-      here = to_.keys(begin, to);
+      begin = key_after(target_keys.back());
+      target_keys = target_.list_keys(begin, end_key);
     }
-    to_.flush();
+    target_.flush();
   }
 
-  void put(EtcdPair pair) {
-    if (!pair.lease.empty() && !leases_.has(pair.lease)) {
-      if (const auto seconds = from_.lease_seconds(pair.lease)) {
-        to_.grant(pair.lease, *seconds);
-        leases_.keep(pair.lease, std::chrono::seconds(*seconds));
+  void put(KeyValue kv) {
+    if (!kv.lease.empty() && !leases_.contains(kv.lease)) {
+      if (const auto seconds = source_.granted_ttl_seconds(kv.lease)) {
+        target_.grant(kv.lease, *seconds);
+        leases_.add(kv.lease, std::chrono::seconds(*seconds));
       } else {
-        pair.lease.clear();  // it ends just now; that the key goes is told next
+        kv.lease.clear();  // it ends just now; that the key goes is told next
       }
     }
-    if (!to_.put(pair) && ++refused_ <= warnings_max) {
-      world_.warn("skipped " + decode_base64(pair.key).value_or(pair.key) +
-                  ": exceeds the size limit");
+    if (!target_.put(kv) && ++skipped_count_ <= warnings_max) {
+      callbacks_.on_warning(fmt::format("skipped {}: exceeds the size limit",
+                                        net::decode_base64(kv.key).value_or(kv.key)));
     }
   }
 
   // What one transaction did in etcd is one here, too.
-  void take(const EtcdNews& news) {
-    const std::vector<EtcdChange>& changes = news.changes;
-    for (std::size_t begin = 0; begin < changes.size();) {
+  void apply_batch(const WatchBatch& batch) {
+    const std::vector<WatchEvent>& events = batch.events;
+    for (std::size_t begin = 0; begin < events.size();) {
       std::size_t end = begin;
-      bool is_new = true;
-      for (; end < changes.size() && changes[end].revision == changes[begin].revision; ++end) {
-        is_new = is_new && !to_.holds(changes[end].pair.key);
+      bool has_no_overlap = true;
+      for (; end < events.size() && events[end].revision == events[begin].revision; ++end) {
+        has_no_overlap = has_no_overlap && !target_.is_buffered(events[end].kv.key);
       }
-      if (!is_new || !to_.has_room(end - begin)) {
-        to_.flush();
+      if (!has_no_overlap || !target_.has_capacity(end - begin)) {
+        target_.flush();
       }
       for (; begin < end; ++begin) {
-        changes[begin].is_gone ? to_.erase(changes[begin].pair.key) : put(changes[begin].pair);
+        events[begin].is_delete ? target_.delete_key(events[begin].kv.key) : put(events[begin].kv);
       }
-      done_ = changes[begin - 1].revision;
+      copied_revision_ = events[begin - 1].revision;
     }
-    to_.flush();
-    if (done_ >= news.revision && told_ != done_) {
-      told_ = done_;
-      world_.tell({{"in_step", true}, {"revision", done_}},
-                  "caught up to etcd revision " + std::to_string(done_));
+    target_.flush();
+    if (copied_revision_ >= batch.revision && reported_revision_ != copied_revision_) {
+      reported_revision_ = copied_revision_;
+      callbacks_.on_progress({{"in_step", true}, {"revision", copied_revision_}},
+                             fmt::format("caught up to etcd revision {}", copied_revision_));
     }
   }
 
-  const MigrationWorld& world_;
+  const Callbacks& callbacks_;
   const bool overwrite_;
-  EtcdSource from_;
-  MigrationTarget to_;
+  EtcdSource source_;
+  Target target_;
   LeaseKeeper leases_;
-  std::int64_t done_ = 0;  // the revision of etcd up to which all is here
-  std::int64_t told_ = 0;
-  std::uint64_t refused_ = 0;
+  std::int64_t copied_revision_ = 0;  // the revision of etcd up to which all is here
+  std::int64_t reported_revision_ = 0;
+  std::uint64_t skipped_count_ = 0;
 };
 
 }  // namespace
 
-void migrate_keys(const MigrationOptions& options, Caller& caller, const MigrationWorld& world) {
-  Migration(options, caller, world).go_on();
+void run_migration(const Options& options,
+                   cli::ClusterClient& cluster,
+                   const Callbacks& callbacks) {
+  Migration(options, cluster, callbacks).run();
 }
 
-}  // namespace graftd
+}  // namespace graftd::migrate

@@ -9,25 +9,25 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::migrate {
 
-struct MigrationOptions {
-  std::vector<HostPort> from;  // members of an etcd
-  std::vector<HostPort> to;    // nodes
-  Duration timeout;            // of one question to either side
-  bool overwrite = false;      // what the store has already
+struct Options {
+  std::vector<HostPort> source_endpoints;  // members of an etcd
+  std::vector<HostPort> target_endpoints;  // nodes
+  Duration timeout;                        // of one question to either side
+  bool overwrite = false;                  // what the store has already
 };
 
-struct MigrationWorld {
+struct Callbacks {
   // How far it is: for programs, and as a sentence.
-  std::function<void(const boost::json::object&, const std::string& sentence)> tell;
-  std::function<void(const std::string& sentence)> warn;
+  std::function<void(const boost::json::object&, const std::string& message)> on_progress;
+  std::function<void(const std::string& message)> on_warning;
 };
 
 // Makes the store the same as that of a running etcd, and keeps it so. Ends by an exception alone:
 // std::runtime_error when one of them cannot be asked any more, or the store is not empty.
-[[noreturn]] void migrate_keys(const MigrationOptions& options,
-                               Caller& caller,
-                               const MigrationWorld& world);
+[[noreturn]] void run_migration(const Options& options,
+                                cli::ClusterClient& cluster,
+                                const Callbacks& callbacks);
 
-}  // namespace graftd
+}  // namespace graftd::migrate

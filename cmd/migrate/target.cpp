@@ -8,7 +8,7 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::migrate {
 namespace {
 
 namespace json = boost::json;
@@ -17,26 +17,26 @@ namespace json = boost::json;
 constexpr std::size_t operations_max = 128;
 constexpr std::size_t batch_bytes_max = 512 << 10;
 
-std::size_t size_of(const std::string& base64) {
-  return decode_base64(base64).value_or(base64).size();
+std::size_t decoded_size(const std::string& base64) {
+  return net::decode_base64(base64).value_or(base64).size();
 }
 
-[[noreturn]] void refuse(const HttpResponse& told) {
-  throw std::runtime_error("the target cluster rejected a request: " + told.body);
+[[noreturn]] void throw_rejected(const http::Response& response) {
+  throw std::runtime_error("the target cluster rejected a request: " + response.body);
 }
 
-bool is_done(const HttpResponse& told) { return told.status / 100 == 2; }
+bool is_success(const http::Response& response) { return response.status / 100 == 2; }
 
 }  // namespace
 
 std::string key_after(const std::string& key) {
-  return encode_base64(decode_base64(key).value_or(key) + '\0');
+  return net::encode_base64(net::decode_base64(key).value_or(key) + '\0');
 }
 
-MigrationTarget::MigrationTarget(Caller& caller) : caller_(caller) {
-  const CallAnswer answer = caller_.ask("GET", "/v1/status", "", "", Effect::read);
-  const auto* status = std::get_if<HttpResponse>(&answer);
-  if (status == nullptr || !is_done(*status)) {
+Target::Target(cli::ClusterClient& cluster) : cluster_(cluster) {
+  const cli::CallResult result = cluster_.call("GET", "/v1/status", "", "", cli::RequestKind::read);
+  const auto* status = std::get_if<http::Response>(&result);
+  if (status == nullptr || !is_success(*status)) {
     throw std::runtime_error("cannot get the status of a node at -endpoints; nothing was copied");
   }
   const json::value limits = json::parse(status->body).at("limits");
@@ -44,94 +44,97 @@ MigrationTarget::MigrationTarget(Caller& caller) : caller_(caller) {
   value_bytes_max_ = limits.at("value_bytes_max").to_number<std::size_t>();
 }
 
-bool MigrationTarget::put(const EtcdPair& pair) {
-  if (size_of(pair.key) > key_bytes_max_) {
+bool Target::put(const KeyValue& kv) {
+  if (decoded_size(kv.key) > key_bytes_max_) {
     return false;
   }
-  if (size_of(pair.value) > value_bytes_max_) {
-    erase(pair.key);  // what it was before would be taken for what it is
+  if (decoded_size(kv.value) > value_bytes_max_) {
+    delete_key(kv.key);  // what it was before would be taken for what it is
     return false;
   }
-  json::object put = {{"key", pair.key}, {"value", pair.value}};
-  if (!pair.lease.empty()) {
-    put["lease"] = pair.lease;
+  json::object put = {{"key", kv.key}, {"value", kv.value}};
+  if (!kv.lease.empty()) {
+    put["lease"] = kv.lease;
   }
   json::object operation;
   operation["request_put"] = std::move(put);
-  add(pair.key, std::move(operation), pair.value.size());
+  add(kv.key, std::move(operation), kv.value.size());
   return true;
 }
 
-void MigrationTarget::erase(const std::string& key) {
+void Target::delete_key(const std::string& key) {
   json::object operation;
   operation["request_delete_range"] = json::object{{"key", key}};
   add(key, std::move(operation), 0);
 }
 
-void MigrationTarget::flush() {
+void Target::flush() {
   if (operations_.empty()) {
     return;
   }
-  json::object transaction;
-  transaction["success"] = std::exchange(operations_, {});
-  ask("/v3/kv/txn", transaction);
-  keys_.clear();
-  bytes_ = 0;
+  json::object txn;
+  txn["success"] = std::exchange(operations_, {});
+  call_checked("/v3/kv/txn", txn);
+  buffered_keys_.clear();
+  buffered_bytes_ = 0;
 }
 
-bool MigrationTarget::has_room(std::size_t count) const {
+bool Target::has_capacity(std::size_t count) const {
   return operations_.size() + count <= operations_max;
 }
 
-void MigrationTarget::add(const std::string& key, json::object operation, std::size_t bytes) {
-  if (!has_room(1) || holds(key) || bytes_ + bytes > batch_bytes_max) {
+void Target::add(const std::string& key, json::object operation, std::size_t bytes) {
+  if (!has_capacity(1) || is_buffered(key) || buffered_bytes_ + bytes > batch_bytes_max) {
     flush();
   }
   operations_.emplace_back(std::move(operation));
-  keys_.insert(key);
-  bytes_ += key.size() + bytes;
+  buffered_keys_.insert(key);
+  buffered_bytes_ += key.size() + bytes;
 }
 
-std::vector<std::string> MigrationTarget::keys(const std::string& from, const std::string& to) {
+std::vector<std::string> Target::list_keys(const std::string& start_key,
+                                           const std::string& end_key) {
   constexpr int keys_max = 1000;
-  const json::object told = ask("/v3/kv/range",
-                                {{"key", from.empty() ? etcd_zero : from},
-                                 {"range_end", to.empty() ? etcd_zero : to},
-                                 {"limit", keys_max},
-                                 {"keys_only", true}});
+  const json::object response =
+      call_checked("/v3/kv/range",
+                   {{"key", start_key.empty() ? zero_byte_base64 : start_key},
+                    {"range_end", end_key.empty() ? zero_byte_base64 : end_key},
+                    {"limit", keys_max},
+                    {"keys_only", true}});
   std::vector<std::string> keys;
-  if (const json::value* pairs = told.if_contains("kvs")) {
-    for (const json::value& pair : pairs->as_array()) {
-      keys.emplace_back(pair.at("key").as_string());
+  if (const json::value* kvs = response.if_contains("kvs")) {
+    for (const json::value& kv : kvs->as_array()) {
+      keys.emplace_back(kv.at("key").as_string());
     }
   }
   return keys;
 }
 
-void MigrationTarget::grant(const std::string& lease, std::int64_t seconds) {
+void Target::grant(const std::string& lease, std::int64_t ttl_seconds) {
   constexpr unsigned failed_precondition = 412;  // it exists
-  const HttpResponse told =
-      call("/v3/lease/grant", {{"ID", lease}, {"TTL", std::to_string(seconds)}});
-  if (!is_done(told) && told.status != failed_precondition) {
-    refuse(told);
+  const http::Response response =
+      call("/v3/lease/grant", {{"ID", lease}, {"TTL", std::to_string(ttl_seconds)}});
+  if (!is_success(response) && response.status != failed_precondition) {
+    throw_rejected(response);
   }
 }
 
 // Nobody else writes these keys yet, so that asking twice does no harm.
-HttpResponse MigrationTarget::call(const std::string& path, const json::object& body) {
-  CallAnswer answer = caller_.ask("POST", path, "", json::serialize(body), Effect::read);
-  if (const auto* nobody = std::get_if<NoAnswer>(&answer)) {
-    throw std::runtime_error("no response from the target cluster: " + nobody->message);
+http::Response Target::call(const std::string& path, const json::object& body) {
+  cli::CallResult result =
+      cluster_.call("POST", path, "", json::serialize(body), cli::RequestKind::read);
+  if (const auto* unavailable = std::get_if<cli::Unavailable>(&result)) {
+    throw std::runtime_error("no response from the target cluster: " + unavailable->message);
   }
-  return std::get<HttpResponse>(std::move(answer));
+  return std::get<http::Response>(std::move(result));
 }
 
-json::object MigrationTarget::ask(const std::string& path, const json::object& body) {
-  const HttpResponse told = call(path, body);
-  if (!is_done(told)) {
-    refuse(told);
+json::object Target::call_checked(const std::string& path, const json::object& body) {
+  const http::Response response = call(path, body);
+  if (!is_success(response)) {
+    throw_rejected(response);
   }
-  return json::parse(told.body).as_object();
+  return json::parse(response.body).as_object();
 }
 
-}  // namespace graftd
+}  // namespace graftd::migrate

@@ -1,6 +1,8 @@
 // The rules for response headers, reads, compactions and lease revocations.
 #include "cmd/modelcheck/checker.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <limits>
 #include <map>
@@ -81,9 +83,10 @@ class CallChecker {
     }
     report_.add("future-revision",
                 subject(),
-                "a header revision below " + std::to_string(write->revision) +
-                    ", which was created later by " + describe(*write->call),
-                "header revision " + std::to_string(revision));
+                fmt::format("a header revision below {}, which was created later by {}",
+                            write->revision,
+                            describe(*write->call)),
+                fmt::format("header revision {}", revision));
     return false;
   }
 
@@ -102,12 +105,13 @@ class CallChecker {
     const Bound& known = *std::prev(after);
     const bool is_stale = call.result == Result::ok && call.revision < known.revision;
     if (is_stale || (call.result == Result::future_revision && requested <= known.revision)) {
-      report_.add("stale-revision",
-                  describe(call),
-                  "a state at or after revision " + std::to_string(known.revision) +
-                      ", which had been returned for " + describe(*known.call),
-                  is_stale ? "header revision " + std::to_string(call.revision)
-                           : "a future-revision error");
+      report_.add(
+          "stale-revision",
+          describe(call),
+          fmt::format("a state at or after revision {}, which had been returned for {}",
+                      known.revision,
+                      describe(*known.call)),
+          is_stale ? fmt::format("header revision {}", call.revision) : "a future-revision error");
     }
   }
 
@@ -117,9 +121,9 @@ class CallChecker {
           requested < compaction.target) {
         return report_.add("compacted-read",
                            describe(call),
-                           "an error, because of the compaction at revision " +
-                               std::to_string(compaction.target) + " (" + describe(compaction) +
-                               ")",
+                           fmt::format("an error, because of the compaction at revision {} ({})",
+                                       compaction.target,
+                                       describe(compaction)),
                            call.response.ShortDebugString());
       }
     }
@@ -142,7 +146,7 @@ class CallChecker {
                                                       : "linearizable reads"];
     report_.checked["transactions"] += call.request.has_request_txn() ? 1U : 0U;
     const auto subject = [&] {
-      return describe(call) + " with header revision " + std::to_string(call.revision);
+      return fmt::format("{} with header revision {}", describe(call), call.revision);
     };
     if (revision > call.revision) {
       return report_.add("header-revision",
@@ -156,11 +160,10 @@ class CallChecker {
       return;
     }
     const Rev source = requested > 0 ? 0 : find_matching_revision(call, actual);
-    report_.add(
-        source > 0 ? "header-revision" : "response",
-        subject() + (source > 0 ? " and the data of revision " + std::to_string(source) : ""),
-        expected.ShortDebugString(),
-        actual.ShortDebugString());
+    report_.add(source > 0 ? "header-revision" : "response",
+                subject() + (source > 0 ? fmt::format(" and the data of revision {}", source) : ""),
+                expected.ShortDebugString(),
+                actual.ShortDebugString());
   }
 
   // Returns the revision nearest to the header at which `actual` is correct, or 0.
@@ -213,11 +216,10 @@ class CallChecker {
     for (const LeaseCall& call : history_.lease_calls) {
       if (call.kind == LeaseCall::Kind::revoke && call.result == Result::ok &&
           call.revision <= timeline_.horizon() && attached_until[call.id] > call.revision) {
-        report_.add(
-            "lease-revoke",
-            "revocation of lease " + std::to_string(call.id) + " (" + describe(call) + ")",
-            "no key with this lease at revision " + std::to_string(call.revision) + " or later",
-            "a key has the lease at that revision or a later one");
+        report_.add("lease-revoke",
+                    fmt::format("revocation of lease {} ({})", call.id, describe(call)),
+                    fmt::format("no key with this lease at revision {} or later", call.revision),
+                    "a key has the lease at that revision or a later one");
       }
     }
   }

@@ -1,5 +1,7 @@
 #include "cmd/modelcheck/checker.hpp"
 
+#include <fmt/core.h>
+
 #include <string>
 #include <utility>
 
@@ -17,16 +19,20 @@ void check_coverage(const History& history, const Timeline& timeline, Report& re
   if (history.final_revision == 0) {
     report.inconclusive.emplace_back("the store did not accept a write at the end of the run");
   } else if (timeline.horizon() < history.final_revision) {
-    report.inconclusive.push_back("watches delivered all events only up to revision " +
-                                  std::to_string(timeline.horizon()) + " of " +
-                                  std::to_string(history.final_revision) +
-                                  ", so later responses were not compared with the model");
+    report.inconclusive.push_back(
+        fmt::format("watches delivered all events only up to revision {} of {}, so later responses "
+                    "were not compared with the model",
+                    timeline.horizon(),
+                    history.final_revision));
   }
   for (const auto& [name, minimum] : minimum_counts) {
     if (const std::size_t count = report.checked[name]; count < minimum) {
-      report.inconclusive.push_back("only " + std::to_string(count) + " " + name +
-                                    " were checked (minimum: " + std::to_string(minimum) +
-                                    "); look at the failed requests, or increase -duration");
+      report.inconclusive.push_back(
+          fmt::format("only {} {} were checked (minimum: {}); look at the failed requests, or "
+                      "increase -duration",
+                      count,
+                      name,
+                      minimum));
     }
   }
 }

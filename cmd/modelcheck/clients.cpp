@@ -4,6 +4,8 @@
 #include "cmd/modelcheck/model.hpp"
 #include "cmd/modelcheck/requests.hpp"
 
+#include <fmt/core.h>
+
 #include <thread>
 
 namespace graftd::modelcheck {
@@ -19,8 +21,10 @@ constexpr std::uint64_t lease_key_slots = 12;
 // a round go to one member, which the rule watch-idle-canceled requires.
 class Compactor {
  public:
-  Compactor(Run& run, std::size_t number)
-      : run_(run), session_(run, number), requests_(run.history.prefix, number, run.options.seed) {}
+  Compactor(Run& run, std::size_t client_id)
+      : run_(run),
+        session_(run, client_id),
+        requests_(run.history.prefix, client_id, run.options.seed) {}
 
   void run() {
     while (!run_.is_stopping) {
@@ -96,9 +100,9 @@ class Compactor {
 
 }  // namespace
 
-void run_kv_client(Run& run, std::size_t number) {
-  Session session(run, number);
-  RequestGenerator requests(run.history.prefix, number, run.options.seed);
+void run_kv_client(Run& run, std::size_t client_id) {
+  Session session(run, client_id);
+  RequestGenerator requests(run.history.prefix, client_id, run.options.seed);
   while (!run.is_stopping) {
     requests.observe(session.kv(requests.next(run.latest_write, run.lease)).response);
     if (requests.between(0, 199) == 0) {
@@ -113,9 +117,9 @@ void run_kv_client(Run& run, std::size_t number) {
 
 // Keeps one lease alive for the whole run, and in each round grants another one, which it revokes
 // or lets expire. The leases have keys of their own, which the KV clients do not overwrite.
-void run_lease_client(Run& run, std::size_t number) {
-  Session session(run, number);
-  RequestGenerator requests(run.history.prefix, number, run.options.seed);
+void run_lease_client(Run& run, std::size_t client_id) {
+  Session session(run, client_id);
+  RequestGenerator requests(run.history.prefix, client_id, run.options.seed);
   const auto grant_with_keys = [&](const std::string& name) {
     const std::int64_t lease = session.grant(lease_ttl_seconds).id;
     if (lease != 0) {
@@ -124,15 +128,15 @@ void run_lease_client(Run& run, std::size_t number) {
     }
     return lease;
   };
-  std::int64_t held = 0;
+  std::int64_t long_lease = 0;
   for (std::uint64_t round = 0; !run.is_stopping; ++round) {
-    if (held == 0) {
-      held = grant_with_keys("held");
-    } else if (const LeaseCall renewal = session.keep_alive(held);
+    if (long_lease == 0) {
+      long_lease = grant_with_keys("held");
+    } else if (const LeaseCall renewal = session.keep_alive(long_lease);
                renewal.result != Result::unknown && renewal.ttl_seconds <= 0) {
-      held = 0;
+      long_lease = 0;
     }
-    const std::int64_t lease = grant_with_keys("lease" + std::to_string(round % lease_key_slots));
+    const std::int64_t lease = grant_with_keys(fmt::format("lease{}", round % lease_key_slots));
     run.lease = lease;
     std::this_thread::sleep_for(milliseconds(250));
     if (lease != 0 && requests.chance(50)) {
@@ -145,11 +149,11 @@ void run_lease_client(Run& run, std::size_t number) {
       session.switch_endpoint();
     }
   }
-  if (held != 0) {
-    session.revoke(held);
+  if (long_lease != 0) {
+    session.revoke(long_lease);
   }
 }
 
-void run_compaction_client(Run& run, std::size_t number) { Compactor(run, number).run(); }
+void run_compaction_client(Run& run, std::size_t client_id) { Compactor(run, client_id).run(); }
 
 }  // namespace graftd::modelcheck

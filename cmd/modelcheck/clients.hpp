@@ -9,11 +9,11 @@
 namespace graftd::modelcheck {
 
 // These return when Run::is_stopping is set.
-void run_kv_client(Run& run, std::size_t number);
-void run_lease_client(Run& run, std::size_t number);
-void run_compaction_client(Run& run, std::size_t number);
+void run_kv_client(Run& run, std::size_t client_id);
+void run_lease_client(Run& run, std::size_t client_id);
+void run_compaction_client(Run& run, std::size_t client_id);
 
 // Returns when its watches have delivered Run::final_revision, or a few seconds after it was set.
-void run_watch_client(Run& run, std::size_t number);
+void run_watch_client(Run& run, std::size_t client_id);
 
 }  // namespace graftd::modelcheck

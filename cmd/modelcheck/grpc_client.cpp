@@ -32,7 +32,7 @@ nghttp2_nv header_field(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-std::optional<std::string> take_message(std::string& incoming) {
+std::optional<std::string> extract_message(std::string& incoming) {
   if (incoming.size() < frame_prefix_bytes) {
     return std::nullopt;
   }
@@ -109,7 +109,7 @@ struct GrpcClient::Callbacks {
 
   static ssize_t read_outgoing(nghttp2_session*,
                                StreamId id,
-                               std::uint8_t* into,
+                               std::uint8_t* buffer,
                                std::size_t capacity,
                                std::uint32_t* flags,
                                nghttp2_data_source*,
@@ -118,7 +118,7 @@ struct GrpcClient::Callbacks {
     if (stream == nullptr || (stream->outgoing.empty() && !stream->is_half_closed)) {
       return NGHTTP2_ERR_DEFERRED;
     }
-    const std::size_t size = stream->outgoing.copy(reinterpret_cast<char*>(into), capacity);
+    const std::size_t size = stream->outgoing.copy(reinterpret_cast<char*>(buffer), capacity);
     stream->outgoing.erase(0, size);
     if (stream->outgoing.empty() && stream->is_half_closed) {
       *flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -128,7 +128,7 @@ struct GrpcClient::Callbacks {
 };
 
 GrpcClient::GrpcClient(const HostPort& server,
-                       const std::shared_ptr<Certificates>& certificates,
+                       const std::shared_ptr<tls::Certificates>& certificates,
                        std::string token,
                        Deadline deadline)
     : socket_(server, certificates, "h2", deadline),
@@ -185,7 +185,7 @@ void GrpcClient::send(StreamId id, std::string_view message, bool is_last) {
 std::optional<std::string> GrpcClient::receive(StreamId id, Deadline deadline) {
   Stream& stream = streams_.at(id);
   for (;;) {
-    if (std::optional<std::string> message = take_message(stream.incoming)) {
+    if (std::optional<std::string> message = extract_message(stream.incoming)) {
       return message;
     }
     if (stream.has_ended) {

@@ -25,12 +25,12 @@ struct GrpcError : std::runtime_error {
 // afterwards, unless the exception is a GrpcError.
 class GrpcClient {
  public:
-  using Deadline = ClientSocket::Deadline;
+  using Deadline = tls::ClientSocket::Deadline;
   using StreamId = std::int32_t;
 
   // Connects, with TLS if `certificates` is not null. A token is sent as etcd's clients send it.
   GrpcClient(const HostPort& server,
-             const std::shared_ptr<Certificates>& certificates,
+             const std::shared_ptr<tls::Certificates>& certificates,
              std::string token,
              Deadline deadline);
 
@@ -59,7 +59,7 @@ class GrpcClient {
 
   void flush();
 
-  ClientSocket socket_;
+  tls::ClientSocket socket_;
   std::string scheme_;
   std::string authority_;
   std::string token_;

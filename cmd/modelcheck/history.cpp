@@ -1,5 +1,7 @@
 #include "cmd/modelcheck/history.hpp"
 
+#include <fmt/core.h>
+
 #include <chrono>
 
 namespace graftd::modelcheck {
@@ -9,13 +11,16 @@ std::string describe(Duration time) {
 }
 
 std::string describe(const Call& call) {
-  return "sent to " + call.endpoint + " at " + describe(call.sent) +
-         (call.result == Result::unknown ? ", failed at " : ", answered at ") +
-         describe(call.received);
+  return fmt::format("sent to {} at {}{}{}",
+                     call.endpoint,
+                     describe(call.sent),
+                     call.result == Result::unknown ? ", failed at " : ", answered at ",
+                     describe(call.received));
 }
 
 std::string describe(const KvCall& call) {
-  return call.request.ShortDebugString() + " (" + describe(static_cast<const Call&>(call)) + ")";
+  return fmt::format(
+      "{} ({})", call.request.ShortDebugString(), describe(static_cast<const Call&>(call)));
 }
 
 std::string describe(const std::vector<const pb::Event*>& events) {

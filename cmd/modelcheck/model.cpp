@@ -95,7 +95,7 @@ std::strong_ordering compare_target(const pb::Compare& compare, const pb::KeyVal
   }
 }
 
-bool holds_for_key(const pb::Compare& compare, const pb::KeyValue& kv) {
+bool compare_succeeds_for_key(const pb::Compare& compare, const pb::KeyValue& kv) {
   const std::strong_ordering order = compare_target(compare, kv);
   switch (compare.result()) {
     case pb::Compare::EQUAL:
@@ -110,12 +110,13 @@ bool holds_for_key(const pb::Compare& compare, const pb::KeyValue& kv) {
 }
 
 // A missing key compares as zeros, except that every comparison of its value fails.
-bool holds(const pb::Compare& compare, const State& state) {
+bool compare_succeeds(const pb::Compare& compare, const State& state) {
   const auto keys = select_keys(state, compare.key(), compare.range_end());
   if (keys.empty()) {
-    return compare.target() != pb::Compare::VALUE && holds_for_key(compare, {});
+    return compare.target() != pb::Compare::VALUE && compare_succeeds_for_key(compare, {});
   }
-  return std::ranges::all_of(keys, [&](const auto* kv) { return holds_for_key(compare, *kv); });
+  return std::ranges::all_of(
+      keys, [&](const auto* kv) { return compare_succeeds_for_key(compare, *kv); });
 }
 
 // Executes the operations of one request. Reads see the earlier writes of the request, but all
@@ -134,7 +135,7 @@ class Executor {
     } else if (request.has_request_delete_range()) {
       remove(request.request_delete_range(), *response.mutable_response_delete_range());
     } else {
-      transact(request.request_txn(), observed.response_txn(), *response.mutable_response_txn());
+      execute_txn(request.request_txn(), observed.response_txn(), *response.mutable_response_txn());
     }
     return response;
   }
@@ -175,12 +176,12 @@ class Executor {
     }
   }
 
-  void transact(const pb::TxnRequest& request,
-                const pb::TxnResponse& observed,
-                pb::TxnResponse& response) {
+  void execute_txn(const pb::TxnRequest& request,
+                   const pb::TxnResponse& observed,
+                   pb::TxnResponse& response) {
     response.set_succeeded(std::all_of(
         request.compare().begin(), request.compare().end(), [&](const pb::Compare& compare) {
-          return holds(compare, before_);
+          return compare_succeeds(compare, before_);
         }));
     const auto& operations = response.succeeded() ? request.success() : request.failure();
     for (int i = 0; i < operations.size(); ++i) {

@@ -2,6 +2,8 @@
 
 #include "core/json_writer.hpp"
 
+#include <fmt/core.h>
+
 namespace graftd::modelcheck {
 namespace {
 
@@ -22,13 +24,13 @@ std::string json_array(const std::vector<std::string>& texts) {
   for (const std::string& text : texts) {
     append_item(items, json_string(text), ",");
   }
-  return "[" + items + "]";
+  return fmt::format("[{}]", items);
 }
 
 std::string json_object(const std::map<std::string, std::size_t>& counts) {
   std::string items;
   for (const auto& [name, count] : counts) {
-    append_item(items, json_string(name) + ":" + std::to_string(count), ",");
+    append_item(items, fmt::format("{}:{}", json_string(name), count), ",");
   }
   return "{" + items + "}";
 }
@@ -39,7 +41,7 @@ std::string count_table(const char* title, const std::map<std::string, std::size
   for (const auto& [name, count] : counts) {
     const std::string number = std::to_string(count);
     text += std::string(number.size() < width ? width - number.size() : 0, ' ');
-    text += number + " " + name + "\n";
+    text += fmt::format("{} {}\n", number, name);
   }
   return text;
 }
@@ -52,7 +54,8 @@ void Report::add(const std::string& rule,
                  const std::string& actual) {
   Violations& found = violations[rule];
   if (++found.count <= examples_per_rule) {
-    found.examples.push_back(subject + "\n  expected: " + expected + "\n  actual:   " + actual);
+    found.examples.push_back(
+        fmt::format("{}\n  expected: {}\n  actual:   {}", subject, expected, actual));
   }
 }
 
@@ -67,22 +70,22 @@ std::string to_text(const Report& report) {
   std::string text;
   std::string rules;
   for (const auto& [rule, found] : report.violations) {
-    append_item(rules, rule + " (" + std::to_string(found.count) + ")", ", ");
+    append_item(rules, fmt::format("{} ({})", rule, found.count), ", ");
     for (const std::string& example : found.examples) {
-      text += "violation of " + rule + ": " + example + "\n\n";
+      text += fmt::format("violation of {}: {}\n\n", rule, example);
     }
   }
   text += count_table("checked", report.checked) + count_table("failed requests", report.errors);
   for (const std::string& note : report.notes) {
-    text += "note: " + note + "\n";
+    text += fmt::format("note: {}\n", note);
   }
   for (const std::string& reason : report.inconclusive) {
-    text += "inconclusive: " + reason + "\n";
+    text += fmt::format("inconclusive: {}\n", reason);
   }
   if (report.verdict() == Verdict::pass) {
     text += "pass: the history matches the model of the etcd API\n";
   } else if (report.verdict() == Verdict::fail) {
-    text += "fail: " + rules + "\n";
+    text += fmt::format("fail: {}\n", rules);
   }
   return text;
 }

@@ -2,6 +2,8 @@
 
 #include "cmd/modelcheck/model.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -85,7 +87,7 @@ pb::RequestOp RequestGenerator::put(const std::string& name, std::int64_t lease)
   pb::RequestOp operation;
   pb::PutRequest& request = *operation.mutable_request_put();
   request.set_key(prefix_ + name);
-  request.set_value(std::to_string(client_) + "." + std::to_string(++values_));
+  request.set_value(fmt::format("{}.{}", client_, ++values_));
   request.set_lease(lease);
   request.set_prev_kv(chance(50));
   return operation;

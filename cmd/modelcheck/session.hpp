@@ -15,7 +15,7 @@ namespace graftd::modelcheck {
 
 // The state that the clients of one run share.
 struct Run {
-  explicit Run(const WorkloadOptions& given) : options(given) {}
+  explicit Run(const WorkloadOptions& workload_options) : options(workload_options) {}
 
   // Returns the time since the start of the run.
   Duration now() const;

@@ -1,5 +1,7 @@
 #include "cmd/modelcheck/timeline.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -15,7 +17,7 @@ struct Evidence {
   Duration first_seen = Duration::max();
 };
 
-bool sees_everything(const WatchLog& watch, const std::string& prefix) {
+bool watches_whole_prefix(const WatchLog& watch, const std::string& prefix) {
   return watch.request->key() == prefix && watch.request->range_end() == prefix_end(prefix) &&
          watch.request->filters().empty();
 }
@@ -27,7 +29,7 @@ Rev find_horizon(const History& history, const std::vector<WatchLog>& watches) {
     for (const Delivery& delivery : watch.deliveries) {
       last = delivery.kind == Delivery::Kind::events ? std::max(last, delivery.revision) : last;
     }
-    if (sees_everything(watch, history.prefix)) {
+    if (watches_whole_prefix(watch, history.prefix)) {
       spans.emplace_back(watch.first_revision(), last);
     }
   }
@@ -94,14 +96,14 @@ class Replayer {
         report_.add("write-revision",
                     describe(call),
                     "a unique revision",
-                    "revision " + std::to_string(call.revision) + ", like " + describe(*owner));
+                    fmt::format("revision {}, like {}", call.revision, describe(*owner)));
       }
     }
   }
 
   void collect_events(const std::vector<WatchLog>& watches) {
     for (const WatchLog& watch : watches) {
-      if (!sees_everything(watch, history_.prefix)) {
+      if (!watches_whole_prefix(watch, history_.prefix)) {
         continue;
       }
       for (const Delivery& delivery : watch.deliveries) {
@@ -137,7 +139,7 @@ class Replayer {
     if (const pb::ResponseOp actual = without_headers(call.response);
         !equal(model.response, actual)) {
       report_.add("response",
-                  describe(call) + " with header revision " + std::to_string(revision),
+                  fmt::format("{} with header revision {}", describe(call), revision),
                   model.response.ShortDebugString(),
                   actual.ShortDebugString());
       if (!evidence.events.empty()) {
@@ -165,7 +167,7 @@ class Replayer {
     } else if (call.result == Result::ok) {
       report_.add("write-revision",
                   describe(call),
-                  "events at its header revision " + std::to_string(call.revision),
+                  fmt::format("events at its header revision {}", call.revision),
                   describe(evidence.events));
     } else if (call.result != Result::unknown) {
       report_unexplained(revision, evidence, "no effect of the rejected " + describe(call));
@@ -181,7 +183,7 @@ class Replayer {
   // Deletes carry no unique value, so any cause that fits is accepted, even repeatedly. Choosing
   // one cause among several would require a search.
   void explain_deletes(Rev revision, const Evidence& evidence) {
-    const std::int64_t lease = lease_that_ended(evidence);
+    const std::int64_t lease = find_ended_lease(evidence);
     const bool is_revoked = std::ranges::any_of(history_.lease_calls, [&](const LeaseCall& call) {
       return call.kind == LeaseCall::Kind::revoke && call.id == lease &&
              call.sent < evidence.first_seen;
@@ -210,7 +212,7 @@ class Replayer {
   }
 
   // Returns the lease whose keys are exactly the deleted ones, or 0.
-  std::int64_t lease_that_ended(const Evidence& evidence) const {
+  std::int64_t find_ended_lease(const Evidence& evidence) const {
     const auto first = state_.find(evidence.events.front()->kv().key());
     const std::int64_t lease = first == state_.end() ? 0 : first->second.lease();
     std::set<std::string> attached;
@@ -234,22 +236,25 @@ class Replayer {
       const Duration earliest = call.sent + std::chrono::milliseconds(call.ttl_seconds * 900);
       if (call.id == lease && call.result == Result::ok && call.ttl_seconds > 0 &&
           evidence.first_seen < earliest) {
-        return report_.add("lease-expiry",
-                           "lease " + std::to_string(lease) + " with a TTL of " +
-                               std::to_string(call.ttl_seconds) +
-                               "s (granted or renewed: " + describe(call) + ")",
-                           "no expiry before " + describe(earliest),
-                           describe(evidence.events) + " at " + describe(evidence.first_seen));
+        return report_.add(
+            "lease-expiry",
+            fmt::format("lease {} with a TTL of {}s (granted or renewed: {})",
+                        lease,
+                        call.ttl_seconds,
+                        describe(call)),
+            "no expiry before " + describe(earliest),
+            fmt::format("{} at {}", describe(evidence.events), describe(evidence.first_seen)));
       }
     }
   }
 
   void report_unexplained(Rev revision, const Evidence& evidence, const std::string& expected) {
-    report_.add("unexplained-write",
-                "revision " + std::to_string(revision) + ", first seen by a watch at " +
-                    describe(evidence.first_seen),
-                expected,
-                describe(evidence.events));
+    report_.add(
+        "unexplained-write",
+        fmt::format(
+            "revision {}, first seen by a watch at {}", revision, describe(evidence.first_seen)),
+        expected,
+        describe(evidence.events));
   }
 
   const History& history_;

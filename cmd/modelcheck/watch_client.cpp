@@ -25,8 +25,10 @@ struct Subscription {
 
 class WatchClient {
  public:
-  WatchClient(Run& run, std::size_t number)
-      : run_(run), session_(run, number), requests_(run.history.prefix, number, run.options.seed) {
+  WatchClient(Run& run, std::size_t client_id)
+      : run_(run),
+        session_(run, client_id),
+        requests_(run.history.prefix, client_id, run.options.seed) {
     pb::WatchCreateRequest& everything = subscriptions_.emplace_back().request;
     everything.set_key(run.history.prefix);
     everything.set_range_end(prefix_end(run.history.prefix));
@@ -178,6 +180,6 @@ class WatchClient {
 
 }  // namespace
 
-void run_watch_client(Run& run, std::size_t number) { WatchClient(run, number).run(); }
+void run_watch_client(Run& run, std::size_t client_id) { WatchClient(run, client_id).run(); }
 
 }  // namespace graftd::modelcheck

@@ -2,6 +2,8 @@
 
 #include "cmd/modelcheck/model.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 
@@ -78,10 +80,11 @@ std::vector<WatchLog> split_stream(const WatchStream& stream, Report& report) {
                found != index_of_id.end() && !watches[found->second].is_canceled) {
       append_message(watches[found->second], message);
     } else if (!response.events().empty()) {
-      report.add("watch-event",
-                 "watch stream to " + stream.endpoint + " at " + describe(message.received),
-                 "events only for watches that are open",
-                 response.ShortDebugString());
+      report.add(
+          "watch-event",
+          fmt::format("watch stream to {} at {}", stream.endpoint, describe(message.received)),
+          "events only for watches that are open",
+          response.ShortDebugString());
     }
   }
   return watches;

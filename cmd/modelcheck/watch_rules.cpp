@@ -1,6 +1,8 @@
 // The rules for watches.
 #include "cmd/modelcheck/checker.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -26,20 +28,20 @@ bool is_own_compaction(const History& history, Rev revision) {
 }
 
 // Returns whether a response shows a compaction that the history's clients did not request.
-bool has_foreign_compaction(const History& history, const std::vector<WatchLog>& watches) {
+bool has_external_compaction(const History& history, const std::vector<WatchLog>& watches) {
   Rev own = history.base_revision;
   for (const CompactCall& call : history.compactions) {
     own = std::max(own, call.target);
   }
-  const auto is_foreign_error = [&](const KvCall& call) {
+  const auto is_external_error = [&](const KvCall& call) {
     return call.result == Result::compacted && call.request.request_range().revision() >= own;
   };
-  const auto is_foreign_cancel = [&](const WatchLog& watch) {
+  const auto is_external_cancel = [&](const WatchLog& watch) {
     return !watch.deliveries.empty() && watch.deliveries.back().kind == Delivery::Kind::compacted &&
            !is_own_compaction(history, watch.deliveries.back().revision);
   };
-  return std::ranges::any_of(history.kv_calls, is_foreign_error) ||
-         std::ranges::any_of(watches, is_foreign_cancel);
+  return std::ranges::any_of(history.kv_calls, is_external_error) ||
+         std::ranges::any_of(watches, is_external_cancel);
 }
 
 // Checks one watch.
@@ -48,12 +50,12 @@ class WatchChecker {
   WatchChecker(const History& history,
                const Timeline& timeline,
                const WatchLog& watch,
-               bool has_foreign_compaction,
+               bool has_external_compaction,
                Report& report)
       : history_(history),
         timeline_(timeline),
         watch_(watch),
-        has_foreign_compaction_(has_foreign_compaction),
+        has_external_compaction_(has_external_compaction),
         report_(report),
         next_(watch.first_revision()) {}
 
@@ -110,11 +112,11 @@ class WatchChecker {
 
   void check_events(const Delivery& delivery) {
     const auto actual = [&] {
-      return describe(delivery.events) + " at " + describe(delivery.received);
+      return fmt::format("{} at {}", describe(delivery.events), describe(delivery.received));
     };
     if (delivery.revision < next_) {
       return add(delivered_.contains(delivery.revision) ? "watch-unique" : "watch-order",
-                 "events from revision " + std::to_string(next_) + " on",
+                 fmt::format("events from revision {} on", next_),
                  actual());
     }
     if (const Events missing = first_undelivered(delivery.revision - 1); !missing.empty()) {
@@ -146,7 +148,7 @@ class WatchChecker {
     const bool exists = change != timeline_.changes().end();
     const Events expected = exists ? matching(change->second) : Events();
     const auto actual = [&] {
-      return describe(delivery.events) + " at " + describe(delivery.received);
+      return fmt::format("{} at {}", describe(delivery.events), describe(delivery.received));
     };
     report_.checked["watch events"] += delivery.events.size();
     Events missing = expected;
@@ -175,26 +177,26 @@ class WatchChecker {
       return;
     }
     // The previous value belongs to the revision before the event, which may be compacted by now.
-    const auto removes_it = [&](const CompactCall& call) {
+    const auto compacts_prev_kv = [&](const CompactCall& call) {
       return call.target >= delivery.revision && call.sent < delivery.received;
     };
     if (!event.has_prev_kv() &&
-        (has_foreign_compaction_ || std::ranges::any_of(history_.compactions, removes_it))) {
+        (has_external_compaction_ || std::ranges::any_of(history_.compactions, compacts_prev_kv))) {
       return;
     }
     add(event.has_prev_kv() ? "watch-prev-kv" : "watch-prev-kv-missing",
         is_expected ? "prev_kv { " + model.prev_kv().ShortDebugString() + " }" : "no prev_kv",
-        event.ShortDebugString() + " at " + describe(delivery.received));
+        fmt::format("{} at {}", event.ShortDebugString(), describe(delivery.received)));
   }
 
   void check_progress(const Delivery& delivery) {
     ++report_.checked["progress notifications"];
-    const std::string actual = "a progress notification with revision " +
-                               std::to_string(delivery.revision) + " at " +
-                               describe(delivery.received);
+    const std::string actual = fmt::format("a progress notification with revision {} at {}",
+                                           delivery.revision,
+                                           describe(delivery.received));
     if (!delivered_.empty() && delivery.revision < next_ - 1) {
       add("watch-progress-behind",
-          "at least revision " + std::to_string(next_ - 1) + ", whose events had been delivered",
+          fmt::format("at least revision {}, whose events had been delivered", next_ - 1),
           actual);
     } else if (const Events missing = first_undelivered(delivery.revision); !missing.empty()) {
       report_missing("watch-progress-ahead", missing, actual);
@@ -203,17 +205,16 @@ class WatchChecker {
 
   void check_cancellation(const Delivery& delivery) {
     ++report_.checked["watches canceled by a compaction"];
-    const std::string actual = "canceled with compact_revision " +
-                               std::to_string(delivery.revision) + " at " +
-                               describe(delivery.received);
+    const std::string actual = fmt::format(
+        "canceled with compact_revision {} at {}", delivery.revision, describe(delivery.received));
     // Without a start revision or an event, the watch's position may be below next_. Progress
     // notifications do not count, because they do not advance the position in etcd.
     const bool is_position_known = watch_.request->start_revision() > 0 || !delivered_.empty();
     if (delivery.revision <= next_) {
       if (is_position_known) {
         add("watch-compact-revision",
-            "no cancellation, because the watch needs only revisions from " +
-                std::to_string(next_) + " on",
+            fmt::format("no cancellation, because the watch needs only revisions from {} on",
+                        next_),
             actual);
       }
       return;
@@ -225,9 +226,9 @@ class WatchChecker {
       if (call.target == delivery.revision && delivery.received < call.sent + undisturbed_time &&
           was_up_to_date(call)) {
         return add("watch-idle-canceled",
-                   "no cancellation, because the watch had no event to deliver and its member had "
-                   "passed the revision before the compaction (" +
-                       describe(call) + ")",
+                   fmt::format("no cancellation, because the watch had no event to deliver and its "
+                               "member had passed the revision before the compaction ({})",
+                               describe(call)),
                    actual);
       }
     }
@@ -257,7 +258,7 @@ class WatchChecker {
   const History& history_;
   const Timeline& timeline_;
   const WatchLog& watch_;
-  bool has_foreign_compaction_;
+  bool has_external_compaction_;
   Report& report_;
   Rev next_;  // the revision after the last delivered event
   std::set<Rev> delivered_;
@@ -269,14 +270,14 @@ void check_watches(const History& history,
                    const Timeline& timeline,
                    const std::vector<WatchLog>& watches,
                    Report& report) {
-  const bool is_foreign = has_foreign_compaction(history, watches);
-  if (is_foreign) {
+  const bool is_external = has_external_compaction(history, watches);
+  if (is_external) {
     report.notes.emplace_back(
         "the store reported a compaction that this check did not request, so events without "
         "prev_kv were accepted");
   }
   for (const WatchLog& watch : watches) {
-    WatchChecker(history, timeline, watch, is_foreign, report).run();
+    WatchChecker(history, timeline, watch, is_external, report).run();
   }
 }
 

@@ -28,18 +28,18 @@ Rev retry(const Run& run, const Attempt& attempt) {
 }
 
 void run_clients(Run& run, const std::function<bool()>& is_interrupted) {
-  std::size_t number = 0;
+  std::size_t client_id = 0;
   std::vector<std::thread> watchers;
   std::vector<std::thread> writers;
   for (std::size_t i = 0; i < watch_clients; ++i) {
-    watchers.emplace_back(run_watch_client, std::ref(run), ++number);
+    watchers.emplace_back(run_watch_client, std::ref(run), ++client_id);
   }
   for (std::size_t i = 0; i < kv_clients; ++i) {
-    writers.emplace_back(run_kv_client, std::ref(run), ++number);
+    writers.emplace_back(run_kv_client, std::ref(run), ++client_id);
   }
-  writers.emplace_back(run_lease_client, std::ref(run), ++number);
+  writers.emplace_back(run_lease_client, std::ref(run), ++client_id);
   if (run.options.compact) {
-    writers.emplace_back(run_compaction_client, std::ref(run), ++number);
+    writers.emplace_back(run_compaction_client, std::ref(run), ++client_id);
   }
   const Duration end = run.now() + run.options.duration;
   while (run.now() < end && run.recorded_bytes < recorded_bytes_max && !is_interrupted()) {

@@ -20,16 +20,18 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::tls {
 class Certificates;
 }
+
+namespace graftd::modelcheck {}
 
 namespace graftd::modelcheck {
 
 struct WorkloadOptions {
-  std::vector<HostPort> endpoints;             // at least one
-  std::shared_ptr<Certificates> certificates;  // null: no TLS
-  std::string token;                           // empty: none
+  std::vector<HostPort> endpoints;                  // at least one
+  std::shared_ptr<tls::Certificates> certificates;  // null: no TLS
+  std::string token;                                // empty: none
   Duration duration{};
   Duration timeout{};    // for each of the first write, the last write and the cleanup
   bool compact = false;  // compaction affects all keys of the store

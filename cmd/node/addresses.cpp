@@ -6,127 +6,139 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
 
+#include <fmt/core.h>
+
 #include <variant>
 
-namespace graftd {
+namespace graftd::node {
 namespace {
 
 bool is_unspecified(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
 // Of several addresses, the first one may be the same on every machine (Vagrant's 10.0.2.15); the
 // one that leads to the cluster is not.
-std::string choose_address(NodeOptions& options) {
+std::string choose_advertised_host(Options& options) {
   if (options.loopback_only) {
-    return loopback_address;
+    return cli::loopback_address;
   }
-  const std::vector<std::string> own = reachable_addresses();
-  if (own.empty()) {
+  const std::vector<std::string> local_addresses = cli::reachable_addresses();
+  if (local_addresses.empty()) {
     options.warnings.emplace_back(
         "this machine has only a loopback address, so only local nodes can reach this node; set "
         "-raddr to advertise another address");
     return "127.0.0.1";
   }
-  std::string chosen = own.front();
-  if (own.size() > 1) {
+  std::string chosen = local_addresses.front();
+  if (local_addresses.size() > 1) {
     if (!options.join.empty()) {
-      chosen = ipv4_address_towards(options.join.front()).value_or(chosen);
+      chosen = cli::source_ipv4_address_for(options.join.front()).value_or(chosen);
     }
-    options.warnings.push_back("this machine has " + std::to_string(own.size()) +
-                               " addresses; advertising " + chosen +
-                               " to peers (set -raddr to choose another)");
+    options.warnings.push_back(fmt::format(
+        "this machine has {} addresses; advertising {} to peers (set -raddr to choose another)",
+        local_addresses.size(),
+        chosen));
   }
   return chosen;
 }
 
 // A member on another machine could not call back.
-void refuse_other_machines(const NodeOptions& options) {
-  require_loopback("-haddr", options.http_listen);
-  require_loopback("-raddr", options.raft_advertised);
+void require_loopback_addresses(const Options& options) {
+  cli::require_loopback("-haddr", options.http_listen);
+  cli::require_loopback("-raddr", options.raft_advertised);
   for (const HostPort& member : options.join) {
-    require_loopback("-join", member);
+    cli::require_loopback("-join", member);
   }
   for (const HostPort& member : options.peers) {
-    require_loopback("-peers", member);
+    cli::require_loopback("-peers", member);
   }
 }
 
 }  // namespace
 
-void set_addresses(const std::string* http, const std::string* raft, NodeOptions& options) {
-  const std::string widest = options.loopback_only ? loopback_address : every_address();
+void set_addresses(const std::string* http, const std::string* raft, Options& options) {
+  const std::string default_listen_host =
+      options.loopback_only ? cli::loopback_address : cli::wildcard_address();
   if (http != nullptr) {
-    options.http_listen = parse_host_port("-haddr", *http, http_port_default, widest);
+    options.http_listen =
+        cli::parse_address_flag("-haddr", *http, http_port_default, default_listen_host);
   } else {
-    options.http_listen.host = widest;
+    options.http_listen.host = default_listen_host;
   }
   if (raft != nullptr) {
-    options.raft_advertised = parse_host_port("-raddr", *raft, raft_port_default, "");
+    options.raft_advertised = cli::parse_address_flag("-raddr", *raft, raft_port_default, "");
     if (options.raft_advertised.host.empty()) {
-      options.raft_advertised.host = choose_address(options);
+      options.raft_advertised.host = choose_advertised_host(options);
     }
     if (is_unspecified(options.raft_advertised.host)) {
-      throw BadUsage(
-          "-raddr: " + *raft +
-          " cannot be advertised; use an address or name at which peers can reach this node");
+      throw cli::UsageError(
+          fmt::format("-raddr: {} cannot be advertised; use an address or name at which peers can "
+                      "reach this node",
+                      *raft));
     }
   } else {
-    options.raft_advertised = {choose_address(options), raft_port_default};
+    options.raft_advertised = {choose_advertised_host(options), raft_port_default};
   }
   if (options.loopback_only) {
-    refuse_other_machines(options);
+    require_loopback_addresses(options);
   }
-  const bool here = is_local_address(options.raft_advertised.host);
-  options.raft_listen = {here ? options.raft_advertised.host : widest,
+  const bool is_local = cli::is_local_address(options.raft_advertised.host);
+  options.raft_listen = {is_local ? options.raft_advertised.host : default_listen_host,
                          options.raft_advertised.port};
   options.http_advertised = options.http_listen;
   if (is_unspecified(options.http_listen.host)) {
     options.http_advertised.host = options.raft_advertised.host;
   }
   if (options.http_listen.port == options.raft_listen.port) {
-    throw BadUsage("-haddr and -raddr both use port " + std::to_string(options.raft_listen.port) +
-                   "; the client and peer addresses need different ports");
+    throw cli::UsageError(fmt::format(
+        "-haddr and -raddr both use port {}; the client and peer addresses need different ports",
+        options.raft_listen.port));
   }
 }
 
-std::string out_of_reach_sentence(const Configuration& members, const NodeOptions& options) {
+std::string loopback_conflict_message(const Configuration& members, const Options& options) {
   const Member* self = members.find(options.id);
   if (!options.loopback_only || self == nullptr || members.members.size() == 1) {
     return "";
   }
-  const auto read = read_host_port(self->raft_address);
-  const auto* known = std::get_if<HostPort>(&read);
-  if (known == nullptr || is_this_machine(known->host)) {
+  const auto parsed = parse_host_port(self->raft_address);
+  const auto* address = std::get_if<HostPort>(&parsed);
+  if (address == nullptr || cli::is_loopback_host(address->host)) {
     return "";
   }
-  return "the other members reach " + options.id.text + " at " + self->raft_address + ", but " +
-         loopback_rule();
+  return fmt::format("the other members reach {} at {}, but {}",
+                     options.id.text,
+                     self->raft_address,
+                     cli::loopback_only_hint());
 }
 
-std::vector<std::string> addresses_that_lead_here(const Configuration& members,
-                                                  const NodeId& self,
-                                                  const HostPort& through) {
-  std::vector<std::string> sentences;
-  if (leads_here(through)) {
-    return sentences;  // a cluster on one machine
+std::vector<std::string> find_address_conflicts(const Configuration& members,
+                                                const NodeId& self,
+                                                const HostPort& via) {
+  std::vector<std::string> warnings;
+  if (cli::resolves_to_local_address(via)) {
+    return warnings;  // a cluster on one machine
   }
   for (const auto& [id, member] : members.members) {
-    const auto read = read_host_port(member.raft_address);
-    const auto* address = std::get_if<HostPort>(&read);
-    if (id != self && address != nullptr && leads_here(*address)) {
-      sentences.push_back(id.text + " advertises the peer address " + member.raft_address +
-                          ", which is an address of this machine; start " + id.text +
-                          " with -raddr set to its own unique address");
+    const auto parsed = parse_host_port(member.raft_address);
+    const auto* address = std::get_if<HostPort>(&parsed);
+    if (id != self && address != nullptr && cli::resolves_to_local_address(*address)) {
+      warnings.push_back(
+          fmt::format("{} advertises the peer address {}, which is an address of this machine; "
+                      "start {} with -raddr set to its own unique address",
+                      id.text,
+                      member.raft_address,
+                      id.text));
     }
   }
-  return sentences;
+  return warnings;
 }
 
-void warn_of_addresses_that_lead_here(const Configuration& members,
-                                      const NodeId& self,
-                                      const HostPort& through) {
-  for (const std::string& sentence : addresses_that_lead_here(members, self, through)) {
-    log_warning("member advertises an address of this machine", {{"detail", sentence}});
+void warn_about_address_conflicts(const Configuration& members,
+                                  const NodeId& self,
+                                  const HostPort& via) {
+  for (const std::string& warning : find_address_conflicts(members, self, via)) {
+    logging::log_warning("member advertises an address of this machine", {{"detail", warning}});
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -6,33 +6,34 @@
 
 #include <string>
 
-namespace graftd {
+namespace graftd::node {
 
 // Keeps the auth service (net/auth) up to date with the replicated users, roles and tokens, and
 // warns the operator about insecure settings. Use it only on the loop's thread.
-class AuthFollower {
+class AuthStateUpdater {
  public:
   // Both arguments must outlive this object.
-  AuthFollower(Warden& service, const Replica& replica) : service_(service), replica_(replica) {}
+  AuthStateUpdater(auth::AuthService& service, const replica::Replica& replica)
+      : service_(service), replica_(replica) {}
 
   // Passes the applied auth state to the service. Call it before responses are sent, so that a
   // change is in effect by the time it is acknowledged.
   void refresh();
 
   // Call it about once a second.
-  void on_tick(const StatusReport& status);
+  void on_tick(const kv::StatusResponse& status);
 
   // Audits a peer connection from the address `from` whose handshake was rejected.
-  void audit_rejected_peer(const std::string& from, const std::string& reason);
+  void audit_rejected_peer(const std::string& remote_address, const std::string& reason);
 
  private:
   void warn_if_insecure(bool caught_up) const;
 
-  Warden& service_;
-  const Replica& replica_;
+  auth::AuthService& service_;
+  const replica::Replica& replica_;
 };
 
 // Writes `record` to the log and returns it as an event for the event stream. Thread-safe.
-event::LogLine log_audit_record(const Audit& record);
+event::LogLine log_audit_record(const auth::AuditRecord& record);
 
-}  // namespace graftd
+}  // namespace graftd::node

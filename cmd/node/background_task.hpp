@@ -7,7 +7,7 @@
 #include <thread>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 // Runs one blocking function at a time, such as an HTTP request to another node, on a separate
 // thread, and delivers its result on the event loop.
@@ -61,4 +61,4 @@ class BackgroundTask {
   bool running_ = false;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

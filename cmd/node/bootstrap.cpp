@@ -8,6 +8,7 @@
 #include "store/state/wipe.hpp"
 
 #include <boost/asio/io_context.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
@@ -15,234 +16,246 @@
 #include <tuple>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
 // A member that is away is dialled at least so often (PeerLimits::redial_max, and half of it).
-constexpr std::chrono::milliseconds call_comes_within{700};
+constexpr std::chrono::milliseconds claim_listen_time{700};
 // Strangers can make up any number; each address of a call takes a glance.
-constexpr std::size_t calls_max = 8;
-constexpr std::size_t addresses_max = 8;
+constexpr std::size_t claims_max = 8;
+constexpr std::size_t claim_addresses_max = 8;
 // Between two rounds of questions to the others of -peers.
-constexpr std::chrono::milliseconds asking_pause{200};
-constexpr Duration waiting_told_every = std::chrono::minutes(1);
+constexpr std::chrono::milliseconds peers_poll_interval{200};
+constexpr Duration wait_log_interval = std::chrono::minutes(1);
 
-bool is_called(const std::string& host, const NodeOptions& options) {
-  const std::string own = host_name();
-  return host == options.http_advertised.host || host == own || host.starts_with(own + ".") ||
-         host == options.id.text || host.starts_with(options.id.text + ".");
+bool is_own_host(const std::string& host, const Options& options) {
+  const std::string hostname = cli::host_name();
+  return host == options.http_advertised.host || host == hostname ||
+         host.starts_with(hostname + ".") || host == options.id.text ||
+         host.starts_with(options.id.text + ".");
 }
 
 // Whoever has promised something goes before who has not, and many before few.
-bool is_better(const ClusterContact& other, const ClusterId& own, std::size_t own_members) {
+bool is_better_cluster(const ClusterInfo& other,
+                       const ClusterId& own_cluster,
+                       std::size_t own_members) {
   const std::size_t members = other.members.members.size();
-  return other.keys > 0 || members > own_members || (members == own_members && other.cluster < own);
+  return other.keys > 0 || members > own_members ||
+         (members == own_members && other.cluster < own_cluster);
 }
 
-void tell_of_other_cluster(const HostPort& at,
-                           const ClusterId& other,
-                           const ClusterId& own,
-                           bool has_leader) {
+void warn_about_other_cluster(const HostPort& endpoint,
+                              const ClusterId& other,
+                              const ClusterId& own_cluster,
+                              bool has_leader) {
   const std::string hint = has_leader ? "give every node the same -peers, and start the nodes that "
                                         "should switch clusters with an empty data directory"
                                       : "that cluster has no leader; start its other members";
-  log_lasting_warning("node in -peers belongs to another cluster",
-                      {{"address", to_string(at)},
-                       {"other_cluster", other.text},
-                       {"cluster", own.text},
-                       {"hint", hint}});
+  logging::log_persistent_warning("node in -peers belongs to another cluster",
+                                  {{"address", to_string(endpoint)},
+                                   {"other_cluster", other.text},
+                                   {"cluster", own_cluster.text},
+                                   {"hint", hint}});
 }
 
 }  // namespace
 
-std::vector<ForeignCall> await_calls(const NodeOptions& options) {
+std::vector<peers::ClusterMismatch> listen_for_claims(const Options& options) {
   boost::asio::io_context loop{1};
-  std::vector<ForeignCall> calls;
-  const auto on_call = [&](const ForeignCall& from) {
-    const bool is_known = std::ranges::any_of(calls, [&](const ForeignCall& call) {
-      return call.cluster == from.cluster && call.caller == from.caller;
+  std::vector<peers::ClusterMismatch> claims;
+  const auto on_claim = [&](const peers::ClusterMismatch& incoming) {
+    const bool is_known = std::ranges::any_of(claims, [&](const peers::ClusterMismatch& claim) {
+      return claim.cluster == incoming.cluster && claim.sender == incoming.sender;
     });
-    if (!is_known && calls.size() < calls_max) {
-      calls.push_back(from);
+    if (!is_known && claims.size() < claims_max) {
+      claims.push_back(incoming);
     }
   };
-  PeerNetwork peers(loop,
-                    {.cluster = {}, .node = options.id, .directory = {}, .incarnation = {}},
-                    PeerLimits{},
-                    {.on_message = [](const Received&) {},
-                     .on_link = [](const NodeId&, PeerLinkState, const std::string&) {},
-                     .on_drop = [](const Message&, const std::string&) {},
-                     .on_fault = {},
-                     .on_foreign_call = on_call});
+  peers::Network peers(loop,
+                       {.cluster = {}, .node = options.id, .storage_id = {}, .incarnation = {}},
+                       peers::Limits{},
+                       {.on_message = [](const raft::ReceivedMessage&) {},
+                        .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
+                        .on_drop = [](const raft::Message&, const std::string&) {},
+                        .on_fault = {},
+                        .on_cluster_mismatch = on_claim});
   peers.listen(options.raft_listen.host, options.raft_listen.port);
-  loop.run_for(call_comes_within);
-  return calls;
+  loop.run_for(claim_listen_time);
+  return claims;
 }
 
-std::vector<HostPort> nodes_of(const ForeignCall& call, const std::atomic<bool>& stop) {
-  std::vector<HostPort> nodes;
-  for (std::size_t i = 0; i < std::min(call.http_addresses.size(), addresses_max) && !stop; ++i) {
-    const auto read = read_endpoint(call.http_addresses[i]);
-    const auto* endpoint = std::get_if<HostPort>(&read);
-    if (endpoint != nullptr && cluster_at(*endpoint) == call.cluster) {
-      nodes.push_back(*endpoint);
+std::vector<HostPort> verify_claim_endpoints(const peers::ClusterMismatch& claim,
+                                             const std::atomic<bool>& canceled) {
+  std::vector<HostPort> endpoints;
+  for (std::size_t i = 0;
+       i < std::min(claim.http_addresses.size(), claim_addresses_max) && !canceled;
+       ++i) {
+    const auto parsed = parse_endpoint(claim.http_addresses[i]);
+    const auto* endpoint = std::get_if<HostPort>(&parsed);
+    if (endpoint != nullptr && fetch_cluster_id(*endpoint) == claim.cluster) {
+      endpoints.push_back(*endpoint);
     }
   }
-  return nodes;
+  return endpoints;
 }
 
-std::optional<OtherCluster> confirm(const ForeignCall& call,
-                                    const NodeId& self,
-                                    const std::atomic<bool>& stop) {
-  OtherCluster claimed{.cluster = call.cluster, .endpoints = nodes_of(call, stop)};
+std::optional<OtherCluster> confirm_claim(const peers::ClusterMismatch& claim,
+                                          const NodeId& self,
+                                          const std::atomic<bool>& canceled) {
+  OtherCluster claimed{.cluster = claim.cluster,
+                       .endpoints = verify_claim_endpoints(claim, canceled)};
   if (claimed.endpoints.empty()) {
     return std::nullopt;
   }
-  const auto found = find_cluster(claimed.endpoints, Duration(0), stop);
-  const auto* contact = std::get_if<ClusterContact>(&found);
-  const bool has_it =
-      contact != nullptr && contact->cluster == call.cluster && contact->members.contains(self);
-  if (!has_it) {
+  const auto found = find_cluster(claimed.endpoints, Duration(0), canceled);
+  const auto* info = std::get_if<ClusterInfo>(&found);
+  const bool lists_self =
+      info != nullptr && info->cluster == claim.cluster && info->members.contains(self);
+  if (!lists_self) {
     return std::nullopt;
   }
-  claimed.members = contact->members.members.size();
+  claimed.members = info->members.members.size();
   return claimed;
 }
 
-bool leader_denies(const Position& entry, const NodeId& leader, const Configuration& members) {
+bool leader_lacks_entry(const Position& entry, const NodeId& leader, const Configuration& members) {
   const Member* member = members.find(leader);
-  const auto address = read_endpoint(member != nullptr ? member->http_address : "");
+  const auto address = parse_endpoint(member != nullptr ? member->http_address : "");
   const auto* endpoint = std::get_if<HostPort>(&address);
   const auto status = endpoint == nullptr
                           ? std::nullopt
-                          : status_at(*endpoint, "?entry=" + std::to_string(entry.index.value));
-  const auto number = [](const boost::json::object& object, std::string_view name) {
+                          : fetch_status(*endpoint, fmt::format("?entry={}", entry.index.value));
+  const auto integer_field = [](const boost::json::object& object, std::string_view name) {
     const boost::json::value* found = object.if_contains(name);
     return found != nullptr && found->is_int64() ? found->get_int64() : -1;
   };
-  const auto says = [&](std::string_view name, std::string_view word) {
+  const auto field_equals = [&](std::string_view name, std::string_view expected) {
     const boost::json::value* found = status->if_contains(name);
-    return found != nullptr && found->is_string() && found->get_string() == word;
+    return found != nullptr && found->is_string() && found->get_string() == expected;
   };
-  if (!status || !says("id", leader.text) || !says("role", "leader")) {
+  if (!status || !field_equals("id", leader.text) || !field_equals("role", "leader")) {
     return false;
   }
-  const boost::json::value* theirs = status->if_contains("entry");
-  return theirs != nullptr && theirs->is_object()
-             ? number(theirs->get_object(), "term") != static_cast<std::int64_t>(entry.term.value)
-             : number(*status, "last_index") < static_cast<std::int64_t>(entry.index.value);
+  const boost::json::value* leader_entry = status->if_contains("entry");
+  return leader_entry != nullptr && leader_entry->is_object()
+             ? integer_field(leader_entry->get_object(), "term") !=
+                   static_cast<std::int64_t>(entry.term.value)
+             : integer_field(*status, "last_index") < static_cast<std::int64_t>(entry.index.value);
 }
 
-bool had_other_members(const Recovered& recovered) {
+bool had_other_members(const replica::RecoveredState& recovered) {
   if (recovered.base.index.value > 0) {
-    return recovered.snapshot.head.configuration_index > Index{1};
+    return recovered.snapshot.metadata.configuration_index > Index{1};
   }
   return std::ranges::any_of(recovered.entries, [](const Entry& entry) {
     const auto command =
-        holds_configuration(entry.payload) ? decode_command(entry.payload) : std::nullopt;
-    return command && std::get<ChangeConfiguration>(*command).configuration.members.size() > 1;
+        is_configuration_entry(entry.payload) ? kv::decode_command(entry.payload) : std::nullopt;
+    return command && std::get<kv::ChangeConfiguration>(*command).configuration.members.size() > 1;
   });
 }
 
-bool has_taken_writes(const Recovered& recovered) {
+bool has_accepted_writes(const replica::RecoveredState& recovered) {
   return recovered.base.index.value > 0 ||
          std::ranges::any_of(recovered.entries, [](const Entry& entry) {
-           return !holds_configuration(entry.payload) &&
-                  decode_command(entry.payload) != Command(Noop{});
+           return !is_configuration_entry(entry.payload) &&
+                  kv::decode_command(entry.payload) != kv::Command(kv::Noop{});
          });
 }
 
 // One machine may have several of them. Unless this node listens at all of its addresses, only the
 // one that -haddr names is its own.
-std::vector<HostPort> other_peers(const NodeOptions& options) {
+std::vector<HostPort> other_peers(const Options& options) {
   std::vector<HostPort> others = options.peers;
-  const auto leave_out = [&](const auto& is_own) {
-    return std::erase_if(others, [&](const HostPort& one) {
-      return one.port == options.http_advertised.port && is_own(one.host);
+  const auto remove_self = [&](const auto& is_own) {
+    return std::erase_if(others, [&](const HostPort& peer) {
+      return peer.port == options.http_advertised.port && is_own(peer.host);
     });
   };
-  std::size_t own = leave_out([&](const std::string& host) { return is_called(host, options); });
+  std::size_t self_count =
+      remove_self([&](const std::string& host) { return is_own_host(host, options); });
   const bool listens_everywhere = options.http_listen != options.http_advertised;
-  if (own == 0 || listens_everywhere) {
-    own += leave_out(is_local_address);
+  if (self_count == 0 || listens_everywhere) {
+    self_count += remove_self(cli::is_local_address);
   }
-  if (own != 1) {
-    throw CannotRun(2,
-                    "-peers must list this node exactly once; its client address is " +
-                        to_string(options.http_advertised) + " (" + options.id.text + " on " +
-                        host_name() + ")");
+  if (self_count != 1) {
+    throw StartupError(
+        2,
+        fmt::format("-peers must list this node exactly once; its client address is {} ({} on {})",
+                    to_string(options.http_advertised),
+                    options.id.text,
+                    cli::host_name()));
   }
   return others;
 }
 
-const HostPort& founder_of(const std::vector<HostPort>& peers) {
-  return *std::ranges::min_element(peers, {}, [](const HostPort& one) {
-    return std::tuple(one.host.size(), one.host, one.port);
+const HostPort& select_bootstrap_node(const std::vector<HostPort>& peers) {
+  return *std::ranges::min_element(peers, {}, [](const HostPort& peer) {
+    return std::tuple(peer.host.size(), peer.host, peer.port);
   });
 }
 
-std::optional<std::vector<HostPort>> find_founded(const NodeOptions& options) {
+std::optional<std::vector<HostPort>> wait_for_bootstrap_node(const Options& options) {
   const std::vector<HostPort> others = other_peers(options);
-  const HostPort& founder = founder_of(options.peers);
-  const bool is_founder = std::ranges::find(others, founder) == others.end();
-  auto tell_at = std::chrono::steady_clock::now();
+  const HostPort& bootstrap_node = select_bootstrap_node(options.peers);
+  const bool is_bootstrap_node = std::ranges::find(others, bootstrap_node) == others.end();
+  auto next_log_at = std::chrono::steady_clock::now();
   for (;;) {
-    if (std::ranges::any_of(others,
-                            [](const HostPort& one) { return cluster_at(one).has_value(); })) {
+    if (std::ranges::any_of(
+            others, [](const HostPort& peer) { return fetch_cluster_id(peer).has_value(); })) {
       return others;
     }
-    if (is_founder) {
+    if (is_bootstrap_node) {
       return std::nullopt;
     }
-    if (std::chrono::steady_clock::now() >= tell_at) {
-      log_info("waiting for the lowest address in -peers to bootstrap the cluster",
-               {{"address", to_string(founder)}});
-      tell_at += waiting_told_every;
+    if (std::chrono::steady_clock::now() >= next_log_at) {
+      logging::log_info("waiting for the lowest address in -peers to bootstrap the cluster",
+                        {{"address", to_string(bootstrap_node)}});
+      next_log_at += wait_log_interval;
     }
-    std::this_thread::sleep_for(asking_pause);
+    std::this_thread::sleep_for(peers_poll_interval);
   }
 }
 
-std::size_t majority_of(const std::vector<HostPort>& peers) { return peers.size() / 2 + 1; }
+std::size_t quorum_size(const std::vector<HostPort>& peers) { return peers.size() / 2 + 1; }
 
 std::optional<OtherCluster> find_better_cluster(const std::vector<HostPort>& others,
-                                                const ClusterId& own,
+                                                const ClusterId& own_cluster,
                                                 std::size_t own_members,
-                                                const std::atomic<bool>& stop) {
+                                                const std::atomic<bool>& canceled) {
   std::optional<OtherCluster> better;
-  for (const HostPort& one : others) {
-    const std::optional<ClusterId> cluster = stop ? std::nullopt : cluster_at(one);
-    if (!cluster || *cluster == own) {
+  for (const HostPort& peer : others) {
+    const std::optional<ClusterId> cluster = canceled ? std::nullopt : fetch_cluster_id(peer);
+    if (!cluster || *cluster == own_cluster) {
       continue;
     }
-    const auto found = find_cluster({one}, Duration(0), stop);
-    const auto* contact = std::get_if<ClusterContact>(&found);
-    if (contact == nullptr || !is_better(*contact, own, own_members)) {
-      tell_of_other_cluster(one, *cluster, own, contact != nullptr);
+    const auto found = find_cluster({peer}, Duration(0), canceled);
+    const auto* info = std::get_if<ClusterInfo>(&found);
+    if (info == nullptr || !is_better_cluster(*info, own_cluster, own_members)) {
+      warn_about_other_cluster(peer, *cluster, own_cluster, info != nullptr);
     } else if (!better || better->cluster == *cluster) {
       better = better.value_or(OtherCluster{.cluster = *cluster, .endpoints = {}});
-      better->endpoints.push_back(one);
+      better->endpoints.push_back(peer);
     }
   }
   return better;
 }
 
-void leave_cluster(DataDirectory& directory) {
-  if (!directory.holds(leaving_mark)) {
-    directory.create_empty(leaving_mark);
+void wipe_data_directory(store::DataDirectory& directory) {
+  if (!directory.contains(wiping_marker)) {
+    directory.create_empty(wiping_marker);
   }
-  remove_stores(directory);
-  directory.remove(gathering_mark);
-  directory.remove(founder_mark);
-  directory.remove(leaving_mark);
+  store::state::remove_stores(directory);
+  directory.remove(awaiting_quorum_marker);
+  directory.remove(bootstrapped_marker);
+  directory.remove(wiping_marker);
 }
 
-void finish_leaving(DataDirectory& directory) {
-  finish_setting_aside(directory);
-  if (directory.holds(leaving_mark)) {
-    leave_cluster(directory);
+void resume_wipe(store::DataDirectory& directory) {
+  store::state::resume_archiving(directory);
+  if (directory.contains(wiping_marker)) {
+    wipe_data_directory(directory);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

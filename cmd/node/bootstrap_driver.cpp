@@ -10,37 +10,38 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
-template <class Read>
-bool is_linearizable(const Request& request) {
-  const auto* read = std::get_if<Read>(&request);
-  return read != nullptr && read->level == ReadLevel::linearizable;
+template <class ReadRequest>
+bool is_linearizable(const kv::Request& request) {
+  const auto* read = std::get_if<ReadRequest>(&request);
+  return read != nullptr && read->consistency == kv::ReadConsistency::linearizable;
 }
 
 // A status request counts as a read, because its response reports whether reads are rejected.
-BootstrapMachine::Access bootstrap_access(const Request& request) {
+BootstrapMachine::Access bootstrap_access(const kv::Request& request) {
   using Access = BootstrapMachine::Access;
-  if (is_write(request)) {
+  if (replica::is_write(request)) {
     return Access::write;
   }
-  const bool reads =
-      is_linearizable<GetRequest>(request) || is_linearizable<ListRequest>(request) ||
-      is_linearizable<LeasesRequest>(request) || std::holds_alternative<StatusRequest>(request);
-  return reads ? Access::linearizable_read : Access::local;
+  const bool is_read = is_linearizable<kv::GetRequest>(request) ||
+                       is_linearizable<kv::RangeRequest>(request) ||
+                       is_linearizable<kv::LeasesRequest>(request) ||
+                       std::holds_alternative<kv::StatusRequest>(request);
+  return is_read ? Access::linearizable_read : Access::local;
 }
 
 }  // namespace
 
 BootstrapDriver::BootstrapDriver(boost::asio::io_context& loop,
-                                 const NodeOptions& options,
-                                 const Identity& identity,
+                                 const Options& options,
+                                 const raft::Identity& identity,
                                  const OpenedStore& opened,
-                                 const Replica& replica,
-                                 PeerNetwork& peers,
-                                 NodeShutdown& shutdown)
+                                 const replica::Replica& replica,
+                                 peers::Network& peers,
+                                 Shutdown& shutdown)
     : options_(options),
       identity_(identity),
       replica_(replica),
@@ -52,30 +53,30 @@ BootstrapDriver::BootstrapDriver(boost::asio::io_context& loop,
       machine_(identity.cluster, options.peers.size(), opened.bootstrap),
       task_(loop) {}
 
-std::optional<Answer> BootstrapDriver::intercept(const Request& request) {
+std::optional<replica::ClientResponse> BootstrapDriver::intercept(const kv::Request& request) {
   if (!machine_.inspects_requests()) {
     return std::nullopt;
   }
-  const std::optional<Refused> error = machine_.on_request(bootstrap_access(request), view());
+  const std::optional<kv::Error> error = machine_.on_request(bootstrap_access(request), view());
   if (!error) {
     return std::nullopt;
   }
-  StatusReport status = replica_.status(instant_now());
-  Answer answer{{},
-                *error,
-                status.term,
-                status.applied,
-                status.leader,
-                status.revisions,
-                digest_of(status.cluster.text)};
-  if (std::holds_alternative<StatusRequest>(request)) {
-    status.refuses = error->message;
-    answer.outcome = std::move(status);
+  kv::StatusResponse status = replica_.status(instant_now());
+  replica::ClientResponse response{{},
+                                   *error,
+                                   status.term,
+                                   status.applied_index,
+                                   status.leader,
+                                   status.revisions,
+                                   digest_of(status.cluster.text)};
+  if (std::holds_alternative<kv::StatusRequest>(request)) {
+    status.unavailable_reason = error->message;
+    response.body = std::move(status);
   }
-  return answer;
+  return response;
 }
 
-void BootstrapDriver::on_tick(const StatusReport& status) {
+void BootstrapDriver::on_tick(const kv::StatusResponse& status) {
   if (shutdown_.in_progress()) {
     return;
   }
@@ -85,15 +86,16 @@ void BootstrapDriver::on_tick(const StatusReport& status) {
   } else if (action == Action::search_peers) {
     search_peers();
   }
-  if (machine_.on_divergence_sample(status.overruled, status.leader.has_value()) ==
+  if (machine_.on_divergence_sample(status.diverged, status.leader.has_value()) ==
       Action::verify_divergence) {
     verify_divergence(status);
   }
 }
 
-void BootstrapDriver::on_foreign_call(const ForeignCall& call) {
-  if (!shutdown_.in_progress() && machine_.on_claim(call.cluster, view()) == Action::verify_claim) {
-    verify_claim(call);
+void BootstrapDriver::on_cluster_mismatch(const peers::ClusterMismatch& claim) {
+  if (!shutdown_.in_progress() &&
+      machine_.on_claim(claim.cluster, view()) == Action::verify_claim) {
+    verify_claim(claim);
   }
 }
 
@@ -140,33 +142,34 @@ void BootstrapDriver::search_peers() {
       });
 }
 
-void BootstrapDriver::verify_claim(const ForeignCall& call) {
-  const auto query = [this, call](const std::atomic<bool>& canceled) {
-    return confirm(call, identity_.node, canceled);
+void BootstrapDriver::verify_claim(const peers::ClusterMismatch& claim) {
+  const auto query = [this, claim](const std::atomic<bool>& canceled) {
+    return confirm_claim(claim, identity_.node, canceled);
   };
-  start_query(query, [this, call](const OtherCluster& other) {
+  start_query(query, [this, claim](const OtherCluster& other) {
     const Action action = machine_.on_claim_verified(other, view());
     if (action == Action::leave) {
-      log_leaving(call.caller.text + " lists this node as a member");
+      log_leaving(claim.sender.text + " lists this node as a member");
       leave();
     } else if (action == Action::exit) {
-      exit_with_conflict(call);
+      exit_with_conflict(claim);
     }
   });
 }
 
-void BootstrapDriver::verify_divergence(const StatusReport& status) {
-  const Configuration members = replica_.contacts();
-  ForeignCall own{.cluster = identity_.cluster, .caller = *status.leader, .http_addresses = {}};
+void BootstrapDriver::verify_divergence(const kv::StatusResponse& status) {
+  const Configuration members = replica_.peers_to_connect();
+  peers::ClusterMismatch own_cluster{
+      .cluster = identity_.cluster, .sender = *status.leader, .http_addresses = {}};
   for (const auto& [id, member] : members.members) {
     if (id != identity_.node) {
-      own.http_addresses.push_back(member.http_address);
+      own_cluster.http_addresses.push_back(member.http_address);
     }
   }
-  const std::optional<Position> committed = replica_.entry_at(status.commit);
-  const auto query = [this, own, members, committed](const std::atomic<bool>& canceled) {
-    return committed && leader_denies(*committed, own.caller, members)
-               ? confirm(own, identity_.node, canceled)
+  const std::optional<Position> committed = replica_.position_at(status.commit_index);
+  const auto query = [this, own_cluster, members, committed](const std::atomic<bool>& canceled) {
+    return committed && leader_lacks_entry(*committed, own_cluster.sender, members)
+               ? confirm_claim(own_cluster, identity_.node, canceled)
                : std::nullopt;
   };
   start_query(query, [this](const OtherCluster& cluster) {
@@ -177,10 +180,10 @@ void BootstrapDriver::verify_divergence(const StatusReport& status) {
 }
 
 void BootstrapDriver::log_leaving(const std::string& reason) const {
-  log_warning("leaving an empty cluster to join another",
-              {{"cluster", identity_.cluster.text},
-               {"other_cluster", destination()->cluster.text},
-               {"reason", reason}});
+  logging::log_warning("leaving an empty cluster to join another",
+                       {{"cluster", identity_.cluster.text},
+                        {"other_cluster", destination()->cluster.text},
+                        {"reason", reason}});
 }
 
 // The peer connections close first, so that no node can join the cluster that is being abandoned.
@@ -189,21 +192,22 @@ void BootstrapDriver::leave() {
   shutdown_.stop_for_restart();
 }
 
-void BootstrapDriver::exit_with_conflict(const ForeignCall& call) {
+void BootstrapDriver::exit_with_conflict(const peers::ClusterMismatch& claim) {
   const bool is_alone = replica_.configuration().members.size() == 1;
-  log_error("this node is a member of an older cluster but has bootstrapped a new one",
-            {{"peer", call.caller.text},
-             {"other_cluster", call.cluster.text},
-             {"cluster", identity_.cluster.text},
-             {"reason",
-              is_alone ? "the new cluster has accepted writes"
-                       : "the new cluster has other members, but fewer"},
-             {"data_dir", options_.data_directory},
-             {"hint",
-              "the new cluster's data stays in data_dir; to rejoin the older cluster, start with "
-              "another, empty directory; to keep both clusters, start once with "
-              "-force-new-cluster"}});
-  shutdown_.stop(node_exit_refused);
+  logging::log_error(
+      "this node is a member of an older cluster but has bootstrapped a new one",
+      {{"peer", claim.sender.text},
+       {"other_cluster", claim.cluster.text},
+       {"cluster", identity_.cluster.text},
+       {"reason",
+        is_alone ? "the new cluster has accepted writes"
+                 : "the new cluster has other members, but fewer"},
+       {"data_dir", options_.data_directory},
+       {"hint",
+        "the new cluster's data stays in data_dir; to rejoin the older cluster, start with "
+        "another, empty directory; to keep both clusters, start once with "
+        "-force-new-cluster"}});
+  shutdown_.stop(exit_rejected);
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::node {
 
 // Connects a BootstrapMachine to a running node: builds its inputs from the replica and executes
 // its actions. Once the node is shutting down, only requests still reach the machine.
@@ -24,21 +24,21 @@ class BootstrapDriver {
  public:
   // Copies what it needs from `opened`.
   BootstrapDriver(boost::asio::io_context& loop,
-                  const NodeOptions& options,
-                  const Identity& identity,
+                  const Options& options,
+                  const raft::Identity& identity,
                   const OpenedStore& opened,
-                  const Replica& replica,
-                  PeerNetwork& peers,
-                  NodeShutdown& shutdown);
+                  const replica::Replica& replica,
+                  peers::Network& peers,
+                  Shutdown& shutdown);
 
   // Returns the response to a request that must not reach the replica in the current state, or
   // nullopt. While reads are rejected, a status request gets a report that includes the reason.
-  std::optional<Answer> intercept(const Request& request);
+  std::optional<replica::ClientResponse> intercept(const kv::Request& request);
 
   // Call it about once a second.
-  void on_tick(const StatusReport& status);
+  void on_tick(const kv::StatusResponse& status);
   // Call it when a peer from another cluster dials this node.
-  void on_foreign_call(const ForeignCall& call);
+  void on_cluster_mismatch(const peers::ClusterMismatch& claim);
 
   void on_members_changed(std::size_t members) { machine_.on_members_changed(members); }
 
@@ -57,21 +57,21 @@ class BootstrapDriver {
 
   void remove_quorum_marker();
   void search_peers();
-  void verify_claim(const ForeignCall& call);
-  void verify_divergence(const StatusReport& status);
+  void verify_claim(const peers::ClusterMismatch& claim);
+  void verify_divergence(const kv::StatusResponse& status);
   void log_leaving(const std::string& reason) const;
   void leave();
-  void exit_with_conflict(const ForeignCall& call);
+  void exit_with_conflict(const peers::ClusterMismatch& claim);
 
-  const NodeOptions& options_;
-  const Identity& identity_;
-  const Replica& replica_;
-  PeerNetwork& peers_;
-  NodeShutdown& shutdown_;
+  const Options& options_;
+  const raft::Identity& identity_;
+  const replica::Replica& replica_;
+  peers::Network& peers_;
+  Shutdown& shutdown_;
   const std::function<void()> remove_marker_file_;
   const std::vector<HostPort> other_peers_;  // Empty unless the node started awaiting a quorum.
   BootstrapMachine machine_;
   BackgroundTask task_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

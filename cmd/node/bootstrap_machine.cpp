@@ -1,10 +1,12 @@
 #include "cmd/node/bootstrap_machine.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 BootstrapMachine::BootstrapMachine(ClusterId cluster,
                                    std::size_t peers,
@@ -18,23 +20,25 @@ BootstrapMachine::BootstrapMachine(ClusterId cluster,
                                           : History::empty),
       has_quorum_marker_(record.awaiting_quorum) {}
 
-std::optional<Refused> BootstrapMachine::on_request(Access access, const View& view) {
+std::optional<kv::Error> BootstrapMachine::on_request(Access access, const View& view) {
   if (access == Access::local || !inspects_requests()) {
     return std::nullopt;
   }
   if (state_ == State::leaving) {
-    return Refused{
-        ErrorCode::no_quorum,
-        "this node is rejoining cluster " + destination_->cluster.text + "; retry the request"};
+    return kv::Error{kv::ErrorCode::no_quorum,
+                     fmt::format("this node is rejoining cluster {}; retry the request",
+                                 destination_->cluster.text)};
   }
   check_quorum(view);
   if (state_ == State::awaiting_quorum && view.members > 0) {
-    return Refused{ErrorCode::no_quorum,
-                   "the cluster is waiting for a quorum: it has " + std::to_string(view.members) +
-                       " of the " + std::to_string(peers_) + " nodes in -peers and needs " +
-                       std::to_string(quorum()) +
-                       " voters to rule out that they already have a cluster; start the other "
-                       "nodes, or start this one without -peers"};
+    return kv::Error{
+        kv::ErrorCode::no_quorum,
+        fmt::format("the cluster is waiting for a quorum: it has {} of the {} nodes in -peers and "
+                    "needs {} voters to rule out that they already have a cluster; start the other "
+                    "nodes, or start this one without -peers",
+                    view.members,
+                    peers_,
+                    quorum())};
   }
   if (access == Access::write) {
     history_ = History::writes;
@@ -94,8 +98,8 @@ BootstrapMachine::Action BootstrapMachine::on_divergence_sample(bool diverged, b
   return persists && has_leader && !is_final() ? Action::verify_divergence : Action::none;
 }
 
-BootstrapMachine::Action BootstrapMachine::on_divergence_verified(const OtherCluster& own) {
-  return diverged_ && !is_final() ? leave_for(own) : Action::none;
+BootstrapMachine::Action BootstrapMachine::on_divergence_verified(const OtherCluster& own_cluster) {
+  return diverged_ && !is_final() ? leave_for(own_cluster) : Action::none;
 }
 
 void BootstrapMachine::check_quorum(const View& view) {
@@ -118,4 +122,4 @@ BootstrapMachine::Action BootstrapMachine::leave_for(const OtherCluster& destina
   return Action::leave;
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -46,7 +46,7 @@
 #include <optional>
 #include <vector>
 
-namespace graftd {
+namespace graftd::node {
 
 // A cluster that this node could join.
 struct OtherCluster {
@@ -115,7 +115,7 @@ class BootstrapMachine {
   }
 
   // A client request has arrived. Returns the error for the client, or nullopt to accept it.
-  std::optional<Refused> on_request(Access access, const View& view);
+  std::optional<kv::Error> on_request(Access access, const View& view);
 
   // The set of members, including those that are being removed, has changed.
   void on_members_changed(std::size_t members);
@@ -138,7 +138,7 @@ class BootstrapMachine {
   // Reports, about once a second, whether Raft considers the local log diverged.
   Action on_divergence_sample(bool diverged, bool has_leader);
   // The leader of `own`, this node's cluster, has confirmed that it lacks an entry committed here.
-  Action on_divergence_verified(const OtherCluster& own);
+  Action on_divergence_verified(const OtherCluster& own_cluster);
 
  private:
   // What a cluster that this node bootstrapped has done since. The value only increases.
@@ -165,4 +165,4 @@ class BootstrapMachine {
   std::optional<OtherCluster> destination_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace graftd {
+namespace graftd::node {
 
 // Reads the monotonic clock.
 inline Instant instant_now() {
@@ -13,10 +13,10 @@ inline Instant instant_now() {
 }
 
 // Reads the monotonic clock and the wall clock.
-inline Moment moment_now() {
+inline Timestamps timestamps_now() {
   using std::chrono::duration_cast, std::chrono::system_clock;
   return {instant_now(),
           WallInstant(duration_cast<Duration>(system_clock::now().time_since_epoch()))};
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

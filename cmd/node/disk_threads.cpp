@@ -13,42 +13,43 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 namespace {
 
 // Between two attempts of a write that finds no space, and between two looks when nothing is
 // written.
-constexpr auto attempt_interval = std::chrono::milliseconds(200);
-constexpr auto look_interval = std::chrono::milliseconds(500);
+constexpr auto log_retry_interval = std::chrono::milliseconds(200);
+constexpr auto idle_check_interval = std::chrono::milliseconds(500);
 
 // Of the scale of `nice`: the loop and the log come first. On Linux it is this thread's alone.
 constexpr int niceness = 10;
 
 // An attempt of a large write takes space from the log for a moment, so it is not tried often.
-constexpr std::chrono::milliseconds attempt_interval_min = std::chrono::seconds(1);
-constexpr std::chrono::milliseconds attempt_interval_max = std::chrono::seconds(16);
+constexpr std::chrono::milliseconds snapshot_backoff_min = std::chrono::seconds(1);
+constexpr std::chrono::milliseconds snapshot_backoff_max = std::chrono::seconds(16);
 
 // At most this often, whatever is written: little of the reserve goes in this time.
-constexpr auto space_look_interval = std::chrono::milliseconds(20);
+constexpr auto space_check_interval_min = std::chrono::milliseconds(20);
 
-bool holds_log(const std::string& directory) {
+bool has_log_file(const std::string& directory) {
   return access((directory + "/raft.db").c_str(), F_OK) == 0;
 }
 
 }  // namespace
 
-std::uint64_t free_bytes_of(const std::string& path) {
-  struct statvfs facts {};
+std::uint64_t free_disk_bytes(const std::string& path) {
+  struct statvfs info {};
 
-  if (statvfs(path.c_str(), &facts) != 0) {
+  if (statvfs(path.c_str(), &info) != 0) {
     return std::numeric_limits<std::uint64_t>::max();
   }
-  return std::uint64_t{facts.f_bavail} * facts.f_frsize;
+  return std::uint64_t{info.f_bavail} * info.f_frsize;
 }
 
-DiskThread::DiskThread(Work work) : work_(std::move(work)), thread_([this] { run(); }) {}
+LogWriterThread::LogWriterThread(Callbacks callbacks)
+    : callbacks_(std::move(callbacks)), thread_([this] { run(); }) {}
 
-DiskThread::~DiskThread() {
+LogWriterThread::~LogWriterThread() {
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
@@ -57,7 +58,7 @@ DiskThread::~DiskThread() {
   thread_.join();
 }
 
-void DiskThread::submit(Write write, Done done) {
+void LogWriterThread::submit(raft::LogWrite write, DoneCallback done) {
   {
     const std::lock_guard lock(mutex_);
     ensure(!job_.has_value(), "one write at a time");
@@ -66,63 +67,63 @@ void DiskThread::submit(Write write, Done done) {
   changed_.notify_one();
 }
 
-void DiskThread::run() {
+void LogWriterThread::run() {
   pthread_setname_np(pthread_self(), "graftd-log");
-  look(false);
-  while (std::optional<Job> job = next()) {
+  check_space(false);
+  while (std::optional<Job> job = next_job()) {
     const auto start = std::chrono::steady_clock::now();
-    if (!write_when_there_is_space(job->write)) {
+    if (!write_with_retry(job->write)) {
       return;
     }
-    look(false);
+    check_space(false);
     job->done(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start));
-    if (work_.tidy) {
-      work_.tidy();
+    if (callbacks_.run_maintenance) {
+      callbacks_.run_maintenance();
     }
   }
 }
 
 // False: it is not written, because the node ends first.
-bool DiskThread::write_when_there_is_space(const Write& write) {
-  while (!work_.write(write)) {
-    look(true);
+bool LogWriterThread::write_with_retry(const raft::LogWrite& write) {
+  while (!callbacks_.try_write(write)) {
+    check_space(true);
     std::unique_lock lock(mutex_);
-    if (changed_.wait_for(lock, attempt_interval, [this] { return stopping_; })) {
+    if (changed_.wait_for(lock, log_retry_interval, [this] { return stopping_; })) {
       return false;
     }
   }
   return true;
 }
 
-std::optional<DiskThread::Job> DiskThread::next() {
+std::optional<LogWriterThread::Job> LogWriterThread::next_job() {
   std::unique_lock lock(mutex_);
-  while (
-      !changed_.wait_for(lock, look_interval, [this] { return stopping_ || job_.has_value(); })) {
+  while (!changed_.wait_for(
+      lock, idle_check_interval, [this] { return stopping_ || job_.has_value(); })) {
     lock.unlock();
-    look(false);
+    check_space(false);
     lock.lock();
   }
   return std::exchange(job_, std::nullopt);
 }
 
-void DiskThread::look(bool refused) const {
-  if (work_.look) {
-    work_.look(refused);
+void LogWriterThread::check_space(bool out_of_space) const {
+  if (callbacks_.check_space) {
+    callbacks_.check_space(out_of_space);
   }
 }
 
-StateThread::StateThread(StateStore store, Done done)
+SnapshotWriterThread::SnapshotWriterThread(store::state::StateStore store, DoneCallback done)
     : store_(std::move(store)), done_(std::move(done)) {
   const auto initialize = [this] {
     setpriority(PRIO_PROCESS, 0, niceness);
     run_maintenance();
   };
   // Each priority has its own queue, so this task does not take the place of the first write.
-  const bool accepted = worker_.submit(initialize, Worker::Priority::high);
+  const bool accepted = worker_.submit(initialize, net::Worker::Priority::high);
   ensure(accepted, "a new worker accepts a task");
 }
 
-void StateThread::submit(StateWrite write) {
+void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
   const bool accepted = worker_.submit([this, pending = std::optional(std::move(write))]() mutable {
     write_and_report(*pending);
     pending.reset();  // Frees a large write before the maintenance, which can take long.
@@ -131,64 +132,70 @@ void StateThread::submit(StateWrite write) {
   ensure(accepted, "one write of the state at a time");
 }
 
-void StateThread::write_and_report(const StateWrite& write) {
+void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
   const auto start = std::chrono::steady_clock::now();
-  for (auto pause = attempt_interval_min;; pause = std::min(2 * pause, attempt_interval_max)) {
-    if (const std::optional<std::uint64_t> bytes = store_.write_if_space(write)) {
+  for (auto backoff = snapshot_backoff_min;;
+       backoff = std::min(2 * backoff, snapshot_backoff_max)) {
+    if (const std::optional<std::uint64_t> bytes = store_.try_write(write)) {
       const auto elapsed = std::chrono::steady_clock::now() - start;
       done_({std::chrono::duration_cast<Duration>(elapsed), *bytes});
       return;
     }
-    if (!worker_.sleep_for(pause)) {
+    if (!worker_.sleep_for(backoff)) {
       return;
     }
   }
 }
 
-void StateThread::run_maintenance() {
-  while (!worker_.should_yield() && store_.tidy()) {
+void SnapshotWriterThread::run_maintenance() {
+  while (!worker_.should_yield() && store_.run_maintenance()) {
   }
 }
 
-SpaceWatch::SpaceWatch(std::string path, std::uint64_t reserve_bytes)
-    : path_(std::move(path)), reserve_bytes_(reserve_bytes), has_log_(holds_log(path_)) {}
+DiskSpaceMonitor::DiskSpaceMonitor(std::string path, std::uint64_t reserve_bytes)
+    : path_(std::move(path)), reserve_bytes_(reserve_bytes), has_log_(has_log_file(path_)) {}
 
-std::optional<SpaceLeft> SpaceWatch::look(bool refused) {
+std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_space) {
   const auto now = std::chrono::steady_clock::now();
-  if (!refused && told_ != DiskSpace::none && now - looked_ < space_look_interval) {
+  if (!out_of_space && reported_ != DiskSpace::none &&
+      now - checked_at_ < space_check_interval_min) {
     return std::nullopt;
   }
-  looked_ = now;
-  if (has_log_ && !holds_log(path_)) {
-    stop_on_failed_write(path_,
-                         std::runtime_error("the log was deleted while this node was running, so "
-                                            "new writes would be lost at the next restart"));
+  checked_at_ = now;
+  if (has_log_ && !has_log_file(path_)) {
+    store::abort_on_failed_write(
+        path_,
+        std::runtime_error("the log was deleted while this node was running, so "
+                           "new writes would be lost at the next restart"));
   }
-  const std::uint64_t free_bytes = free_bytes_of(path_);
-  const DiskSpace space = judge(refused, free_bytes);
-  if (space == told_) {
+  const std::uint64_t free_bytes = free_disk_bytes(path_);
+  const DiskSpace space = classify(out_of_space, free_bytes);
+  if (space == reported_) {
     return std::nullopt;
   }
-  told_ = space;
-  return SpaceLeft{.space = space, .free_bytes = free_bytes};
+  reported_ = space;
+  return replica::DiskSpaceChange{.space = space, .free_bytes = free_bytes};
 }
 
-DiskSpace SpaceWatch::judge(bool refused, std::uint64_t free_bytes) const {
-  if (refused) {
+DiskSpace DiskSpaceMonitor::classify(bool out_of_space, std::uint64_t free_bytes) const {
+  if (out_of_space) {
     return DiskSpace::none;
   }
-  const std::uint64_t wanted = told_ == DiskSpace::enough ? reserve_bytes_ : 2 * reserve_bytes_;
-  return free_bytes < wanted ? DiskSpace::low : DiskSpace::enough;
+  const std::uint64_t required_bytes =
+      reported_ == DiskSpace::enough ? reserve_bytes_ : 2 * reserve_bytes_;
+  return free_bytes < required_bytes ? DiskSpace::low : DiskSpace::enough;
 }
 
-std::function<void(bool refused)> watch_space(const std::string& path,
-                                              std::uint64_t reserve_bytes,
-                                              std::function<void(const SpaceLeft&)> tell) {
-  return [watch = SpaceWatch(path, reserve_bytes), tell = std::move(tell)](bool refused) mutable {
-    if (const std::optional<SpaceLeft> news = watch.look(refused)) {
-      tell(*news);
+std::function<void(bool out_of_space)> make_space_checker(
+    const std::string& path,
+    std::uint64_t reserve_bytes,
+    std::function<void(const replica::DiskSpaceChange&)> on_change) {
+  return [monitor = DiskSpaceMonitor(path, reserve_bytes),
+          on_change = std::move(on_change)](bool out_of_space) mutable {
+    if (const std::optional<replica::DiskSpaceChange> change = monitor.check(out_of_space)) {
+      on_change(*change);
     }
   };
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

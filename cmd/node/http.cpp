@@ -13,56 +13,58 @@
 #include "net/http/served_by_header.hpp"
 #include "net/url_userinfo.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace asio = boost::asio;
 
 namespace {
 
-std::string milliseconds_text(Duration duration) {
-  return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) +
-         "ms";
+std::string format_milliseconds(Duration duration) {
+  return fmt::format("{}ms",
+                     std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
-std::string_view name_of(Trace trace) {
+std::string_view name_of(event::TraceLevel trace) {
   switch (trace) {
-    case Trace::off:
-    case Trace::news:
+    case event::TraceLevel::off:
+    case event::TraceLevel::operator_log:
       return "off";
-    case Trace::core:
+    case event::TraceLevel::core:
       return "core";
-    case Trace::full:
+    case event::TraceLevel::full:
       return "full";
   }
   return "";
 }
 
-ApiFacts facts_of(const NodeOptions& options) {
-  const ReplicaOptions& core = options.core;
-  const HttpServerOptions http = http_options_of(options);
+api::NodeInfo make_node_info(const Options& options) {
+  const replica::Options& replica = options.replica;
+  const http::ServerOptions http = make_http_options(options);
   return {.version = GRAFTD_VERSION,
           .uptime = {},
-          .limits = {{"key_bytes_max", core.key_bytes_max},
-                     {"value_bytes_max", core.value_bytes_max},
-                     {"txn_ops_max", core.pairs_max},
+          .limits = {{"key_bytes_max", replica.key_bytes_max},
+                     {"value_bytes_max", replica.value_bytes_max},
+                     {"txn_ops_max", replica.txn_ops_max},
                      {"body_bytes_max", http.body_bytes_max},
                      {"header_bytes_max", http.header_bytes_max},
                      {"target_bytes_max", http.target_bytes_max},
                      {"connections_max", http.connections_max},
-                     {"requests_max", core.requests_max},
-                     {"request_bytes_max", core.request_bytes_max},
-                     {"uncommitted_bytes_max", core.uncommitted_bytes_max},
-                     {"sessions_max", core.sessions_max}},
-          .settings = {{"election-timeout", milliseconds_text(core.election_timeout)},
-                       {"heartbeat", milliseconds_text(core.heartbeat_interval)},
-                       {"trace", std::string(name_of(core.trace))},
+                     {"requests_max", replica.pending_requests_max},
+                     {"request_bytes_max", replica.pending_bytes_max},
+                     {"uncommitted_bytes_max", replica.uncommitted_bytes_max},
+                     {"sessions_max", replica.sessions_max}},
+          .settings = {{"election-timeout", format_milliseconds(replica.election_timeout)},
+                       {"heartbeat", format_milliseconds(replica.heartbeat_interval)},
+                       {"trace", std::string(name_of(replica.trace))},
                        {"chaos", options.chaos ? "on" : "off"},
-                       {"vizor", without_login(options.vizor_url)}}};
+                       {"vizor", net::strip_userinfo(options.vizor_url)}}};
 }
 
 WallInstant wall_now() {
@@ -70,302 +72,350 @@ WallInstant wall_now() {
       std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()));
 }
 
-Instant instant_of(std::chrono::steady_clock::time_point time) {
+Instant to_instant(std::chrono::steady_clock::time_point time) {
   return Instant(std::chrono::duration_cast<Duration>(time.time_since_epoch()));
 }
 
-Encryption encryption_of(const NodeOptions& options) {
-  return options.certs.empty() ? Encryption::none
-         : options.insecure    ? Encryption::offered
-                               : Encryption::required;
+auth::TlsMode tls_mode_of(const Options& options) {
+  return options.certs_directory.empty() ? auth::TlsMode::disabled
+         : options.insecure              ? auth::TlsMode::optional
+                                         : auth::TlsMode::required;
 }
 
-HttpServerOptions audited(HttpServerOptions http, Warden& warden) {
-  if (warden.encryption() != Encryption::none) {
-    http.on_turned_away = [&warden](const TurnedAway& it) {
-      warden.audit({.from = it.remote, .what = it.what, .why = it.why},
-                   instant_of(std::chrono::steady_clock::now()));
+http::ServerOptions with_rejection_audit(http::ServerOptions http,
+                                         auth::AuthService& auth_service) {
+  if (auth_service.tls_mode() != auth::TlsMode::disabled) {
+    http.on_rejected = [&auth_service](const http::RejectedClient& client) {
+      auth_service.audit({.remote_address = client.remote,
+                          .action = client.subject,
+                          .denial_reason = client.reason},
+                         to_instant(std::chrono::steady_clock::now()));
     };
   }
   return http;
 }
 
-HttpResponse chaos_is_off() {
-  return json_error(403,
-                    "forbidden",
-                    "fault injection is disabled on this node; start it with -chaos to enable it");
+http::Response chaos_disabled_response() {
+  return http::json_error(
+      403,
+      "forbidden",
+      "fault injection is disabled on this node; start it with -chaos to enable it");
 }
 
 }  // namespace
 
-void OpenRequests::open(RequestKind kind, Instant taken, Done done) {
-  open_.emplace(RequestId{++last_}, Open{std::move(done), kind, taken});
+void InFlightRequests::add(RequestKind kind, Instant received_at, ResponseCallback done) {
+  requests_.emplace(kv::RequestId{++last_id_}, InFlight{std::move(done), kind, received_at});
 }
 
 // With it the answer has gone to the socket, or to the thread that has it.
-void OpenRequests::close(const Answer& answer) {
-  const auto found = open_.find(answer.id);
-  ensure(found != open_.end(), "a request is answered once");
-  const Open asked = std::move(found->second);
-  open_.erase(found);
-  asked.done(answer);
-  times_.add(
-      asked.kind, answer.outcome, instant_of(std::chrono::steady_clock::now()) - asked.taken);
+void InFlightRequests::complete(const replica::ClientResponse& response) {
+  const auto found = requests_.find(response.id);
+  ensure(found != requests_.end(), "a request is answered once");
+  const InFlight request = std::move(found->second);
+  requests_.erase(found);
+  request.done(response);
+  stats_.record(request.kind,
+                response.body,
+                to_instant(std::chrono::steady_clock::now()) - request.received_at);
 }
 
-ApiLimits api_limits_of(const NodeOptions& options) {
-  ApiLimits limits;
-  limits.key_bytes_max = options.core.key_bytes_max;
-  limits.value_bytes_max = options.core.value_bytes_max;
-  limits.pairs_max = options.core.pairs_max;
+api::Limits make_api_limits(const Options& options) {
+  api::Limits limits;
+  limits.key_bytes_max = options.replica.key_bytes_max;
+  limits.value_bytes_max = options.replica.value_bytes_max;
+  limits.pairs_max = options.replica.txn_ops_max;
   return limits;
 }
 
-HttpServerOptions http_options_of(const NodeOptions& options) {
-  HttpServerOptions http;
-  http.guard.hosts = options.hosts;
-  http.answer_headers = {{std::string(node_mark), options.id.text}};
-  http.body_bytes_max_of = api_body_bytes_max;
-  http.goes_first = [](const std::string& path) {
-    return is_chaos(path) || path == "/health" || api_goes_first(path);
+http::ServerOptions make_http_options(const Options& options) {
+  http::ServerOptions http;
+  http.origin_check.hosts = options.allowed_hosts;
+  http.response_headers = {{std::string(http::served_by_header), options.id.text}};
+  http.body_limit_for_path = api::body_limit_for;
+  http.is_priority = [](const std::string& path) {
+    return api::is_chaos_path(path) || path == "/health" || api::is_priority_path(path);
   };
-  http.say = detail_logger(LogLevel::warn, "HTTP server problem");
+  http.logger = logging::detail_logger(logging::Level::warn, "HTTP server problem");
   http.certificates = options.certificates;
   http.requires_client_certificate = options.client_cert_auth;
-  http.routes = api_route_names().size();
-  leave_files_free(http, options.files_max);
+  http.routes = api::list_routes().size();
+  http::fit_to_fd_limit(http, options.open_files_max);
   return http;
 }
 
-NodeHttp::NodeHttp(const NodeOptions& options,
-                   NodeHttpOutlets outlets,
-                   Warden& warden,
-                   Mailbox& own)
-    : outlets_(std::move(outlets)),
-      limits_(api_limits_of(options)),
-      facts_(facts_of(options)),
-      started_(outlets_.now()),
-      gate_(warden,
-            {.now = outlets_.now,
-             .wall = wall_now,
-             .ask = outlets_.ask,
-             .post = [&own](Mailbox::Work work) { own.put(std::move(work)); }}),
-      etcd_(std::make_shared<EtcdStore>(
-          gate_,
-          EtcdOptions{.own = options.id,
-                      .leader_contact = outlets_.leader_contact,
-                      .election_timeout = options.core.election_timeout,
-                      .key_bytes_max = options.core.key_bytes_max,
-                      .value_bytes_max = options.core.value_bytes_max,
-                      .scheme = options.certs.empty() ? "http://" : "https://"})) {}
+HttpRouter::HttpRouter(const Options& options,
+                       HttpCallbacks callbacks,
+                       auth::AuthService& auth_service,
+                       http::Mailbox& mailbox)
+    : callbacks_(std::move(callbacks)),
+      limits_(make_api_limits(options)),
+      node_info_(make_node_info(options)),
+      started_at_(callbacks_.now()),
+      authorizer_(
+          auth_service,
+          {.now = callbacks_.now,
+           .wall_now = wall_now,
+           .submit = callbacks_.submit,
+           .post = [&mailbox](http::Mailbox::Task task) { mailbox.post(std::move(task)); }}),
+      etcd_(std::make_shared<etcd::ServiceContext>(
+          authorizer_,
+          etcd::Options{.node_id = options.id,
+                        .leader_contact = callbacks_.leader_contact,
+                        .election_timeout = options.replica.election_timeout,
+                        .key_bytes_max = options.replica.key_bytes_max,
+                        .value_bytes_max = options.replica.value_bytes_max,
+                        .scheme = options.certs_directory.empty() ? "http://" : "https://"})) {}
 
-void NodeHttp::handle(HttpRequest&& request, HttpRespond&& respond) {
-  if (is_of_etcd(request.path)) {
-    return answer_etcd_request(etcd_, request, respond);
+void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
+  if (etcd::is_gateway_path(request.path)) {
+    return etcd::handle_gateway_request(etcd_, request, respond);
   }
-  const Need need = is_chaos(request.path) ? Need::chaos : api_need_of(request);
-  if (need == Need::keys && gate_.stands_open()) {
-    return on_api(nullptr, std::move(request), std::move(respond));
+  const auth::RequiredPermission required = api::is_chaos_path(request.path)
+                                                ? auth::RequiredPermission::chaos
+                                                : api::required_permission_for(request);
+  if (required == auth::RequiredPermission::keys && authorizer_.can_skip_auth()) {
+    return handle_api_request(nullptr, std::move(request), std::move(respond));
   }
-  const auto visit =
-      std::make_shared<Visit>(gate_, visitor_of(request), need, audit_text_of(request));
-  visit->admit([this, visit, request = std::move(request), respond = std::move(respond)](
-                   const Admission& refusal) mutable {
-    if (refusal) {
-      respond(render_failure(*refusal));
-    } else if (is_chaos(request.path)) {
-      on_chaos(std::move(request), std::move(respond));
-    } else {
-      on_api(visit, std::move(request), std::move(respond));
-    }
-  });
+  const auto auth_context = std::make_shared<auth::AuthContext>(
+      authorizer_, api::credentials_of(request), required, api::describe_for_audit(request));
+  auth_context->authenticate(
+      [this, auth_context, request = std::move(request), respond = std::move(respond)](
+          const auth::AuthResult& error) mutable {
+        if (error) {
+          respond(api::render_failure(*error));
+        } else if (api::is_chaos_path(request.path)) {
+          handle_chaos_request(std::move(request), std::move(respond));
+        } else {
+          handle_api_request(auth_context, std::move(request), std::move(respond));
+        }
+      });
 }
 
-void NodeHttp::on_chaos(HttpRequest&& request, HttpRespond&& respond) {
-  if (!outlets_.order) {
-    return respond(chaos_is_off());
+void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {
+  if (!callbacks_.chaos) {
+    return respond(chaos_disabled_response());
   }
-  outlets_.order(std::move(request), std::move(respond));
+  callbacks_.chaos(std::move(request), std::move(respond));
 }
 
-void NodeHttp::on_api(const Admitted& visit, HttpRequest&& request, HttpRespond&& respond) {
-  const Instant began = instant_of(request.began);
-  auto read = read_api(std::move(request), limits_);
-  if (auto* refusal = std::get_if<HttpResponse>(&read)) {
-    respond(std::move(*refusal));
+void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
+                                    http::Request&& request,
+                                    http::Responder&& respond) {
+  const Instant received_at = to_instant(request.started_at);
+  auto parsed = api::parse_request(std::move(request), limits_);
+  if (auto* error = std::get_if<http::Response>(&parsed)) {
+    respond(std::move(*error));
     return;
   }
-  auto& call = std::get<ApiCall>(read);
-  const Instant now = outlets_.now();
-  facts_.uptime = now - started_;
-  facts_.time = wall_now();
-  facts_.silence = std::max(now - outlets_.turned(), Duration(0));
-  if (call.topic.route == ApiRoute::metrics) {
-    outlets_.measure([respond = std::move(respond), route = call.topic.number](HttpResponse all) {
-      all.route = route;
-      respond(std::move(all));
-    });
+  auto& call = std::get<api::Call>(parsed);
+  const Instant now = callbacks_.now();
+  node_info_.uptime = now - started_at_;
+  node_info_.time = wall_now();
+  node_info_.loop_stall = std::max(now - callbacks_.last_tick(), Duration(0));
+  if (call.route.kind == api::RouteKind::metrics) {
+    callbacks_.metrics(
+        [respond = std::move(respond), route = call.route.id](http::Response response) {
+          response.route = route;
+          respond(std::move(response));
+        });
     return;
   }
-  if (call.topic.route == ApiRoute::roster) {
-    return serve_roster(std::move(call), visit, respond);
+  if (call.route.kind == api::RouteKind::auth) {
+    return api::handle_auth_call(std::move(call), auth_context, respond);
   }
   if (!call.request) {
-    respond(render_local(call.topic, facts_));
+    respond(api::render_local(call.route, node_info_));
     return;
   }
-  if (call.topic.route == ApiRoute::backup) {
-    const auto ask = [this, visit](Request wanted, Duration patience, OpenRequests::Done done) {
-      gate_.ask(visit.get(), std::move(wanted), outlets_.now() + patience, {}, std::move(done));
+  if (call.route.kind == api::RouteKind::backup) {
+    const auto submit = [this, auth_context](kv::Request backup_request,
+                                             Duration timeout,
+                                             InFlightRequests::ResponseCallback done) {
+      authorizer_.submit(auth_context.get(),
+                         std::move(backup_request),
+                         callbacks_.now() + timeout,
+                         {},
+                         std::move(done));
     };
-    return answer_backup(call.topic, facts_, ask, respond);
+    return api::handle_backup(call.route, node_info_, submit, respond);
   }
-  if (call.topic.route == ApiRoute::watch) {
-    gate_.ask(
-        visit.get(),
-        Request(*call.request),
-        now + call.timeout,
-        {std::move(call.trace), began},
-        [this, visit, topic = call.topic, request = *call.request, respond = std::move(respond)](
-            const Answer& answer) { answer_watch(visit, topic, request, answer, respond); });
+  if (call.route.kind == api::RouteKind::watch) {
+    authorizer_.submit(auth_context.get(),
+                       kv::Request(*call.request),
+                       now + call.timeout,
+                       {std::move(call.op_id), received_at},
+                       [this,
+                        auth_context,
+                        route = call.route,
+                        request = *call.request,
+                        respond = std::move(respond)](const replica::ClientResponse& result) {
+                         respond_to_watch(auth_context, route, request, result, respond);
+                       });
     return;
   }
   // The answer brings its way back along; a small one, as the heap has it at hand.
-  gate_.ask(visit.get(),
-            *std::move(call.request),
-            now + call.timeout,
-            {std::move(call.trace), began},
-            [this, topic = std::move(call.topic), respond = std::move(respond)](
-                const Answer& answer) { respond(render_answer(topic, answer, facts_)); });
+  authorizer_.submit(auth_context.get(),
+                     *std::move(call.request),
+                     now + call.timeout,
+                     {std::move(call.op_id), received_at},
+                     [this, route = std::move(call.route), respond = std::move(respond)](
+                         const replica::ClientResponse& result) {
+                       respond(api::render_response(route, result, node_info_));
+                     });
 }
 
 // An answer of the replica is a piece of this one. The next is asked for when the client has taken
 // it: so the only thing that is kept for a watch is where it goes on.
-void NodeHttp::answer_watch(const Admitted& visit,
-                            const ApiTopic& topic,
-                            const Request& request,
-                            const Answer& answer,
-                            const HttpRespond& respond) {
-  HttpResponse response = render_answer(topic, answer, facts_);
-  if (const auto* watched = std::get_if<Watched>(&answer.outcome)) {
-    const auto rest = std::make_shared<WatchRequest>(std::get<WatchRequest>(request));
-    rest->at_once = false;
-    rest->continues = true;
-    rest->from = watched->told.next;
-    response.more = [this, visit, topic, rest](const HttpGoOn& go_on) {
-      if (visit != nullptr) {
-        visit->on_lost([form = topic.form, go_on](const Refused& why) {
-          go_on({.bytes = render_end(form, render_failure(why)), .last = true});
-        });
+void HttpRouter::respond_to_watch(const AuthContextPtr& auth_context,
+                                  const api::RouteContext& route,
+                                  const kv::Request& request,
+                                  const replica::ClientResponse& result,
+                                  const http::Responder& respond) {
+  http::Response response = api::render_response(route, result, node_info_);
+  if (const auto* watch = std::get_if<kv::WatchResponse>(&result.body)) {
+    const auto continuation =
+        std::make_shared<kv::WatchRequest>(std::get<kv::WatchRequest>(request));
+    continuation->respond_immediately = false;
+    continuation->is_continuation = true;
+    continuation->start_revision = watch->batch.next_revision;
+    response.next_chunk = [this, auth_context, route, continuation](
+                              const http::ChunkWriter& write_chunk) {
+      if (auth_context != nullptr) {
+        auth_context->on_access_revoked(
+            [format = route.format, write_chunk](const kv::Error& error) {
+              write_chunk({.bytes = api::render_watch_error(format, api::render_failure(error)),
+                           .last = true});
+            });
       }
-      gate_.ask(visit.get(),
-                *rest,
-                outlets_.now() + topic.form.mark,
-                {},
-                [this, topic, rest, go_on](const Answer& it) {
-                  if (const auto* more = std::get_if<Watched>(&it.outcome)) {
-                    rest->from = more->told.next;
-                    go_on({.bytes = render_events(topic.form, more->told, it.revisions.revision)});
-                  } else {
-                    const HttpResponse why = render_answer(topic, it, facts_);
-                    go_on({.bytes = render_end(topic.form, why), .last = true});
-                  }
-                });
+      authorizer_.submit(
+          auth_context.get(),
+          *continuation,
+          callbacks_.now() + route.format.progress_interval,
+          {},
+          [this, route, continuation, write_chunk](const replica::ClientResponse& next_result) {
+            if (const auto* next_watch = std::get_if<kv::WatchResponse>(&next_result.body)) {
+              continuation->start_revision = next_watch->batch.next_revision;
+              write_chunk({.bytes = api::render_watch_events(
+                               route.format, next_watch->batch, next_result.revisions.current)});
+            } else {
+              const http::Response error = api::render_response(route, next_result, node_info_);
+              write_chunk({.bytes = api::render_watch_error(route.format, error), .last = true});
+            }
+          });
     };
   }
   respond(std::move(response));
 }
 
-struct NodeFront::Desk {
-  explicit Desk(asio::io_context& loop) : own(loop), replies(loop) {}
+struct ClientServer::WorkerContext {
+  explicit WorkerContext(asio::io_context& loop) : io_context(loop), responses(loop) {}
 
-  asio::io_context& own;
-  Mailbox replies;
-  std::optional<NodeHttp> http;
+  asio::io_context& io_context;
+  http::Mailbox responses;
+  std::optional<HttpRouter> router;
 };
 
-NodeFront::NodeFront(asio::io_context& loop, const NodeOptions& options, NodeHttpOutlets outlets)
-    : outlets_(std::move(outlets)),
-      warden_(encryption_of(options), outlets_.audit),
-      questions_(loop),
-      threads_(loop,
-               audited(http_options_of(options), warden_),
-               options.http_threads,
-               [&](asio::io_context& own) { return open_desk(loop, own, options); }) {
-  warden_.on_change([this] {
-    for (const auto& desk : desks_) {
-      desk->replies.put([&gate = desk->http->gate()] { gate.judge_again(); });
+ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpCallbacks callbacks)
+    : callbacks_(std::move(callbacks)),
+      auth_service_(tls_mode_of(options), callbacks_.audit),
+      requests_(loop),
+      server_pool_(
+          loop,
+          with_rejection_audit(make_http_options(options), auth_service_),
+          options.http_threads,
+          [&](asio::io_context& worker_loop) { return add_worker(loop, worker_loop, options); }) {
+  auth_service_.set_change_callback([this] {
+    for (const auto& worker : workers_) {
+      worker->responses.post(
+          [&authorizer = worker->router->authorizer()] { authorizer.reauthorize_streams(); });
     }
   });
-  threads_.on_http2([this](asio::io_context& own) { return take_grpc(own); });
-  threads_.listen(options.http_listen.host, options.http_listen.port);
+  server_pool_.on_http2(
+      [this](asio::io_context& worker_loop) { return make_grpc_handler(worker_loop); });
+  server_pool_.listen(options.http_listen.host, options.http_listen.port);
 }
 
 // On the thread that has the connection, as all else that comes by it.
-HttpTake NodeFront::take_grpc(asio::io_context& own) {
-  const auto desk =
-      std::ranges::find_if(desks_, [&](const auto& one) { return &one->own == &own; });
-  ensure(desk != desks_.end(), "each server has a desk");
-  return [&http = *(*desk)->http](HttpTakeover connection) {
-    GrpcLimits limits;
-    limits.say = detail_logger(LogLevel::warn, "gRPC server problem");
-    return serve_grpc(std::move(connection), limits, answer_etcd_calls(http.etcd()));
+http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
+  const auto worker = std::ranges::find_if(
+      workers_, [&](const auto& candidate) { return &candidate->io_context == &worker_loop; });
+  ensure(worker != workers_.end(), "each server has a desk");
+  return [&router = *(*worker)->router](http::ConnectionHandoff connection) {
+    grpc::Limits limits;
+    limits.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
+    return grpc::serve(std::move(connection), limits, etcd::make_call_factory(router.etcd()));
   };
 }
 
-void NodeFront::end_leader_bound_streams() {
-  for (const auto& desk : desks_) {
-    desk->replies.put([etcd = desk->http->etcd()] { etcd->end_leader_bound_streams(); });
+void ClientServer::end_leader_bound_streams() {
+  for (const auto& worker : workers_) {
+    worker->responses.post([etcd = worker->router->etcd()] { etcd->end_leader_bound_streams(); });
   }
 }
 
-NodeFront::~NodeFront() { warden_.stop_working(); }
+ClientServer::~ClientServer() { auth_service_.stop_hash_worker(); }
 
-HttpHandler NodeFront::open_desk(asio::io_context& loop,
-                                 asio::io_context& own,
-                                 const NodeOptions& options) {
-  Desk& desk = *desks_.emplace_back(std::make_unique<Desk>(own));
-  desk.http.emplace(
-      options, &own == &loop ? outlets_ : across(desk.replies), warden_, desk.replies);
-  return [&desk](HttpRequest&& request, HttpRespond&& respond) {
-    desk.http->handle(std::move(request), std::move(respond));
+http::Handler ClientServer::add_worker(asio::io_context& loop,
+                                       asio::io_context& worker_loop,
+                                       const Options& options) {
+  WorkerContext& worker = *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop));
+  worker.router.emplace(
+      options,
+      &worker_loop == &loop ? callbacks_ : make_cross_thread_callbacks(worker.responses),
+      auth_service_,
+      worker.responses);
+  return [&worker](http::Request&& request, http::Responder&& respond) {
+    worker.router->handle(std::move(request), std::move(respond));
   };
 }
 
 // There and back by mailbox: who asks is woken once for all answers that one turn of the loop gave.
-NodeHttpOutlets NodeFront::across(Mailbox& replies) {
-  const auto back = [&replies](HttpRespond respond) -> HttpRespond {
-    return [&replies, respond = std::move(respond)](HttpResponse response) {
-      replies.put([respond, response = std::move(response)] { respond(response); });
+HttpCallbacks ClientServer::make_cross_thread_callbacks(http::Mailbox& responses) {
+  const auto make_cross_thread_responder =
+      [&responses](http::Responder respond) -> http::Responder {
+    return [&responses, respond = std::move(respond)](http::Response response) {
+      responses.post([respond, response = std::move(response)] { respond(response); });
     };
   };
-  NodeHttpOutlets out{
-      .now = outlets_.now, .turned = outlets_.turned, .ask = {}, .order = {}, .measure = {}};
-  out.leader_contact = outlets_.leader_contact;
-  out.ask = [this, &replies](
-                Request request, Instant deadline, AskedBy by, OpenRequests::Done done) {
-    auto reply = [&replies, done = std::move(done)](const Answer& answer) mutable {
-      replies.put([done = std::move(done), answer] { done(answer); });
+  HttpCallbacks callbacks{.now = callbacks_.now,
+                          .last_tick = callbacks_.last_tick,
+                          .submit = {},
+                          .chaos = {},
+                          .metrics = {}};
+  callbacks.leader_contact = callbacks_.leader_contact;
+  callbacks.submit = [this, &responses](kv::Request request,
+                                        Instant deadline,
+                                        auth::RequestOrigin origin,
+                                        InFlightRequests::ResponseCallback done) {
+    auto post_response = [&responses,
+                          done = std::move(done)](const replica::ClientResponse& response) mutable {
+      responses.post([done = std::move(done), response] { done(response); });
     };
-    questions_.put([this,
+    requests_.post([this,
                     request = std::move(request),
                     deadline,
-                    by = std::move(by),
-                    reply = std::move(reply)]() mutable {
-      outlets_.ask(std::move(request), deadline, std::move(by), std::move(reply));
+                    origin = std::move(origin),
+                    post_response = std::move(post_response)]() mutable {
+      callbacks_.submit(std::move(request), deadline, std::move(origin), std::move(post_response));
     });
   };
-  if (outlets_.order) {
-    out.order = [this, back](HttpRequest request, HttpRespond respond) {
-      questions_.put([this, request = std::move(request), reply = back(std::move(respond))] {
-        outlets_.order(request, reply);
+  if (callbacks_.chaos) {
+    callbacks.chaos = [this, make_cross_thread_responder](http::Request request,
+                                                          http::Responder respond) {
+      requests_.post([this,
+                      request = std::move(request),
+                      post_response = make_cross_thread_responder(std::move(respond))] {
+        callbacks_.chaos(request, post_response);
       });
     };
   }
-  out.measure = [this, back](HttpRespond respond) {
-    questions_.put([this, reply = back(std::move(respond))] { outlets_.measure(reply); });
+  callbacks.metrics = [this, make_cross_thread_responder](http::Responder respond) {
+    requests_.post([this, post_response = make_cross_thread_responder(std::move(respond))] {
+      callbacks_.metrics(post_response);
+    });
   };
-  return out;
+  return callbacks;
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -12,15 +12,15 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 LocalMember::LocalMember(boost::asio::io_context& loop,
-                         const NodeOptions& options,
-                         const Identity& identity,
-                         const Replica& replica,
-                         PeerNetwork& peers,
-                         NodeShutdown& shutdown,
-                         SubmitRequest submit)
+                         const Options& options,
+                         const raft::Identity& identity,
+                         const replica::Replica& replica,
+                         peers::Network& peers,
+                         Shutdown& shutdown,
+                         SubmitFunction submit)
     : loop_(loop),
       options_(options),
       identity_(identity),
@@ -28,19 +28,20 @@ LocalMember::LocalMember(boost::asio::io_context& loop,
       peers_(peers),
       shutdown_(shutdown),
       submit_(std::move(submit)),
-      removal_watch_(loop,
-                     identity,
-                     [this](const std::string& detail) {
-                       log_error("this node was removed from the cluster", {{"detail", detail}});
-                       shutdown_.stop(0);
-                     }),
+      removal_detector_(
+          loop,
+          identity,
+          [this](const std::string& detail) {
+            logging::log_error("this node was removed from the cluster", {{"detail", detail}});
+            shutdown_.stop(0);
+          }),
       join_task_(loop) {}
 
-void LocalMember::connect(Configuration contacts) {
-  contacts_ = std::move(contacts);
-  peers_.set_configuration(contacts_);
-  peers_.learn_addresses(contacts_);
-  removal_watch_.follow(replica_.contacts());
+void LocalMember::connect(Configuration known_members) {
+  known_members_ = std::move(known_members);
+  peers_.set_configuration(known_members_);
+  peers_.learn_addresses(known_members_);
+  removal_detector_.set_members(replica_.peers_to_connect());
 }
 
 void LocalMember::join(bool must_join) {
@@ -56,65 +57,65 @@ void LocalMember::join(bool must_join) {
     boost::asio::post(loop_, [this, member] { peers_.learn_addresses(member); });
   };
   join_task_.start_if_idle(
-      [this, must_join, on_member_seen, members = contacts_](const std::atomic<bool>& canceled) {
-        auto result = ask_to_join(options_, identity_, !must_join, on_member_seen, canceled);
+      [this, must_join, on_member_seen, members = known_members_](
+          const std::atomic<bool>& canceled) {
+        auto result = request_join(options_, identity_, !must_join, on_member_seen, canceled);
         if (const auto* joined = std::get_if<Joined>(&result)) {
-          warn_of_addresses_that_lead_here(members, identity_.node, joined->through);
+          warn_about_address_conflicts(members, identity_.node, joined->via);
         }
         return result;
       },
       [this, must_join](const auto& result) { on_join_finished(result, must_join); });
 }
 
-void LocalMember::on_join_finished(const std::variant<Joined, JoinFailure>& result,
-                                   bool must_join) {
+void LocalMember::on_join_finished(const std::variant<Joined, JoinError>& result, bool must_join) {
   if (const auto* joined = std::get_if<Joined>(&result)) {
     if (must_join) {
-      log_info("joined cluster",
-               {{"cluster", identity_.cluster.text}, {"via", to_string(joined->through)}});
+      logging::log_info("joined cluster",
+                        {{"cluster", identity_.cluster.text}, {"via", to_string(joined->via)}});
     }
     return;
   }
   if (shutdown_.in_progress()) {
     return;
   }
-  const auto& failure = std::get<JoinFailure>(result);
-  if (must_join || failure.refused) {
-    log_error("cannot join cluster", {{"error", failure.sentence}});
-    never_joined_ = must_join && failure.refused;
-    shutdown_.stop(failure.refused ? node_exit_refused : 3);
+  const auto& failure = std::get<JoinError>(result);
+  if (must_join || failure.rejected) {
+    logging::log_error("cannot join cluster", {{"error", failure.message}});
+    never_joined_ = must_join && failure.rejected;
+    shutdown_.stop(failure.rejected ? exit_rejected : 3);
     return;
   }
-  if (!failure.elsewhere) {  // ask_to_join() has already logged that case.
-    log_warning("cannot join cluster; continuing with the stored membership",
-                {{"error", failure.sentence}});
+  if (!failure.wrong_cluster) {  // ask_to_join() has already logged that case.
+    logging::log_warning("cannot join cluster; continuing with the stored membership",
+                         {{"error", failure.message}});
   }
   announce_address();
 }
 
 bool LocalMember::refresh() {
-  if (replica_.configuration_is_committed() && replica_.configuration() == contacts_) {
+  if (replica_.configuration_is_committed() && replica_.configuration() == known_members_) {
     return false;
   }
-  Configuration current = replica_.contacts();
+  Configuration current = replica_.peers_to_connect();
   // A node without a configuration keeps the contacts that it received when it joined.
-  if (current.members.empty() || current == contacts_) {
+  if (current.members.empty() || current == known_members_) {
     return false;
   }
-  contacts_ = std::move(current);
-  peers_.set_configuration(contacts_);
-  removal_watch_.follow(contacts_);
+  known_members_ = std::move(current);
+  peers_.set_configuration(known_members_);
+  removal_detector_.set_members(known_members_);
   return true;
 }
 
-void LocalMember::check_removal(const StatusReport& status) {
-  removal_watch_.look(status, replica_.configuration_is_committed());
+void LocalMember::check_removal(const kv::StatusResponse& status) {
+  removal_detector_.on_tick(status, replica_.configuration_is_committed());
 }
 
-void LocalMember::check_address(const StatusReport& status) {
+void LocalMember::check_address(const kv::StatusResponse& status) {
   const Member* self = replica_.configuration().find(identity_.node);
   if (status.caught_up && !shutdown_.in_progress() && self != nullptr &&
-      self->directory == identity_.directory && announced_at_ != replica_.configuration_index()) {
+      self->storage_id == identity_.storage_id && announced_at_ != replica_.configuration_index()) {
     announce_address();
   }
 }
@@ -129,16 +130,17 @@ void LocalMember::announce_address() {
   }
   announced_at_ = replica_.configuration_index();
   if (!self->raft_address.empty()) {  // A member restored from a backup has no address.
-    log_info("announcing new peer address",
-             {{"address", raft_address}, {"previous_address", self->raft_address}});
+    logging::log_info("announcing new peer address",
+                      {{"address", raft_address}, {"previous_address", self->raft_address}});
   }
-  submit_(JoinRequest{identity_.node, raft_address, http_address, identity_.directory},
+  submit_(kv::JoinRequest{identity_.node, raft_address, http_address, identity_.storage_id},
           instant_now() + std::chrono::minutes(1),
-          [](const Answer& answer) {
-            if (const auto* error = std::get_if<Refused>(&answer.outcome)) {
-              log_warning("cluster rejected the new peer address", {{"error", error->message}});
+          [](const replica::ClientResponse& response) {
+            if (const auto* error = std::get_if<kv::Error>(&response.body)) {
+              logging::log_warning("cluster rejected the new peer address",
+                                   {{"error", error->message}});
             }
           });
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

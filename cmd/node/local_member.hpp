@@ -10,7 +10,7 @@
 
 #include <variant>
 
-namespace graftd {
+namespace graftd::node {
 
 // Maintains this node's membership in its cluster: joins the cluster, keeps the peer connections in
 // line with the configuration, announces a changed address, and stops the node when the cluster
@@ -20,16 +20,16 @@ namespace graftd {
 class LocalMember {
  public:
   LocalMember(boost::asio::io_context& loop,
-              const NodeOptions& options,
-              const Identity& identity,
-              const Replica& replica,
-              PeerNetwork& peers,
-              NodeShutdown& shutdown,
-              SubmitRequest submit);
+              const Options& options,
+              const raft::Identity& identity,
+              const replica::Replica& replica,
+              peers::Network& peers,
+              Shutdown& shutdown,
+              SubmitFunction submit);
 
   // Connects to `contacts`, the members that a joining node knows before it has a configuration.
   // Call it once, before the other methods.
-  void connect(Configuration contacts);
+  void connect(Configuration known_members);
 
   // Joins through the addresses in `options.join`, if any, in the background. With `must_join`,
   // the node is not a member yet and stops if it cannot become one.
@@ -42,34 +42,34 @@ class LocalMember {
   bool refresh();
 
   // Checks whether the node was removed. Call it about once a second.
-  void check_removal(const StatusReport& status);
+  void check_removal(const kv::StatusResponse& status);
 
   // Announces the node's address if the configuration has another one. A node that runs on an old
   // copy of its data directory learns that only from the log. Call it about once a second.
-  void check_address(const StatusReport& status);
+  void check_address(const kv::StatusResponse& status);
 
   // Returns the members that the node keeps peer connections to.
-  const Configuration& contacts() const { return contacts_; }
+  const Configuration& known_members() const { return known_members_; }
 
   // Returns true if the cluster rejected this node before it ever was a member.
   bool never_joined() const { return never_joined_; }
 
  private:
-  void on_join_finished(const std::variant<Joined, JoinFailure>& result, bool must_join);
+  void on_join_finished(const std::variant<Joined, JoinError>& result, bool must_join);
   void announce_address();
 
   boost::asio::io_context& loop_;
-  const NodeOptions& options_;
-  const Identity& identity_;
-  const Replica& replica_;
-  PeerNetwork& peers_;
-  NodeShutdown& shutdown_;
-  const SubmitRequest submit_;
-  Configuration contacts_;
+  const Options& options_;
+  const raft::Identity& identity_;
+  const replica::Replica& replica_;
+  peers::Network& peers_;
+  Shutdown& shutdown_;
+  const SubmitFunction submit_;
+  Configuration known_members_;
   Index announced_at_;  // The index of the configuration at the latest announcement.
   bool never_joined_ = false;
-  RemovalWatch removal_watch_;
+  RemovalDetector removal_detector_;
   BackgroundTask join_task_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

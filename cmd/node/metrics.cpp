@@ -7,28 +7,28 @@
 #include <algorithm>
 #include <array>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
-std::uint64_t number(bool is) { return is ? 1 : 0; }
+std::uint64_t bool_to_sample(bool value) { return value ? 1 : 0; }
 
-void add_identity(MetricsText& out, const StatusReport& status) {
+void add_identity(metrics::TextWriter& out, const kv::StatusResponse& status) {
   out.gauge("graftd_build_info", "Always 1; the label gives the graftd version.");
   out.sample({{"version", GRAFTD_VERSION}}, std::uint64_t{1});
   out.gauge("graftd_node_info", "Always 1; the labels give the node ID and cluster ID.");
   out.sample({{"node", status.id.text}, {"cluster", status.cluster.text}}, std::uint64_t{1});
 }
 
-void add_raft(MetricsText& out, const StatusReport& status) {
+void add_raft(metrics::TextWriter& out, const kv::StatusResponse& status) {
   out.gauge("graftd_role", "1 for this node's current Raft role, 0 for the others.");
-  for (const RoleName role :
-       {RoleName::follower, RoleName::pre_candidate, RoleName::candidate, RoleName::leader}) {
-    out.sample({{"role", name_of(role)}}, number(status.role == role));
+  for (const RaftRole role :
+       {RaftRole::follower, RaftRole::pre_candidate, RaftRole::candidate, RaftRole::leader}) {
+    out.sample({{"role", graftd::name_of(role)}}, bool_to_sample(status.role == role));
   }
   out.gauge("graftd_has_leader",
             "1 if this node has a leader, otherwise 0.",
-            number(status.leader.has_value()));
+            bool_to_sample(status.leader.has_value()));
   out.gauge("graftd_leader_contact_seconds",
             "Seconds since the last contact with a leader; 0 on the leader, absent before the "
             "first contact.");
@@ -38,84 +38,86 @@ void add_raft(MetricsText& out, const StatusReport& status) {
   out.counter(
       "graftd_leader_changes_total", "Leader changes seen by this node.", status.leader_changes);
   out.gauge("graftd_term", "Current Raft term.", status.term.value);
-  out.gauge(
-      "graftd_commit_index", "Index of the last entry known to be committed.", status.commit.value);
+  out.gauge("graftd_commit_index",
+            "Index of the last entry known to be committed.",
+            status.commit_index.value);
   out.gauge("graftd_applied_index",
             "Index of the last entry applied to the state machine.",
-            status.applied.value);
-  out.gauge("graftd_last_index", "Index of the last entry in the Raft log.", status.last.value);
+            status.applied_index.value);
+  out.gauge(
+      "graftd_last_index", "Index of the last entry in the Raft log.", status.last_index.value);
   out.gauge("graftd_persisted_index",
             "Index of the last entry persisted to disk.",
-            status.persisted.value);
+            status.persisted_index.value);
   out.gauge("graftd_snapshot_index",
             "Index of the last entry included in the snapshot on disk.",
-            status.snapshot.value);
+            status.snapshot_index.value);
   out.gauge("graftd_caught_up",
             "1 if all entries known to be committed have been applied, otherwise 0.",
-            number(status.caught_up));
+            bool_to_sample(status.caught_up));
   out.gauge("graftd_keys", "Number of keys in the store.", status.keys);
 }
 
-void add_members(MetricsText& out, const NodeFigures& figures) {
-  const std::vector<MemberReport>& members = figures.members.members;
+void add_members(metrics::TextWriter& out, const MetricsInput& input) {
+  const std::vector<kv::MemberStatus>& members = input.members.members;
   out.gauge("graftd_members", "Cluster members known to this node, by role.");
   for (const auto& [role, name] :
        {std::pair{MemberRole::voter, "voter"}, std::pair{MemberRole::learner, "learner"}}) {
     const auto count =
-        std::count_if(members.begin(), members.end(), [role = role](const auto& one) {
-          return one.member.role == role;
+        std::count_if(members.begin(), members.end(), [role = role](const auto& status) {
+          return status.member.role == role;
         });
     out.sample({{"role", name}}, static_cast<std::uint64_t>(count));
   }
-  const bool leads = figures.status.role == RoleName::leader;
-  const auto of_each_other = [&](auto value) {
-    for (const MemberReport& member : members) {
-      if (leads && member.id != figures.status.id) {
+  const bool is_leader = input.status.role == RaftRole::leader;
+  const auto sample_each_peer = [&](auto value) {
+    for (const kv::MemberStatus& member : members) {
+      if (is_leader && member.id != input.status.id) {
         out.sample({{"peer", member.id.text}}, std::uint64_t{value(member)});
       }
     }
   };
   out.gauge("graftd_peer_up",
             "1 if the peer has responded recently, otherwise 0. Reported by the leader only.");
-  of_each_other([](const MemberReport& member) { return number(member.reachable); });
+  sample_each_peer([](const kv::MemberStatus& member) { return bool_to_sample(member.reachable); });
   out.gauge("graftd_peer_lag_entries",
             "Log entries that the peer has not acknowledged. Reported by the leader only.");
-  of_each_other([](const MemberReport& member) { return member.lag; });
+  sample_each_peer([](const kv::MemberStatus& member) { return member.lag; });
 }
 
-void add_links(MetricsText& out, const NodeFigures& figures) {
-  const PeerFigures& peers = figures.peers;
+void add_peer_traffic(metrics::TextWriter& out, const MetricsInput& input) {
+  const peers::Stats& peers = input.peers;
   out.counter("graftd_peer_received_bytes_total", "Bytes received from the peer.");
-  for (const auto& [peer, bytes] : peers.traffic) {
-    out.sample({{"peer", peer.text}}, bytes.received_bytes);
+  for (const auto& [peer, traffic] : peers.traffic) {
+    out.sample({{"peer", peer.text}}, traffic.received_bytes);
   }
   out.counter("graftd_peer_sent_bytes_total", "Bytes sent to the peer.");
-  for (const auto& [peer, bytes] : peers.traffic) {
-    out.sample({{"peer", peer.text}}, bytes.sent_bytes);
+  for (const auto& [peer, traffic] : peers.traffic) {
+    out.sample({{"peer", peer.text}}, traffic.sent_bytes);
   }
   out.counter("graftd_peer_dropped_messages_total",
               "Peer messages dropped, by reason. Raft retransmits them.");
-  for (const auto& [why, count] : figures.dropped_messages) {
-    out.sample({{"why", why}}, count);
+  for (const auto& [reason, count] : input.dropped_messages) {
+    out.sample({{"why", reason}}, count);
   }
   out.counter("graftd_peer_refused_messages_total",
               "Peer messages rejected as invalid. A correct member never sends one.",
-              figures.status.refused_messages);
+              input.status.rejected_messages);
   out.counter("graftd_peer_refused_connections_total",
               "Connections to the peer port rejected because the sender is unknown or did not "
               "identify itself.",
-              peers.turned_away);
+              peers.rejected_connections);
 }
 
-void add_requests(MetricsText& out, const NodeFigures& figures) {
-  const RequestTimes& requests = figures.requests;
+void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
+  const RequestStats& requests = input.requests;
   out.histogram("graftd_write_duration_seconds",
                 "Latency of client writes on this node, from acceptance to commit and response.",
-                requests.of(RequestKind::write).read());
+                requests.latencies(RequestKind::write).snapshot());
   out.histogram("graftd_read_duration_seconds",
                 "Latency of client reads on this node, from acceptance to response.");
-  out.sample({{"level", "linearizable"}}, requests.of(RequestKind::read).read());
-  out.sample({{"level", "local"}}, requests.of(RequestKind::local_read).read());
+  out.sample({{"level", "linearizable"}}, requests.latencies(RequestKind::read).snapshot());
+  out.sample({{"level", "local"}}, requests.latencies(RequestKind::local_read).snapshot());
   out.counter(
       "graftd_failed_requests_total",
       "Client requests on this node that failed or whose outcome is unknown, by error code.");
@@ -124,98 +126,101 @@ void add_requests(MetricsText& out, const NodeFigures& figures) {
   }
   out.histogram("graftd_log_sync_duration_seconds",
                 "Latency of Raft log writes, including fsync.",
-                figures.syncs.read());
+                input.log_write_latencies.snapshot());
 }
 
 // Only what was asked for: most of the routes never are.
-void add_http(MetricsText& out, const HttpFigures& http) {
-  constexpr std::array<std::string_view, HttpTimes::classes> statuses = {
+void add_http(metrics::TextWriter& out, const http::ServerStats& http) {
+  constexpr std::array<std::string_view, http::LatencyMetrics::status_classes> statuses = {
       "other", "1xx", "2xx", "3xx", "4xx", "5xx"};
-  std::vector<ApiRouteName> routes = api_route_names();
-  routes.insert(routes.begin(), ApiRouteName{"other", "other"});
+  std::vector<api::RouteInfo> routes = api::list_routes();
+  routes.insert(routes.begin(), api::RouteInfo{"other", "other"});
   out.histogram("graftd_http_request_duration_seconds",
                 "Latency of HTTP requests, from the first request byte to the last response byte.");
   for (std::size_t route = 0; route < routes.size(); ++route) {
     for (std::size_t status = 0; status < statuses.size(); ++status) {
-      const Histogram::Reading& times = http.times.at(HttpTimes::place_of(route, status));
-      if (times.count() > 0) {
+      const net::Histogram::Snapshot& latencies =
+          http.latencies.at(http::LatencyMetrics::index_of(route, status));
+      if (latencies.count() > 0) {
         out.sample({{"method", routes[route].method},
                     {"route", routes[route].pattern},
                     {"status", statuses.at(status)}},
-                   times);
+                   latencies);
       }
     }
   }
   out.counter("graftd_http_refused_total",
               "HTTP requests and connections rejected because a capacity limit was reached.",
-              http.refusals);
+              http.rejections);
 }
 
 // What can fill up, and what happens then, is in docs/operations/monitoring.md.
-void add_queues(MetricsText& out, const NodeFigures& figures) {
+void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
   struct Queue {
     std::string_view name;
-    std::uint64_t now;
-    std::uint64_t most;
+    std::uint64_t size;
+    std::uint64_t limit;
   };
 
-  const ReplicaOptions& core = figures.options.core;
-  const StatusReport& status = figures.status;
-  const HttpServerOptions http = http_options_of(figures.options);
+  const replica::Options& replica = input.options.replica;
+  const kv::StatusResponse& status = input.status;
+  const http::ServerOptions http = make_http_options(input.options);
   const std::array items = {
-      Queue{"requests", status.waiting, core.requests_max},
-      Queue{"watches", status.watches, core.watches_max},
-      Queue{"http_connections", figures.http.connections, http.connections_max},
-      Queue{"http_requests", figures.http.in_flight_requests, http.in_flight_requests_max},
-      Queue{"peer_messages", figures.peers.queue_messages, figures.peers.queue_messages_max},
-      Queue{"events", figures.events.queued, stream_options_of(figures.options).queue_events_max}};
+      Queue{"requests", status.pending_requests, replica.pending_requests_max},
+      Queue{"watches", status.watches, replica.watches_max},
+      Queue{"http_connections", input.http.connections, http.connections_max},
+      Queue{"http_requests", input.http.in_flight_requests, http.in_flight_requests_max},
+      Queue{"peer_messages", input.peers.queue_messages, input.peers.queue_messages_max},
+      Queue{"events",
+            input.events.queued,
+            make_event_stream_options(input.options).queue_events_max}};
   const std::array bytes = {
-      Queue{"requests", status.waiting_bytes, core.request_bytes_max},
-      Queue{"http_requests", figures.http.in_flight_bytes, http.in_flight_bytes_max},
-      Queue{"peer_messages", figures.peers.queue_bytes, figures.peers.queue_bytes_max},
-      Queue{"uncommitted", status.uncommitted_bytes, core.uncommitted_bytes_max},
-      Queue{"log", status.log_bytes, core.log_bytes_max}};
+      Queue{"requests", status.pending_bytes, replica.pending_bytes_max},
+      Queue{"http_requests", input.http.in_flight_bytes, http.in_flight_bytes_max},
+      Queue{"peer_messages", input.peers.queue_bytes, input.peers.queue_bytes_max},
+      Queue{"uncommitted", status.uncommitted_bytes, replica.uncommitted_bytes_max},
+      Queue{"log", status.log_bytes, replica.log_bytes_max}};
   const auto add = [&out](const auto& queues, std::uint64_t Queue::*value) {
     for (const Queue& queue : queues) {
       out.sample({{"queue", queue.name}}, queue.*value);
     }
   };
   out.gauge("graftd_queue_items", "Items that are pending or open, by queue.");
-  add(items, &Queue::now);
+  add(items, &Queue::size);
   out.gauge("graftd_queue_items_max", "Limit of graftd_queue_items.");
-  add(items, &Queue::most);
+  add(items, &Queue::limit);
   out.gauge("graftd_queue_bytes", "Bytes that are pending or retained, by queue.");
-  add(bytes, &Queue::now);
+  add(bytes, &Queue::size);
   out.gauge("graftd_queue_bytes_max", "Limit of graftd_queue_bytes.");
-  add(bytes, &Queue::most);
+  add(bytes, &Queue::limit);
   out.counter("graftd_events_lost_total",
               "Events dropped before they reached the event file or vizor.",
-              figures.events.dropped);
+              input.events.dropped);
 }
 
-void add_disk(MetricsText& out, const NodeFigures& figures) {
+void add_disk(metrics::TextWriter& out, const MetricsInput& input) {
   out.gauge("graftd_file_bytes", "Size of each database on disk, including its WAL.");
-  out.sample({{"file", "raft.db"}}, figures.log_file_bytes);
-  out.sample({{"file", "state.db"}}, figures.state_file_bytes);
+  out.sample({{"file", "raft.db"}}, input.log_file_bytes);
+  out.sample({{"file", "state.db"}}, input.state_file_bytes);
   out.gauge("graftd_disk_free_bytes",
             "Free space on the file system of the data directory.",
-            figures.free_bytes);
+            input.free_bytes);
   out.gauge("graftd_disk_reserve_bytes",
             "Free space below which the node rejects writes (-disk-reserve).",
-            figures.options.core.disk_reserve);
+            input.options.replica.disk_reserve);
 }
 
 }  // namespace
 
-void add_metrics(MetricsText& out, const NodeFigures& figures) {
-  add_identity(out, figures.status);
-  add_raft(out, figures.status);
-  add_members(out, figures);
-  add_links(out, figures);
-  add_requests(out, figures);
-  add_http(out, figures.http);
-  add_queues(out, figures);
-  add_disk(out, figures);
+void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
+  add_identity(out, input.status);
+  add_raft(out, input.status);
+  add_members(out, input);
+  add_peer_traffic(out, input);
+  add_requests(out, input);
+  add_http(out, input.http);
+  add_queues(out, input);
+  add_disk(out, input);
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

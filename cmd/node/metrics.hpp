@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/node/options.hpp"
-#include "cmd/node/request_times.hpp"
+#include "cmd/node/request_stats.hpp"
 #include "core/kv/request.hpp"
 #include "net/histogram.hpp"
 #include "net/http/threads.hpp"
@@ -13,19 +13,19 @@
 #include <map>
 #include <string>
 
-namespace graftd {
+namespace graftd::node {
 
 // What a node knows of itself when it is asked for its metrics.
-struct NodeFigures {
-  const NodeOptions& options;
-  StatusReport status;
-  MembersReport members;
-  PeerFigures peers;
+struct MetricsInput {
+  const Options& options;
+  kv::StatusResponse status;
+  kv::MembersResponse members;
+  peers::Stats peers;
   const std::map<std::string, std::uint64_t>& dropped_messages;  // by why
-  HttpFigures http;
-  const RequestTimes& requests;
-  const Histogram& syncs;
-  EventStreamStats events;
+  http::ServerStats http;
+  const RequestStats& requests;
+  const net::Histogram& log_write_latencies;
+  sinks::Stats events;
   // On the disk, and free there.
   std::uint64_t log_file_bytes = 0;
   std::uint64_t state_file_bytes = 0;
@@ -33,6 +33,6 @@ struct NodeFigures {
 };
 
 // All of them; docs/operations/monitoring.md has the same in a table.
-void add_metrics(MetricsText& out, const NodeFigures& figures);
+void add_metrics(metrics::TextWriter& out, const MetricsInput& input);
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -21,138 +21,142 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 namespace {
 
 // A page shows events as they happen; who reads a file or stdout has time. Each wake-up for them
 // takes from a node that is loaded: 5 % of its writes at 10 ms, nothing to be seen at 50.
-constexpr std::chrono::milliseconds gathering_for_files{50};
+constexpr std::chrono::milliseconds file_batch_delay{50};
 
 // Until the node runs it has promised nobody anything, and may be asking for a cluster for long.
-void end_at_once_when_asked() {
+void exit_immediately_on_signal() {
   for (const int signal : {SIGINT, SIGTERM}) {
     std::signal(signal, [](int) { std::_Exit(0); });
   }
 }
 
-void take_open_files(NodeOptions& options) {
-  options.files_max = raise_open_files();
-  const HttpServerOptions http = http_options_of(options);
-  if (http.connections_max < HttpServerOptions().connections_max) {
-    log_warning("open file limit restricts client connections",
-                {{"detail", few_connections_sentence(http, options.files_max)}});
+void raise_fd_limit(Options& options) {
+  options.open_files_max = cli::raise_open_file_limit();
+  const http::ServerOptions http = make_http_options(options);
+  if (http.connections_max < http::ServerOptions().connections_max) {
+    logging::log_warning("open file limit restricts client connections",
+                         {{"detail", http::fd_limit_warning(http, options.open_files_max)}});
   }
 }
 
-void take_certificates(NodeOptions& options) {
-  if (!options.certs.empty()) {
-    options.certificates = std::make_shared<Certificates>(
-        CertificatesOptions{.folder = options.certs,
-                            .serves = true,
-                            .member = options.id.text,
-                            .tolerates_plain = options.insecure,
-                            .tell = detail_logger(LogLevel::info, "TLS certificate status"),
-                            .warn = detail_logger(LogLevel::warn, "TLS certificate problem")});
-    use_credentials({options.certificates});
+void load_certificates(Options& options) {
+  if (!options.certs_directory.empty()) {
+    options.certificates = std::make_shared<tls::Certificates>(tls::CertificatesOptions{
+        .directory = options.certs_directory,
+        .is_server = true,
+        .member_id = options.id.text,
+        .allows_plaintext = options.insecure,
+        .log_info = logging::detail_logger(logging::Level::info, "TLS certificate status"),
+        .log_warning = logging::detail_logger(logging::Level::warn, "TLS certificate problem")});
+    cli::set_process_credentials({options.certificates});
   }
 }
 
-RunEnd run_once(const NodeOptions& options, DataDirectory& directory) {
-  end_at_once_when_asked();
-  NodeProcess process(options);
+RunResult run_once(const Options& options, store::DataDirectory& directory) {
+  exit_immediately_on_signal();
+  Process process(options);
   return process.run([&] { return open_store(options, directory); });
 }
 
 // Reports a problem with the command itself: as a plain line, unless a program reads the log.
-void report_command_problem(LogLevel level, const std::string& text, const std::string& detail) {
-  if (log_is_machine_read()) {
-    log_at(level, LogMessage{text, {{"detail", detail}}});
+void report_command_problem(logging::Level level,
+                            const std::string& text,
+                            const std::string& detail) {
+  if (logging::is_machine_readable()) {
+    logging::log_at(level, logging::Message{text, {{"detail", detail}}});
   } else {
     std::cerr << "graftd node: " << detail << "\n";
   }
 }
 
 // Until SIGINT or SIGTERM; returns the exit code.
-int run_node(const NodeOptions& wanted) {
-  start_log(wanted.id.text, wanted.log_level, wanted.log_format);
-  for (const std::string& warning : wanted.warnings) {
-    report_command_problem(LogLevel::warn, "configuration problem", warning);
+int run_node(const Options& initial_options) {
+  logging::initialize(
+      initial_options.id.text, initial_options.log_level, initial_options.log_format);
+  for (const std::string& warning : initial_options.warnings) {
+    report_command_problem(logging::Level::warn, "configuration problem", warning);
   }
   try {
-    const std::string foreign = foreign_files_sentence(wanted.data_directory);
-    DataDirectory directory(wanted.data_directory);
-    NodeOptions options = wanted;
+    const std::string unrelated_files = unrelated_files_message(initial_options.data_directory);
+    store::DataDirectory directory(initial_options.data_directory);
+    Options options = initial_options;
     if (options.id.text.empty()) {
-      options.id = LogStore::held_node(directory);
+      options.id = store::log::LogStore::stored_node_id(directory);
     }
-    start_log(options.id.text, options.log_level, options.log_format);
-    for (const std::string& warning : {foreign, directory.warning()}) {
+    logging::initialize(options.id.text, options.log_level, options.log_format);
+    for (const std::string& warning : {unrelated_files, directory.warning()}) {
       if (!warning.empty()) {
-        log_warning("data directory problem", {{"detail", warning}});
+        logging::log_warning("data directory problem", {{"detail", warning}});
       }
     }
-    take_open_files(options);
-    take_certificates(options);
-    RunEnd end = run_once(options, directory);
-    while (!end.way_back.empty()) {
-      if (end.overruled) {
-        log_warning("moved diverged data aside; rejoining with an empty log",
-                    {{"path", directory.path_of(set_aside_stores(directory))}});
+    raise_fd_limit(options);
+    load_certificates(options);
+    RunResult result = run_once(options, directory);
+    while (!result.rejoin_endpoints.empty()) {
+      if (result.diverged) {
+        logging::log_warning(
+            "moved diverged data aside; rejoining with an empty log",
+            {{"path", directory.path_of(store::state::archive_stores(directory))}});
       }
-      leave_cluster(directory);
-      options.join = std::move(end.way_back);
-      end = run_once(options, directory);
+      wipe_data_directory(directory);
+      options.join = std::move(result.rejoin_endpoints);
+      result = run_once(options, directory);
     }
-    if (end.never_joined) {
-      leave_cluster(directory);
+    if (result.never_joined) {
+      wipe_data_directory(directory);
     }
-    return end.exit_code;
-  } catch (const CannotRun& failure) {
-    report_command_problem(LogLevel::error, "cannot run node", failure.what());
-    return failure.exit_code;
+    return result.exit_code;
+  } catch (const StartupError& error) {
+    report_command_problem(logging::Level::error, "cannot run node", error.what());
+    return error.exit_code;
   }
 }
 
 }  // namespace
 
-void add_node_command(CliCommand& graftd) {
-  const auto run = [](const NodeOptions& options, const Invocation&) {
-    outlive_hangups();
+void add_node_command(cli::Command& graftd) {
+  const auto run = [](const Options& options, const cli::Invocation&) {
+    cli::install_sighup_handler();
     return run_node(options);
   };
-  const auto check = [](const NodeOptions& options, const Invocation&) {
-    outlive_hangups();
-    return check_node(options);
+  const auto check = [](const Options& options, const cli::Invocation&) {
+    cli::install_sighup_handler();
+    return run_preflight_checks(options);
   };
-  declare_node(graftd, run, check);
+  declare_command(graftd, run, check);
 }
 
-event::NodeStart start_event(const NodeOptions& options) {
-  const auto us = [](Duration duration) { return duration.count(); };
+event::NodeStart make_start_event(const Options& options) {
+  const auto to_microseconds = [](Duration duration) { return duration.count(); };
   return {.version = GRAFTD_VERSION,
           .pid = getpid(),
-          .host = host_name(),
-          .boot_id = machine_boot_id(),
-          .time_ns = time_namespace(),
+          .host = cli::host_name(),
+          .boot_id = cli::machine_boot_id(),
+          .time_ns = cli::time_namespace(),
           .http = to_string(options.http_advertised),
           .raft = to_string(options.raft_advertised),
-          .params = {{"el_min", us(options.core.election_timeout)},
-                     {"el_max", 2 * us(options.core.election_timeout)},
-                     {"hb", us(options.core.heartbeat_interval)},
-                     {"batch", static_cast<std::int64_t>(options.core.append_entries_max)}}};
+          .params = {{"el_min", to_microseconds(options.replica.election_timeout)},
+                     {"el_max", 2 * to_microseconds(options.replica.election_timeout)},
+                     {"hb", to_microseconds(options.replica.heartbeat_interval)},
+                     {"batch", static_cast<std::int64_t>(options.replica.append_entries_max)}}};
 }
 
-EventStreamOptions stream_options_of(const NodeOptions& options) {
-  EventStreamOptions stream;
-  const bool to_output = options.events_file == "-";
-  stream.descriptor = to_output ? STDOUT_FILENO : -1;
-  stream.file = to_output ? "" : options.events_file;
+sinks::Options make_event_stream_options(const Options& options) {
+  sinks::Options stream;
+  const bool to_stdout = options.events_file == "-";
+  stream.descriptor = to_stdout ? STDOUT_FILENO : -1;
+  stream.file = to_stdout ? "" : options.events_file;
   stream.vizor = options.vizor_url;
-  stream.certificates = credentials_for_vizor(options.vizor_url).certificates;
+  stream.certificates = cli::credentials_for_vizor(options.vizor_url).certificates;
   if (options.vizor_url.empty()) {
-    stream.gathering = gathering_for_files;
+    stream.batch_delay = file_batch_delay;
   }
   return stream;
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -4,12 +4,12 @@
 #include "core/event/event.hpp"
 #include "net/sinks/stream.hpp"
 
-namespace graftd {
+namespace graftd::node {
 
 // What a node says of itself when it starts; the core adds what it recovered.
-event::NodeStart start_event(const NodeOptions& options);
+event::NodeStart make_start_event(const Options& options);
 
 // Where its events go: where they were asked for, if at all.
-EventStreamOptions stream_options_of(const NodeOptions& options);
+sinks::Options make_event_stream_options(const Options& options);
 
-}  // namespace graftd
+}  // namespace graftd::node

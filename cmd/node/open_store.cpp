@@ -10,198 +10,206 @@
 #include "core/kv/command.hpp"
 #include "core/replica/replica.hpp"
 
+#include <fmt/core.h>
+
 #include <atomic>
 #include <charconv>
 #include <chrono>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
-const std::atomic<bool> never = false;
+const std::atomic<bool> never_canceled = false;
 
-OpenedStore open_beside(DataDirectory& directory, LogStore log) {
-  return {.stores = with_state(directory, std::move(log)),
+OpenedStore open_with_log(store::DataDirectory& directory, store::log::LogStore log) {
+  return {.stores = store::state::open_stores(directory, std::move(log)),
           .recovered = {},
-          .contacts = {},
+          .known_members = {},
           .join = {},
           .must_join = false};
 }
 
-[[noreturn]] void refuse_who_never_joined(const NodeOptions& options) {
-  throw CannotRun(1,
-                  "directory " + options.data_directory +
-                      " was prepared to join a cluster but never did; start it with -join "
-                      "host:port, or use an empty directory");
+[[noreturn]] void throw_never_joined(const Options& options) {
+  throw StartupError(1,
+                     fmt::format("directory {} was prepared to join a cluster but never did; start "
+                                 "it with -join host:port, or use an empty directory",
+                                 options.data_directory));
 }
 
-[[noreturn]] void refuse_to_force(const NodeOptions& options) {
-  throw CannotRun(1,
-                  "directory " + options.data_directory +
-                      " contains no node data; -force-new-cluster requires the data directory of a "
-                      "former member");
+[[noreturn]] void throw_nothing_to_force(const Options& options) {
+  throw StartupError(1,
+                     fmt::format("directory {} contains no node data; -force-new-cluster requires "
+                                 "the data directory of a former member",
+                                 options.data_directory));
 }
 
-void refuse_half_a_backup(const NodeOptions& options, const DataDirectory& directory) {
-  if (directory.holds(restoring_mark)) {
-    throw CannotRun(
-        1,
-        "directory " + options.data_directory +
-            " contains a partial restore because graftd restore did not finish; run it again");
+void reject_partial_restore(const Options& options, const store::DataDirectory& directory) {
+  if (directory.contains(restoring_marker)) {
+    throw StartupError(1,
+                       fmt::format("directory {} contains a partial restore because graftd restore "
+                                   "did not finish; run it again",
+                                   options.data_directory));
   }
 }
 
-OpenedStore with_log(const NodeOptions& options, OpenedStore opened) {
-  opened.recovered = opened.stores.take_recovered();
-  const bool is_empty =
-      opened.recovered.entries.empty() && opened.recovered.snapshot.head.position.index.value == 0;
+OpenedStore finish_recovery(const Options& options, OpenedStore opened) {
+  opened.recovered = opened.stores.release_recovered();
+  const bool is_empty = opened.recovered.entries.empty() &&
+                        opened.recovered.snapshot.metadata.position.index.value == 0;
   opened.must_join = opened.must_join || is_empty;
   if (opened.must_join && opened.join.empty()) {
-    refuse_who_never_joined(options);
+    throw_never_joined(options);
   }
   return opened;
 }
 
-void begin_gathering(const NodeOptions& options, DataDirectory& directory) {
-  if (majority_of(options.peers) > 1 && !directory.holds(gathering_mark)) {
-    directory.create_empty(gathering_mark);
+void create_quorum_marker(const Options& options, store::DataDirectory& directory) {
+  if (quorum_size(options.peers) > 1 && !directory.contains(awaiting_quorum_marker)) {
+    directory.create_empty(awaiting_quorum_marker);
   }
 }
 
-OpenedStore found_cluster(const NodeOptions& options, DataDirectory& directory) {
-  begin_gathering(options, directory);
-  if (!directory.holds(founder_mark)) {
-    directory.create_empty(founder_mark);
+OpenedStore bootstrap_cluster(const Options& options, store::DataDirectory& directory) {
+  create_quorum_marker(options, directory);
+  if (!directory.contains(bootstrapped_marker)) {
+    directory.create_empty(bootstrapped_marker);
   }
-  if (const std::size_t majority = majority_of(options.peers); majority > 1) {
-    log_info("bootstrapping cluster from -peers",
-             {{"quorum", std::to_string(majority) + "/" + std::to_string(options.peers.size())}});
+  if (const std::size_t quorum = quorum_size(options.peers); quorum > 1) {
+    logging::log_info("bootstrapping cluster from -peers",
+                      {{"quorum", fmt::format("{}/{}", quorum, options.peers.size())}});
   }
-  const DirectoryId id = random_directory_id();
+  const StorageId id = store::log::random_storage_id();
   const Member self{.role = MemberRole::voter,
                     .raft_address = to_string(options.raft_advertised),
                     .http_address = to_string(options.http_advertised),
-                    .directory = id,
-                    .promote = false};
-  return open_beside(directory,
-                     LogStore::create(directory,
-                                      {make_cluster_id(), options.id, id, start_now()},
-                                      bootstrap(options.id, self)));
-}
-
-ClusterContact contact_cluster(const NodeOptions& options) {
-  log_info("looking for a cluster to join", {{"addresses", names_of(options.join)}});
-  auto found = find_cluster(options.join, options.join_timeout, never);
-  if (const auto* failure = std::get_if<JoinFailure>(&found)) {
-    throw CannotRun(failure->refused ? node_exit_refused : 3, failure->sentence);
-  }
-  return std::get<ClusterContact>(std::move(found));
-}
-
-OpenedStore prepare_to_join(const NodeOptions& options,
-                            DataDirectory& directory,
-                            ClusterContact contact) {
-  begin_gathering(options, directory);
-  OpenedStore opened = open_beside(
+                    .storage_id = id,
+                    .auto_promote = false};
+  return open_with_log(
       directory,
-      LogStore::create(directory,
-                       {contact.cluster, options.id, random_directory_id(), start_now()},
-                       RecoveredLog()));
-  opened.contacts = std::move(contact.members);
+      store::log::LogStore::create(directory,
+                                   {cli::make_cluster_id(), options.id, id, next_incarnation()},
+                                   replica::bootstrap(options.id, self)));
+}
+
+ClusterInfo find_cluster_to_join(const Options& options) {
+  logging::log_info("looking for a cluster to join",
+                    {{"addresses", format_endpoints(options.join)}});
+  auto found = find_cluster(options.join, options.join_timeout, never_canceled);
+  if (const auto* error = std::get_if<JoinError>(&found)) {
+    throw StartupError(error->rejected ? exit_rejected : 3, error->message);
+  }
+  return std::get<ClusterInfo>(std::move(found));
+}
+
+OpenedStore prepare_to_join(const Options& options,
+                            store::DataDirectory& directory,
+                            ClusterInfo info) {
+  create_quorum_marker(options, directory);
+  OpenedStore opened = open_with_log(
+      directory,
+      store::log::LogStore::create(
+          directory,
+          {info.cluster, options.id, store::log::random_storage_id(), next_incarnation()},
+          raft::RecoveredLog()));
+  opened.known_members = std::move(info.members);
   opened.join = options.join;
   opened.must_join = true;
   return opened;
 }
 
 // Of an empty directory, without -join.
-OpenedStore found_or_return(NodeOptions options, DataDirectory& directory) {
+OpenedStore bootstrap_or_rejoin(Options options, store::DataDirectory& directory) {
   if (!options.peers.empty()) {
-    if (auto others = find_founded(options)) {
+    if (auto others = wait_for_bootstrap_node(options)) {
       options.join = std::move(*others);
-      return prepare_to_join(options, directory, contact_cluster(options));
+      return prepare_to_join(options, directory, find_cluster_to_join(options));
     }
   }
-  for (const ForeignCall& call : await_calls(options)) {
-    options.join = nodes_of(call, never);
+  for (const peers::ClusterMismatch& claim : listen_for_claims(options)) {
+    options.join = verify_claim_endpoints(claim, never_canceled);
     if (options.join.empty()) {
       continue;  // anybody can call
     }
-    log_warning("data directory is empty, but a peer lists this node as a member",
-                {{"data_dir", directory.path()},
-                 {"peer", call.caller.text},
-                 {"cluster", call.cluster.text}});
-    ClusterContact contact = contact_cluster(options);
-    if (contact.members.contains(options.id)) {
-      log_warning("rejoining the existing cluster instead of bootstrapping");
-      return prepare_to_join(options, directory, std::move(contact));
+    logging::log_warning("data directory is empty, but a peer lists this node as a member",
+                         {{"data_dir", directory.path()},
+                          {"peer", claim.sender.text},
+                          {"cluster", claim.cluster.text}});
+    ClusterInfo info = find_cluster_to_join(options);
+    if (info.members.contains(options.id)) {
+      logging::log_warning("rejoining the existing cluster instead of bootstrapping");
+      return prepare_to_join(options, directory, std::move(info));
     }
   }
-  return found_cluster(options, directory);
+  return bootstrap_cluster(options, directory);
 }
 
-constexpr const char* forced_mark = "forced";
+constexpr const char* forced_marker = "forced";
 
 // The flag may stay in a unit file for years.
-bool was_forced(DataDirectory& directory) {
-  if (!directory.holds(forced_mark)) {
+bool is_force_already_applied(store::DataDirectory& directory) {
+  if (!directory.contains(forced_marker)) {
     return false;
   }
-  log_warning("ignoring -force-new-cluster because it was already applied",
-              {{"hint", "remove the flag; to apply it again, first start once without it"}});
+  logging::log_warning(
+      "ignoring -force-new-cluster because it was already applied",
+      {{"hint", "remove the flag; to apply it again, first start once without it"}});
   return true;
 }
 
 // What a cluster has lost for good is not brought back by this; it only lets what one server has go
 // on. The other members of the old cluster must never mix with the new one: it has an id of its
 // own.
-OpenedStore go_on_alone(const NodeOptions& options, DataDirectory& directory) {
-  OpenedStore opened = open_beside(directory, LogStore::open(directory, options.id, start_now()));
-  const ClusterId old = opened.stores.log.identity().cluster;
-  const ClusterId fresh = make_cluster_id();
+OpenedStore force_new_cluster(const Options& options, store::DataDirectory& directory) {
+  OpenedStore opened = open_with_log(
+      directory, store::log::LogStore::open(directory, options.id, next_incarnation()));
+  const ClusterId old_cluster = opened.stores.log.identity().cluster;
+  const ClusterId new_cluster = cli::make_cluster_id();
   const Member self{.role = MemberRole::voter,
                     .raft_address = to_string(options.raft_advertised),
                     .http_address = to_string(options.http_advertised),
-                    .directory = opened.stores.log.identity().directory,
-                    .promote = false};
-  const std::optional<Position> kept =
-      opened.stores.log.begin_new_cluster(fresh, self, revision_bump_now(options.bump_revision));
-  if (!kept) {
-    throw CannotRun(1,
-                    "directory " + options.data_directory +
-                        " contains no log entries, so there is nothing to recover; start the node "
-                        "without -force-new-cluster");
+                    .storage_id = opened.stores.log.identity().storage_id,
+                    .auto_promote = false};
+  const std::optional<Position> last = opened.stores.log.force_new_cluster(
+      new_cluster, self, make_revision_bump(options.bump_revision));
+  if (!last) {
+    throw StartupError(1,
+                       fmt::format("directory {} contains no log entries, so there is nothing to "
+                                   "recover; start the node without -force-new-cluster",
+                                   options.data_directory));
   }
-  log_warning(
+  logging::log_warning(
       "forced a new single-member cluster; writes not replicated to this node are lost, and "
       "unacknowledged writes may "
       "have been applied",
-      {{"previous_cluster", old.text},
-       {"cluster", fresh.text},
-       {"last_index", kept->index.value},
-       {"last_term", kept->term.value},
+      {{"previous_cluster", old_cluster.text},
+       {"cluster", new_cluster.text},
+       {"last_index", last->index.value},
+       {"last_term", last->term.value},
        {"hint",
-        "delete the other members' data directories and start them with -join " +
-            to_string(options.http_advertised) +
-            "; start this node without -force-new-cluster from now on"}});
-  directory.create_empty(forced_mark);
-  directory.remove(founder_mark);  // the others may call for ever, and it was said to go on
+        fmt::format("delete the other members' data directories and start them with -join {}; "
+                    "start this node without -force-new-cluster from now on",
+                    to_string(options.http_advertised))}});
+  directory.create_empty(forced_marker);
+  directory.remove(bootstrapped_marker);  // the others may call for ever, and it was said to go on
   return opened;
 }
 
-OpenedStore open_existing(const NodeOptions& options, DataDirectory& directory) {
-  OpenedStore opened = open_beside(directory, LogStore::open(directory, options.id, start_now()));
+OpenedStore open_existing(const Options& options, store::DataDirectory& directory) {
+  OpenedStore opened = open_with_log(
+      directory, store::log::LogStore::open(directory, options.id, next_incarnation()));
   opened.join = options.peers.empty() ? options.join : other_peers(options);
   return opened;
 }
 
-Configuration last_configuration(const Recovered& recovered) {
-  Configuration last = recovered.snapshot.head.configuration;
+Configuration last_configuration(const replica::RecoveredState& recovered) {
+  Configuration last = recovered.snapshot.metadata.configuration;
   for (const Entry& entry : recovered.entries) {
     const auto command =
-        holds_configuration(entry.payload) ? decode_command(entry.payload) : std::nullopt;
+        is_configuration_entry(entry.payload) ? kv::decode_command(entry.payload) : std::nullopt;
     if (command) {
-      last = std::get<ChangeConfiguration>(*command).configuration;
+      last = std::get<kv::ChangeConfiguration>(*command).configuration;
     }
   }
   return last;
@@ -209,123 +217,133 @@ Configuration last_configuration(const Recovered& recovered) {
 
 // A cloned machine brings the directory of one that runs. Each would push the other out of the
 // cluster, and what was promised since the copy was made would be forgotten with the original.
-void refuse_copy_of_the_living(const OpenedStore& opened) {
-  const Identity& own = opened.stores.log.identity();
+void reject_clone_of_running_node(const OpenedStore& opened) {
+  const raft::Identity& identity = opened.stores.log.identity();
   const Configuration members = last_configuration(opened.recovered);
-  const Member* self = members.find(own.node);
-  const auto address = read_endpoint(self != nullptr ? self->http_address : "");
+  const Member* self = members.find(identity.node);
+  const auto address = parse_endpoint(self != nullptr ? self->http_address : "");
   const auto* original = std::get_if<HostPort>(&address);
-  const std::optional<Identity> there = original != nullptr ? server_at(*original) : std::nullopt;
-  if (there && there->node == own.node && there->directory == own.directory) {
-    throw CannotRun(node_exit_refused,
-                    "this data directory is a copy of the directory of " + own.node.text +
-                        ", which is running at " + to_string(*original) +
-                        "; to add a member, start this node with an empty directory, another -id "
-                        "and -join; to replace that node, stop it first");
+  const std::optional<raft::Identity> running =
+      original != nullptr ? fetch_identity(*original) : std::nullopt;
+  if (running && running->node == identity.node && running->storage_id == identity.storage_id) {
+    throw StartupError(
+        exit_rejected,
+        fmt::format("this data directory is a copy of the directory of {}, which is running at {}; "
+                    "to add a member, start this node with an empty directory, another -id and "
+                    "-join; to replace that node, stop it first",
+                    identity.node.text,
+                    to_string(*original)));
   }
 }
 
-void refuse_out_of_reach(const NodeOptions& options, const OpenedStore& opened) {
-  const std::string why = out_of_reach_sentence(last_configuration(opened.recovered), options);
-  if (!why.empty()) {
-    throw CannotRun(2, why);
+void reject_loopback_conflict(const Options& options, const OpenedStore& opened) {
+  const std::string message =
+      loopback_conflict_message(last_configuration(opened.recovered), options);
+  if (!message.empty()) {
+    throw StartupError(2, message);
   }
 }
 
-std::function<void()> quorum_marker_remover(DataDirectory& directory) {
+std::function<void()> quorum_marker_remover(store::DataDirectory& directory) {
   return [&directory] {
     try {
-      directory.remove(gathering_mark);
-    } catch (const StoreError& error) {
-      log_warning("cannot remove marker file", {{"error", error.what()}});
+      directory.remove(awaiting_quorum_marker);
+    } catch (const store::StoreError& error) {
+      logging::log_warning("cannot remove marker file", {{"error", error.what()}});
     }
   };
 }
 
-OpenedStore open_any(const NodeOptions& options, DataDirectory& directory) {
-  if (LogStore::exists(directory)) {
-    const bool alone = options.force_new_cluster && !was_forced(directory);
-    if (!options.force_new_cluster && directory.holds(forced_mark)) {
-      directory.remove(forced_mark);
+OpenedStore open_or_create(const Options& options, store::DataDirectory& directory) {
+  if (store::log::LogStore::exists(directory)) {
+    const bool must_force = options.force_new_cluster && !is_force_already_applied(directory);
+    if (!options.force_new_cluster && directory.contains(forced_marker)) {
+      directory.remove(forced_marker);
     }
-    if (alone) {
-      return with_log(options, go_on_alone(options, directory));
+    if (must_force) {
+      return finish_recovery(options, force_new_cluster(options, directory));
     }
-    OpenedStore opened = with_log(options, open_existing(options, directory));
-    refuse_out_of_reach(options, opened);
-    refuse_copy_of_the_living(opened);
+    OpenedStore opened = finish_recovery(options, open_existing(options, directory));
+    reject_loopback_conflict(options, opened);
+    reject_clone_of_running_node(opened);
     return opened;
   }
   if (options.force_new_cluster) {
-    refuse_to_force(options);
+    throw_nothing_to_force(options);
   }
-  return with_log(options,
-                  options.join.empty()
-                      ? found_or_return(options, directory)
-                      : prepare_to_join(options, directory, contact_cluster(options)));
+  return finish_recovery(options,
+                         options.join.empty()
+                             ? bootstrap_or_rejoin(options, directory)
+                             : prepare_to_join(options, directory, find_cluster_to_join(options)));
 }
 
 }  // namespace
 
-Incarnation start_at(std::chrono::system_clock::time_point now) {
-  constexpr std::uint64_t kept_for_later = std::uint64_t{1} << 40;
-  const auto since_1970 =
+Incarnation incarnation_at(std::chrono::system_clock::time_point now) {
+  constexpr std::uint64_t headroom = std::uint64_t{1} << 40;
+  const auto since_epoch =
       std::chrono::duration_cast<std::chrono::microseconds>(now.time_since_epoch()).count();
-  return {std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(since_1970, 0)),
-                   start_max.value - kept_for_later)};
+  return {std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(since_epoch, 0)),
+                   incarnation_max.value - headroom)};
 }
 
-Incarnation start_now() { return start_at(std::chrono::system_clock::now()); }
+Incarnation next_incarnation() { return incarnation_at(std::chrono::system_clock::now()); }
 
 std::uint64_t parse_revision_bump(const std::string& text) {
-  constexpr std::uint64_t most = json_safe_limit / 2;
-  std::uint64_t by = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), by);
-  if (error != std::errc{} || end != text.data() + text.size() || by == 0 || by > most) {
-    throw BadUsage("-bump-revision: \"" + text + "\" is not a number from 1 to " +
-                   std::to_string(most) +
-                   "; give more than the number of writes that may have been lost");
+  constexpr std::uint64_t amount_max = json_safe_limit / 2;
+  std::uint64_t amount = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
+  if (error != std::errc{} || end != text.data() + text.size() || amount == 0 ||
+      amount > amount_max) {
+    throw cli::UsageError(
+        fmt::format("-bump-revision: \"{}\" is not a number from 1 to {}; give more than the "
+                    "number of writes that may have been lost",
+                    text,
+                    amount_max));
   }
-  return by;
+  return amount;
 }
 
-BumpRevision revision_bump_now(std::uint64_t by) {
-  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
-  return {.wall_us = std::chrono::duration_cast<Duration>(since_1970).count(), .by = by};
+kv::BumpRevision make_revision_bump(std::uint64_t amount) {
+  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
+  return {.wall_us = std::chrono::duration_cast<Duration>(since_epoch).count(), .amount = amount};
 }
 
-void check_store(const NodeOptions& options, DataDirectory& directory) {
-  refuse_half_a_backup(options, directory);
-  if (directory.holds(leaving_mark)) {
+void check_store(const Options& options, store::DataDirectory& directory) {
+  reject_partial_restore(options, directory);
+  if (directory.contains(wiping_marker)) {
     return;  // what is left there goes at the start
   }
-  const bool holds_node = LogStore::exists(directory);
-  if (options.force_new_cluster && !holds_node) {
-    refuse_to_force(options);
+  const bool has_log = store::log::LogStore::exists(directory);
+  if (options.force_new_cluster && !has_log) {
+    throw_nothing_to_force(options);
   }
-  if (holds_node) {
-    const NodeId node = options.id.text.empty() ? LogStore::held_node(directory) : options.id;
-    if (!check_stores(directory, node) && options.join.empty() && options.peers.empty()) {
-      refuse_who_never_joined(options);
+  if (has_log) {
+    const NodeId node =
+        options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;
+    if (!store::state::verify_stores(directory, node) && options.join.empty() &&
+        options.peers.empty()) {
+      throw_never_joined(options);
     }
   }
 }
 
-OpenedStore open_store(const NodeOptions& options, DataDirectory& directory) {
-  finish_leaving(directory);
-  refuse_half_a_backup(options, directory);
-  const bool is_alone = majority_of(options.peers) == 1 || options.force_new_cluster;
-  if (is_alone && directory.holds(gathering_mark)) {
-    directory.remove(gathering_mark);  // whoever says so knows that there is no older cluster
+OpenedStore open_store(const Options& options, store::DataDirectory& directory) {
+  resume_wipe(directory);
+  reject_partial_restore(options, directory);
+  const bool needs_no_quorum = quorum_size(options.peers) == 1 || options.force_new_cluster;
+  if (needs_no_quorum && directory.contains(awaiting_quorum_marker)) {
+    directory.remove(
+        awaiting_quorum_marker);  // whoever says so knows that there is no older cluster
   }
-  OpenedStore opened = open_any(options, directory);
-  const bool bootstrapped_here = directory.holds(founder_mark);
-  opened.bootstrap = {.awaiting_quorum = directory.holds(gathering_mark),
+  OpenedStore opened = open_or_create(options, directory);
+  const bool bootstrapped_here = directory.contains(bootstrapped_marker);
+  opened.bootstrap = {.awaiting_quorum = directory.contains(awaiting_quorum_marker),
                       .bootstrapped_here = bootstrapped_here,
                       .had_other_members = bootstrapped_here && had_other_members(opened.recovered),
-                      .accepted_writes = has_taken_writes(opened.recovered)};
+                      .accepted_writes = has_accepted_writes(opened.recovered)};
   opened.remove_quorum_marker = quorum_marker_remover(directory);
   return opened;
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

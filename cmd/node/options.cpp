@@ -9,27 +9,29 @@
 #include "cmd/node/open_store.hpp"
 #include "net/url_userinfo.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <map>
 #include <thread>
 
-namespace graftd {
+namespace graftd::node {
 namespace {
 
 constexpr std::size_t id_bytes_max = 64;
 constexpr std::size_t http_threads_max = 64;
 constexpr std::int64_t heartbeats_per_election_min = 3;
 
-struct NodeFlag {
+struct TextFlag {
   const char* name;
-  const char* value;  // The placeholder in the help.
+  const char* placeholder;  // The placeholder in the help.
   const char* help;
 };
 
 // The flags with a value, except for the limits in limits.cpp.
-constexpr NodeFlag text_flags[] = {
+constexpr TextFlag text_flags[] = {
     {"data-dir", "DIR", "the data directory; the DATA-DIR argument takes precedence"},
     {"id", "NAME", "name of this node, unique in its cluster and stored in the data directory"},
     {"haddr",
@@ -105,9 +107,9 @@ constexpr const char* node_examples =
 
 // The flags as text. options_of() converts them only after parsing, because they must be applied in
 // a fixed order: the preset, then the legacy variables, then single flags.
-struct Words {
-  std::map<std::string, std::string> flags;
-  std::vector<std::string> hosts;
+struct Flags {
+  std::map<std::string, std::string> values;
+  std::vector<std::string> allowed_hosts;
   bool chaos = false;
   bool insecure = false;
   bool client_cert_auth = false;
@@ -117,102 +119,104 @@ struct Words {
   std::vector<std::string> positionals;
 
   const std::string* find(const std::string& name) const {
-    const auto found = flags.find(name);
-    return found == flags.end() || found->second.empty() ? nullptr : &found->second;
+    const auto found = values.find(name);
+    return found == values.end() || found->second.empty() ? nullptr : &found->second;
   }
 };
 
-void declare(CliCommand& command, Words& words) {
+void declare_flags(cli::Command& command, Flags& flags) {
   command.config_option(
       "read flags from FILE, one name = value per line, without dashes; the command line and the "
       "environment take precedence");
-  for (const NodeFlag& flag : text_flags) {
-    command.option(flag.name, words.flags[flag.name], flag.help)->type_name(flag.value);
+  for (const TextFlag& flag : text_flags) {
+    command.option(flag.name, flags.values[flag.name], flag.help)->type_name(flag.placeholder);
   }
   command
       .option("host",
-              words.hosts,
+              flags.allowed_hosts,
               "allow browsers to reach this node by this DNS name; IP addresses and names "
               "without a dot are always allowed (repeatable)")
       ->type_name("NAME");
   command.flag(
-      "chaos", words.chaos, "accept fault injection over HTTP from `graftd chaos -on node:...`");
+      "chaos", flags.chaos, "accept fault injection over HTTP from `graftd chaos -on node:...`");
   command.flag("insecure",
-               words.insecure,
+               flags.insecure,
                "accept remote connections without TLS; for trusted networks only");
   command.flag("client-cert-auth",
-               words.client_cert_auth,
+               flags.client_cert_auth,
                "with -certs: reject TLS handshakes without a client certificate, including those "
                "of health probes and clients that use a token");
   command.flag("learner",
-               words.learner,
+               flags.learner,
                "with -join: join as a learner and remain one until promoted manually");
   command.flag("force-new-cluster",
-               words.force_new_cluster,
+               flags.force_new_cluster,
                "after a permanent loss of quorum, start a new single-node cluster from DATA-DIR; "
                "writes that only the other nodes had are lost");
   command
       .option("bump-revision",
-              words.flags["bump-revision"],
+              flags.values["bump-revision"],
               "with -force-new-cluster: advance the revision by N (default: to the current time "
               "in microseconds)")
       ->type_name("N");
-  for (const NodeLimit& limit : node_limits()) {
-    command.option(limit.flag, words.flags[limit.flag], help_of(limit))->type_name("N");
+  for (const LimitFlag& limit : limit_flags()) {
+    command.option(limit.flag, flags.values[limit.flag], format_limit_help(limit))->type_name("N");
   }
 }
 
-NodeId parse_id(const Words& words) {
-  const std::string* id = words.find("id");
-  if (id == nullptr && words.force_new_cluster) {
+NodeId parse_id(const Flags& flags) {
+  const std::string* id = flags.find("id");
+  if (id == nullptr && flags.force_new_cluster) {
     return {};
   }
   if (id == nullptr) {
-    throw BadUsage("-id is missing: every node needs a unique name, such as -id node0");
+    throw cli::UsageError("-id is missing: every node needs a unique name, such as -id node0");
   }
   if (id->size() > id_bytes_max) {
-    throw BadUsage("-id: the name has " + std::to_string(id->size()) +
-                   " characters; the maximum is 64");
+    throw cli::UsageError(
+        fmt::format("-id: the name has {} characters; the maximum is 64", id->size()));
   }
-  const bool plain =
+  const bool has_valid_chars =
       id->find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") ==
       std::string::npos;
-  if (!plain || id->starts_with('-')) {
-    throw BadUsage("-id: \"" + *id +
-                   "\" is not a valid name; use letters, digits, dots, dashes and underscores");
+  if (!has_valid_chars || id->starts_with('-')) {
+    throw cli::UsageError(fmt::format(
+        "-id: \"{}\" is not a valid name; use letters, digits, dots, dashes and underscores", *id));
   }
   return {*id};
 }
 
-std::string expand_home(const std::string& path, const Environment& environment) {
+std::string expand_home(const std::string& path, const cli::Environment& environment) {
   if (path != "~" && !path.starts_with("~/")) {
     return path;
   }
   const std::optional<std::string> home = environment("HOME");
   if (!home || home->empty()) {
-    throw BadUsage("DATA-DIR: \"" + path +
-                   "\" needs HOME in the environment; write the full path instead");
+    throw cli::UsageError(fmt::format(
+        "DATA-DIR: \"{}\" needs HOME in the environment; write the full path instead", path));
   }
   return *home + path.substr(1);
 }
 
-std::string parse_data_directory(const Words& words, const Environment& environment) {
-  if (const std::string* text = words.find("data-dir");
-      text != nullptr && words.positionals.empty()) {
+std::string parse_data_directory(const Flags& flags, const cli::Environment& environment) {
+  if (const std::string* text = flags.find("data-dir");
+      text != nullptr && flags.positionals.empty()) {
     return expand_home(*text, environment);
   }
-  if (words.positionals.empty() || words.positionals.front().empty()) {
-    throw BadUsage("DATA-DIR is missing: give the node's data directory as the last argument");
+  if (flags.positionals.empty() || flags.positionals.front().empty()) {
+    throw cli::UsageError(
+        "DATA-DIR is missing: give the node's data directory as the last argument");
   }
-  if (words.positionals.size() > 1) {
-    throw BadUsage("expected one DATA-DIR, but \"" + words.positionals[1] + "\" follows \"" +
-                   words.positionals[0] + "\"");
+  if (flags.positionals.size() > 1) {
+    throw cli::UsageError(fmt::format("expected one DATA-DIR, but \"{}\" follows \"{}\"",
+                                      flags.positionals[1],
+                                      flags.positionals[0]));
   }
-  return expand_home(words.positionals.front(), environment);
+  return expand_home(flags.positionals.front(), environment);
 }
 
-void set_http_threads(const Words& words, NodeOptions& options) {
-  const std::string* text = words.find("http-threads");
+void set_http_threads(const Flags& flags, Options& options) {
+  const std::string* text = flags.find("http-threads");
   if (text == nullptr) {
     options.http_threads = http_threads_default();
   } else {
@@ -220,59 +224,59 @@ void set_http_threads(const Words& words, NodeOptions& options) {
   }
 }
 
-void set_join(const Words& words, NodeOptions& options) {
-  if (const std::string* text = words.find("join")) {
-    options.join = parse_endpoints("-join", *text, http_port_default);
+void set_join(const Flags& flags, Options& options) {
+  if (const std::string* text = flags.find("join")) {
+    options.join = cli::parse_endpoints("-join", *text, http_port_default);
   }
-  if (const std::string* text = words.find("peers")) {
-    options.peers = parse_endpoints("-peers", *text, http_port_default);
+  if (const std::string* text = flags.find("peers")) {
+    options.peers = cli::parse_endpoints("-peers", *text, http_port_default);
   }
   if (!options.peers.empty() && !options.join.empty()) {
-    throw BadUsage(
+    throw cli::UsageError(
         "-peers and -join cannot be combined: use -peers for the initial members, and -join to add "
         "a node later");
   }
-  if (words.force_new_cluster && !options.join.empty()) {
-    throw BadUsage(
+  if (flags.force_new_cluster && !options.join.empty()) {
+    throw cli::UsageError(
         "-force-new-cluster and -join cannot be combined: start one node with -force-new-cluster, "
         "then wipe the others and start them with -join");
   }
-  if (words.learner && options.join.empty()) {
-    throw BadUsage("-learner requires -join: the first node of a cluster must be a voter");
+  if (flags.learner && options.join.empty()) {
+    throw cli::UsageError("-learner requires -join: the first node of a cluster must be a voter");
   }
-  options.learner = words.learner;
-  options.force_new_cluster = words.force_new_cluster;
-  if (const std::string* text = words.find("bump-revision")) {
-    if (!words.force_new_cluster) {
-      throw BadUsage("-bump-revision has no effect without -force-new-cluster; remove it");
+  options.learner = flags.learner;
+  options.force_new_cluster = flags.force_new_cluster;
+  if (const std::string* text = flags.find("bump-revision")) {
+    if (!flags.force_new_cluster) {
+      throw cli::UsageError("-bump-revision has no effect without -force-new-cluster; remove it");
     }
     options.bump_revision = parse_revision_bump(*text);
   }
-  if (const std::string* text = words.find("join-timeout")) {
+  if (const std::string* text = flags.find("join-timeout")) {
     options.join_timeout = parse_timeout("-join-timeout", *text);
   }
 }
 
-void set_preset(const Words& words, ReplicaOptions& core) {
-  const std::string* text = words.find("preset");
+void set_preset(const Flags& flags, replica::Options& replica) {
+  const std::string* text = flags.find("preset");
   if (text == nullptr || *text == "normal") {
     return;
   }
   if (*text != "slow-motion") {
-    throw BadUsage("-preset: \"" + *text + "\" is not one of normal, slow-motion");
+    throw cli::UsageError(fmt::format("-preset: \"{}\" is not one of normal, slow-motion", *text));
   }
   // Slow enough to be followed by eye: timers of 5 to 10 s, also after a broken link.
-  core.election_timeout = std::chrono::seconds(5);
-  core.heartbeat_interval = std::chrono::milliseconds(1500);
-  core.broken_link_delay_max = std::chrono::seconds(5);
-  core.disk_stall_max = std::chrono::seconds(15);
-  core.trace = Trace::full;
+  replica.election_timeout = std::chrono::seconds(5);
+  replica.heartbeat_interval = std::chrono::milliseconds(1500);
+  replica.broken_link_delay_max = std::chrono::seconds(5);
+  replica.disk_stall_timeout = std::chrono::seconds(15);
+  replica.trace = event::TraceLevel::full;
 }
 
 // A number of the seed's unit; a duration with a unit is taken too.
-std::optional<Duration> seed_duration(const Environment& environment,
-                                      const std::string& name,
-                                      const char* unit) {
+std::optional<Duration> legacy_duration(const cli::Environment& environment,
+                                        const std::string& name,
+                                        const char* unit) {
   std::optional<std::string> text = environment(name);
   if (!text || text->empty()) {
     return std::nullopt;
@@ -283,7 +287,8 @@ std::optional<Duration> seed_duration(const Environment& environment,
   return parse_timeout(name, *text);
 }
 
-std::optional<std::uint64_t> seed_count(const Environment& environment, const std::string& name) {
+std::optional<std::uint64_t> legacy_count(const cli::Environment& environment,
+                                          const std::string& name) {
   const std::optional<std::string> text = environment(name);
   if (!text || text->empty()) {
     return std::nullopt;
@@ -291,148 +296,155 @@ std::optional<std::uint64_t> seed_count(const Environment& environment, const st
   return parse_count(name, *text, UINT64_MAX);
 }
 
-void set_timers(const Words& words, const Environment& environment, NodeOptions& options) {
-  ReplicaOptions& core = options.core;
-  core.election_timeout =
-      seed_duration(environment, "ELECTION_TIMEOUT", "ms").value_or(core.election_timeout);
-  core.heartbeat_interval =
-      seed_duration(environment, "HEARTBEAT_TIMEOUT", "ms").value_or(core.heartbeat_interval);
-  options.seed = {.commit_timeout = seed_duration(environment, "COMMIT_TIMEOUT", "ms")};
-  core.snapshot_interval =
-      seed_duration(environment, "SNAPSHOT_INTERVAL", "s").value_or(core.snapshot_interval);
-  core.snapshot_threshold =
-      seed_count(environment, "SNAPSHOT_THRESHOLD").value_or(core.snapshot_threshold);
-  core.trailing_logs = seed_count(environment, "TRAILING_LOGS").value_or(core.trailing_logs);
-  if (const std::string* text = words.find("snapshot-interval")) {
-    core.snapshot_interval = parse_timeout("-snapshot-interval", *text);
+void set_timeouts(const Flags& flags, const cli::Environment& environment, Options& options) {
+  replica::Options& replica = options.replica;
+  replica.election_timeout =
+      legacy_duration(environment, "ELECTION_TIMEOUT", "ms").value_or(replica.election_timeout);
+  replica.heartbeat_interval =
+      legacy_duration(environment, "HEARTBEAT_TIMEOUT", "ms").value_or(replica.heartbeat_interval);
+  options.legacy = {.commit_timeout = legacy_duration(environment, "COMMIT_TIMEOUT", "ms")};
+  replica.snapshot_interval =
+      legacy_duration(environment, "SNAPSHOT_INTERVAL", "s").value_or(replica.snapshot_interval);
+  replica.snapshot_threshold =
+      legacy_count(environment, "SNAPSHOT_THRESHOLD").value_or(replica.snapshot_threshold);
+  replica.trailing_logs =
+      legacy_count(environment, "TRAILING_LOGS").value_or(replica.trailing_logs);
+  if (const std::string* text = flags.find("snapshot-interval")) {
+    replica.snapshot_interval = parse_timeout("-snapshot-interval", *text);
   }
-  if (const std::string* text = words.find("election-timeout")) {
-    core.election_timeout = parse_timeout("-election-timeout", *text);
+  if (const std::string* text = flags.find("election-timeout")) {
+    replica.election_timeout = parse_timeout("-election-timeout", *text);
   }
-  if (const std::string* text = words.find("heartbeat")) {
-    core.heartbeat_interval = parse_timeout("-heartbeat", *text);
+  if (const std::string* text = flags.find("heartbeat")) {
+    replica.heartbeat_interval = parse_timeout("-heartbeat", *text);
   }
-  if (const std::string* text = words.find("remove-unreachable-after")) {
-    core.drop_dead_after = parse_timeout("-remove-unreachable-after", *text);
+  if (const std::string* text = flags.find("remove-unreachable-after")) {
+    replica.remove_unreachable_after = parse_timeout("-remove-unreachable-after", *text);
   }
-  if (const std::string* text = words.find("disk-stall-timeout")) {
-    core.disk_stall_max = parse_timeout("-disk-stall-timeout", *text);
+  if (const std::string* text = flags.find("disk-stall-timeout")) {
+    replica.disk_stall_timeout = parse_timeout("-disk-stall-timeout", *text);
   }
-  if (core.election_timeout < heartbeats_per_election_min * core.heartbeat_interval) {
-    throw BadUsage("-election-timeout " + to_string(core.election_timeout) +
-                   " is less than three times -heartbeat " + to_string(core.heartbeat_interval) +
-                   ": a single lost heartbeat could start an election; raise -election-timeout or "
-                   "lower -heartbeat");
+  if (replica.election_timeout < heartbeats_per_election_min * replica.heartbeat_interval) {
+    throw cli::UsageError(fmt::format(
+        "-election-timeout {} is less than three times -heartbeat {}: a single lost heartbeat "
+        "could start an election; raise -election-timeout or lower -heartbeat",
+        cli::format_duration(replica.election_timeout),
+        cli::format_duration(replica.heartbeat_interval)));
   }
-  core.broken_link_delay_max = std::min(core.broken_link_delay_max, core.election_timeout);
+  replica.broken_link_delay_max = std::min(replica.broken_link_delay_max, replica.election_timeout);
 }
 
-void set_limits(const Words& words, ReplicaOptions& core) {
-  for (const NodeLimit& limit : node_limits()) {
-    if (const std::string* text = words.find(limit.flag)) {
-      core.*limit.member = parse_limit(limit, *text);
+void set_limits(const Flags& flags, replica::Options& replica) {
+  for (const LimitFlag& limit : limit_flags()) {
+    if (const std::string* text = flags.find(limit.flag)) {
+      replica.*limit.member = parse_limit(limit, *text);
     }
   }
 }
 
-void set_observation(const Words& words, NodeOptions& options) {
-  if (const std::string* text = words.find("trace")) {
-    options.core.trace = parse_choice<Trace>(
-        "-trace", *text, {{"off", Trace::news}, {"core", Trace::core}, {"full", Trace::full}});
+void set_observability(const Flags& flags, Options& options) {
+  if (const std::string* text = flags.find("trace")) {
+    options.replica.trace =
+        cli::parse_choice<event::TraceLevel>("-trace",
+                                             *text,
+                                             {{"off", event::TraceLevel::operator_log},
+                                              {"core", event::TraceLevel::core},
+                                              {"full", event::TraceLevel::full}});
   }
-  if (const std::string* text = words.find("log-level")) {
-    options.log_level = parse_choice<LogLevel>("-log-level",
-                                               *text,
-                                               {{"trace", LogLevel::trace},
-                                                {"debug", LogLevel::debug},
-                                                {"info", LogLevel::info},
-                                                {"warn", LogLevel::warn},
-                                                {"error", LogLevel::error}});
+  if (const std::string* text = flags.find("log-level")) {
+    options.log_level = cli::parse_choice<logging::Level>("-log-level",
+                                                          *text,
+                                                          {{"trace", logging::Level::trace},
+                                                           {"debug", logging::Level::debug},
+                                                           {"info", logging::Level::info},
+                                                           {"warn", logging::Level::warn},
+                                                           {"error", logging::Level::error}});
   }
-  if (const std::string* text = words.find("log-format")) {
-    options.log_format = parse_choice<LogFormat>(
-        "-log-format", *text, {{"text", LogFormat::text}, {"json", LogFormat::json}});
+  if (const std::string* text = flags.find("log-format")) {
+    options.log_format = cli::parse_choice<logging::Format>(
+        "-log-format", *text, {{"text", logging::Format::text}, {"json", logging::Format::json}});
   }
-  if (const std::string* text = words.find("vizor")) {
-    const std::string url = without_login(*text);
+  if (const std::string* text = flags.find("vizor")) {
+    const std::string url = net::strip_userinfo(*text);
     if (!(url.starts_with("http://") || url.starts_with("https://")) || url.ends_with("://")) {
-      throw BadUsage("-vizor: \"" + url +
-                     "\" is not a valid URL; use a URL such as http://127.0.0.1:8090");
+      throw cli::UsageError(fmt::format(
+          "-vizor: \"{}\" is not a valid URL; use a URL such as http://127.0.0.1:8090", url));
     }
-    parse_host_port("-vizor", url, 0);
+    cli::parse_address_flag("-vizor", url, 0);
     options.vizor_url = *text;
   }
-  if (const std::string* text = words.find("events")) {
+  if (const std::string* text = flags.find("events")) {
     options.events_file = *text;
   }
-  options.chaos = words.chaos;
+  options.chaos = flags.chaos;
   if (options.vizor_url.empty() && options.events_file.empty()) {
-    if (words.find("trace") != nullptr && options.core.trace > Trace::news) {
+    if (flags.find("trace") != nullptr && options.replica.trace > event::TraceLevel::operator_log) {
       options.warnings.emplace_back(
           "-trace has no effect without a destination for events: add -vizor http://host:8090, "
           "-events FILE or -events -");
     }
-    options.core.trace = Trace::news;
+    options.replica.trace = event::TraceLevel::operator_log;
   }
 }
 
-void set_certs(const Words& words, const Environment& environment, NodeOptions& options) {
-  options.certs = expand_home(words.flags.at("certs"), environment);
+void set_certs(const Flags& flags, const cli::Environment& environment, Options& options) {
+  options.certs_directory = expand_home(flags.values.at("certs"), environment);
   for (const char* flag : {"haddr", "raddr", "join", "peers", "vizor"}) {
-    require_certs_for(std::string("-") + flag, words.flags.at(flag), options.certs);
+    cli::require_certs_for(std::string("-") + flag, flags.values.at(flag), options.certs_directory);
   }
-  options.client_cert_auth = words.client_cert_auth;
-  if (options.client_cert_auth && (options.certs.empty() || options.insecure)) {
-    throw BadUsage(
+  options.client_cert_auth = flags.client_cert_auth;
+  if (options.client_cert_auth && (options.certs_directory.empty() || options.insecure)) {
+    throw cli::UsageError(
         "-client-cert-auth requires TLS on every connection; give -certs and leave out -insecure");
   }
-  if (!options.certs.empty() && options.insecure) {
+  if (!options.certs_directory.empty() && options.insecure) {
     options.warnings.emplace_back(
         "-insecure accepts plaintext connections, even from peers; remove it once all nodes and "
         "clients use -certs");
   }
 }
 
-NodeOptions options_of(const Words& words, const Environment& environment) {
-  NodeOptions options;
-  options.id = parse_id(words);
-  options.data_directory = parse_data_directory(words, environment);
-  set_join(words, options);
-  options.insecure = words.insecure;
-  options.loopback_only = !words.insecure && words.find("certs") == nullptr;
-  set_addresses(words.find("haddr"), words.find("raddr"), options);
-  options.hosts = words.hosts;
-  set_http_threads(words, options);
-  set_preset(words, options.core);
-  set_timers(words, environment, options);
-  set_limits(words, options.core);
-  set_observation(words, options);
-  set_certs(words, environment, options);
-  options.json = words.json;
+Options parse_options(const Flags& flags, const cli::Environment& environment) {
+  Options options;
+  options.id = parse_id(flags);
+  options.data_directory = parse_data_directory(flags, environment);
+  set_join(flags, options);
+  options.insecure = flags.insecure;
+  options.loopback_only = !flags.insecure && flags.find("certs") == nullptr;
+  set_addresses(flags.find("haddr"), flags.find("raddr"), options);
+  options.allowed_hosts = flags.allowed_hosts;
+  set_http_threads(flags, options);
+  set_preset(flags, options.replica);
+  set_timeouts(flags, environment, options);
+  set_limits(flags, options.replica);
+  set_observability(flags, options);
+  set_certs(flags, environment, options);
+  options.json = flags.json;
   return options;
 }
 
 }  // namespace
 
-void declare_node(CliCommand& graftd,
-                  OptionsHandler<NodeOptions> run,
-                  OptionsHandler<NodeOptions> check) {
-  CliCommand& node = graftd.add_command(
+void declare_command(cli::Command& graftd,
+                     cli::OptionsHandler<Options> run,
+                     cli::OptionsHandler<Options> check) {
+  cli::Command& node = graftd.add_command(
       {.name = "node",
        .operands = "-id ID [flags] DATA-DIR",
        .summary = "run a member of the Raft-replicated key-value store",
-       .notes = {{"Settings",
-                  "every flag can also be set in the environment (GRAFTD_HADDR for -haddr) or in "
-                  "the -config file (haddr = 0.0.0.0:11000). The command line takes precedence, "
-                  "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB."}},
+       .sections =
+           {{"Settings",
+             "every flag can also be set in the environment (GRAFTD_HADDR for -haddr) or in "
+             "the -config file (haddr = 0.0.0.0:11000). The command line takes precedence, "
+             "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB."}},
        .examples = node_examples,
        .has_own_operands = true});
-  Words& words = node.make_state<Words>();
-  declare(node, words);
-  const auto action_for = [&words](OptionsHandler<NodeOptions> handler) {
-    return [&words, handler = std::move(handler)](const Invocation& call) {
-      words.positionals = call.operands;
-      return handler(options_of(words, call.environment), call);
+  Flags& flags = node.make_state<Flags>();
+  declare_flags(node, flags);
+  const auto action_for = [&flags](cli::OptionsHandler<Options> handler) {
+    return [&flags, handler = std::move(handler)](const cli::Invocation& invocation) {
+      flags.positionals = invocation.operands;
+      return handler(parse_options(flags, invocation.environment), invocation);
     };
   };
   node.set_action(action_for(std::move(run)));
@@ -441,7 +453,7 @@ void declare_node(CliCommand& graftd,
                     .summary = "run preflight checks without starting the node",
                     .examples = "graftd node check -id node0 ~/node0"},
                    action_for(std::move(check)))
-      .json_flag(words.json, "print the results as JSON, one object per line");
+      .json_flag(flags.json, "print the results as JSON, one object per line");
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -12,18 +12,20 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
-
+namespace graftd::tls {
 class Certificates;
+}
+
+namespace graftd::node {
 
 // A variable of the seed that is accepted, so that its scripts keep working, and means nothing:
 // followers are told of a commit with the next message, and that is not put off.
-struct SeedSettings {
+struct LegacySettings {
   std::optional<Duration> commit_timeout;
 };
 
 // All that `graftd node` was told: flags, then environment, then defaults; checked.
-struct NodeOptions {
+struct Options {
   bool json = false;  // of a check: an object a line
   NodeId id;          // empty only with force_new_cluster: the directory knows it
   HostPort http_listen = {"127.0.0.1", 11000};
@@ -36,14 +38,14 @@ struct NodeOptions {
   bool client_cert_auth = false;  // every TLS handshake on the client port needs a certificate
   bool loopback_only = true;      // it is not, and there are no certificates
   // Names with a dot under which browsers may reach this node (net/http/origin_check.hpp).
-  std::vector<std::string> hosts;
+  std::vector<std::string> allowed_hosts;
   // That this process can have open at once; HTTP clients leave some to the others.
-  std::size_t files_max = 65536;
+  std::size_t open_files_max = 65536;
   // That serve HTTP beside the replica's loop; 0: the loop does it.
   std::size_t http_threads = 0;
 
-  std::string certs;                           // a folder; empty: no TLS
-  std::shared_ptr<Certificates> certificates;  // what it holds, once the node runs
+  std::string certs_directory;                      // a folder; empty: no TLS
+  std::shared_ptr<tls::Certificates> certificates;  // what it holds, once the node runs
 
   std::vector<HostPort> join;   // empty: found a cluster, or go on with the one on the disk
   std::vector<HostPort> peers;  // of all first members, this one too; the same on every node
@@ -55,13 +57,13 @@ struct NodeOptions {
   std::string vizor_url;            // empty: none
   std::string events_file;          // "-": standard output; empty: none
   bool chaos = false;               // faults may be ordered over HTTP
-  LogLevel log_level = LogLevel::info;
-  LogFormat log_format = LogFormat::text;
+  logging::Level log_level = logging::Level::info;
+  logging::Format log_format = logging::Format::text;
   std::string data_directory;
 
   // Election, heartbeat, trace and limits. `seed` is drawn by the caller.
-  ReplicaOptions core;
-  SeedSettings seed;
+  replica::Options replica;
+  LegacySettings legacy;
 
   // For the user: things that were decided for them ("no other address than loopback found").
   std::vector<std::string> warnings;
@@ -69,8 +71,8 @@ struct NodeOptions {
 
 // Adds `node` and `node check` to the command tree. After the options are validated, the first runs
 // `run` and the second `check`.
-void declare_node(CliCommand& graftd,
-                  OptionsHandler<NodeOptions> run,
-                  OptionsHandler<NodeOptions> check);
+void declare_command(cli::Command& graftd,
+                     cli::OptionsHandler<Options> run,
+                     cli::OptionsHandler<Options> check);
 
-}  // namespace graftd
+}  // namespace graftd::node

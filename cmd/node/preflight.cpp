@@ -20,6 +20,7 @@
 #include "store/data_directory.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -40,111 +41,112 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
 // Until it is known to be kept right, the kernel assumes an error of 16 s.
 constexpr std::int64_t clock_error_us_max = 1'000'000;
 
-struct Part {
+struct Check {
   std::string_view name;
-  Findings (*look)(const NodeOptions&);
+  Findings (*run)(const Options&);
 };
 
-constexpr std::array<Part, 9> parts = {{
+constexpr std::array<Check, 9> preflight_checks = {{
     {"addresses", check_addresses},
     {"ports", check_ports},
     {"certs", check_certificates},
     {"directory", check_directory},
     {"disk", check_disk},
-    {"clock", [](const NodeOptions&) { return check_clock(); }},
+    {"clock", [](const Options&) { return check_clock(); }},
     {"members", check_members},
-    {"files", check_files},
+    {"files", check_fd_limit},
     {"events", check_events},
 }};
 
-constexpr Duration vizor_answer_max = std::chrono::seconds(2);
+constexpr Duration vizor_timeout = std::chrono::seconds(2);
 
-Finding judge_file(const std::string& path) {
+Finding check_events_file(const std::string& path) {
   namespace files = std::filesystem;
   std::error_code ignored;
-  const bool is_there = files::exists(path, ignored);
-  const std::string folder = files::absolute(path, ignored).parent_path().string();
+  const bool exists = files::exists(path, ignored);
+  const std::string parent = files::absolute(path, ignored).parent_path().string();
   errno = files::is_directory(path, ignored) ? EISDIR : 0;
-  const bool can_write = errno == 0 && (is_there ? access(path.c_str(), W_OK) == 0
-                                                 : access(folder.c_str(), W_OK | X_OK) == 0);
+  const bool can_write = errno == 0 && (exists ? access(path.c_str(), W_OK) == 0
+                                               : access(parent.c_str(), W_OK | X_OK) == 0);
   if (!can_write) {
-    return {Grade::error,
-            "cannot write events to " + path + ": " + std::generic_category().message(errno) +
-                "; choose another file with -events"};
+    return {Severity::error,
+            fmt::format("cannot write events to {}: {}; choose another file with -events",
+                        path,
+                        std::generic_category().message(errno))};
   }
-  return {Grade::ok, "events can be written to " + path};
+  return {Severity::ok, "events can be written to " + path};
 }
 
 // A node does without it.
-Finding judge_vizor(const std::string& url) {
-  const auto read = read_endpoint(without_login(url));
-  HttpConnection connection(
-      std::get<HostPort>(read), vizor_answer_max, {}, credentials_for_vizor(url));
-  const auto answer = connection.call({.method = "GET", .target = "/ingest"}, vizor_answer_max);
-  if (!answer) {
-    return {Grade::warning,
-            "-vizor: " + answer.error().message +
-                "; this node will not appear in the web UI until vizor runs there"};
+Finding check_vizor(const std::string& url) {
+  const auto parsed = parse_endpoint(net::strip_userinfo(url));
+  http::Client connection(
+      std::get<HostPort>(parsed), vizor_timeout, {}, cli::credentials_for_vizor(url));
+  const auto response = connection.call({.method = "GET", .target = "/ingest"}, vizor_timeout);
+  if (!response) {
+    return {
+        Severity::warning,
+        fmt::format("-vizor: {}; this node will not appear in the web UI until vizor runs there",
+                    response.error().message)};
   }
-  if (answer->status == 401 || answer->status == 403) {
-    return {Grade::warning, "-vizor: " + std::string(vizor_wants_token)};
+  if (response->status == 401 || response->status == 403) {
+    return {Severity::warning, "-vizor: " + std::string(sinks::vizor_token_required_message)};
   }
-  return {Grade::ok, without_login(url) + " is reachable"};
+  return {Severity::ok, net::strip_userinfo(url) + " is reachable"};
 }
 
-constexpr std::array<std::string_view, 3> grades = {"ok", "warning", "error"};
+constexpr std::array<std::string_view, 3> severity_names = {"ok", "warning", "error"};
 
-void print_json(std::string_view part, const Finding& finding) {
+void print_json(std::string_view check_name, const Finding& finding) {
   std::string line = "{\"grade\":\"";
-  line += grades.at(static_cast<std::size_t>(finding.grade));
-  line += "\",\"part\":\"" + std::string(part) + "\",\"text\":";
-  append_json_string(line, finding.sentence);
+  line += severity_names.at(static_cast<std::size_t>(finding.severity));
+  line += fmt::format("\",\"part\":\"{}\",\"text\":", check_name);
+  append_json_string(line, finding.message);
   std::cout << line << "}" << std::endl;
 }
 
-void print(std::string_view part, const Finding& finding) {
-  constexpr std::size_t grade_width = 9;
-  constexpr std::size_t part_width = 11;
-  std::string line(grades.at(static_cast<std::size_t>(finding.grade)));
-  line.resize(grade_width, ' ');
-  line += part;
-  line.resize(grade_width + part_width, ' ');
-  std::cout << line << finding.sentence << std::endl;  // the next part may take seconds
+void print_text(std::string_view check_name, const Finding& finding) {
+  constexpr std::size_t severity_width = 9;
+  constexpr std::size_t check_width = 11;
+  std::string line(severity_names.at(static_cast<std::size_t>(finding.severity)));
+  line.resize(severity_width, ' ');
+  line += check_name;
+  line.resize(severity_width + check_width, ' ');
+  std::cout << line << finding.message << std::endl;  // the next part may take seconds
 }
-
-
 
 namespace files = std::filesystem;
 
-constexpr std::size_t syncs_max = 200;
-constexpr Duration syncs_time_max = std::chrono::seconds(2);
+constexpr std::size_t fsync_samples_max = 200;
+constexpr Duration fsync_time_max = std::chrono::seconds(2);
 constexpr std::size_t page_bytes = 4096;  // about what a small write adds to the log
 // Half of the syncs of a disk that is good for this take less.
-constexpr Duration good_sync = std::chrono::milliseconds(10);
+constexpr Duration good_fsync_latency = std::chrono::milliseconds(10);
 
 // The directory, or the one above it in which it would be made.
-std::string nearest_existing(const std::string& path) {
+std::string nearest_existing_path(const std::string& path) {
   std::error_code ignored;
-  files::path at = files::absolute(path, ignored);
-  while (at.has_parent_path() && at != at.root_path() && !files::exists(at, ignored)) {
-    at = at.parent_path();
+  files::path current = files::absolute(path, ignored);
+  while (current.has_parent_path() && current != current.root_path() &&
+         !files::exists(current, ignored)) {
+    current = current.parent_path();
   }
-  return at.string();
+  return current.string();
 }
 
 // Of a file that is gone with its descriptor. Some file systems know none without a name.
-OpenFile open_nameless(const std::string& directory) {
-  OpenFile file(open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+store::FileDescriptor open_temp_file(const std::string& directory) {
+  store::FileDescriptor file(open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
   if (!file && errno != EACCES) {
     std::string path = directory + "/graftd-check-XXXXXX";
-    file = OpenFile(mkostemp(path.data(), O_CLOEXEC));
+    file = store::FileDescriptor(mkostemp(path.data(), O_CLOEXEC));
     if (file) {
       unlink(path.c_str());
     }
@@ -152,120 +154,132 @@ OpenFile open_nameless(const std::string& directory) {
   return file;
 }
 
-std::string milliseconds_with_tenths(Duration duration) {
+std::string format_latency(Duration duration) {
   const auto tenths = duration.count() / 100;
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " ms";
+  return fmt::format("{}.{} ms", tenths / 10, tenths % 10);
 }
 
 bool is_in_use(const std::string& directory) {
-  const OpenFile lock(open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
-  return lock && flock(lock.descriptor(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  const store::FileDescriptor lock(open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  return lock && flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 // Opens a directory that is there as the node will, and leaves it as it was. Empty: it can start.
-std::string refusal_of(const NodeOptions& options) {
+std::string dry_run_open(const Options& options) {
   const files::path path = options.data_directory;
   std::error_code ignored;
   const bool had_lock = files::exists(path / "lock", ignored);
-  const files::perms rights = files::status(path, ignored).permissions();
-  std::string refusal;
+  const files::perms permissions = files::status(path, ignored).permissions();
+  std::string store_error;
   try {
-    DataDirectory directory(path);
+    store::DataDirectory directory(path);
     check_store(options, directory);
   } catch (const std::runtime_error& error) {
-    refusal = error.what();
+    store_error = error.what();
   }
   if (!had_lock) {
     files::remove(path / "lock", ignored);
   }
-  files::permissions(path, rights, ignored);
-  return refusal;
+  files::permissions(path, permissions, ignored);
+  return store_error;
 }
 
-Finding judge_space(const std::string& directory, std::uint64_t reserve_bytes) {
-  const std::uint64_t left = free_bytes_of(directory);
-  if (left == std::numeric_limits<std::uint64_t>::max()) {
-    return {Grade::ok, "the file system does not report its free space"};
+Finding check_free_space(const std::string& directory, std::uint64_t reserve_bytes) {
+  const std::uint64_t free_bytes = free_disk_bytes(directory);
+  if (free_bytes == std::numeric_limits<std::uint64_t>::max()) {
+    return {Severity::ok, "the file system does not report its free space"};
   }
-  const std::string mebibytes = std::to_string(left >> 20) + " MiB";
-  if (left < 2 * reserve_bytes) {
-    return {left < reserve_bytes ? Grade::error : Grade::warning,
-            "the disk has only " + mebibytes + " free, and this node rejects writes below " +
-                std::to_string(reserve_bytes >> 20) +
-                " MiB; free some space, or lower -disk-reserve"};
+  const std::string mebibytes = fmt::format("{} MiB", free_bytes >> 20);
+  if (free_bytes < 2 * reserve_bytes) {
+    return {free_bytes < reserve_bytes ? Severity::error : Severity::warning,
+            fmt::format("the disk has only {} free, and this node rejects writes below {} MiB; "
+                        "free some space, or lower -disk-reserve",
+                        mebibytes,
+                        reserve_bytes >> 20)};
   }
-  return {Grade::ok, mebibytes + " are free"};
+  return {Severity::ok, mebibytes + " are free"};
 }
 
-
-
-constexpr Duration look_up_time_max = std::chrono::seconds(3);
-constexpr Duration answer_time_max = std::chrono::seconds(2);
+constexpr Duration resolve_timeout = std::chrono::seconds(3);
+constexpr Duration request_timeout = std::chrono::seconds(2);
 // What a badly kept clock is off by; the page puts events of several machines in one order.
-constexpr Duration clock_difference_max = std::chrono::milliseconds(500);
+constexpr Duration clock_skew_max = std::chrono::milliseconds(500);
 
 // -join and -peers, without this node itself.
-std::vector<HostPort> others_named(const NodeOptions& options) {
+std::vector<HostPort> configured_endpoints(const Options& options) {
   std::vector<HostPort> others = options.join;
   others.insert(others.end(), options.peers.begin(), options.peers.end());
   std::erase(others, options.http_advertised);
   return others;
 }
 
-bool names_another_machine(const NodeOptions& options) {
-  const std::vector<HostPort> others = others_named(options);
-  return std::ranges::any_of(others,
-                             [](const HostPort& one) { return !is_this_machine(one.host); });
+bool has_remote_endpoint(const Options& options) {
+  const std::vector<HostPort> others = configured_endpoints(options);
+  return std::ranges::any_of(
+      others, [](const HostPort& endpoint) { return !cli::is_loopback_host(endpoint.host); });
 }
 
-Finding judge_address(const std::string& flag, const HostPort& told, const NodeOptions& options) {
-  const std::string address = to_string(told);
-  const auto found = look_up(told.host, told.port, look_up_time_max);
+Finding check_advertised_address(const std::string& flag,
+                                 const HostPort& advertised,
+                                 const Options& options) {
+  const std::string address = to_string(advertised);
+  const auto found = net::resolve_host(advertised.host, advertised.port, resolve_timeout);
   if (!found) {
-    return {Grade::error,
-            flag + ": the advertised address " + address +
-                " cannot be resolved: " + found.error().message +
-                "; use an IP address, or a name that all nodes can resolve"};
+    return {Severity::error,
+            fmt::format("{}: the advertised address {} cannot be resolved: {}; use an IP address, "
+                        "or a name that all nodes can resolve",
+                        flag,
+                        address,
+                        found.error().message)};
   }
-  if (is_this_machine(told.host)) {
-    return names_another_machine(options)
-               ? Finding{Grade::error,
-                         flag + ": the advertised address " + address +
-                             " is a loopback address; use one that the other machines can reach"}
-               : Finding{Grade::ok,
-                         "advertised address " + address + " is reachable from this machine only"};
+  if (cli::is_loopback_host(advertised.host)) {
+    return has_remote_endpoint(options)
+               ? Finding{Severity::error,
+                         fmt::format("{}: the advertised address {} is a loopback address; use one "
+                                     "that the other machines can reach",
+                                     flag,
+                                     address)}
+               : Finding{Severity::ok,
+                         fmt::format("advertised address {} is reachable from this machine only",
+                                     address)};
   }
-  if (!leads_here(told)) {
-    return {Grade::warning,
-            flag + ": the advertised address " + address +
-                " does not belong to this machine; this works only if connections are forwarded "
-                "from it, as with NAT"};
+  if (!cli::resolves_to_local_address(advertised)) {
+    return {Severity::warning,
+            fmt::format("{}: the advertised address {} does not belong to this machine; this works "
+                        "only if connections are forwarded from it, as with NAT",
+                        flag,
+                        address)};
   }
-  return {Grade::ok, "the advertised address is " + address};
+  return {Severity::ok, "the advertised address is " + address};
 }
 
-Finding judge_port(const std::string& flag, const HostPort& place) {
-  const std::string address = to_string(place);
-  const auto found = look_up(place.host, place.port, look_up_time_max);
+Finding check_port(const std::string& flag, const HostPort& endpoint) {
+  const std::string address = to_string(endpoint);
+  const auto found = net::resolve_host(endpoint.host, endpoint.port, resolve_timeout);
   if (!found) {
-    return {Grade::error, flag + ": " + address + " cannot be resolved: " + found.error().message};
+    return {Severity::error,
+            fmt::format("{}: {} cannot be resolved: {}", flag, address, found.error().message)};
   }
   const addrinfo& first = **found;
   const int descriptor = socket(first.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;  // as a server has it, or connections that ended lately would be in the way
-  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  const int enabled =
+      1;  // as a server has it, or connections that ended lately would be in the way
+  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof(enabled));
   const int error = bind(descriptor, first.ai_addr, first.ai_addrlen) == 0 ? 0 : errno;
   close(descriptor);
   if (error == 0) {
-    return {Grade::ok, address + " is free"};
+    return {Severity::ok, address + " is free"};
   }
   const std::string advice =
       error == EADDRINUSE ? "find the process with `ss -ltnp` and stop it, or choose another port"
       : error == EACCES   ? "ports below 1024 require privileges; choose another port"
                           : "use an address of this machine, or 0.0.0.0 for all interfaces";
-  return {Grade::error,
-          flag + ": cannot listen on " + address + ": " + std::generic_category().message(error) +
-              "; " + advice};
+  return {Severity::error,
+          fmt::format("{}: cannot listen on {}: {}; {}",
+                      flag,
+                      address,
+                      std::generic_category().message(error),
+                      advice)};
 }
 
 std::chrono::microseconds wall_clock() {
@@ -274,98 +288,110 @@ std::chrono::microseconds wall_clock() {
 }
 
 // How far its clock was ahead of ours in the middle of the call.
-std::optional<Duration> clock_ahead(const boost::json::object& status,
-                                    Duration asked,
-                                    Duration answered) {
+std::optional<Duration> estimate_clock_offset(const boost::json::object& status,
+                                              Duration sent_at,
+                                              Duration received_at) {
   const boost::json::value* time = status.if_contains("time_us");
   if (time == nullptr || !time->is_int64()) {
     return std::nullopt;
   }
-  const Duration there(time->get_int64());
-  if (there >= asked && there <= answered) {
+  const Duration remote_time(time->get_int64());
+  if (remote_time >= sent_at && remote_time <= received_at) {
     return Duration(0);
   }
-  return there - asked - (answered - asked) / 2;
+  return remote_time - sent_at - (received_at - sent_at) / 2;
 }
 
-Finding judge_member(const HostPort& endpoint) {
-  HttpConnection connection = connection_to_node(endpoint, answer_time_max);
-  const Duration asked = wall_clock();
-  const auto answer = connection.call({.method = "GET", .target = "/v1/status"}, answer_time_max);
-  const Duration answered = wall_clock();
-  const std::string who = to_string(endpoint);
-  if (answer ? is_of_node(*answer) && answer->status >= 400 : answer.error().lasts) {
-    return {Grade::error, saying_of(endpoint, answer)};
+Finding check_member(const HostPort& endpoint) {
+  http::Client connection = cli::make_node_client(endpoint, request_timeout);
+  const Duration sent_at = wall_clock();
+  const auto response = connection.call({.method = "GET", .target = "/v1/status"}, request_timeout);
+  const Duration received_at = wall_clock();
+  const std::string address = to_string(endpoint);
+  if (response ? http::is_from_node(*response) && response->status >= 400
+               : response.error().is_permanent) {
+    return {Severity::error, cli::describe_failure(endpoint, response)};
   }
-  if (!answer) {
-    return {Grade::warning,
-            answer.error().message + "; that member must be running when this node starts"};
+  if (!response) {
+    return {Severity::warning,
+            response.error().message + "; that member must be running when this node starts"};
   }
   boost::system::error_code error;
-  const boost::json::value status = boost::json::parse(answer->body, error);
-  if (answer->status != 200 || !is_of_node(*answer) || error || !status.is_object()) {
-    return {Grade::error,
-            who + " is not a graftd node; use the client address (-haddr) of a member"};
+  const boost::json::value status = boost::json::parse(response->body, error);
+  if (response->status != 200 || !http::is_from_node(*response) || error || !status.is_object()) {
+    return {Severity::error,
+            address + " is not a graftd node; use the client address (-haddr) of a member"};
   }
-  const auto ahead = clock_ahead(status.get_object(), asked, answered);
-  if (ahead && std::chrono::abs(*ahead) > clock_difference_max) {
-    return {Grade::warning,
-            who + " is reachable, but its clock is " + short_text(std::chrono::abs(*ahead)) +
-                (ahead->count() > 0 ? " ahead of" : " behind") +
-                " the local clock; synchronize both with chrony or systemd-timesyncd"};
+  const auto offset = estimate_clock_offset(status.get_object(), sent_at, received_at);
+  if (offset && std::chrono::abs(*offset) > clock_skew_max) {
+    return {Severity::warning,
+            fmt::format("{} is reachable, but its clock is {}{} the local clock; synchronize both "
+                        "with chrony or systemd-timesyncd",
+                        address,
+                        nodelog::format_short_duration(std::chrono::abs(*offset)),
+                        offset->count() > 0 ? " ahead of" : " behind")};
   }
-  return {Grade::ok,
-          who + " is reachable" +
-              (ahead ? ", and its clock differs by less than " +
-                           short_text(std::chrono::abs(*ahead) + std::chrono::milliseconds(1))
-                     : "")};
+  return {Severity::ok,
+          fmt::format("{} is reachable{}",
+                      address,
+                      offset ? ", and its clock differs by less than " +
+                                   nodelog::format_short_duration(std::chrono::abs(*offset) +
+                                                                  std::chrono::milliseconds(1))
+                             : "")};
 }
 
 // What that node knows; empty when it tells nothing.
-boost::json::array members_told_by(const HostPort& endpoint) {
-  HttpConnection connection = connection_to_node(endpoint, answer_time_max);
-  const auto answer = connection.call({.method = "GET", .target = "/v1/members"}, answer_time_max);
+boost::json::array fetch_members_json(const HostPort& endpoint) {
+  http::Client connection = cli::make_node_client(endpoint, request_timeout);
+  const auto response =
+      connection.call({.method = "GET", .target = "/v1/members"}, request_timeout);
   boost::system::error_code error;
-  const boost::json::value body = boost::json::parse(answer ? answer->body : "", error);
+  const boost::json::value body = boost::json::parse(response ? response->body : "", error);
   const auto* members =
       !error && body.is_object() ? body.get_object().if_contains("members") : nullptr;
   return members != nullptr && members->is_array() ? members->get_array() : boost::json::array();
 }
 
-std::string text_at(const boost::json::value& member, std::string_view name) {
+std::string member_field(const boost::json::value& member, std::string_view name) {
   const auto* value = member.is_object() ? member.get_object().if_contains(name) : nullptr;
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
 }
 
 // Of a node that is new there: a name and an address have one member each.
-std::optional<Finding> judge_place(const boost::json::value& member, const NodeOptions& options) {
-  const std::string id = text_at(member, "id");
-  const std::string address = text_at(member, "raft_address");
+std::optional<Finding> check_member_conflict(const boost::json::value& member,
+                                             const Options& options) {
+  const std::string id = member_field(member, "id");
+  const std::string address = member_field(member, "raft_address");
   const auto* reachable =
       member.is_object() ? member.get_object().if_contains("reachable") : nullptr;
-  const bool runs = reachable != nullptr && reachable->is_bool() && reachable->get_bool();
-  if (id == options.id.text && runs) {
-    return Finding{Grade::error,
-                   "-id: member " + id + " is already running at " + address +
-                       "; choose another name, or stop that member first if this node replaces it"};
+  const bool is_running = reachable != nullptr && reachable->is_bool() && reachable->get_bool();
+  if (id == options.id.text && is_running) {
+    return Finding{Severity::error,
+                   fmt::format("-id: member {} is already running at {}; choose another name, or "
+                               "stop that member first if this node replaces it",
+                               id,
+                               address)};
   }
   if (id == options.id.text) {
-    return Finding{Grade::ok, "this node will replace member " + id + ", which is unreachable"};
+    return Finding{Severity::ok,
+                   fmt::format("this node will replace member {}, which is unreachable", id)};
   }
   if (address == to_string(options.raft_advertised)) {
-    return Finding{Grade::error,
-                   "-raddr: " + address + " is the address of member " + id +
-                       "; choose another address, or remove that member first"};
+    return Finding{Severity::error,
+                   fmt::format("-raddr: {} is the address of member {}; choose another address, or "
+                               "remove that member first",
+                               address,
+                               id)};
   }
   return std::nullopt;
 }
 
 // The first that tells of its cluster tells for all.
-void judge_places(const NodeOptions& options, Findings& findings) {
-  for (const HostPort& endpoint : others_named(options)) {
-    const boost::json::array members = members_told_by(endpoint);
+void check_member_conflicts(const Options& options, Findings& findings) {
+  for (const HostPort& endpoint : configured_endpoints(options)) {
+    const boost::json::array members = fetch_members_json(endpoint);
     for (const boost::json::value& member : members) {
-      if (auto finding = judge_place(member, options)) {
+      if (auto finding = check_member_conflict(member, options)) {
         findings.push_back(*std::move(finding));
       }
     }
@@ -378,102 +404,108 @@ void judge_places(const NodeOptions& options, Findings& findings) {
 }  // namespace
 
 Findings check_clock() {
-  timex facts{};
-  const int state = adjtimex(&facts);
+  timex info{};
+  const int state = adjtimex(&info);
   if (state == -1) {
-    return {{Grade::warning, "the kernel does not report whether the clock is synchronized"}};
+    return {{Severity::warning, "the kernel does not report whether the clock is synchronized"}};
   }
-  if (state == TIME_ERROR || (facts.status & STA_UNSYNC) != 0 ||
-      facts.maxerror > clock_error_us_max) {
-    return {{Grade::warning,
+  if (state == TIME_ERROR || (info.status & STA_UNSYNC) != 0 ||
+      info.maxerror > clock_error_us_max) {
+    return {{Severity::warning,
              "the clock is not synchronized; timestamps may be wrong (data is unaffected). Install "
              "chrony or systemd-timesyncd"}};
   }
-  return {{Grade::ok, "the clock is synchronized"}};
+  return {{Severity::ok, "the clock is synchronized"}};
 }
 
-Findings check_certificates(const NodeOptions& options) {
-  if (options.certs.empty()) {
+Findings check_certificates(const Options& options) {
+  if (options.certs_directory.empty()) {
     return {};
   }
   try {
-    use_credentials({std::make_shared<Certificates>(CertificatesOptions{
-        .folder = options.certs, .member = options.id.text, .tolerates_plain = options.insecure})});
-  } catch (const std::runtime_error& flaw) {
-    return {{Grade::error, flaw.what()}};
+    cli::set_process_credentials({std::make_shared<tls::Certificates>(
+        tls::CertificatesOptions{.directory = options.certs_directory,
+                                 .member_id = options.id.text,
+                                 .allows_plaintext = options.insecure})});
+  } catch (const std::runtime_error& error) {
+    return {{Severity::error, error.what()}};
   }
-  const CertificateFacts own = own_credentials().certificates->own().value_or(CertificateFacts{});
-  const std::string end = near_end(own.end, std::time(nullptr));
+  const tls::CertificateInfo certificate =
+      cli::process_credentials().certificates->own_certificate().value_or(tls::CertificateInfo{});
+  const std::string warning = tls::expiry_warning(certificate.not_after, std::time(nullptr));
   Findings findings = {
-      end.empty()
-          ? Finding{Grade::ok,
-                    "tls.crt is valid for " + own.holder.name + " until " + day_of(own.end)}
-          : Finding{Grade::warning, "tls.crt " + end + "; renew it with `graftd cert renew`"}};
+      warning.empty()
+          ? Finding{Severity::ok,
+                    fmt::format("tls.crt is valid for {} until {}",
+                                certificate.subject.name,
+                                tls::format_day(certificate.not_after))}
+          : Finding{Severity::warning,
+                    fmt::format("tls.crt {}; renew it with `graftd cert renew`", warning)}};
   const std::string& host = options.http_advertised.host;
   const std::string wildcard = "*" + host.substr(std::min(host.find('.'), host.size()));
-  if (std::ranges::none_of(own.holder.hosts,
-                           [&](const auto& it) { return it == host || it == wildcard; })) {
-    findings.push_back(
-        {Grade::warning,
-         "tls.crt is not valid for " + host +
-             ", so clients that connect to that address will reject it; create a certificate for " +
-             own.holder.name + "=" + host});
+  if (std::ranges::none_of(certificate.subject.hosts,
+                           [&](const auto& name) { return name == host || name == wildcard; })) {
+    findings.push_back({Severity::warning,
+                        fmt::format("tls.crt is not valid for {}, so clients that connect to that "
+                                    "address will reject it; create a certificate for {}={}",
+                                    host,
+                                    certificate.subject.name,
+                                    host)});
   }
   return findings;
 }
 
-Findings check_files(const NodeOptions& options) {
-  NodeOptions with_files = options;
-  with_files.files_max = raise_open_files();
-  const HttpServerOptions http = http_options_of(with_files);
-  if (http.connections_max < HttpServerOptions().connections_max) {
-    return {{Grade::warning, few_connections_sentence(http, with_files.files_max)}};
+Findings check_fd_limit(const Options& options) {
+  Options raised = options;
+  raised.open_files_max = cli::raise_open_file_limit();
+  const http::ServerOptions http = make_http_options(raised);
+  if (http.connections_max < http::ServerOptions().connections_max) {
+    return {{Severity::warning, http::fd_limit_warning(http, raised.open_files_max)}};
   }
-  return {{Grade::ok, "the open file limit is " + std::to_string(with_files.files_max)}};
+  return {{Severity::ok, fmt::format("the open file limit is {}", raised.open_files_max)}};
 }
 
-Findings check_events(const NodeOptions& options) {
+Findings check_events(const Options& options) {
   Findings findings;
   if (!options.events_file.empty() && options.events_file != "-") {
-    findings.push_back(judge_file(options.events_file));
+    findings.push_back(check_events_file(options.events_file));
   }
   if (!options.vizor_url.empty()) {
-    findings.push_back(judge_vizor(options.vizor_url));
+    findings.push_back(check_vizor(options.vizor_url));
   }
   return findings;
 }
 
-int check_node(const NodeOptions& options) {
-  const auto tell = options.json ? print_json : print;
-  bool works = true;
+int run_preflight_checks(const Options& options) {
+  const auto print_finding = options.json ? print_json : print_text;
+  bool passed = true;
   for (const std::string& warning : options.warnings) {
-    tell("flags", {Grade::warning, warning});
+    print_finding("flags", {Severity::warning, warning});
   }
-  for (const Part& part : parts) {
-    for (const Finding& finding : part.look(options)) {
-      tell(part.name, finding);
-      works = works && finding.grade != Grade::error;
+  for (const Check& check : preflight_checks) {
+    for (const Finding& finding : check.run(options)) {
+      print_finding(check.name, finding);
+      passed = passed && finding.severity != Severity::error;
     }
   }
-  return works ? 0 : 1;
+  return passed ? 0 : 1;
 }
 
-
-std::string foreign_files_sentence(const std::string& directory) {
-  constexpr std::size_t named_max = 3;
+std::string unrelated_files_message(const std::string& directory) {
+  constexpr std::size_t listed_max = 3;
   constexpr std::size_t counted_max = 1000;  // of more, nobody wants to wait for the number
-  std::error_code failure;
-  for (const char* own : {"identity", "raft.db"}) {
-    if (files::exists(files::path(directory) / own, failure)) {
+  std::error_code error;
+  for (const char* store_file : {"identity", "raft.db"}) {
+    if (files::exists(files::path(directory) / store_file, error)) {
       return "";
     }
   }
-  failure.clear();
+  error.clear();
   std::vector<std::string> names;
-  for (files::directory_iterator one(directory, failure), end;
-       !failure && one != end && names.size() < counted_max;
-       one.increment(failure)) {
-    const std::string name = one->path().filename().string();
+  for (files::directory_iterator entry(directory, error), end;
+       !error && entry != end && names.size() < counted_max;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename().string();
     // A file system has the first, and a node that never became one leaves the second.
     if (name != "lost+found" && name != "lock") {
       names.push_back(name);
@@ -483,137 +515,142 @@ std::string foreign_files_sentence(const std::string& directory) {
     return "";
   }
   std::ranges::sort(names);
-  const std::size_t named = std::min(names.size(), named_max);
+  const std::size_t listed = std::min(names.size(), listed_max);
   std::string text = directory + " has no node data yet, but contains other files: ";
-  for (std::size_t i = 0; i < named; ++i) {
+  for (std::size_t i = 0; i < listed; ++i) {
     text += (i == 0 ? "" : ", ") + names[i];
   }
-  if (names.size() > named) {
-    text += " and " + std::string(names.size() == counted_max ? "at least " : "") +
-            std::to_string(names.size() - named) + " more";
+  if (names.size() > listed) {
+    text += fmt::format(
+        " and {}{} more", names.size() == counted_max ? "at least " : "", names.size() - listed);
   }
   return text + "; is it the right directory? The node will not modify them";
 }
 
-Findings check_directory(const NodeOptions& options) {
+Findings check_directory(const Options& options) {
   const std::string& path = options.data_directory;
-  const std::string existing = nearest_existing(path);
+  const std::string existing = nearest_existing_path(path);
   std::error_code ignored;
-  const bool is_there = files::exists(path, ignored);
+  const bool exists = files::exists(path, ignored);
   if (!files::is_directory(existing, ignored)) {
-    return {{Grade::error, existing + " is not a directory; choose another path"}};
+    return {{Severity::error, existing + " is not a directory; choose another path"}};
   }
   if (access(existing.c_str(), R_OK | W_OK | X_OK) != 0) {
-    return {{Grade::error,
-             "user " + std::to_string(geteuid()) + " cannot " +
-                 (is_there ? "use " + path : "create " + path + " in " + existing) + ": " +
-                 std::generic_category().message(errno) +
-                 "; run the check as the user that will run the node, or change the owner"}};
+    return {{Severity::error,
+             fmt::format("user {} cannot {}: {}; run the check as the user that will run the node, "
+                         "or change the owner",
+                         geteuid(),
+                         exists ? "use " + path : fmt::format("create {} in {}", path, existing),
+                         std::generic_category().message(errno))}};
   }
-  if (is_there && is_in_use(path)) {
-    return {{Grade::error, "another process is using " + path + "; is this node already running?"}};
+  if (exists && is_in_use(path)) {
+    return {{Severity::error,
+             fmt::format("another process is using {}; is this node already running?", path)}};
   }
-  if (const std::string refusal = is_there ? refusal_of(options) : ""; !refusal.empty()) {
-    return {{Grade::error, refusal}};
+  if (const std::string store_error = exists ? dry_run_open(options) : ""; !store_error.empty()) {
+    return {{Severity::error, store_error}};
   }
-  if (const std::string foreign = foreign_files_sentence(path); !foreign.empty()) {
-    return {{Grade::warning, foreign}, judge_space(existing, options.core.disk_reserve)};
+  if (const std::string unrelated_files = unrelated_files_message(path); !unrelated_files.empty()) {
+    return {{Severity::warning, unrelated_files},
+            check_free_space(existing, options.replica.disk_reserve)};
   }
-  const char* state = !is_there                                    ? " will be created"
+  const char* state = !exists                                      ? " will be created"
                       : files::exists(path + "/identity", ignored) ? " contains a node's data"
                                                                    : " can be used";
-  return {{Grade::ok, path + state}, judge_space(existing, options.core.disk_reserve)};
+  return {{Severity::ok, path + state}, check_free_space(existing, options.replica.disk_reserve)};
 }
 
-std::optional<std::vector<Duration>> measure_syncs(const std::string& directory,
-                                                   std::size_t count_max,
-                                                   Duration time_max) {
+std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& directory,
+                                                             std::size_t count_max,
+                                                             Duration time_max) {
   using Clock = std::chrono::steady_clock;
-  const OpenFile file = open_nameless(directory);
+  const store::FileDescriptor file = open_temp_file(directory);
   if (!file) {
     return std::nullopt;
   }
   const std::array<char, page_bytes> page{};
-  std::vector<Duration> took;
-  const Clock::time_point end = Clock::now() + time_max;
-  while (took.size() < count_max && (took.empty() || Clock::now() < end)) {
-    const Clock::time_point begin = Clock::now();
-    if (write(file.descriptor(), page.data(), page.size()) != ssize_t{page_bytes} ||
-        fdatasync(file.descriptor()) != 0) {
+  std::vector<Duration> latencies;
+  const Clock::time_point deadline = Clock::now() + time_max;
+  while (latencies.size() < count_max && (latencies.empty() || Clock::now() < deadline)) {
+    const Clock::time_point started_at = Clock::now();
+    if (write(file.get(), page.data(), page.size()) != ssize_t{page_bytes} ||
+        fdatasync(file.get()) != 0) {
       return std::nullopt;
     }
-    took.push_back(std::chrono::duration_cast<Duration>(Clock::now() - begin));
+    latencies.push_back(std::chrono::duration_cast<Duration>(Clock::now() - started_at));
   }
-  return took;
+  return latencies;
 }
 
-Finding judge_syncs(std::vector<Duration> syncs, Duration election_timeout) {
-  std::ranges::sort(syncs);
-  const Duration half = syncs[syncs.size() / 2];
-  const Duration slowest = syncs.back();
-  const std::string measure = "fsync latency over " + std::to_string(syncs.size()) +
-                              " writes: p50 " + milliseconds_with_tenths(half) + ", max " +
-                              milliseconds_with_tenths(slowest);
-  if (half > election_timeout / 2) {
-    return {Grade::error,
-            measure +
+Finding evaluate_fsync_latencies(std::vector<Duration> latencies, Duration election_timeout) {
+  std::ranges::sort(latencies);
+  const Duration median = latencies[latencies.size() / 2];
+  const Duration slowest = latencies.back();
+  const std::string summary = fmt::format("fsync latency over {} writes: p50 {}, max {}",
+                                          latencies.size(),
+                                          format_latency(median),
+                                          format_latency(slowest));
+  if (median > election_timeout / 2) {
+    return {Severity::error,
+            summary +
                 "; too slow for a leader: use a faster disk, or raise -election-timeout to ten "
                 "times this latency"};
   }
-  if (half > good_sync || slowest > election_timeout / 2) {
-    return {Grade::warning,
-            measure + "; every write waits for an fsync, so a dedicated local SSD is recommended"};
+  if (median > good_fsync_latency || slowest > election_timeout / 2) {
+    return {Severity::warning,
+            summary + "; every write waits for an fsync, so a dedicated local SSD is recommended"};
   }
-  return {Grade::ok, measure};
+  return {Severity::ok, summary};
 }
 
-Findings check_disk(const NodeOptions& options) {
-  const std::string directory = nearest_existing(options.data_directory);
-  std::optional<std::vector<Duration>> syncs = measure_syncs(directory, syncs_max, syncs_time_max);
-  if (!syncs) {
-    return {{Grade::error,
-             "cannot write to " + directory + ": " + std::generic_category().message(errno)}};
+Findings check_disk(const Options& options) {
+  const std::string directory = nearest_existing_path(options.data_directory);
+  std::optional<std::vector<Duration>> latencies =
+      measure_fsync_latencies(directory, fsync_samples_max, fsync_time_max);
+  if (!latencies) {
+    return {
+        {Severity::error,
+         fmt::format("cannot write to {}: {}", directory, std::generic_category().message(errno))}};
   }
-  return {judge_syncs(*std::move(syncs), options.core.election_timeout)};
+  return {evaluate_fsync_latencies(*std::move(latencies), options.replica.election_timeout)};
 }
 
-
-Findings check_addresses(const NodeOptions& options) {
-  Findings findings = {judge_address("-raddr", options.raft_advertised, options)};
+Findings check_addresses(const Options& options) {
+  Findings findings = {check_advertised_address("-raddr", options.raft_advertised, options)};
   if (options.http_advertised.host != options.raft_advertised.host) {
-    findings.push_back(judge_address("-haddr", options.http_advertised, options));
+    findings.push_back(check_advertised_address("-haddr", options.http_advertised, options));
   }
   return findings;
 }
 
-Findings check_ports(const NodeOptions& options) {
-  return {judge_port("-haddr", options.http_listen), judge_port("-raddr", options.raft_listen)};
+Findings check_ports(const Options& options) {
+  return {check_port("-haddr", options.http_listen), check_port("-raddr", options.raft_listen)};
 }
 
-Findings check_members(const NodeOptions& options) {
+Findings check_members(const Options& options) {
   Findings findings;
   if (!options.peers.empty()) {
     try {
       other_peers(options);
-    } catch (const CannotRun& failure) {
-      findings.push_back({Grade::error, failure.what()});
+    } catch (const StartupError& error) {
+      findings.push_back({Severity::error, error.what()});
     }
   }
-  bool is_reached = false;
-  for (const HostPort& endpoint : others_named(options)) {
-    findings.push_back(judge_member(endpoint));
-    is_reached = is_reached || findings.back().grade == Grade::ok;
+  bool any_reachable = false;
+  for (const HostPort& endpoint : configured_endpoints(options)) {
+    findings.push_back(check_member(endpoint));
+    any_reachable = any_reachable || findings.back().severity == Severity::ok;
   }
-  if (!options.join.empty() && !is_reached) {
+  if (!options.join.empty() && !any_reachable) {
     findings.push_back(
-        {Grade::error, "no -join address passed the check, so this node may be unable to join"});
+        {Severity::error, "no -join address passed the check, so this node may be unable to join"});
   }
   std::error_code ignored;
   const bool is_member = std::filesystem::exists(options.data_directory + "/identity", ignored);
-  if (is_reached && !is_member) {
-    judge_places(options, findings);
+  if (any_reachable && !is_member) {
+    check_member_conflicts(options, findings);
   }
   return findings;
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

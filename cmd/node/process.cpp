@@ -15,7 +15,7 @@
 #include <thread>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
@@ -43,14 +43,14 @@ class TemporaryLoopThread {
   std::thread thread_;
 };
 
-Refused starting_error() {
-  return {ErrorCode::unavailable,
+kv::Error starting_error() {
+  return {kv::ErrorCode::unavailable,
           "this node is starting: it is loading its data or waiting for its cluster; see its log "
           "for details"};
 }
 
-HttpResponse starting_response() {
-  return json_error(
+http::Response starting_response() {
+  return http::json_error(
       503, "unavailable", starting_error().message, {.leader = {}, .retryable = true});
 }
 
@@ -58,36 +58,36 @@ HttpResponse starting_response() {
 
 // Owns what exists before the store is open, mainly the event loop and the client port, and
 // forwards the port's requests to the RunningNode once there is one.
-class NodeProcess::Impl {
+class Process::Impl {
  public:
-  explicit Impl(const NodeOptions& options)
-      : options_(options), front_(loop_, options_, http_outlets()) {}
+  explicit Impl(const Options& options)
+      : options_(options), client_server_(loop_, options_, http_callbacks()) {}
 
-  RunEnd run(const std::function<OpenedStore()>& open) {
+  RunResult run(const std::function<OpenedStore()>& open) {
     node_.emplace(
-        options_, reject_requests_during(open), loop_, front_, requests_, liveness_, heap_);
+        options_, reject_requests_during(open), loop_, client_server_, requests_, liveness_, heap_);
     loop_.run();
     return node_->result();
   }
 
  private:
   OpenedStore reject_requests_during(const std::function<OpenedStore()>& open);
-  NodeHttpOutlets http_outlets();
-  void audit(const Audit& record);
+  HttpCallbacks http_callbacks();
+  void audit(const auth::AuditRecord& record);
 
-  const NodeOptions options_;
-  NodeLiveness liveness_;
+  const Options options_;
+  Liveness liveness_;
   std::atomic<bool> opening_ = true;  // For the HTTP threads, which must not read node_.
   asio::io_context loop_{1};
-  OpenRequests requests_;
-  NodeFront front_;
-  GrowingHeap heap_;  // Records where the heap ends before the store is loaded.
+  InFlightRequests requests_;
+  ClientServer client_server_;
+  store::HugePageHeap heap_;  // Records where the heap ends before the store is loaded.
   std::optional<RunningNode> node_;
 };
 
 // A request that waited instead would be executed long after its client had given up.
-OpenedStore NodeProcess::Impl::reject_requests_during(const std::function<OpenedStore()>& open) {
-  front_.start();
+OpenedStore Process::Impl::reject_requests_during(const std::function<OpenedStore()>& open) {
+  client_server_.start();
   OpenedStore opened = [&] {
     const TemporaryLoopThread thread(loop_);
     return open();
@@ -97,34 +97,37 @@ OpenedStore NodeProcess::Impl::reject_requests_during(const std::function<Opened
   return opened;
 }
 
-NodeHttpOutlets NodeProcess::Impl::http_outlets() {
-  NodeHttpOutlets outlets{
+HttpCallbacks Process::Impl::http_callbacks() {
+  HttpCallbacks callbacks{
       .now = instant_now,
-      .turned = [this] { return opening_ ? instant_now() : liveness_.last_tick.load(); },
-      .ask =
-          [this](Request&& request, Instant deadline, AskedBy&& origin, OpenRequests::Done&& done) {
+      .last_tick = [this] { return opening_ ? instant_now() : liveness_.last_tick.load(); },
+      .submit =
+          [this](kv::Request&& request,
+                 Instant deadline,
+                 auth::RequestOrigin&& origin,
+                 InFlightRequests::ResponseCallback&& done) {
             if (!node_) {
               return done({{}, starting_error(), {}, {}, {}});
             }
             node_->submit(std::move(request), deadline, std::move(origin), std::move(done));
           },
-      .order = {},
-      .measure =
-          [this](const HttpRespond& respond) {
+      .chaos = {},
+      .metrics =
+          [this](const http::Responder& respond) {
             respond(node_ ? node_->metrics() : starting_response());
           },
-      .audit = [this](const Audit& record) { audit(record); },
+      .audit = [this](const auth::AuditRecord& record) { audit(record); },
       .leader_contact = [this] { return liveness_.leader_contact.load(); }};
   if (options_.chaos) {
-    outlets.order = [this](const HttpRequest& request, const HttpRespond& respond) {
+    callbacks.chaos = [this](const http::Request& request, const http::Responder& respond) {
       respond(node_ ? node_->chaos(request) : starting_response());
     };
   }
-  return outlets;
+  return callbacks;
 }
 
 // Called on any thread.
-void NodeProcess::Impl::audit(const Audit& record) {
+void Process::Impl::audit(const auth::AuditRecord& record) {
   asio::post(loop_, [this, line = log_audit_record(record)] {
     if (node_) {
       node_->emit(line);
@@ -132,10 +135,10 @@ void NodeProcess::Impl::audit(const Audit& record) {
   });
 }
 
-NodeProcess::NodeProcess(const NodeOptions& options) : impl_(std::make_unique<Impl>(options)) {}
+Process::Process(const Options& options) : impl_(std::make_unique<Impl>(options)) {}
 
-NodeProcess::~NodeProcess() = default;
+Process::~Process() = default;
 
-RunEnd NodeProcess::run(const std::function<OpenedStore()>& open) { return impl_->run(open); }
+RunResult Process::run(const std::function<OpenedStore()>& open) { return impl_->run(open); }
 
-}  // namespace graftd
+}  // namespace graftd::node

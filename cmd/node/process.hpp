@@ -7,38 +7,38 @@
 #include <memory>
 #include <vector>
 
-namespace graftd {
+namespace graftd::node {
 
 // The cluster wants this server no more, or another one has its name: only a person can change
 // that, and no other start does.
-constexpr int node_exit_refused = 4;
+constexpr int exit_rejected = 4;
 
-struct RunEnd {
+struct RunResult {
   int exit_code = 0;
   bool never_joined = false;  // was refused at its first attempt: its directory is free again
   // Of another cluster, where this server belongs: it has left its own, and promised nothing there.
   // Or of its own, which has overruled it: then what it has is to be kept.
-  std::vector<HostPort> way_back{};
-  bool overruled = false;
+  std::vector<HostPort> rejoin_endpoints{};
+  bool diverged = false;
 };
 
 // A running node: the loop thread with HTTP, peers, timers and the replica, and the disk thread
 // beside it. Made, run once, and gone.
-class NodeProcess {
+class Process {
  public:
   // Opens the ports, so that nothing on the disk is touched when one is taken.
-  explicit NodeProcess(const NodeOptions& options);
-  ~NodeProcess();
-  NodeProcess(const NodeProcess&) = delete;
-  NodeProcess& operator=(const NodeProcess&) = delete;
+  explicit Process(const Options& options);
+  ~Process();
+  Process(const Process&) = delete;
+  Process& operator=(const Process&) = delete;
 
   // Until SIGINT, SIGTERM or a refusal to be taken into the cluster. `open` may take as long as
   // others are away: whoever asks meanwhile is told so.
-  RunEnd run(const std::function<OpenedStore()>& open);
+  RunResult run(const std::function<OpenedStore()>& open);
 
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -38,12 +38,12 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 // The values that the loop's thread publishes to the HTTP threads.
-struct NodeLiveness {
+struct Liveness {
   std::atomic<Instant> last_tick = instant_now();  // Updated about once a second.
-  std::atomic<LeaderContact> leader_contact = LeaderContact::absent;
+  std::atomic<replica::LeaderContact> leader_contact = replica::LeaderContact::absent;
 };
 
 // Use it only on the loop's thread. The loop must not run again after this object is destroyed.
@@ -51,72 +51,75 @@ class RunningNode {
  public:
   // Opens the peer port and starts the node, which then runs until it stops `loop`. Throws if the
   // port cannot be opened. All references except `options` must outlive this object.
-  RunningNode(const NodeOptions& options,
+  RunningNode(const Options& options,
               OpenedStore opened,
               boost::asio::io_context& loop,
-              NodeFront& front,
-              OpenRequests& requests,
-              NodeLiveness& liveness,
-              GrowingHeap& heap);
+              ClientServer& client_server,
+              InFlightRequests& requests,
+              Liveness& liveness,
+              store::HugePageHeap& heap);
   RunningNode(const RunningNode&) = delete;
   RunningNode& operator=(const RunningNode&) = delete;
 
   // Passes a request to the replica. If bootstrap rejects it, `done` runs before this returns.
-  void submit(Request&& request, Instant deadline, AskedBy&& origin, OpenRequests::Done&& done);
+  void submit(kv::Request&& request,
+              Instant deadline,
+              auth::RequestOrigin&& origin,
+              InFlightRequests::ResponseCallback&& done);
 
   // Adds an event to the node's event stream.
-  void emit(EventBody event) { replica_loop_.take(Report{std::move(event)}); }
+  void emit(event::Body event) { replica_loop_.step(replica::ExternalEvent{std::move(event)}); }
 
-  HttpResponse metrics() const { return statistics_.metrics(); }
+  http::Response metrics() const { return stats_.metrics(); }
 
   // Executes a request to /chaos.
-  HttpResponse chaos(const HttpRequest& request);
+  http::Response chaos(const http::Request& request);
 
   // Returns why the node stopped. Call it after the loop has returned.
-  RunEnd result() const;
+  RunResult result() const;
 
  private:
   void start(OpenedStore& opened);
-  DiskThread::Work disk_work();
-  ReplicaOutlets replica_outlets();
-  PeerCallbacks peer_callbacks();
-  SubmitRequest internal_submit();
+  LogWriterThread::Callbacks log_writer_callbacks();
+  replica::Callbacks replica_callbacks();
+  peers::Callbacks peer_callbacks();
+  SubmitFunction internal_submit();
 
-  void write_log(Write&& write);
-  void on_link(const NodeId& peer, PeerLinkState link, const std::string& reason);
+  void write_log(raft::LogWrite&& write);
+  void on_link(const NodeId& peer, peers::LinkState link, const std::string& reason);
   void on_tick();
   void on_signal();
   void refresh_members();
   void refresh_leader_contact();
 
   boost::asio::io_context& loop_;
-  NodeFront& front_;
-  OpenRequests& requests_;
-  NodeLiveness& liveness_;
-  GrowingHeap& heap_;
+  ClientServer& client_server_;
+  InFlightRequests& requests_;
+  Liveness& liveness_;
+  store::HugePageHeap& heap_;
 
   // A member may use those above it, and is destroyed before them. The signal set comes first so
   // that a signal does not kill the process while the threads below are being joined.
   boost::asio::signal_set signals_{loop_};
   boost::asio::steady_timer tick_timer_{loop_};
-  Alarm replica_alarm_{loop_, [this] { replica_loop_.tick(); }};
-  ServiceManager service_{process_environment};
+  net::LazyTimer replica_timer_{loop_, [this] { replica_loop_.tick(); }};
+  nodelog::SystemdNotifier systemd_{cli::process_environment};
   StallDetector stall_detector_;
-  const NodeOptions options_;
-  LogStore log_store_;
-  const Identity identity_;
-  EventStream events_;
-  PeerNetwork peers_;
-  Replica replica_;
-  News operator_log_;
-  NodeStatistics statistics_;
-  AuthFollower auth_;
-  ReplicaLoop replica_loop_;
-  NodeShutdown shutdown_;
+  const Options options_;
+  store::log::LogStore log_store_;
+  const raft::Identity identity_;
+  sinks::EventStream events_;
+  peers::Network peers_;
+  replica::Replica replica_;
+  nodelog::OperatorLog operator_log_;
+  StatsCollector stats_;
+  AuthStateUpdater auth_;
+  replica::Loop replica_loop_;
+  Shutdown shutdown_;
   BootstrapDriver bootstrap_;
-  StateThread state_thread_;
-  DiskThread disk_thread_;
+  SnapshotWriterThread snapshot_writer_;
+  LogWriterThread log_writer_;
   LocalMember member_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

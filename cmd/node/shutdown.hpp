@@ -12,26 +12,26 @@
 
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::node {
 
 // Stops a running node in order: lets the requests in progress finish, emits the last events,
 // closes the peer connections and stops the event loop. Each wait is limited to one second.
 //
 // The first stop decides the exit code; later calls do nothing. Use it only on the loop's thread.
-class NodeShutdown {
+class Shutdown {
  public:
   // The components to stop. They must outlive this object.
   struct Components {
     boost::asio::io_context& loop;
-    NodeFront& front;
-    ReplicaLoop& replica_loop;
-    PeerNetwork& peers;
-    EventStream& events;
-    News& operator_log;
-    ServiceManager& service;
+    ClientServer& client_server;
+    replica::Loop& replica_loop;
+    peers::Network& peers;
+    sinks::EventStream& events;
+    nodelog::OperatorLog& operator_log;
+    nodelog::SystemdNotifier& systemd;
   };
 
-  NodeShutdown(Components node, SubmitRequest submit, Duration election_timeout);
+  Shutdown(Components components, SubmitFunction submit, Duration election_timeout);
 
   // Stops with exit code 0. A leader first transfers its leadership, so that the other members
   // need not wait for an election timeout (thesis §3.10).
@@ -54,12 +54,12 @@ class NodeShutdown {
   void drain();
   void finish();
 
-  const Components node_;
-  const SubmitRequest submit_;
+  const Components components_;
+  const SubmitFunction submit_;
   const Duration transfer_timeout_;
   boost::asio::steady_timer write_timer_;
   State state_ = State::running;
   int exit_code_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -9,34 +9,34 @@
 #include <filesystem>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
 // Returns the size of an SQLite database including its WAL. A missing file counts as 0.
-std::uint64_t file_bytes(const std::string& path) {
-  std::uint64_t sum = 0;
-  for (const char* const end : {"", "-wal"}) {
-    std::error_code missing;
-    const std::uintmax_t bytes = std::filesystem::file_size(path + end, missing);
-    sum += missing ? 0 : bytes;
+std::uint64_t database_bytes(const std::string& path) {
+  std::uint64_t total = 0;
+  for (const char* const suffix : {"", "-wal"}) {
+    std::error_code error;
+    const std::uintmax_t bytes = std::filesystem::file_size(path + suffix, error);
+    total += error ? 0 : bytes;
   }
-  return sum;
+  return total;
 }
 
 }  // namespace
 
-void NodeStatistics::on_log_write_finished(Duration took) {
+void StatsCollector::on_log_write_finished(Duration elapsed) {
   writing_since_.reset();
-  slowest_write_ = std::max(slowest_write_, took);
-  write_latencies_.add(took);
+  slowest_write_ = std::max(slowest_write_, elapsed);
+  write_latencies_.observe(elapsed);
 }
 
-event::NodeStat NodeStatistics::sample() {
-  const EventStreamStats events = sources_.events.stats();
-  const Duration cpu = cpu_time();
+event::NodeStat StatsCollector::sample() {
+  const sinks::Stats events = sources_.events.stats();
+  const Duration cpu = cli::cpu_time();
   const Duration used = cpu - std::exchange(cpu_time_, cpu);
-  return {.rss_bytes = resident_bytes(),
+  return {.rss_bytes = cli::resident_bytes(),
           .cpu_percent =
               100.0 * static_cast<double>(used.count()) / static_cast<double>(interval.count()),
           .events_queued = events.queued,
@@ -44,37 +44,40 @@ event::NodeStat NodeStatistics::sample() {
           .sync_us_max = std::exchange(slowest_write_, Duration(0)).count()};
 }
 
-News::Look NodeStatistics::health(const StatusReport& status, Instant now) const {
-  News::Look look{.status = status, .members = {}, .writing_since = writing_since_, .events = {}};
-  if (status.role == RoleName::leader) {
-    look.members = sources_.replica.members(now).members;
+nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::StatusResponse& status,
+                                                                 Instant now) const {
+  nodelog::OperatorLog::StatusSample result{
+      .status = status, .members = {}, .writing_since = writing_since_, .event_stall = {}};
+  if (status.role == RaftRole::leader) {
+    result.members = sources_.replica.members(now).members;
   }
-  if (const auto held = sources_.events.stats().held) {
-    const auto elapsed = std::chrono::steady_clock::now() - held->since;
-    look.events = News::HeldBack{held->why, std::chrono::duration_cast<Duration>(elapsed)};
+  if (const auto stall = sources_.events.stats().stall) {
+    const auto elapsed = std::chrono::steady_clock::now() - stall->since;
+    result.event_stall = nodelog::OperatorLog::EventStall{
+        stall->reason, std::chrono::duration_cast<Duration>(elapsed)};
   }
-  return look;
+  return result;
 }
 
-HttpResponse NodeStatistics::metrics() const {
+http::Response StatsCollector::metrics() const {
   const Instant now = instant_now();
   const std::string& directory = sources_.options.data_directory;
-  MetricsText text;
+  metrics::TextWriter text;
   add_metrics(text,
               {.options = sources_.options,
                .status = sources_.replica.status(now),
                .members = sources_.replica.members(now),
-               .peers = sources_.peers.figures(),
+               .peers = sources_.peers.stats(),
                .dropped_messages = dropped_messages_,
-               .http = sources_.front.figures(),
-               .requests = sources_.requests.times(),
-               .syncs = write_latencies_,
+               .http = sources_.client_server.stats(),
+               .requests = sources_.requests.stats(),
+               .log_write_latencies = write_latencies_,
                .events = sources_.events.stats(),
-               .log_file_bytes = file_bytes(directory + "/raft.db"),
-               .state_file_bytes = file_bytes(directory + "/state.db"),
-               .free_bytes = free_bytes_of(directory)});
+               .log_file_bytes = database_bytes(directory + "/raft.db"),
+               .state_file_bytes = database_bytes(directory + "/state.db"),
+               .free_bytes = free_disk_bytes(directory)});
   process_.add_to(text);
-  return std::move(text).answer();
+  return std::move(text).to_response();
 }
 
 std::optional<Duration> StallDetector::on_activity(Instant now) {
@@ -88,4 +91,4 @@ std::optional<Duration> StallDetector::on_activity(Instant now) {
   return now - previous;
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -16,30 +16,30 @@
 #include <optional>
 #include <string>
 
-namespace graftd {
+namespace graftd::node {
 
 // Collects the statistics of a running node for the event stream, the operator log and
 // GET /metrics. Use it only on the loop's thread.
-class NodeStatistics {
+class StatsCollector {
  public:
   // The time between two calls of sample().
   static constexpr Duration interval = std::chrono::seconds(1);
 
   // The components that keep their own counters. They must outlive this object.
   struct Sources {
-    const NodeOptions& options;
-    const Replica& replica;
-    const PeerNetwork& peers;
-    const NodeFront& front;
-    const OpenRequests& requests;
-    const EventStream& events;
+    const Options& options;
+    const replica::Replica& replica;
+    const peers::Network& peers;
+    const ClientServer& client_server;
+    const InFlightRequests& requests;
+    const sinks::EventStream& events;
   };
 
-  explicit NodeStatistics(Sources sources) : sources_(sources) {}
+  explicit StatsCollector(Sources sources) : sources_(sources) {}
 
   void on_log_write_started(Instant now) { writing_since_ = now; }
 
-  void on_log_write_finished(Duration took);
+  void on_log_write_finished(Duration elapsed);
 
   void on_message_dropped(const std::string& reason) { ++dropped_messages_[reason]; }
 
@@ -47,17 +47,18 @@ class NodeStatistics {
   event::NodeStat sample();
 
   // Returns the input of the operator log's periodic check. The result refers to `status`.
-  News::Look health(const StatusReport& status, Instant now) const;
+  nodelog::OperatorLog::StatusSample status_sample(const kv::StatusResponse& status,
+                                                   Instant now) const;
 
   // Returns the response to GET /metrics.
-  HttpResponse metrics() const;
+  http::Response metrics() const;
 
  private:
   const Sources sources_;
   std::optional<Instant> writing_since_;  // The start of the log write in progress.
-  Histogram write_latencies_;
+  net::Histogram write_latencies_;
   std::map<std::string, std::uint64_t> dropped_messages_;  // By reason; there are only a few.
-  ProcessMetrics process_;
+  metrics::ProcessMetrics process_;
   Duration slowest_write_{};  // In the current interval.
   Duration cpu_time_{};       // At the start of the current interval.
 };
@@ -79,4 +80,4 @@ class StallDetector {
   Instant tick_due_ = Instant::max();
 };
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -1,10 +1,12 @@
 #include "cmd/nodelog/messages.hpp"
 
+#include <fmt/core.h>
+
 #include <chrono>
 #include <optional>
 #include <utility>
 
-namespace graftd {
+namespace graftd::nodelog {
 
 namespace {
 
@@ -13,81 +15,87 @@ std::string member_role_field(const Member& member) {
 }
 
 // Returns nullopt if the difference is of no interest to an operator.
-std::optional<LogMessage> change_of(const Member& before, const Member& now) {
-  if (before.directory != now.directory && before.directory.value != 0) {
-    return LogMessage{"member rejoined with an empty data directory",
-                      {{"role", member_role_field(now)}}};
+std::optional<logging::Message> describe_member_change(const Member& old_member,
+                                                       const Member& new_member) {
+  if (old_member.storage_id != new_member.storage_id && old_member.storage_id.value != 0) {
+    return logging::Message{"member rejoined with an empty data directory",
+                            {{"role", member_role_field(new_member)}}};
   }
-  if (before.role != now.role) {
-    return LogMessage{now.role == MemberRole::voter ? "member promoted" : "member demoted"};
+  if (old_member.role != new_member.role) {
+    return logging::Message{new_member.role == MemberRole::voter ? "member promoted"
+                                                                 : "member demoted"};
   }
-  if (before.raft_address.empty() && !now.raft_address.empty()) {
-    return LogMessage{"member address recorded", {{"address", now.raft_address}}};
+  if (old_member.raft_address.empty() && !new_member.raft_address.empty()) {
+    return logging::Message{"member address recorded", {{"address", new_member.raft_address}}};
   }
-  if (before.raft_address != now.raft_address) {
-    return LogMessage{"member address changed",
-                      {{"address", now.raft_address}, {"previous_address", before.raft_address}}};
+  if (old_member.raft_address != new_member.raft_address) {
+    return logging::Message{
+        "member address changed",
+        {{"address", new_member.raft_address}, {"previous_address", old_member.raft_address}}};
   }
   return std::nullopt;
 }
 
 }  // namespace
 
-std::map<NodeId, LogMessage> changes_between(const Configuration& before,
-                                             const Configuration& now) {
-  std::map<NodeId, LogMessage> changes;
-  const auto note = [&](const NodeId& id, LogMessage change) {
-    change.fields.insert(change.fields.begin(), LogField("member", id.text));
-    change.fields.emplace_back("voters", nodes_field(now.voters()));
+std::map<NodeId, logging::Message> describe_member_changes(const Configuration& old_configuration,
+                                                           const Configuration& new_configuration) {
+  std::map<NodeId, logging::Message> changes;
+  const auto add_change = [&](const NodeId& id, logging::Message change) {
+    change.fields.insert(change.fields.begin(), logging::Field("member", id.text));
+    change.fields.emplace_back("voters", nodes_field(new_configuration.voters()));
     changes[id] = std::move(change);
   };
-  for (const auto& [id, member] : before.members) {
-    if (!now.contains(id)) {
-      note(id, LogMessage{"member removed"});
+  for (const auto& [id, member] : old_configuration.members) {
+    if (!new_configuration.contains(id)) {
+      add_change(id, logging::Message{"member removed"});
     }
   }
-  for (const auto& [id, member] : now.members) {
-    const Member* old = before.find(id);
-    if (old == nullptr) {
-      note(id,
-           LogMessage{"member added",
-                      {{"address", member.raft_address}, {"role", member_role_field(member)}}});
-    } else if (const std::optional<LogMessage> change = change_of(*old, member)) {
-      note(id, *change);
+  for (const auto& [id, member] : new_configuration.members) {
+    const Member* old_member = old_configuration.find(id);
+    if (old_member == nullptr) {
+      add_change(id,
+                 logging::Message{
+                     "member added",
+                     {{"address", member.raft_address}, {"role", member_role_field(member)}}});
+    } else if (const std::optional<logging::Message> change =
+                   describe_member_change(*old_member, member)) {
+      add_change(id, *change);
     }
   }
   return changes;
 }
 
-LogMessage space_message(const SpaceLeft& left) {
-  const std::string available = std::to_string(left.free_bytes >> 20) + "MiB";
-  if (left.space == DiskSpace::enough) {
-    return LogMessage{"disk space recovered", {{"free", available}}};
+logging::Message disk_space_message(const replica::DiskSpaceChange& change) {
+  const std::string available = fmt::format("{}MiB", change.free_bytes >> 20);
+  if (change.space == DiskSpace::enough) {
+    return logging::Message{"disk space recovered", {{"free", available}}};
   }
-  if (left.space == DiskSpace::low) {
-    return LogMessage{"disk space is low; rejecting writes as leader",
-                      {{"free", available}, {"hint", "free some space or lower -disk-reserve"}}};
+  if (change.space == DiskSpace::low) {
+    return logging::Message{
+        "disk space is low; rejecting writes as leader",
+        {{"free", available}, {"hint", "free some space or lower -disk-reserve"}}};
   }
-  return LogMessage{"disk is full; not voting or acknowledging entries until space is freed"};
+  return logging::Message{"disk is full; not voting or acknowledging entries until space is freed"};
 }
 
-std::string short_text(Duration duration) {
+std::string format_short_duration(Duration duration) {
   using std::chrono::milliseconds, std::chrono::seconds, std::chrono::minutes;
   if (duration < seconds(1)) {
-    return std::to_string(duration / milliseconds(1)) + " ms";
+    return fmt::format("{} ms", duration / milliseconds(1));
   }
   if (duration < minutes(1)) {
     const auto tenths = duration / milliseconds(100);
-    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+    return fmt::format("{}.{} s", tenths / 10, tenths % 10);
   }
   if (duration < minutes(100)) {
-    return std::to_string(duration / minutes(1)) + " min";
+    return fmt::format("{} min", duration / minutes(1));
   }
-  return std::to_string(duration / std::chrono::hours(1)) + " h";
+  return fmt::format("{} h", duration / std::chrono::hours(1));
 }
 
 std::string duration_field(Duration duration) {
-  std::string text = short_text(duration);
+  std::string text = format_short_duration(duration);
   std::erase(text, ' ');
   if (text.ends_with("min")) {
     text.resize(text.size() - 2);
@@ -104,4 +112,4 @@ std::string nodes_field(const std::vector<NodeId>& nodes) {
   return text;
 }
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

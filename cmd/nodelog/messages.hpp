@@ -10,15 +10,16 @@
 #include <vector>
 
 // Parts of what a node tells people (cmd/nodelog/operator_log.hpp).
-namespace graftd {
+namespace graftd::nodelog {
 
 // Returns one log message for each member that differs between the two configurations.
-std::map<NodeId, LogMessage> changes_between(const Configuration& before, const Configuration& now);
+std::map<NodeId, logging::Message> describe_member_changes(const Configuration& old_configuration,
+                                                           const Configuration& new_configuration);
 
-LogMessage space_message(const SpaceLeft& left);
+logging::Message disk_space_message(const replica::DiskSpaceChange& change);
 
 // "812 ms", "1.5 s", "3 min".
-std::string short_text(Duration duration);
+std::string format_short_duration(Duration duration);
 
 // Formats a duration as a log field: "812ms", "1.5s", "3m".
 std::string duration_field(Duration duration);
@@ -26,4 +27,4 @@ std::string duration_field(Duration duration);
 // Formats nodes as a log field: "node0,node1,node2".
 std::string nodes_field(const std::vector<NodeId>& nodes);
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

@@ -2,111 +2,118 @@
 
 #include "cmd/nodelog/messages.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::nodelog {
 
 namespace {
 
 // Beyond it, who is no member yet is not followed.
 constexpr std::size_t peers_max = 1000;
 // A thing that lasts is said again.
-constexpr Duration said_again_after = std::chrono::minutes(1);
+constexpr Duration repeat_interval = std::chrono::minutes(1);
 
-bool is_due(const std::optional<Instant>& told, Instant now) {
-  return !told || now - *told >= said_again_after;
+bool is_due(const std::optional<Instant>& logged_at, Instant now) {
+  return !logged_at || now - *logged_at >= repeat_interval;
 }
 
 // Translates event::RoleChange::why into the `reason` field of "stepped down as leader".
-std::string step_down_reason(std::string_view why) {
-  if (why == "message") {
+std::string step_down_reason(std::string_view reason) {
+  if (reason == "message") {
     return "higher-term";
   }
-  return why == "forgot" ? std::string("stale-data") : std::string(why);
+  return reason == "forgot" ? std::string("stale-data") : std::string(reason);
 }
 
 }  // namespace
 
-News::News(NodeId self, Patience patience, Pace::Say say)
-    : self_(std::move(self)), patience_(patience), pace_(std::move(say)) {}
+OperatorLog::OperatorLog(NodeId self, Thresholds thresholds, RateLimiter::Logger logger)
+    : self_(std::move(self)), thresholds_(thresholds), limiter_(std::move(logger)) {}
 
-void News::begin(const Configuration& members, Index index, Instant now) {
+void OperatorLog::start(const Configuration& members, Index index, Instant now) {
   members_index_ = index;
   current_voters_ = members.voters().size();
   joined_ = index.value > 0 && members.contains(self_);
-  follow(members, now);
+  set_members(members, now);
 }
 
-void News::take(const std::vector<Event>& events) {
-  for (const Event& event : events) {
+void OperatorLog::on_events(const std::vector<event::Event>& events) {
+  for (const event::Event& event : events) {
     if (const auto* change = std::get_if<event::RoleChange>(&event.body)) {
-      on(*change, event);
+      handle(*change, event);
     } else if (const auto* seen = std::get_if<event::LeaderSeen>(&event.body)) {
-      on(*seen, event);
-    } else if (const auto* transfer = std::get_if<event::Transfer>(&event.body)) {
-      on(*transfer, event);
-    } else if (const auto* members = std::get_if<event::ConfigurationChange>(&event.body)) {
-      on(*members, event);
+      handle(*seen, event);
+    } else if (const auto* transfer = std::get_if<event::LeadershipTransfer>(&event.body)) {
+      handle(*transfer, event);
+    } else if (const auto* configuration_change =
+                   std::get_if<event::ConfigurationChange>(&event.body)) {
+      handle(*configuration_change, event);
     } else if (const auto* line = std::get_if<event::LogLine>(&event.body)) {
-      on(*line, event);
+      handle(*line, event);
     }
   }
 }
 
-void News::on(const event::RoleChange& change, const Event& event) {
+void OperatorLog::handle(const event::RoleChange& change, const event::Event& event) {
   if (change.to == "candidate") {
-    ordered_ = change.why == "transfer";
+    campaigning_by_transfer_ = change.reason == "transfer";
   }
   if (change.to == "leader") {
     const std::size_t voters = std::max(current_voters_, change.votes.size());
-    const LogMessage message{
+    const logging::Message message{
         "elected leader",
         {{"term", event.term.value},
-         {"votes", std::to_string(change.votes.size()) + "/" + std::to_string(voters)},
+         {"votes", fmt::format("{}/{}", change.votes.size(), voters)},
          {"voted_by", nodes_field(change.votes)},
-         {"reason", ordered_ ? "transfer" : "election"}}};
-    tell_leader(self_, message, event);
+         {"reason", campaigning_by_transfer_ ? "transfer" : "election"}}};
+    log_leader(self_, message, event);
   } else if (change.from == "leader") {
     const std::optional<NodeId> successor = std::exchange(successor_, std::nullopt);
-    LogMessage message{"stepped down as leader"};
+    logging::Message message{"stepped down as leader"};
     if (successor) {
       message.fields.emplace_back("reason", "transfer");
       message.fields.emplace_back("successor", successor->text);
     } else {
-      message.fields.emplace_back("reason", step_down_reason(change.why));
+      message.fields.emplace_back("reason", step_down_reason(change.reason));
     }
-    pace_.tell(
-        "leader", successor ? LogLevel::info : LogLevel::warn, std::move(message), event.at.mono);
+    limiter_.submit("leader",
+                    successor ? logging::Level::info : logging::Level::warn,
+                    std::move(message),
+                    event.time.mono);
   }
 }
 
-void News::on(const event::Transfer& transfer, const Event& /*event*/) {
+void OperatorLog::handle(const event::LeadershipTransfer& transfer, const event::Event& /*event*/) {
   successor_ = transfer.phase == "aborted" ? std::nullopt : std::optional(transfer.to);
 }
 
-void News::on(const event::LeaderSeen& seen, const Event& event) {
-  const LogMessage message{"following leader",
-                           {{"leader", seen.leader.text}, {"term", event.term.value}}};
-  tell_leader(seen.leader, message, event);
+void OperatorLog::handle(const event::LeaderSeen& seen, const event::Event& event) {
+  const logging::Message message{"following leader",
+                                 {{"leader", seen.leader.text}, {"term", event.term.value}}};
+  log_leader(seen.leader, message, event);
 }
 
-void News::tell_leader(const NodeId& leader, LogMessage message, const Event& event) {
-  if (leader_ && *leader_ != leader) {
-    message.fields.emplace_back("previous_leader", leader_->text);
+void OperatorLog::log_leader(const NodeId& leader,
+                             logging::Message message,
+                             const event::Event& event) {
+  if (last_leader_ && *last_leader_ != leader) {
+    message.fields.emplace_back("previous_leader", last_leader_->text);
   }
-  if (std::exchange(leaderless_told_, std::nullopt) && leaderless_since_) {
+  if (std::exchange(leaderless_logged_at_, std::nullopt) && leaderless_since_) {
     message.fields.emplace_back("leaderless_for",
-                                duration_field(event.at.mono - *leaderless_since_));
+                                duration_field(event.time.mono - *leaderless_since_));
   }
   leaderless_since_.reset();
-  leader_ = leader;
-  pace_.tell("leader", LogLevel::info, std::move(message), event.at.mono);
+  last_leader_ = leader;
+  limiter_.submit("leader", logging::Level::info, std::move(message), event.time.mono);
 }
 
-void News::on(const event::ConfigurationChange& change, const Event& event) {
+void OperatorLog::handle(const event::ConfigurationChange& change, const event::Event& event) {
   if (change.phase != "committed") {
     current_voters_ = change.configuration.voters().size();
   }
@@ -115,9 +122,10 @@ void News::on(const event::ConfigurationChange& change, const Event& event) {
   }
   members_index_ = change.index;
   const auto log_changes = [&](const Configuration& before, const Configuration& after) {
-    for (auto& [id, message] : changes_between(before, after)) {
+    for (auto& [id, message] : describe_member_changes(before, after)) {
       if (joined_ || (id == self_ && after.contains(self_))) {
-        pace_.tell("member " + id.text, LogLevel::info, std::move(message), event.at.mono);
+        limiter_.submit(
+            "member " + id.text, logging::Level::info, std::move(message), event.time.mono);
       }
     }
   };
@@ -125,146 +133,157 @@ void News::on(const event::ConfigurationChange& change, const Event& event) {
   // in one step.
   Configuration rejoined = change.configuration;
   for (auto& [id, member] : rejoined.members) {
-    const Member* old = members_.find(id);
-    if (old != nullptr && old->directory.value != 0 && old->directory != member.directory) {
+    const Member* old_member = members_.find(id);
+    if (old_member != nullptr && old_member->storage_id.value != 0 &&
+        old_member->storage_id != member.storage_id) {
       member.role = MemberRole::learner;
     }
   }
   log_changes(members_, rejoined);
   log_changes(rejoined, change.configuration);
   joined_ = joined_ || change.configuration.contains(self_);
-  follow(change.configuration, event.at.mono);
+  set_members(change.configuration, event.time.mono);
 }
 
-void News::on(const event::LogLine& line, const Event& event) {
+void OperatorLog::handle(const event::LogLine& line, const event::Event& event) {
   if (line.module == "raft" && line.level == "error") {
-    LogMessage message{line.message};
-    for (const auto& [key, value] : line.details) {
+    logging::Message message{line.message};
+    for (const auto& [key, value] : line.fields) {
       message.fields.emplace_back(key, value);
     }
-    pace_.tell(line.message, LogLevel::error, std::move(message), event.at.mono);
+    limiter_.submit(line.message, logging::Level::error, std::move(message), event.time.mono);
   }
 }
 
-void News::follow(const Configuration& members, Instant now) {
+void OperatorLog::set_members(const Configuration& members, Instant now) {
   members_ = members;
-  std::erase_if(peers_,
-                [&](const auto& one) { return !one.second.up && !members.contains(one.first); });
+  std::erase_if(peers_, [&](const auto& entry) {
+    return !entry.second.up && !members.contains(entry.first);
+  });
   for (const auto& [id, member] : members.members) {
     if (id != self_) {
-      peers_.try_emplace(id, Peer{.since = now, .why = "no connection was established"});
+      peers_.try_emplace(id, Peer{.since = now, .error = "no connection was established"});
     }
   }
 }
 
-void News::take_link(const NodeId& peer, PeerLinkState state, const std::string& why, Instant now) {
-  if (peers_.size() >= peers_max && !peers_.contains(peer)) {
+void OperatorLog::on_link_change(const NodeId& id,
+                                 peers::LinkState state,
+                                 const std::string& reason,
+                                 Instant now) {
+  if (peers_.size() >= peers_max && !peers_.contains(id)) {
     return;
   }
   // Who joins is connected before it is a member.
-  Peer& it = peers_.try_emplace(peer, Peer{.since = now}).first->second;
-  if (it.up && state != PeerLinkState::up && state != PeerLinkState::down) {
+  Peer& peer = peers_.try_emplace(id, Peer{.since = now}).first->second;
+  if (peer.up && state != peers::LinkState::up && state != peers::LinkState::down) {
     return;  // a stranger with its name was refused, or an attempt failed beside the link
   }
-  if (state != PeerLinkState::up) {
-    it.since = std::exchange(it.up, false) ? now : it.since;
-    it.why = why;
+  if (state != peers::LinkState::up) {
+    peer.since = std::exchange(peer.up, false) ? now : peer.since;
+    peer.error = reason;
     return;
   }
-  if (std::exchange(it.told, false)) {
-    tell_return(peer, it, now - it.since, now);
+  if (std::exchange(peer.loss_logged, false)) {
+    log_peer_recovery(id, peer, now - peer.since, now);
   }
-  it.up = it.seen = true;
+  peer.up = peer.was_connected = true;
 }
 
-void News::take_space(const SpaceLeft& left, Instant now) {
-  const LogLevel level = left.space == DiskSpace::enough ? LogLevel::info
-                         : left.space == DiskSpace::low  ? LogLevel::warn
-                                                         : LogLevel::error;
-  was_full_ = was_full_ || left.space == DiskSpace::none;
-  pace_.tell("space", level, space_message(left), now);
+void OperatorLog::on_disk_space_change(const replica::DiskSpaceChange& change, Instant now) {
+  const logging::Level level = change.space == DiskSpace::enough ? logging::Level::info
+                               : change.space == DiskSpace::low  ? logging::Level::warn
+                                                                 : logging::Level::error;
+  disk_was_full_ = disk_was_full_ || change.space == DiskSpace::none;
+  limiter_.submit("space", level, disk_space_message(change), now);
 }
 
-void News::take_write(Duration took) {
-  if (std::exchange(was_full_, false) || took < patience_.write) {
+void OperatorLog::on_log_written(Duration elapsed) {
+  if (std::exchange(disk_was_full_, false) || elapsed < thresholds_.slow_write) {
     return;
   }
   ++slow_writes_;
-  slowest_ = std::max(slowest_, took);
+  slowest_write_ = std::max(slowest_write_, elapsed);
 }
 
-void News::look(const Look& look, Instant now) {
-  look_at_peers(now);
-  look_for_silence(look.members, now);
-  look_for_leader(look.status, now);
-  look_at_disk(look, now);
-  look_at_events(look.events, now);
-  pace_.look(now);
+void OperatorLog::on_tick(const StatusSample& sample, Instant now) {
+  check_peer_links(now);
+  check_silent_peers(sample.members, now);
+  check_leader(sample.status, now);
+  check_disk(sample, now);
+  check_event_delivery(sample.event_stall, now);
+  limiter_.on_tick(now);
 }
 
 // The second time in a minute is told as soon as the first; beyond that, only how it ended.
-void News::tell_loss(const NodeId& id, Peer& peer, LogMessage message, Instant now) {
-  peer.again = peer.back_told && !is_due(peer.back_told, now);
-  const std::string kind =
-      message.text + (peer.again ? " again" : "") + (peer.up ? std::string() : peer.why);
-  message.fields.insert(message.fields.begin(), LogField("peer", id.text));
-  if (peer.again) {
+void OperatorLog::log_peer_loss(const NodeId& id,
+                                Peer& peer,
+                                logging::Message message,
+                                Instant now) {
+  peer.is_flapping = peer.recovery_logged_at && !is_due(peer.recovery_logged_at, now);
+  const std::string dedup_key =
+      message.text + (peer.is_flapping ? " again" : "") + (peer.up ? std::string() : peer.error);
+  message.fields.insert(message.fields.begin(), logging::Field("peer", id.text));
+  if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
   }
-  pace_.tell("peer " + id.text, LogLevel::warn, std::move(message), now, kind);
+  limiter_.submit("peer " + id.text, logging::Level::warn, std::move(message), now, dedup_key);
 }
 
-void News::tell_return(const NodeId& id, Peer& peer, Duration after, Instant now) {
-  peer.back_told = now;
-  LogMessage message{peer.seen ? "peer is reachable again" : "connected to peer",
-                     {{"peer", id.text}, {"after", duration_field(after)}}};
-  const std::string kind = message.text + (peer.again ? " again" : "");
-  if (peer.again) {
+void OperatorLog::log_peer_recovery(const NodeId& id, Peer& peer, Duration outage, Instant now) {
+  peer.recovery_logged_at = now;
+  logging::Message message{peer.was_connected ? "peer is reachable again" : "connected to peer",
+                           {{"peer", id.text}, {"after", duration_field(outage)}}};
+  const std::string dedup_key = message.text + (peer.is_flapping ? " again" : "");
+  if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
   }
-  pace_.tell("peer " + id.text, LogLevel::info, std::move(message), now, kind);
+  limiter_.submit("peer " + id.text, logging::Level::info, std::move(message), now, dedup_key);
 }
 
-void News::look_at_peers(Instant now) {
+void OperatorLog::check_peer_links(Instant now) {
   for (auto& [id, peer] : peers_) {
-    if (peer.up || peer.told || !members_.contains(id) ||
-        now - peer.since < (peer.seen ? patience_.lost : patience_.unreached)) {
+    if (peer.up || peer.loss_logged || !members_.contains(id) ||
+        now - peer.since <
+            (peer.was_connected ? thresholds_.peer_lost : thresholds_.peer_never_connected)) {
       continue;
     }
-    peer.told = true;
-    const LogMessage message{peer.seen ? "lost connection to peer" : "cannot connect to peer",
-                             {{"error", peer.why}}};
-    tell_loss(id, peer, message, now);
+    peer.loss_logged = true;
+    const logging::Message message{
+        peer.was_connected ? "lost connection to peer" : "cannot connect to peer",
+        {{"error", peer.error}}};
+    log_peer_loss(id, peer, message, now);
   }
 }
 
 // A process that hangs keeps its connections, and a network may lose one way only.
-void News::look_for_silence(const std::vector<MemberReport>& members, Instant now) {
+void OperatorLog::check_silent_peers(const std::vector<kv::MemberStatus>& members, Instant now) {
   for (auto& [id, peer] : peers_) {
-    const auto report = std::ranges::find(members, id, &MemberReport::id);
-    const bool is_judged = peer.up && report != members.end();
-    if (!is_judged || report->reachable) {
+    const auto status = std::ranges::find(members, id, &kv::MemberStatus::id);
+    const bool is_monitored = peer.up && status != members.end();
+    if (!is_monitored || status->reachable) {
       const Instant since = std::exchange(peer.silent_since, std::nullopt).value_or(now);
-      if (std::exchange(peer.silence_told, false) && is_judged) {
-        tell_return(id, peer, now - since, now);
+      if (std::exchange(peer.silence_logged, false) && is_monitored) {
+        log_peer_recovery(id, peer, now - since, now);
       }
       continue;
     }
-    const Duration unheard(std::max<std::int64_t>(report->last_contact_us, 0));
-    peer.silent_since = peer.silent_since.value_or(now - unheard);
-    if (now - *peer.silent_since >= patience_.silent && !std::exchange(peer.silence_told, true)) {
-      const LogMessage message{"peer is connected but not responding",
-                               {{"silent_for", duration_field(now - *peer.silent_since)}}};
-      tell_loss(id, peer, message, now);
+    const Duration silence(std::max<std::int64_t>(status->last_contact_us, 0));
+    peer.silent_since = peer.silent_since.value_or(now - silence);
+    if (now - *peer.silent_since >= thresholds_.peer_silent &&
+        !std::exchange(peer.silence_logged, true)) {
+      const logging::Message message{"peer is connected but not responding",
+                                     {{"silent_for", duration_field(now - *peer.silent_since)}}};
+      log_peer_loss(id, peer, message, now);
     }
   }
 }
 
-void News::look_for_leader(const StatusReport& status, Instant now) {
-  const Duration heard = std::chrono::milliseconds(status.leader_contact_ms);
-  if (heard.count() >= 0 && heard <= patience_.leader_contact) {
+void OperatorLog::check_leader(const kv::StatusResponse& status, Instant now) {
+  const Duration since_contact = std::chrono::milliseconds(status.leader_contact_ms);
+  if (since_contact.count() >= 0 && since_contact <= thresholds_.leader_contact) {
     leaderless_since_.reset();
-    leaderless_told_.reset();
+    leaderless_logged_at_.reset();
     return;
   }
   if (members_.members.empty()) {
@@ -272,64 +291,67 @@ void News::look_for_leader(const StatusReport& status, Instant now) {
   }
   const Instant since = leaderless_since_.value_or(now);
   leaderless_since_ = since;
-  if (now - since >= patience_.leaderless && is_due(leaderless_told_, now)) {
-    leaderless_told_ = now;
-    pace_.tell("leader", LogLevel::warn, no_leader_message(now - since), now);
+  if (now - since >= thresholds_.leaderless && is_due(leaderless_logged_at_, now)) {
+    leaderless_logged_at_ = now;
+    limiter_.submit("leader", logging::Level::warn, no_leader_message(now - since), now);
   }
 }
 
-LogMessage News::no_leader_message(Duration duration) const {
+logging::Message OperatorLog::no_leader_message(Duration duration) const {
   const std::vector<NodeId> voters = members_.voters();
-  std::vector<NodeId> missing;
+  std::vector<NodeId> unreachable;
   for (const NodeId& voter : voters) {
     const auto peer = peers_.find(voter);
     if (peer != peers_.end() && !peer->second.up) {
-      missing.push_back(voter);
+      unreachable.push_back(voter);
     }
   }
-  return LogMessage{
-      "no leader; writes are unavailable on this node",
-      {{"duration", duration_field(duration)},
-       {"quorum", std::to_string(voters.size() / 2 + 1) + "/" + std::to_string(voters.size())},
-       {"unreachable", nodes_field(missing)}}};
+  return logging::Message{"no leader; writes are unavailable on this node",
+                          {{"duration", duration_field(duration)},
+                           {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
+                           {"unreachable", nodes_field(unreachable)}}};
 }
 
 // Told once: a node does without whoever wants its events, perhaps for ever.
-void News::look_at_events(const std::optional<HeldBack>& events, Instant now) {
-  if (!events) {
-    if (std::exchange(held_events_told_, false)) {
-      pace_.tell("events", LogLevel::info, LogMessage{"event delivery resumed"}, now);
+void OperatorLog::check_event_delivery(const std::optional<EventStall>& stall, Instant now) {
+  if (!stall) {
+    if (std::exchange(event_stall_logged_, false)) {
+      limiter_.submit(
+          "events", logging::Level::info, logging::Message{"event delivery resumed"}, now);
     }
-  } else if (events->lasts >= patience_.held_events && !std::exchange(held_events_told_, true)) {
-    pace_.tell(
-        "events",
-        LogLevel::warn,
-        LogMessage{"cannot deliver events; buffering the most recent", {{"error", events->why}}},
-        now);
+  } else if (stall->duration >= thresholds_.stalled_events &&
+             !std::exchange(event_stall_logged_, true)) {
+    limiter_.submit("events",
+                    logging::Level::warn,
+                    logging::Message{"cannot deliver events; buffering the most recent",
+                                     {{"error", stall->error}}},
+                    now);
   }
 }
 
-void News::look_at_disk(const Look& look, Instant now) {
-  if (look.writing_since && look.status.disk_space != DiskSpace::none &&
-      now - *look.writing_since >= patience_.hanging_write && is_due(hanging_told_, now)) {
-    hanging_told_ = now;
-    pace_.tell("disk",
-               LogLevel::warn,
-               LogMessage{"disk write is stalled",
-                          {{"duration", duration_field(now - *look.writing_since)}}},
-               now);
+void OperatorLog::check_disk(const StatusSample& sample, Instant now) {
+  if (sample.writing_since && sample.status.disk_space != DiskSpace::none &&
+      now - *sample.writing_since >= thresholds_.stalled_write &&
+      is_due(stalled_write_logged_at_, now)) {
+    stalled_write_logged_at_ = now;
+    limiter_.submit("disk",
+                    logging::Level::warn,
+                    logging::Message{"disk write is stalled",
+                                     {{"duration", duration_field(now - *sample.writing_since)}}},
+                    now);
   }
-  if (slow_writes_ == 0 || !is_due(slow_told_, now)) {
+  if (slow_writes_ == 0 || !is_due(slow_writes_logged_at_, now)) {
     return;
   }
-  slow_told_ = now;
+  slow_writes_logged_at_ = now;
   const std::size_t count = std::exchange(slow_writes_, 0);
-  const LogMessage message{"slow disk writes",
-                           {{"count", count},
-                            {"threshold", duration_field(patience_.write)},
-                            {"slowest", duration_field(std::exchange(slowest_, Duration{}))},
-                            {"hint", "measure the disk with `graftd node check`"}}};
-  pace_.tell("slow disk", LogLevel::warn, message, now);
+  const logging::Message message{
+      "slow disk writes",
+      {{"count", count},
+       {"threshold", duration_field(thresholds_.slow_write)},
+       {"slowest", duration_field(std::exchange(slowest_write_, Duration{}))},
+       {"hint", "measure the disk with `graftd node check`"}}};
+  limiter_.submit("slow disk", logging::Level::warn, message, now);
 }
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

@@ -12,106 +12,109 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::nodelog {
 
 // What happens to a node and concerns people, as log messages: who leads and why, who is a member,
 // who was lost and is back, how the disk does. It follows the events, the links and the clock, and
 // decides nothing. Lives on the loop.
-class News {
+class OperatorLog {
  public:
   // When a thing lasts long enough to be told.
-  struct Patience {
-    Duration lost = std::chrono::seconds(1);       // a peer; a restart is quicker
-    Duration unreached = std::chrono::seconds(5);  // a peer, since our own start
-    Duration silent = std::chrono::seconds(2);     // a peer that is connected
+  struct Thresholds {
+    Duration peer_lost = std::chrono::seconds(1);             // a peer; a restart is quicker
+    Duration peer_never_connected = std::chrono::seconds(5);  // a peer, since our own start
+    Duration peer_silent = std::chrono::seconds(2);           // a peer that is connected
     // A follower goes on to name the last leader that it heard; for so long it counts as heard.
     Duration leader_contact = std::chrono::seconds(1);
     Duration leaderless = std::chrono::seconds(3);
-    Duration write = std::chrono::milliseconds(250);  // of the log, from submitted to durable
-    Duration hanging_write = std::chrono::seconds(1);
-    Duration held_events = std::chrono::seconds(5);
+    Duration slow_write = std::chrono::milliseconds(250);  // of the log, from submitted to durable
+    Duration stalled_write = std::chrono::seconds(1);
+    Duration stalled_events = std::chrono::seconds(5);
   };
 
   // Events that nobody takes where they are wanted.
-  struct HeldBack {
-    std::string why;
-    Duration lasts{};
+  struct EventStall {
+    std::string error;
+    Duration duration{};
   };
 
   // How the node does now.
-  struct Look {
-    const StatusReport& status;
-    std::vector<MemberReport> members;     // in the leader, which hears each of them all the time
-    std::optional<Instant> writing_since;  // the write of the log that is under way
-    std::optional<HeldBack> events;
+  struct StatusSample {
+    const kv::StatusResponse& status;
+    std::vector<kv::MemberStatus> members;  // in the leader, which hears each of them all the time
+    std::optional<Instant> writing_since;   // the write of the log that is under way
+    std::optional<EventStall> event_stall;
   };
 
-  News(NodeId self, Patience patience, Pace::Say say);
+  OperatorLog(NodeId self, Thresholds thresholds, RateLimiter::Logger logger);
 
   // Who are members as far as is known at the start, and the log entry that says so; 0: only what
   // others say. What has changed is told from here on, not what is read again.
-  void begin(const Configuration& members, Index index, Instant now);
+  void start(const Configuration& members, Index index, Instant now);
 
-  void take(const std::vector<Event>& events);
-  void take_link(const NodeId& peer, PeerLinkState state, const std::string& why, Instant now);
-  void take_space(const SpaceLeft& left, Instant now);
-  void take_write(Duration took);
+  void on_events(const std::vector<event::Event>& events);
+  void on_link_change(const NodeId& id,
+                      peers::LinkState state,
+                      const std::string& reason,
+                      Instant now);
+  void on_disk_space_change(const replica::DiskSpaceChange& change, Instant now);
+  void on_log_written(Duration elapsed);
 
   // About once a second: tells what has lasted for long enough.
-  void look(const Look& look, Instant now);
+  void on_tick(const StatusSample& sample, Instant now);
 
-  void finish() { pace_.finish(); }
+  void flush() { limiter_.flush(); }
 
  private:
   struct Peer {
     bool up = false;
-    bool seen = false;  // since our own start
-    bool told = false;  // that it is lost
+    bool was_connected = false;  // since our own start
+    bool loss_logged = false;    // that it is lost
     Instant since;
-    std::string why;
+    std::string error;
     std::optional<Instant> silent_since;  // though it is connected
-    bool silence_told = false;
-    std::optional<Instant> back_told;
-    bool again = false;  // it was lost soon after that
+    bool silence_logged = false;
+    std::optional<Instant> recovery_logged_at;
+    bool is_flapping = false;  // it was lost soon after that
   };
 
-  void on(const event::RoleChange& change, const Event& event);
-  void on(const event::LeaderSeen& seen, const Event& event);
-  void on(const event::Transfer& transfer, const Event& event);
-  void on(const event::ConfigurationChange& change, const Event& event);
-  void on(const event::LogLine& line, const Event& event);
-  void tell_leader(const NodeId& leader, LogMessage message, const Event& event);
-  void follow(const Configuration& members, Instant now);
-  void tell_loss(const NodeId& id, Peer& peer, LogMessage message, Instant now);
-  void tell_return(const NodeId& id, Peer& peer, Duration after, Instant now);
-  void look_at_peers(Instant now);
-  void look_for_silence(const std::vector<MemberReport>& members, Instant now);
-  void look_for_leader(const StatusReport& status, Instant now);
-  void look_at_disk(const Look& look, Instant now);
-  void look_at_events(const std::optional<HeldBack>& events, Instant now);
-  LogMessage no_leader_message(Duration duration) const;
+  void handle(const event::RoleChange& change, const event::Event& event);
+  void handle(const event::LeaderSeen& seen, const event::Event& event);
+  void handle(const event::LeadershipTransfer& transfer, const event::Event& event);
+  void handle(const event::ConfigurationChange& change, const event::Event& event);
+  void handle(const event::LogLine& line, const event::Event& event);
+  void log_leader(const NodeId& leader, logging::Message message, const event::Event& event);
+  void set_members(const Configuration& members, Instant now);
+  void log_peer_loss(const NodeId& id, Peer& peer, logging::Message message, Instant now);
+  void log_peer_recovery(const NodeId& id, Peer& peer, Duration outage, Instant now);
+  void check_peer_links(Instant now);
+  void check_silent_peers(const std::vector<kv::MemberStatus>& members, Instant now);
+  void check_leader(const kv::StatusResponse& status, Instant now);
+  void check_disk(const StatusSample& sample, Instant now);
+  void check_event_delivery(const std::optional<EventStall>& stall, Instant now);
+  logging::Message no_leader_message(Duration duration) const;
 
   NodeId self_;
-  Patience patience_;
-  Pace pace_;
+  Thresholds thresholds_;
+  RateLimiter limiter_;
   Configuration members_;
   std::size_t current_voters_ = 0;  // in the newest configuration, which need not be committed
   Index members_index_;             // of the log entry that they came with
   bool joined_ = false;             // before, a log tells who came and went in earlier days
   std::map<NodeId, Peer> peers_;
 
-  std::optional<NodeId> leader_;     // the last one
-  bool ordered_ = false;             // our candidacy: the last leader wanted it
-  std::optional<NodeId> successor_;  // to whom we hand over
+  std::optional<NodeId> last_leader_;     // the last one
+  bool campaigning_by_transfer_ = false;  // our candidacy: the last leader wanted it
+  std::optional<NodeId> successor_;       // to whom we hand over
   std::optional<Instant> leaderless_since_;
-  std::optional<Instant> leaderless_told_;
+  std::optional<Instant> leaderless_logged_at_;
 
   std::size_t slow_writes_ = 0;  // not told yet
-  Duration slowest_{};
-  std::optional<Instant> slow_told_;
-  std::optional<Instant> hanging_told_;
-  bool held_events_told_ = false;
-  bool was_full_ = false;  // so that the next write took as long as there was no space
+  Duration slowest_write_{};
+  std::optional<Instant> slow_writes_logged_at_;
+  std::optional<Instant> stalled_write_logged_at_;
+  bool event_stall_logged_ = false;
+  bool disk_was_full_ = false;  // so that the next write took as long as there was no space
 };
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

@@ -1,81 +1,91 @@
 #include "cmd/nodelog/rate_limiter.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::nodelog {
 
-void Pace::tell(
-    const std::string& topic, LogLevel level, LogMessage message, Instant now, std::string kind) {
-  kind = kind.empty() ? format_message(message) : std::move(kind);
-  if (!topics_.contains(topic)) {
-    make_place();
+void RateLimiter::submit(const std::string& name,
+                         logging::Level level,
+                         logging::Message message,
+                         Instant now,
+                         std::string dedup_key) {
+  dedup_key = dedup_key.empty() ? logging::format_message(message) : std::move(dedup_key);
+  if (!topics_.contains(name)) {
+    evict_if_full();
   }
-  Topic& about = topics_[topic];
-  about.last = now;
-  if (has_room(about, kind, now)) {
-    say(about, level, std::move(message), std::move(kind), now);
+  Topic& topic = topics_[name];
+  topic.last_used = now;
+  if (is_allowed(topic, dedup_key, now)) {
+    emit(topic, level, std::move(message), std::move(dedup_key), now);
     return;
   }
-  about.left_out += about.held ? 1U : 0U;
-  about.level = level;
-  about.held = std::move(message);
-  about.kind = std::move(kind);
-  about.held_at = now;
+  topic.suppressed += topic.deferred ? 1U : 0U;
+  topic.level = level;
+  topic.deferred = std::move(message);
+  topic.dedup_key = std::move(dedup_key);
+  topic.deferred_at = now;
 }
 
-void Pace::look(Instant now) {
+void RateLimiter::on_tick(Instant now) {
   for (auto& [name, topic] : topics_) {
-    if (topic.held && has_room(topic, topic.kind, now)) {
-      say_held(topic, now);
+    if (topic.deferred && is_allowed(topic, topic.dedup_key, now)) {
+      emit_deferred(topic, now);
     }
   }
-  std::erase_if(topics_, [&](const auto& one) {
-    return !one.second.held && now - one.second.last >= period;
+  std::erase_if(topics_, [&](const auto& entry) {
+    return !entry.second.deferred && now - entry.second.last_used >= period;
   });
 }
 
-void Pace::finish() {
+void RateLimiter::flush() {
   for (auto& [name, topic] : topics_) {
-    if (topic.held) {
-      say_held(topic, topic.last);
+    if (topic.deferred) {
+      emit_deferred(topic, topic.last_used);
     }
   }
 }
 
-bool Pace::has_room(Topic& topic, const std::string& kind, Instant now) {
-  while (!topic.said.empty() && now - topic.said.front().at >= period) {
-    topic.said.pop_front();
+bool RateLimiter::is_allowed(Topic& topic, const std::string& dedup_key, Instant now) {
+  while (!topic.recent.empty() && now - topic.recent.front().time >= period) {
+    topic.recent.pop_front();
   }
-  return topic.said.size() < sentences_max &&
-         std::ranges::find(topic.said, kind, &Said::kind) == topic.said.end();
+  return topic.recent.size() < messages_max &&
+         std::ranges::find(topic.recent, dedup_key, &LoggedMessage::dedup_key) ==
+             topic.recent.end();
 }
 
 // What was held back is older than this, and no longer true.
-void Pace::say(Topic& topic, LogLevel level, LogMessage message, std::string kind, Instant now) {
-  const std::size_t left_out = std::exchange(topic.left_out, 0) + (topic.held ? 1U : 0U);
-  topic.held.reset();
-  if (left_out > 0) {
-    message.fields.emplace_back("suppressed", left_out);
+void RateLimiter::emit(Topic& topic,
+                       logging::Level level,
+                       logging::Message message,
+                       std::string dedup_key,
+                       Instant now) {
+  const std::size_t suppressed = std::exchange(topic.suppressed, 0) + (topic.deferred ? 1U : 0U);
+  topic.deferred.reset();
+  if (suppressed > 0) {
+    message.fields.emplace_back("suppressed", suppressed);
   }
-  say_(level, message);
-  topic.said.push_back({now, std::move(kind)});
+  logger_(level, message);
+  topic.recent.push_back({now, std::move(dedup_key)});
 }
 
-void Pace::say_held(Topic& topic, Instant now) {
-  LogMessage message = *std::exchange(topic.held, std::nullopt);
-  if (const auto ago = std::chrono::duration_cast<std::chrono::seconds>(now - topic.held_at);
-      ago.count() >= 5) {
-    message.fields.emplace_back("delayed", std::to_string(ago.count()) + "s");
+void RateLimiter::emit_deferred(Topic& topic, Instant now) {
+  logging::Message message = *std::exchange(topic.deferred, std::nullopt);
+  if (const auto delay = std::chrono::duration_cast<std::chrono::seconds>(now - topic.deferred_at);
+      delay.count() >= 5) {
+    message.fields.emplace_back("delayed", fmt::format("{}s", delay.count()));
   }
-  say(topic, topic.level, std::move(message), std::move(topic.kind), now);
+  emit(topic, topic.level, std::move(message), std::move(topic.dedup_key), now);
 }
 
-void Pace::make_place() {
+void RateLimiter::evict_if_full() {
   if (topics_.size() >= topics_max) {
-    topics_.erase(
-        std::ranges::min_element(topics_, {}, [](const auto& one) { return one.second.last; }));
+    topics_.erase(std::ranges::min_element(
+        topics_, {}, [](const auto& entry) { return entry.second.last_used; }));
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

@@ -11,58 +11,62 @@
 #include <optional>
 #include <string>
 
-namespace graftd {
+namespace graftd::nodelog {
 
 // Says what is new at once, but of one topic no more than a few sentences a minute, and none of
 // them twice in it. Beyond that the last one is held back, and said when there is room: what a log
 // ends with is true, however often a thing changed.
-class Pace {
+class RateLimiter {
  public:
-  using Say = std::function<void(LogLevel, const LogMessage& message)>;
+  using Logger = std::function<void(logging::Level, const logging::Message& message)>;
 
   static constexpr Duration period = std::chrono::minutes(1);
-  static constexpr std::size_t sentences_max = 10;  // of one topic in a period
+  static constexpr std::size_t messages_max = 10;  // of one topic in a period
   // At this limit the topic that was spoken of longest ago is forgotten.
   static constexpr std::size_t topics_max = 256;
 
-  explicit Pace(Say say) : say_(std::move(say)) {}
+  explicit RateLimiter(Logger emit) : logger_(std::move(emit)) {}
 
   // `kind`: what makes two sentences the same, if they differ in a number only.
-  void tell(const std::string& topic,
-            LogLevel level,
-            LogMessage message,
-            Instant now,
-            std::string kind = "");
+  void submit(const std::string& name,
+              logging::Level level,
+              logging::Message message,
+              Instant now,
+              std::string dedup_key = "");
 
   // Now and then: says what was held back for long enough.
-  void look(Instant now);
+  void on_tick(Instant now);
 
   // All that was held back, because there will be no later.
-  void finish();
+  void flush();
 
  private:
-  struct Said {
-    Instant at;
-    std::string kind;
+  struct LoggedMessage {
+    Instant time;
+    std::string dedup_key;
   };
 
   struct Topic {
-    Instant last;
-    std::deque<Said> said;  // in the last period
-    LogLevel level = LogLevel::info;
-    std::optional<LogMessage> held;
-    std::string kind;  // of that
-    Instant held_at;
-    std::size_t left_out = 0;
+    Instant last_used;
+    std::deque<LoggedMessage> recent;  // in the last period
+    logging::Level level = logging::Level::info;
+    std::optional<logging::Message> deferred;
+    std::string dedup_key;  // of that
+    Instant deferred_at;
+    std::size_t suppressed = 0;
   };
 
-  static bool has_room(Topic& topic, const std::string& kind, Instant now);
-  void say(Topic& topic, LogLevel level, LogMessage message, std::string kind, Instant now);
-  void say_held(Topic& topic, Instant now);
-  void make_place();
+  static bool is_allowed(Topic& topic, const std::string& dedup_key, Instant now);
+  void emit(Topic& topic,
+            logging::Level level,
+            logging::Message message,
+            std::string dedup_key,
+            Instant now);
+  void emit_deferred(Topic& topic, Instant now);
+  void evict_if_full();
 
-  Say say_;
+  Logger logger_;
   std::map<std::string, Topic> topics_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

@@ -1,5 +1,7 @@
 #include "cmd/nodelog/sd_notify.hpp"
 
+#include <fmt/core.h>
+
 #include <cstddef>
 #include <cstring>
 #include <sys/socket.h>
@@ -7,7 +9,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::nodelog {
 
 namespace {
 
@@ -35,25 +37,25 @@ int open_notify_socket(const std::string& name) {
 
 }  // namespace
 
-ServiceManager::ServiceManager(const Variables& environment)
+SystemdNotifier::SystemdNotifier(const EnvironmentLookup& environment)
     : socket_(open_notify_socket(environment("NOTIFY_SOCKET").value_or(""))) {
-  const std::string watched_process = environment("WATCHDOG_PID").value_or("");
-  watched_ = !environment("WATCHDOG_USEC").value_or("").empty() &&
-             (watched_process.empty() || watched_process == std::to_string(getpid()));
+  const std::string watchdog_pid = environment("WATCHDOG_PID").value_or("");
+  watchdog_enabled_ = !environment("WATCHDOG_USEC").value_or("").empty() &&
+                      (watchdog_pid.empty() || watchdog_pid == std::to_string(getpid()));
 }
 
-ServiceManager::~ServiceManager() {
+SystemdNotifier::~SystemdNotifier() {
   if (socket_ >= 0) {
     close(socket_);
   }
 }
 
-void ServiceManager::look(const StatusReport& status) {
+void SystemdNotifier::on_tick(const kv::StatusResponse& status) {
   if (socket_ < 0) {
     return;
   }
-  std::string message = watched_ ? "WATCHDOG=1" : "";
-  std::string text = status_text(status);
+  std::string message = watchdog_enabled_ ? "WATCHDOG=1" : "";
+  std::string text = format_status(status);
   if (text != status_) {
     message += (message.empty() ? "STATUS=" : "\nSTATUS=") + text;
     status_ = std::move(text);
@@ -63,22 +65,23 @@ void ServiceManager::look(const StatusReport& status) {
   }
 }
 
-void ServiceManager::send(const std::string& message) const {
+void SystemdNotifier::send(const std::string& message) const {
   if (socket_ >= 0) {
-    [[maybe_unused]] const ssize_t lost =
+    [[maybe_unused]] const ssize_t sent =
         ::send(socket_, message.data(), message.size(), MSG_NOSIGNAL);
   }
 }
 
-std::string status_text(const StatusReport& status) {
-  const std::string term = " in term " + std::to_string(status.term.value);
-  if (status.role == RoleName::leader) {
+std::string format_status(const kv::StatusResponse& status) {
+  const std::string term = fmt::format(" in term {}", status.term.value);
+  if (status.role == RaftRole::leader) {
     return "leader" + term;
   }
-  if (status.leader && status.role == RoleName::follower) {
-    return "following " + status.leader->text + term + (status.voter ? "" : ", as a learner");
+  if (status.leader && status.role == RaftRole::follower) {
+    return fmt::format(
+        "following {}{}{}", status.leader->text, term, status.is_voter ? "" : ", as a learner");
   }
   return "no leader" + term;
 }
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

@@ -7,38 +7,38 @@
 #include <optional>
 #include <string>
 
-namespace graftd {
+namespace graftd::nodelog {
 
 // Who started this process and wants to know how it does: systemd (sd_notify(3)), or whoever sets
 // NOTIFY_SOCKET. Each message is one datagram; one that is not taken at once is lost, and nothing
 // waits for it.
-class ServiceManager {
+class SystemdNotifier {
  public:
-  using Variables = std::function<std::optional<std::string>(const std::string& name)>;
+  using EnvironmentLookup = std::function<std::optional<std::string>(const std::string& name)>;
 
-  explicit ServiceManager(const Variables& environment);
-  ~ServiceManager();
-  ServiceManager(const ServiceManager&) = delete;
-  ServiceManager& operator=(const ServiceManager&) = delete;
+  explicit SystemdNotifier(const EnvironmentLookup& environment);
+  ~SystemdNotifier();
+  SystemdNotifier(const SystemdNotifier&) = delete;
+  SystemdNotifier& operator=(const SystemdNotifier&) = delete;
 
   // It serves: units that are ordered after this one may start.
-  void tell_ready() const { send("READY=1"); }
+  void notify_ready() const { send("READY=1"); }
 
-  void tell_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
+  void notify_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
 
   // About once a second: how it does, when that has changed; and that it lives, if that is watched
   // (WatchdogSec= of at least 3 s).
-  void look(const StatusReport& status);
+  void on_tick(const kv::StatusResponse& status);
 
  private:
   void send(const std::string& message) const;
 
   int socket_ = -1;  // -1: nobody wants to know
-  bool watched_ = false;
+  bool watchdog_enabled_ = false;
   std::string status_;
 };
 
 // "following node1 in term 5": what `systemctl status` shows.
-std::string status_text(const StatusReport& status);
+std::string format_status(const kv::StatusResponse& status);
 
-}  // namespace graftd
+}  // namespace graftd::nodelog

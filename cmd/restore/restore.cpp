@@ -12,6 +12,7 @@
 #include "store/state/wipe.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/core.h>
 
 #include <iostream>
 #include <optional>
@@ -20,11 +21,11 @@
 // `graftd restore`: the data directory of a node that founds a new cluster with the keys of a
 // backup.
 
-namespace graftd {
+namespace graftd::restore {
 namespace {
 
 // Who gives no address leaves it to the node, which says at its start where it is reached.
-struct Words {
+struct Flags {
   std::string id;
   std::string raft_address;
   std::string http_address;
@@ -32,78 +33,87 @@ struct Words {
   bool json = false;
 };
 
-void declare(CliCommand& command, Words& words) {
-  command.option("id", words.id, "name of the node; start it with the same -id")->type_name("ID");
+void declare_flags(cli::Command& command, Flags& flags) {
+  command.option("id", flags.id, "name of the node; start it with the same -id")->type_name("ID");
   command
       .option("raddr",
-              words.raft_address,
+              flags.raft_address,
               "peer address of the node (default: the one it advertises when it starts)")
       ->type_name("HOST:PORT");
   command
       .option("haddr",
-              words.http_address,
+              flags.http_address,
               "client address of the node (default: the one it advertises when it starts)")
       ->type_name("HOST:PORT");
   command
       .option("bump-revision",
-              words.bump_revision,
+              flags.bump_revision,
               "advance the revision by N (default: to the current time in microseconds)")
       ->type_name("N");
-  command.json_flag(words.json, "print the result as one JSON object");
+  command.json_flag(flags.json, "print the result as one JSON object");
 }
 
-std::string address_of(const char* flag, const std::string& text, std::uint16_t port_default) {
-  return text.empty() ? "" : to_string(parse_host_port(flag, text, port_default));
+std::string normalize_address(const char* flag,
+                              const std::string& text,
+                              std::uint16_t default_port) {
+  return text.empty() ? "" : to_string(cli::parse_address_flag(flag, text, default_port));
 }
 
-void read_whole(const std::string& path, const BackupReader::Take& take) {
-  if (const BackupFlaw flaw = read_backup(path, take)) {
-    throw std::runtime_error(path + " cannot be restored: " + *flaw + "; nothing was written");
+void read_backup_or_throw(const std::string& path,
+                          const kv::BackupReader::ChunkCallback& on_chunk) {
+  if (const kv::BackupError error = cli::read_backup(path, on_chunk)) {
+    throw std::runtime_error(
+        fmt::format("{} cannot be restored: {}; nothing was written", path, *error));
   }
 }
 
 // Writes the state behind the first entry of the new cluster, which says who its member is.
-class Restoration {
+class Restorer {
  public:
   // `revision` is the one at which the new cluster starts.
-  Restoration(DataDirectory& directory, const Words& words, Revision revision)
+  Restorer(store::DataDirectory& directory, const Flags& flags, Revision revision)
       : self_{.role = MemberRole::voter,
-              .raft_address = words.raft_address,
-              .http_address = words.http_address,
-              .directory = random_directory_id(),
-              .promote = false},
-        first_(bootstrap({words.id}, self_)),
-        stores_(with_state(
+              .raft_address = flags.raft_address,
+              .http_address = flags.http_address,
+              .storage_id = store::log::random_storage_id(),
+              .auto_promote = false},
+        initial_log_(replica::bootstrap({flags.id}, self_)),
+        stores_(store::state::open_stores(
             directory,
-            LogStore::create(
-                directory, {make_cluster_id(), {words.id}, self_.directory, start_now()}, first_))),
-        revisions_{.revision = revision, .compacted = revision} {}
+            store::log::LogStore::create(
+                directory,
+                {cli::make_cluster_id(), {flags.id}, self_.storage_id, node::next_incarnation()},
+                initial_log_))),
+        revisions_{.current = revision, .compacted = revision} {}
 
-  void take(BackupPart&& part) {
-    SavePart saved;
-    saved.first = std::exchange(is_first_, false);
-    if (const auto* head = std::get_if<BackupHead>(&part)) {
-      digest_change_ = StateMachine::digest_of(revisions_).value -
-                       StateMachine::digest_of({.revision = head->revision}).value;
-      for (const auto& [id, time] : head->leases) {
-        saved.records.push_back(record_of(id, time));
+  void write_chunk(kv::BackupChunk&& backup_chunk) {
+    kv::SnapshotChunk chunk;
+    chunk.first = std::exchange(is_first_chunk_, false);
+    if (const auto* header = std::get_if<kv::BackupHeader>(&backup_chunk)) {
+      state_hash_delta_ = kv::StateMachine::digest_of(revisions_).value -
+                          kv::StateMachine::digest_of({.current = header->revision}).value;
+      for (const auto& [id, ttl] : header->leases) {
+        chunk.records.push_back(kv::to_record(id, ttl));
       }
-    } else if (auto* cells = std::get_if<std::vector<Cell>>(&part)) {
-      saved.cells = std::move(*cells);
+    } else if (auto* kvs = std::get_if<std::vector<kv::KeyValue>>(&backup_chunk)) {
+      chunk.kvs = std::move(*kvs);
     } else {
-      const Entry& entry = first_.entries.front();
-      saved.head = SnapshotHead{.position = position_of(entry),
-                                .configuration_index = entry.index,
-                                .configuration = {},
-                                .digest = {std::get<BackupEnd>(part).digest.value + digest_change_},
-                                .revisions = revisions_};
-      saved.head->configuration.members[stores_.log.identity().node] = self_;
+      const Entry& entry = initial_log_.entries.front();
+      chunk.metadata = kv::SnapshotMetadata{
+          .position = position_of(entry),
+          .configuration_index = entry.index,
+          .configuration = {},
+          .state_hash = {std::get<kv::BackupTrailer>(backup_chunk).state_hash.value +
+                         state_hash_delta_},
+          .revisions = revisions_};
+      chunk.metadata->configuration.members[stores_.log.identity().node] = self_;
     }
-    const std::optional<SnapshotHead> end = saved.head;
-    stores_.state.write(std::move(saved));
-    if (end) {
-      Write compaction;  // else whoever joins would get the log from its beginning, and no keys
-      compaction.compact_to = end->position;
+    const std::optional<kv::SnapshotMetadata> metadata = chunk.metadata;
+    stores_.state.write(std::move(chunk));
+    if (metadata) {
+      raft::LogWrite
+          compaction;  // else whoever joins would get the log from its beginning, and no keys
+      compaction.compact_to = metadata->position;
       stores_.log.write(compaction);
     }
   }
@@ -112,132 +122,142 @@ class Restoration {
 
  private:
   Member self_;
-  Recovered first_;
-  Stores stores_;
+  replica::RecoveredState initial_log_;
+  store::state::Stores stores_;
   Revisions revisions_;
-  std::uint64_t digest_change_ = 0;  // because the revision is part of the state hash
-  bool is_first_ = true;
+  std::uint64_t state_hash_delta_ = 0;  // because the revision is part of the state hash
+  bool is_first_chunk_ = true;
 };
 
 // What a restore that was interrupted has left makes room; no other node does.
-void begin(DataDirectory& directory) {
-  if (directory.holds(restoring_mark)) {
-    remove_stores(directory);
-  } else if (LogStore::exists(directory)) {
+void prepare_directory(store::DataDirectory& directory) {
+  if (directory.contains(node::restoring_marker)) {
+    store::state::remove_stores(directory);
+  } else if (store::log::LogStore::exists(directory)) {
     throw std::runtime_error(
         directory.path() +
         " already contains a node's data and was not modified; choose an empty directory");
   } else {
-    directory.create_empty(restoring_mark);
+    directory.create_empty(node::restoring_marker);
   }
 }
 
-struct Restored {
-  BackupHead head;
-  std::uint64_t keys = 0;
+struct Summary {
+  kv::BackupHeader header;
+  std::uint64_t key_count = 0;
   Revision revision{};
   std::string cluster{};
 };
 
-void print_json(const Restored& restored, const std::string& place, const Words& words) {
+void print_json(const Summary& summary, const std::string& data_directory, const Flags& flags) {
   boost::json::array users;
-  for (const std::string& user : restored.head.dropped_users) {
-    users.emplace_back(valid_utf8(user));
+  for (const std::string& user : summary.header.dropped_users) {
+    users.emplace_back(to_valid_utf8(user));
   }
-  std::cout << boost::json::object{{"directory", valid_utf8(place)},
-                                   {"id", valid_utf8(words.id)},
-                                   {"from_cluster", valid_utf8(restored.head.cluster.text)},
-                                   {"cluster", restored.cluster},
-                                   {"keys", restored.keys},
-                                   {"backup_revision", restored.head.revision.value},
-                                   {"revision", restored.revision.value},
+  std::cout << boost::json::object{{"directory", to_valid_utf8(data_directory)},
+                                   {"id", to_valid_utf8(flags.id)},
+                                   {"from_cluster", to_valid_utf8(summary.header.cluster.text)},
+                                   {"cluster", summary.cluster},
+                                   {"keys", summary.key_count},
+                                   {"backup_revision", summary.header.revision.value},
+                                   {"revision", summary.revision.value},
                                    {"dropped_users", users}}
             << "\n";
 }
 
-void print_text(const Restored& restored, const std::string& place, const Words& words) {
-  std::cout << "Restored " << restored.keys << (restored.keys == 1 ? " key" : " keys")
-            << " from a backup of cluster " << restored.head.cluster.text << " at revision "
-            << restored.head.revision.value << " into " << place << ".\nThe new cluster "
-            << restored.cluster << " starts at revision " << restored.revision.value
+void print_text(const Summary& summary, const std::string& data_directory, const Flags& flags) {
+  std::cout << "Restored " << summary.key_count << (summary.key_count == 1 ? " key" : " keys")
+            << " from a backup of cluster " << summary.header.cluster.text << " at revision "
+            << summary.header.revision.value << " into " << data_directory << ".\nThe new cluster "
+            << summary.cluster << " starts at revision " << summary.revision.value
             << ". Earlier revisions are marked as compacted, so clients must read their keys "
                "again.\nStart the first node with this command, adding its usual flags (such as "
                "-certs, -haddr, -raddr and -peers):\n  graftd node -id "
-            << words.id << " " << place << "\n";
+            << flags.id << " " << data_directory << "\n";
 }
 
-void warn_of_dropped_users(const std::vector<std::string>& users) {
+void warn_about_dropped_users(const std::vector<std::string>& users) {
   if (users.empty()) {
     return;
   }
   std::string names;
-  append_list(names, users, [&](const std::string& user) { append_ascii(names, user); });
+  append_list(
+      names, users, [&](const std::string& user) { append_ascii_json_string(names, user); });
   std::cerr << "graftd restore: warning: these etcd users and their roles were not restored: "
             << names
             << ". Start the node with -certs, so that only clients with a certificate can connect, "
                "and create the users again with `graftd client user set`.\n";
 }
 
-Restored restore(const std::string& path, const std::string& place, const Words& words) {
-  const std::uint64_t by =
-      words.bump_revision.empty() ? 0 : parse_revision_bump(words.bump_revision);
-  std::uint64_t keys = 0;
-  BackupHead head;
-  read_whole(path, [&](const BackupPart& part) {
-    if (const auto* begin = std::get_if<BackupHead>(&part)) {
-      head = *begin;
-    } else if (const auto* end = std::get_if<BackupEnd>(&part)) {
-      keys = end->keys;
+Summary restore_backup(const std::string& path,
+                       const std::string& data_directory,
+                       const Flags& flags) {
+  const std::uint64_t bump_amount =
+      flags.bump_revision.empty() ? 0 : node::parse_revision_bump(flags.bump_revision);
+  std::uint64_t key_count = 0;
+  kv::BackupHeader header;
+  read_backup_or_throw(path, [&](const kv::BackupChunk& backup_chunk) {
+    if (const auto* found_header = std::get_if<kv::BackupHeader>(&backup_chunk)) {
+      header = *found_header;
+    } else if (const auto* trailer = std::get_if<kv::BackupTrailer>(&backup_chunk)) {
+      key_count = trailer->key_count;
     }
   });
-  const Revision revision = bumped_revision(head.revision, revision_bump_now(by));
-  DataDirectory directory(place);
-  begin(directory);
+  const Revision revision =
+      kv::bumped_revision(header.revision, node::make_revision_bump(bump_amount));
+  store::DataDirectory directory(data_directory);
+  prepare_directory(directory);
   std::string cluster;
   try {
-    Restoration restoration(directory, words, revision);
-    read_whole(path, [&](BackupPart&& part) { restoration.take(std::move(part)); });
-    cluster = restoration.cluster().text;
+    Restorer restorer(directory, flags, revision);
+    read_backup_or_throw(path, [&](kv::BackupChunk&& backup_chunk) {
+      restorer.write_chunk(std::move(backup_chunk));
+    });
+    cluster = restorer.cluster().text;
   } catch (...) {
-    remove_stores(directory);
-    directory.remove(restoring_mark);
+    store::state::remove_stores(directory);
+    directory.remove(node::restoring_marker);
     throw;
   }
-  directory.remove(restoring_mark);
-  return {.head = std::move(head), .keys = keys, .revision = revision, .cluster = cluster};
+  directory.remove(node::restoring_marker);
+  return {.header = std::move(header),
+          .key_count = key_count,
+          .revision = revision,
+          .cluster = cluster};
 }
 
-int run_restore(Words words, const std::vector<std::string>& operands) {
-  if (operands.size() != 2 || words.id.empty()) {
-    throw BadUsage(
+int run_restore(Flags flags, const std::vector<std::string>& operands) {
+  if (operands.size() != 2 || flags.id.empty()) {
+    throw cli::UsageError(
         "restore requires -id, a backup file and an empty directory: restore -id node0 "
         "store.backup ~/node0");
   }
-  words.raft_address = address_of("-raddr", words.raft_address, 12000);
-  words.http_address = address_of("-haddr", words.http_address, 11000);
-  const Restored restored = restore(operands[0], operands[1], words);
-  (words.json ? print_json : print_text)(restored, operands[1], words);
-  warn_of_dropped_users(restored.head.dropped_users);
+  flags.raft_address = normalize_address("-raddr", flags.raft_address, 12000);
+  flags.http_address = normalize_address("-haddr", flags.http_address, 11000);
+  const Summary summary = restore_backup(operands[0], operands[1], flags);
+  (flags.json ? print_json : print_text)(summary, operands[1], flags);
+  warn_about_dropped_users(summary.header.dropped_users);
   return 0;
 }
 
 }  // namespace
 
-void add_restore_command(CliCommand& graftd) {
-  CliCommand& command = graftd.add_command(
+void add_restore_command(cli::Command& graftd) {
+  cli::Command& command = graftd.add_command(
       {.name = "restore",
        .operands = "-id ID FILE DATA-DIR",
        .summary = "create a new cluster from a backup",
-       .text =
+       .description =
            "Writes the data directory of the new cluster's first node; other nodes then join it as "
            "usual. The new cluster has its own cluster ID, so its members cannot mix with those of "
            "the old one. FILE can also be an etcd snapshot from `etcdctl snapshot save`.",
        .examples = "graftd client snapshot save store.backup\n"
                    "graftd restore -id node0 store.backup ~/node0"});
-  Words& words = command.make_state<Words>();
-  declare(command, words);
-  command.set_action(
-      [&words](const Invocation& call) { return run_restore(words, call.operands); });
+  Flags& flags = command.make_state<Flags>();
+  declare_flags(command, flags);
+  command.set_action([&flags](const cli::Invocation& invocation) {
+    return run_restore(flags, invocation.operands);
+  });
 }
 
-}  // namespace graftd
+}  // namespace graftd::restore

@@ -1,329 +1,339 @@
 #include "cmd/sim/administrator.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 namespace graftd::sim {
 
 namespace {
 
-constexpr Duration patience = std::chrono::seconds(3);
+constexpr Duration request_timeout = std::chrono::seconds(3);
 // A removal that nobody heard of the end of may still be on its way for that long.
-constexpr Duration removal_settles = std::chrono::seconds(12);
+constexpr Duration removal_grace_period = std::chrono::seconds(12);
 // As cmd/node/shutdown.cpp has it.
 constexpr Duration drain_time = std::chrono::seconds(1);
-constexpr Duration before_retry = std::chrono::milliseconds(300);
+constexpr Duration retry_delay = std::chrono::milliseconds(300);
 
 }  // namespace
 
 Administrator::Administrator(Cluster& cluster)
-    : cluster_(cluster), standings_(cluster.nodes.size(), Standing::outside) {
-  const std::size_t first = cluster.plan.grows ? 1 : cluster.plan.voters;
-  std::fill_n(standings_.begin(), first, Standing::member);
+    : cluster_(cluster), memberships_(cluster.nodes.size(), Membership::outside) {
+  const std::size_t initial_voters = cluster.plan.starts_with_one_node ? 1 : cluster.plan.voters;
+  std::fill_n(memberships_.begin(), initial_voters, Membership::member);
 }
 
-void Administrator::grow() {
-  for (std::size_t i = 1; cluster_.plan.grows && i < cluster_.plan.voters; ++i) {
+void Administrator::grow_cluster() {
+  for (std::size_t i = 1; cluster_.plan.starts_with_one_node && i < cluster_.plan.voters; ++i) {
     join(i);
   }
 }
 
-std::vector<std::size_t> Administrator::all(Standing standing) const {
-  std::vector<std::size_t> numbers;
-  for (std::size_t i = 0; i < standings_.size(); ++i) {
-    if (standings_[i] == standing) {
-      numbers.push_back(i);
+std::vector<std::size_t> Administrator::nodes_in_state(Membership membership) const {
+  std::vector<std::size_t> node_indexes;
+  for (std::size_t i = 0; i < memberships_.size(); ++i) {
+    if (memberships_[i] == membership) {
+      node_indexes.push_back(i);
     }
   }
-  return numbers;
+  return node_indexes;
 }
 
-bool Administrator::idle() const { return all(Standing::joining).empty(); }
+bool Administrator::is_idle() const { return nodes_in_state(Membership::joining).empty(); }
 
-void Administrator::join(std::size_t number) {
-  standings_[number] = Standing::joining;
-  if (!cluster_.nodes[number]->running()) {
-    cluster_.start(number);
+void Administrator::join(std::size_t node_index) {
+  memberships_[node_index] = Membership::joining;
+  if (!cluster_.nodes[node_index]->running()) {
+    cluster_.start(node_index);
   }
-  cluster_.note("# " + cluster_.nodes[number]->id().text + " is to join");
-  pursue_join(number);
+  cluster_.trace(fmt::format("# {} is to join", cluster_.nodes[node_index]->id().text));
+  try_join(node_index);
 }
 
-void Administrator::pursue_join(std::size_t number) {
-  if (asks_around_) {
-    cluster_.places.ask_around(number);
+void Administrator::try_join(std::size_t node_index) {
+  if (queries_addresses_) {
+    cluster_.discovery.query_addresses(node_index);
   }
-  Node* through = contact_for(number);
-  const auto retry = [this, number] {
-    cluster_.schedule.after(before_retry, [this, number] { pursue_join(number); });
+  Node* contact = pick_contact(node_index);
+  const auto retry = [this, node_index] {
+    cluster_.scheduler.after(retry_delay, [this, node_index] { try_join(node_index); });
   };
-  if (through == nullptr) {
+  if (contact == nullptr) {
     retry();
     return;
   }
-  cluster_.desk.ask(*through,
-                    cluster_.join_request_of(number),
-                    patience,
-                    [this, number, retry](const std::optional<Outcome>& outcome) {
-                      if (outcome && std::holds_alternative<Applied>(*outcome)) {
-                        standings_[number] = Standing::member;
-                        cluster_.counts.add(Mark::joins);
-                      } else {
-                        retry();
-                      }
-                    });
+  cluster_.requests.submit(
+      *contact,
+      cluster_.make_join_request(node_index),
+      request_timeout,
+      [this, node_index, retry](const std::optional<kv::Response>& response) {
+        if (response && std::holds_alternative<kv::AppliedResponse>(*response)) {
+          memberships_[node_index] = Membership::member;
+          cluster_.coverage.add(Counter::joins);
+        } else {
+          retry();
+        }
+      });
 }
 
 // Nothing while there is nobody to ask. A server that is joining may be in already: the answer got
 // lost, or a removal that nobody heard of the end of did not happen.
-Node* Administrator::contact_for(std::size_t joining) {
+Node* Administrator::pick_contact(std::size_t joining) {
   Node* joiner = cluster_.nodes[joining].get();
-  if (!by_the_book_) {
-    Node* through = cluster_.any_running();
-    return through == joiner ? nullptr : through;
+  if (!joins_through_members_) {
+    Node* contact = cluster_.random_running_node();
+    return contact == joiner ? nullptr : contact;
   }
   // The last member was to leave, and nobody else can say that it stayed.
-  const Configuration known = joiner->running() ? joiner->configuration() : Configuration();
-  if (known.members.size() == 1 && known.contains(joiner->id())) {
+  const Configuration configuration = joiner->running() ? joiner->configuration() : Configuration();
+  if (configuration.members.size() == 1 && configuration.contains(joiner->id())) {
     return joiner;
   }
   std::vector<Node*> contacts;
-  for (const Standing standing : {Standing::member, Standing::leaving, Standing::joining}) {
-    for (const std::size_t number : all(standing)) {
-      Node* node = cluster_.nodes[number].get();
+  for (const Membership membership :
+       {Membership::member, Membership::leaving, Membership::joining}) {
+    for (const std::size_t node_index : nodes_in_state(membership)) {
+      Node* node = cluster_.nodes[node_index].get();
       if (node != joiner && node->running()) {
         contacts.push_back(node);
       }
     }
   }
-  return contacts.empty() ? nullptr : contacts[contacts_asked_++ % contacts.size()];
+  return contacts.empty() ? nullptr : contacts[next_contact_++ % contacts.size()];
 }
 
 // A server that was removed comes back with what it had, or as a new one.
 void Administrator::add_member() {
-  const std::vector<std::size_t> outside = all(Standing::outside);
+  const std::vector<std::size_t> outside = nodes_in_state(Membership::outside);
   if (outside.empty()) {
     return;
   }
-  const std::size_t number = cluster_.chance.one_of(outside);
-  if (cluster_.chance.happens(500'000)) {
-    Node& node = *cluster_.nodes[number];
-    standings_[number] = Standing::joining;
+  const std::size_t node_index = cluster_.rng.pick(outside);
+  if (cluster_.rng.chance(500'000)) {
+    Node& node = *cluster_.nodes[node_index];
+    memberships_[node_index] = Membership::joining;
     node.crash("killed");
-    cluster_.wipe(number);
+    cluster_.wipe(node_index);
   }
-  join(number);
+  join(node_index);
 }
 
 void Administrator::remove_member() {
-  const std::vector<std::size_t> members = all(Standing::member);
-  Node* through = cluster_.any_running();
-  if (!idle() || members.size() < 2 || through == nullptr) {
+  const std::vector<std::size_t> members = nodes_in_state(Membership::member);
+  Node* contact = cluster_.random_running_node();
+  if (!is_idle() || members.size() < 2 || contact == nullptr) {
     return;
   }
-  const std::size_t number = cluster_.chance.one_of(members);
-  standings_[number] = Standing::leaving;
-  last_removal_ = cluster_.schedule.now();
-  cluster_.note("# " + cluster_.nodes[number]->id().text + " is to leave");
-  cluster_.desk.ask(*through,
-                    RemoveRequest{cluster_.nodes[number]->id()},
-                    patience,
-                    [this, number](const std::optional<Outcome>& outcome) {
-                      const bool gone = outcome && std::holds_alternative<Applied>(*outcome);
-                      const bool refused = outcome && std::holds_alternative<Refused>(*outcome);
-                      cluster_.counts.add(Mark::removals, gone ? 1 : 0);
-                      // Unknown: to join again settles it either way.
-                      standings_[number] = gone ? Standing::outside : Standing::member;
-                      if (!gone && !refused) {
-                        cluster_.schedule.after(Duration(0), [this, number] { join(number); });
-                      }
-                    });
+  const std::size_t node_index = cluster_.rng.pick(members);
+  memberships_[node_index] = Membership::leaving;
+  last_removal_ = cluster_.scheduler.now();
+  cluster_.trace(fmt::format("# {} is to leave", cluster_.nodes[node_index]->id().text));
+  cluster_.requests.submit(
+      *contact,
+      kv::RemoveRequest{cluster_.nodes[node_index]->id()},
+      request_timeout,
+      [this, node_index](const std::optional<kv::Response>& response) {
+        const bool removed = response && std::holds_alternative<kv::AppliedResponse>(*response);
+        const bool rejected = response && std::holds_alternative<kv::Error>(*response);
+        cluster_.coverage.add(Counter::removals, removed ? 1 : 0);
+        // Unknown: to join again settles it either way.
+        memberships_[node_index] = removed ? Membership::outside : Membership::member;
+        if (!removed && !rejected) {
+          cluster_.scheduler.after(Duration(0), [this, node_index] { join(node_index); });
+        }
+      });
 }
 
 // A wiped or forgetful voter is a voter less until it is let in again, so there must be enough
 // others, and no other change on its way that could need it.
-bool Administrator::safe_to_wipe() const {
-  if (!idle() || !all(Standing::leaving).empty() ||
-      cluster_.schedule.now() - last_removal_ < removal_settles) {
+bool Administrator::is_safe_to_wipe() const {
+  if (!is_idle() || !nodes_in_state(Membership::leaving).empty() ||
+      cluster_.scheduler.now() - last_removal_ < removal_grace_period) {
     return false;
   }
-  const Index committed = cluster_.checker.canon().last();
-  const Disk::ConfigurationAt* first = nullptr;
-  for (const std::size_t number : all(Standing::member)) {
-    const Disk& disk = cluster_.nodes[number]->disk();
-    const Disk::ConfigurationAt& there = disk.configuration();
-    const Member* member = there.configuration.find(cluster_.nodes[number]->id());
-    if (there.index > committed || (first != nullptr && first->index != there.index) ||
-        (member != nullptr && disk.is_forgetful(*member))) {
+  const Index committed = cluster_.checker.ledger().commit_index();
+  const Disk::ConfigurationEntry* first = nullptr;
+  for (const std::size_t node_index : nodes_in_state(Membership::member)) {
+    const Disk& disk = cluster_.nodes[node_index]->disk();
+    const Disk::ConfigurationEntry& stored = disk.configuration();
+    const Member* member = stored.configuration.find(cluster_.nodes[node_index]->id());
+    if (stored.index > committed || (first != nullptr && first->index != stored.index) ||
+        (member != nullptr && disk.is_rolled_back(*member))) {
       return false;
     }
-    first = &there;
+    first = &stored;
   }
   return first != nullptr && first->configuration.voters().size() >= 3;
 }
 
 // It is down then.
-std::optional<std::size_t> Administrator::draw_victim() {
-  if (!safe_to_wipe()) {
+std::optional<std::size_t> Administrator::crash_random_member() {
+  if (!is_safe_to_wipe()) {
     return std::nullopt;
   }
-  const std::size_t number = cluster_.chance.one_of(all(Standing::member));
-  cluster_.nodes[number]->crash("killed");
-  return number;
+  const std::size_t node_index = cluster_.rng.pick(nodes_in_state(Membership::member));
+  cluster_.nodes[node_index]->crash("killed");
+  return node_index;
 }
 
-void Administrator::replace_disk(std::size_t number) {
-  standings_[number] = Standing::joining;
-  cluster_.note("# the disk of " + cluster_.nodes[number]->id().text + " is taken away");
-  cluster_.wipe(number);
-  join(number);
+void Administrator::replace_disk(std::size_t node_index) {
+  memberships_[node_index] = Membership::joining;
+  cluster_.trace(
+      fmt::format("# the disk of {} is taken away", cluster_.nodes[node_index]->id().text));
+  cluster_.wipe(node_index);
+  join(node_index);
 }
 
 void Administrator::wipe_member() {
-  if (const std::optional<std::size_t> number = draw_victim()) {
-    replace_disk(*number);
+  if (const std::optional<std::size_t> node_index = crash_random_member()) {
+    replace_disk(*node_index);
   }
 }
 
-void Administrator::damage_member() {
-  if (const std::optional<std::size_t> number = draw_victim()) {
-    cluster_.try_damaged_disk(*number);
-    replace_disk(*number);
+void Administrator::corrupt_member_disk() {
+  if (const std::optional<std::size_t> node_index = crash_random_member()) {
+    cluster_.recover_corrupted_disk(*node_index);
+    replace_disk(*node_index);
   }
 }
 
-void Administrator::put_back_member() {
-  if (!safe_to_wipe()) {
+void Administrator::roll_back_member_disk() {
+  if (!is_safe_to_wipe()) {
     return;
   }
-  const std::size_t number = cluster_.chance.one_of(all(Standing::member));
-  if (cluster_.can_put_back(number)) {
-    cluster_.nodes[number]->crash("killed");
-    cluster_.put_back(number);
-    cluster_.start(number);
+  const std::size_t node_index = cluster_.rng.pick(nodes_in_state(Membership::member));
+  if (cluster_.can_roll_back_disk(node_index)) {
+    cluster_.nodes[node_index]->crash("killed");
+    cluster_.roll_back_disk(node_index);
+    cluster_.start(node_index);
   }
 }
 
 // In the configuration that each member has on its disk.
 bool Administrator::are_addresses_known() const {
-  const std::vector<std::size_t> members = all(Standing::member);
-  return std::ranges::all_of(members, [&](std::size_t number) {
-    const Configuration& known = cluster_.nodes[number]->disk().configuration().configuration;
+  const std::vector<std::size_t> members = nodes_in_state(Membership::member);
+  return std::ranges::all_of(members, [&](std::size_t node_index) {
+    const Configuration& configuration =
+        cluster_.nodes[node_index]->disk().configuration().configuration;
     return std::ranges::all_of(members, [&](std::size_t other) {
-      const Member* member = known.find(cluster_.nodes[other]->id());
-      return member != nullptr && member->raft_address == cluster_.places.raft_address_of(other);
+      const Member* member = configuration.find(cluster_.nodes[other]->id());
+      return member != nullptr && member->raft_address == cluster_.discovery.raft_address_of(other);
     });
   });
 }
 
-void Administrator::move_members() {
-  std::vector<std::size_t> moving = all(Standing::member);
-  if (!idle() || moving.empty()) {
+void Administrator::change_addresses() {
+  std::vector<std::size_t> moving = nodes_in_state(Membership::member);
+  if (!is_idle() || moving.empty()) {
     return;
   }
-  if (cluster_.chance.happens(400'000)) {
-    moving = {cluster_.chance.one_of(moving)};
+  if (cluster_.rng.chance(400'000)) {
+    moving = {cluster_.rng.pick(moving)};
   }
-  for (const std::size_t number : moving) {
-    cluster_.nodes[number]->crash("killed");
+  for (const std::size_t node_index : moving) {
+    cluster_.nodes[node_index]->crash("killed");
   }
   // Where the old addresses lead to other members, these tell where everybody is.
-  const bool exchanged = are_addresses_known() && cluster_.chance.happens(500'000);
-  exchanged ? cluster_.places.exchange(moving) : cluster_.places.move(moving);
-  asks_around_ = !exchanged;
-  cluster_.counts.add(Mark::moves);
-  cluster_.note(exchanged ? "# members exchange their addresses" : "# members get new addresses");
-  for (const std::size_t number : moving) {
-    standings_[number] = Standing::joining;
-    cluster_.schedule.after(cluster_.chance.time(Duration(0), before_retry),
-                            [this, number] { join(number); });
+  const bool swapped = are_addresses_known() && cluster_.rng.chance(500'000);
+  swapped ? cluster_.discovery.rotate_addresses(moving)
+          : cluster_.discovery.assign_new_addresses(moving);
+  queries_addresses_ = !swapped;
+  cluster_.coverage.add(Counter::address_changes);
+  cluster_.trace(swapped ? "# members exchange their addresses" : "# members get new addresses");
+  for (const std::size_t node_index : moving) {
+    memberships_[node_index] = Membership::joining;
+    cluster_.scheduler.after(cluster_.rng.duration(Duration(0), retry_delay),
+                             [this, node_index] { join(node_index); });
   }
 }
 
-void Administrator::call_namesake() {
-  Node* through = cluster_.any_running();
-  if (through == nullptr || !safe_to_wipe()) {
+void Administrator::join_duplicate_id() {
+  Node* contact = cluster_.random_running_node();
+  if (contact == nullptr || !is_safe_to_wipe()) {
     return;
   }
-  const std::size_t number = cluster_.chance.one_of(all(Standing::member));
-  standings_[number] = Standing::joining;
-  cluster_.note("# another server calls itself " + cluster_.nodes[number]->id().text);
-  cluster_.desk.ask(*through,
-                    cluster_.join_request_of_namesake(number),
-                    patience,
-                    [this, number](const std::optional<Outcome>& outcome) {
-                      if (outcome && std::holds_alternative<Refused>(*outcome)) {
-                        cluster_.counts.add(Mark::namesakes_refused);
-                        standings_[number] = Standing::member;
-                        return;
-                      }
-                      // It may have got the name. Then the older one is over.
-                      cluster_.counts.add(Mark::names_taken_over);
-                      cluster_.schedule.after(Duration(0), [this, number] {
-                        cluster_.nodes[number]->crash("killed");
-                        replace_disk(number);
-                      });
-                    });
+  const std::size_t node_index = cluster_.rng.pick(nodes_in_state(Membership::member));
+  memberships_[node_index] = Membership::joining;
+  cluster_.trace("# another server calls itself " + cluster_.nodes[node_index]->id().text);
+  cluster_.requests.submit(*contact,
+                           cluster_.make_duplicate_join_request(node_index),
+                           request_timeout,
+                           [this, node_index](const std::optional<kv::Response>& response) {
+                             if (response && std::holds_alternative<kv::Error>(*response)) {
+                               cluster_.coverage.add(Counter::duplicate_ids_rejected);
+                               memberships_[node_index] = Membership::member;
+                               return;
+                             }
+                             // It may have got the name. Then the older one is over.
+                             cluster_.coverage.add(Counter::node_ids_taken_over);
+                             cluster_.scheduler.after(Duration(0), [this, node_index] {
+                               cluster_.nodes[node_index]->crash("killed");
+                               replace_disk(node_index);
+                             });
+                           });
 }
 
-void Administrator::transfer() {
-  Node* through = cluster_.any_running();
-  if (through == nullptr) {
+void Administrator::transfer_leadership() {
+  Node* contact = cluster_.random_running_node();
+  if (contact == nullptr) {
     return;
   }
-  TransferRequest request;
-  if (cluster_.chance.happens(700'000)) {
-    request.to = cluster_.chance.one_of(cluster_.nodes)->id();
+  kv::TransferRequest request;
+  if (cluster_.rng.chance(700'000)) {
+    request.to = cluster_.rng.pick(cluster_.nodes)->id();
   }
-  ++transfers_;
-  cluster_.desk.ask(*through, request, patience, [this](const std::optional<Outcome>&) {
-    --transfers_;
-    last_transfer_ = cluster_.schedule.now();
-  });
+  ++pending_transfers_;
+  cluster_.requests.submit(
+      *contact, request, request_timeout, [this](const std::optional<kv::Response>&) {
+        --pending_transfers_;
+        last_transfer_ = cluster_.scheduler.now();
+      });
 }
 
 // What cmd/node/shutdown.cpp does.
-void Administrator::stop_member(std::size_t number) {
-  Node& node = *cluster_.nodes[number];
-  if (!node.running() || node.paused() || has_told_to_end(number, node.life())) {
+void Administrator::stop_member(std::size_t node_index) {
+  Node& node = *cluster_.nodes[node_index];
+  if (!node.running() || node.paused() || is_shutdown_requested(node_index, node.generation())) {
     return;
   }
-  const std::uint64_t life = node.life();
-  told_to_end_[number] = life;
-  cluster_.note("# " + node.id().text + " is told to end");
-  const auto then_end = [this, number, life](const std::optional<Outcome>&) {
-    cluster_.schedule.after(Duration(0), [this, number, life] { end(number, life); });
+  const std::uint64_t generation = node.generation();
+  shutdown_requested_[node_index] = generation;
+  cluster_.trace(fmt::format("# {} is told to end", node.id().text));
+  const auto then_shut_down = [this, node_index, generation](const std::optional<kv::Response>&) {
+    cluster_.scheduler.after(
+        Duration(0), [this, node_index, generation] { finish_shutdown(node_index, generation); });
   };
-  if (node.replica().status(node.now().mono).role == RoleName::leader) {
-    const Duration most = 2 * cluster_.plan.options.election_timeout;
-    cluster_.desk.ask(node, TransferRequest{}, most, then_end);
+  if (node.replica().status(node.now().mono).role == RaftRole::leader) {
+    const Duration timeout = 2 * cluster_.plan.options.election_timeout;
+    cluster_.requests.submit(node, kv::TransferRequest{}, timeout, then_shut_down);
   } else {
-    then_end({});
+    then_shut_down({});
   }
 }
 
-void Administrator::end(std::size_t number, std::uint64_t life) {
-  Node& node = *cluster_.nodes[number];
-  if (!node.running() || node.life() != life) {
+void Administrator::finish_shutdown(std::size_t node_index, std::uint64_t generation) {
+  Node& node = *cluster_.nodes[node_index];
+  if (!node.running() || node.generation() != generation) {
     return;
   }
-  node.take(Report{event::NodeStop{.reason = "asked"}});
-  farewells_[number] = life;
+  node.step(replica::ExternalEvent{event::NodeStop{.reason = "asked"}});
+  stop_emitted_[node_index] = generation;
   // It is gone when that is told, and a disk that hangs is not waited for.
-  cluster_.schedule.after(drain_time, [&node, life] {
-    if (node.life() == life) {
-      node.crash(in_good_order);
+  cluster_.scheduler.after(drain_time, [&node, generation] {
+    if (node.generation() == generation) {
+      node.crash(clean_shutdown_reason);
     }
   });
 }
 
-bool Administrator::has_told_to_end(std::size_t number, std::uint64_t life) const {
-  const auto told = told_to_end_.find(number);
-  return told != told_to_end_.end() && told->second == life;
+bool Administrator::is_shutdown_requested(std::size_t node_index, std::uint64_t generation) const {
+  const auto found = shutdown_requested_.find(node_index);
+  return found != shutdown_requested_.end() && found->second == generation;
 }
 
-bool Administrator::has_said_farewell(std::size_t number, std::uint64_t life) const {
-  const auto farewell = farewells_.find(number);
-  return farewell != farewells_.end() && farewell->second == life;
+bool Administrator::has_emitted_stop(std::size_t node_index, std::uint64_t generation) const {
+  const auto found = stop_emitted_.find(node_index);
+  return found != stop_emitted_.end() && found->second == generation;
 }
 
 }  // namespace graftd::sim

@@ -4,6 +4,8 @@
 #include "core/overloaded.hpp"
 #include "core/replica/request_traits.hpp"
 
+#include <fmt/core.h>
+
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,377 +14,391 @@ namespace graftd::sim {
 
 Clients::Clients(const Nodes& nodes,
                  const ClientPlan& plan,
-                 FrontDesk& desk,
-                 Schedule& schedule,
-                 Chance& chance,
-                 Counts& counts)
+                 RequestTracker& requests,
+                 Scheduler& scheduler,
+                 Rng& rng,
+                 Coverage& coverage)
     : nodes_(nodes),
       plan_(plan),
-      desk_(desk),
-      schedule_(schedule),
-      chance_(chance),
-      counts_(counts),
+      requests_(requests),
+      scheduler_(scheduler),
+      rng_(rng),
+      coverage_(coverage),
       sessions_(plan.clients) {}
 
 void Clients::start() {
   for (std::size_t client = 0; client < plan_.clients; ++client) {
-    rest(client);
+    schedule_next(client);
   }
   for (std::size_t watcher = 0; watcher < plan_.watchers; ++watcher) {
-    watch({.keys = draw_watched()});
+    schedule_watch({.range = random_watch_range()});
   }
-  for (std::size_t holder = 0; holder < plan_.holders; ++holder) {
-    hold({});
+  for (std::size_t holder = 0; holder < plan_.lease_holders; ++holder) {
+    schedule_lease_request({});
   }
 }
 
-void Clients::rest(std::size_t client) {
-  schedule_.after(chance_.time(Duration(0), plan_.think_max), [this, client] { act(client); });
+void Clients::schedule_next(std::size_t client) {
+  scheduler_.after(rng_.duration(Duration(0), plan_.think_time_max),
+                   [this, client] { start_operation(client); });
 }
 
-void Clients::act(std::size_t client) {
+void Clients::start_operation(std::size_t client) {
   if (stopped_) {
     return;
   }
-  Node& node = *nodes_[chance_.below(nodes_.size())];
+  Node& node = *nodes_[rng_.below(nodes_.size())];
   if (!node.running()) {
-    rest(client);
+    schedule_next(client);
     return;
   }
-  Request request = draw_request(client);
-  put_in_session(client, request);
-  const bool in_session = graftd::session_of(request).has_value();
-  const std::size_t operation = call(request);
-  ask(node,
-      {.client = client,
-       .operation = operation,
-       .request = std::move(request),
-       .attempts_left = in_session ? plan_.retries_max : 0});
+  kv::Request request = random_request(client);
+  maybe_add_session(client, request);
+  const bool in_session = replica::find_session_key(request).has_value();
+  const std::size_t operation = record_invoke(request);
+  submit(node,
+         {.client = client,
+          .operation = operation,
+          .request = std::move(request),
+          .attempts_left = in_session ? plan_.retries_max : 0});
 }
 
-void Clients::ask(Node& node, Errand errand) {
-  Request request = errand.request;
-  desk_.ask(node,
-            std::move(request),
-            chance_.time(plan_.timeout_min, plan_.timeout_max),
-            [this, errand = std::move(errand)](const std::optional<Outcome>& outcome) {
-              count(outcome);
-              told(errand, outcome);
-            });
+void Clients::submit(Node& node, PendingOperation pending) {
+  kv::Request request = pending.request;
+  requests_.submit(
+      node,
+      std::move(request),
+      rng_.duration(plan_.timeout_min, plan_.timeout_max),
+      [this, pending = std::move(pending)](const std::optional<kv::Response>& response) {
+        record_response(response);
+        on_response(pending, response);
+      });
 }
 
 // At any server: also one that was never asked before.
-void Clients::try_again(Errand errand) {
-  schedule_.after(chance_.time(Duration(0), plan_.think_max),
-                  [this, errand = std::move(errand)]() mutable {
-                    if (stopped_) {
-                      return;
-                    }
-                    Node& node = *nodes_[chance_.below(nodes_.size())];
-                    if (!node.running()) {
-                      try_again(std::move(errand));
-                      return;
-                    }
-                    counts_.add(Mark::session_retries);
-                    --errand.attempts_left;
-                    ask(node, std::move(errand));
-                  });
+void Clients::retry(PendingOperation pending) {
+  scheduler_.after(rng_.duration(Duration(0), plan_.think_time_max),
+                   [this, pending = std::move(pending)]() mutable {
+                     if (stopped_) {
+                       return;
+                     }
+                     Node& node = *nodes_[rng_.below(nodes_.size())];
+                     if (!node.running()) {
+                       retry(std::move(pending));
+                       return;
+                     }
+                     coverage_.add(Counter::session_retries);
+                     --pending.attempts_left;
+                     submit(node, std::move(pending));
+                   });
 }
 
 // A write in a session is asked for until its outcome is clear, and now and then once more.
-void Clients::told(Errand errand, const std::optional<Outcome>& outcome) {
-  const bool clear = outcome && !std::holds_alternative<Unknown>(*outcome);
-  const auto* refused = clear ? std::get_if<Refused>(&*outcome) : nullptr;
-  const bool applied = clear && (std::holds_alternative<Applied>(*outcome) ||
-                                 std::holds_alternative<Decided>(*outcome));
-  const bool denied = refused != nullptr && refused->code == ErrorCode::conflict;
+void Clients::on_response(PendingOperation pending, const std::optional<kv::Response>& response) {
+  const bool is_definite = response && !std::holds_alternative<kv::UnknownOutcome>(*response);
+  const auto* error = is_definite ? std::get_if<kv::Error>(&*response) : nullptr;
+  const bool applied = is_definite && (std::holds_alternative<kv::AppliedResponse>(*response) ||
+                                       std::holds_alternative<kv::TxnResponse>(*response));
+  const bool is_conflict = error != nullptr && error->code == kv::ErrorCode::conflict;
   // In the log, that it has no effect: to ask again would tell no more.
-  const bool in_vain = refused != nullptr && (refused->code == ErrorCode::key_missing ||
-                                              refused->code == ErrorCode::not_yet);
-  if (errand.acknowledged) {
-    if (outcome) {
-      history_.repeated(errand.operation, *outcome);
-      counts_.add(Mark::session_repeats_answered, applied ? 1 : 0);
+  const bool has_no_effect = error != nullptr && (error->code == kv::ErrorCode::key_not_found ||
+                                                  error->code == kv::ErrorCode::future_revision);
+  if (pending.acknowledged) {
+    if (response) {
+      history_.record_duplicate(pending.operation, *response);
+      coverage_.add(Counter::session_duplicates_acknowledged, applied ? 1 : 0);
     }
-  } else if (applied || errand.attempts_left == 0 || denied || in_vain) {
-    finish(errand, outcome);
-    errand.acknowledged = applied;
+  } else if (applied || pending.attempts_left == 0 || is_conflict || has_no_effect) {
+    finish(pending, response);
+    pending.acknowledged = applied;
   } else {
-    errand.may_be_done = errand.may_be_done || !clear;
+    pending.may_be_applied = pending.may_be_applied || !is_definite;
   }
-  if (denied) {
-    counts_.add(Mark::session_conflicts);
-    session_of(errand.client) = {};
+  if (is_conflict) {
+    coverage_.add(Counter::session_conflicts);
+    session_of(pending.client) = {};
   }
-  const bool go_on = errand.acknowledged ? chance_.happens(200'000) : !denied && !in_vain;
-  if (go_on && errand.attempts_left > 0) {
-    try_again(std::move(errand));
+  const bool should_retry =
+      pending.acknowledged ? rng_.chance(200'000) : !is_conflict && !has_no_effect;
+  if (should_retry && pending.attempts_left > 0) {
+    retry(std::move(pending));
   } else {
-    rest(errand.client);
+    schedule_next(pending.client);
   }
 }
 
 // A refusal speaks of the last attempt only.
-void Clients::finish(const Errand& errand, const std::optional<Outcome>& outcome) {
-  const bool refused = outcome && std::holds_alternative<Refused>(*outcome);
-  end(errand.operation, errand.may_be_done && refused ? std::nullopt : outcome);
+void Clients::finish(const PendingOperation& pending, const std::optional<kv::Response>& response) {
+  const bool rejected = response && std::holds_alternative<kv::Error>(*response);
+  record_return(pending.operation, pending.may_be_applied && rejected ? std::nullopt : response);
 }
 
 Clients::Session& Clients::session_of(std::size_t client) {
-  return sessions_[plan_.one_session ? 0 : client];
+  return sessions_[plan_.shared_session ? 0 : client];
 }
 
-void Clients::put_in_session(std::size_t client, Request& request) {
-  if (changes_nothing(request) || !chance_.happens(plan_.in_session)) {
+void Clients::maybe_add_session(std::size_t client, kv::Request& request) {
+  if (replica::is_read_only(request) || !rng_.chance(plan_.session_ppm)) {
     return;
   }
   Session& session = session_of(client);
   if (session.name.empty()) {
-    session = {.name = "s" + std::to_string(++sessions_named_)};
+    session = {.name = fmt::format("s{}", ++sessions_created_)};
   }
-  SessionKey key{.client = session.name, .sequence = ++session.sequence};
-  counts_.add(Mark::session_writes);
-  if (auto* put = std::get_if<PutRequest>(&request)) {
+  kv::SessionKey key{.client = session.name, .sequence = ++session.sequence};
+  coverage_.add(Counter::session_writes);
+  if (auto* put = std::get_if<kv::PutRequest>(&request)) {
     put->session = std::move(key);
-  } else if (auto* del = std::get_if<DeleteRequest>(&request)) {
+  } else if (auto* del = std::get_if<kv::DeleteRequest>(&request)) {
     del->session = std::move(key);
-  } else if (auto* transaction = std::get_if<TransactionRequest>(&request)) {
-    transaction->session = std::move(key);
+  } else if (auto* txn = std::get_if<kv::TxnRequest>(&request)) {
+    txn->session = std::move(key);
   }
 }
 
-void Clients::put_now(Node& node, Duration patience, std::function<void(bool)> done) {
-  PutRequest put{{{draw_key(), new_value(plan_.clients)}}};
-  const std::size_t operation = call(put);
-  desk_.ask(node,
-            std::move(put),
-            patience,
-            [this, operation, done = std::move(done)](const std::optional<Outcome>& outcome) {
-              count(outcome);
-              end(operation, outcome);
-              done(outcome && std::holds_alternative<Applied>(*outcome));
-            });
+void Clients::put_now(Node& node, Duration timeout, std::function<void(bool)> done) {
+  kv::PutRequest put{{{random_key(), new_value(plan_.clients)}}};
+  const std::size_t operation = record_invoke(put);
+  requests_.submit(
+      node,
+      std::move(put),
+      timeout,
+      [this, operation, done = std::move(done)](const std::optional<kv::Response>& response) {
+        record_response(response);
+        record_return(operation, response);
+        done(response && std::holds_alternative<kv::AppliedResponse>(*response));
+      });
 }
 
-std::size_t Clients::call(Request request) {
-  const std::size_t operation = history_.called(std::move(request));
-  if (lines_ != nullptr) {
-    lines_->called(operation, history_.request(operation));
+std::size_t Clients::record_invoke(kv::Request request) {
+  const std::size_t operation = history_.record_invoke(std::move(request));
+  if (emitter_ != nullptr) {
+    emitter_->emit_invoke(operation, history_.request(operation));
   }
   return operation;
 }
 
-void Clients::end(std::size_t operation, const std::optional<Outcome>& outcome) {
-  history_.returned(operation, outcome);
-  if (lines_ != nullptr) {
-    lines_->returned(operation, history_.request(operation), outcome);
+void Clients::record_return(std::size_t operation, const std::optional<kv::Response>& response) {
+  history_.record_return(operation, response);
+  if (emitter_ != nullptr) {
+    emitter_->emit_return(operation, history_.request(operation), response);
   }
 }
 
 // Of keys that only they use: of the others each write is known by its value.
-Request Clients::draw_with_history(std::size_t client) {
-  if (chance_.happens(400'000)) {
-    return draw_list();
+kv::Request Clients::random_mvcc_request(std::size_t client) {
+  if (rng_.chance(400'000)) {
+    return random_range_request();
   }
-  return TransactionRequest{draw_transaction(new_value(client))};
+  return kv::TxnRequest{random_txn(new_value(client))};
 }
 
-ListRequest Clients::draw_list() {
-  ListRequest list{.keys = beginning_with("t"), .keys_max = chance_.below(4)};
-  if (chance_.happens(500'000)) {
-    list.at = {last_seen_.value - chance_.below(std::min<std::uint64_t>(last_seen_.value, 50) + 1)};
+kv::RangeRequest Clients::random_range_request() {
+  kv::RangeRequest request{.range = kv::prefix_range("t"), .limit = rng_.below(4)};
+  if (rng_.chance(500'000)) {
+    request.revision = {last_revision_.value -
+                        rng_.below(std::min<std::uint64_t>(last_revision_.value, 50) + 1)};
   }
-  if (chance_.happens(100'000)) {
-    list.level = ReadLevel::local;
+  if (rng_.chance(100'000)) {
+    request.consistency = kv::ReadConsistency::local;
   }
-  list.extent = static_cast<Extent>(chance_.below(3));
-  return list;
+  request.mode = static_cast<kv::RangeMode>(rng_.below(3));
+  return request;
 }
 
-KeyTransaction Clients::draw_transaction(const std::string& value) {
-  const auto draw = [&] { return "t" + std::to_string(chance_.below(5)); };
-  const std::string key = draw();
-  KeyTransaction it;
-  switch (chance_.below(4)) {
+kv::Txn Clients::random_txn(const std::string& value) {
+  const auto random_txn_key = [&] { return fmt::format("t{}", rng_.below(5)); };
+  const std::string key = random_txn_key();
+  kv::Txn txn;
+  switch (rng_.below(4)) {
     case 0:  // compare and swap
-      it.comparisons.push_back({.keys = only(key),
-                                .field = KeyField::revision,
-                                .relation = Relation::equal,
-                                .value = {},
-                                .number = seen_[key].value});
+      txn.comparisons.push_back({.range = kv::single_key_range(key),
+                                 .target = kv::CompareTarget::mod_revision,
+                                 .relation = kv::Relation::equal,
+                                 .value = {},
+                                 .number = mod_revisions_[key].value});
       break;
     case 1:
-      it.comparisons.push_back(
-          {.keys = beginning_with("t"),
-           .field = chance_.happens(500'000) ? KeyField::version : KeyField::created,
-           .relation = static_cast<Relation>(chance_.below(4)),
-           .value = {},
-           .number = chance_.below(4)});
+      txn.comparisons.push_back({.range = kv::prefix_range("t"),
+                                 .target = rng_.chance(500'000)
+                                               ? kv::CompareTarget::version
+                                               : kv::CompareTarget::create_revision,
+                                 .relation = static_cast<kv::Relation>(rng_.below(4)),
+                                 .value = {},
+                                 .number = rng_.below(4)});
       break;
     case 2:
-      it.comparisons.push_back({.keys = only(draw()),
-                                .field = KeyField::value,
-                                .relation = static_cast<Relation>(chance_.below(4)),
-                                .value = std::to_string(chance_.below(5))});
+      txn.comparisons.push_back({.range = kv::single_key_range(random_txn_key()),
+                                 .target = kv::CompareTarget::value,
+                                 .relation = static_cast<kv::Relation>(rng_.below(4)),
+                                 .value = std::to_string(rng_.below(5))});
       break;
     default:
       break;
   }
-  it.then.emplace_back(KeyValue{key, value});
-  it.then.emplace_back(ReadKeys{beginning_with("t"), chance_.below(4)});
-  if (chance_.happens(100'000)) {
-    it.then.emplace_back(ReadKeys{.keys = beginning_with("t"), .at = last_seen_});
+  txn.then_ops.emplace_back(kv::PutOp{key, value});
+  txn.then_ops.emplace_back(kv::RangeOp{kv::prefix_range("t"), rng_.below(4)});
+  if (rng_.chance(100'000)) {
+    txn.then_ops.emplace_back(
+        kv::RangeOp{.range = kv::prefix_range("t"), .revision = last_revision_});
   }
-  it.otherwise.emplace_back(ReadKeys{only(key), 0});
+  txn.else_ops.emplace_back(kv::RangeOp{kv::single_key_range(key), 0});
   // What is put must not be put again, or erased; now and then it is, and refused.
-  const bool is_wrong = chance_.happens(20'000);
-  KeyRange erased{draw(), draw()};
-  const std::string other = draw();
-  if (chance_.happens(300'000) && (is_wrong || !erased.holds(key))) {
-    it.then.push_back(EraseKeys{erased});
+  const bool allow_duplicate_key = rng_.chance(20'000);
+  kv::KeyRange deleted{random_txn_key(), random_txn_key()};
+  const std::string other = random_txn_key();
+  if (rng_.chance(300'000) && (allow_duplicate_key || !deleted.contains(key))) {
+    txn.then_ops.push_back(kv::DeleteRangeOp{deleted});
   } else {
-    erased = {"u", "u"};
+    deleted = {"u", "u"};
   }
-  if (chance_.happens(300'000) && (is_wrong || (other != key && !erased.holds(other)))) {
-    it.then.push_back(KeyValue{other, value + "b"});
-    it.otherwise.push_back(EraseKeys{only(draw())});
-  } else if (chance_.happens(100'000)) {
-    it.otherwise.push_back(ChangeKey{.key = key, .value = value + "c", .lease = {}});
-  } else if (chance_.happens(100'000)) {
-    KeyTransaction inner;
-    inner.comparisons.push_back({.keys = only(key), .field = KeyField::version, .number = 1});
-    inner.then.emplace_back(KeyValue{"tt", value});
-    inner.otherwise.emplace_back(EraseKeys{only("tt")});
-    it.then.emplace_back(InnerTransaction{{inner}});
+  if (rng_.chance(300'000) && (allow_duplicate_key || (other != key && !deleted.contains(other)))) {
+    txn.then_ops.push_back(kv::PutOp{other, value + "b"});
+    txn.else_ops.push_back(kv::DeleteRangeOp{kv::single_key_range(random_txn_key())});
+  } else if (rng_.chance(100'000)) {
+    txn.else_ops.push_back(kv::UpdateOp{.key = key, .value = value + "c", .lease = {}});
+  } else if (rng_.chance(100'000)) {
+    kv::Txn nested;
+    nested.comparisons.push_back(
+        {.range = kv::single_key_range(key), .target = kv::CompareTarget::version, .number = 1});
+    nested.then_ops.emplace_back(kv::PutOp{"tt", value});
+    nested.else_ops.emplace_back(kv::DeleteRangeOp{kv::single_key_range("tt")});
+    txn.then_ops.emplace_back(kv::NestedTxn{{nested}});
   }
-  return it;
+  return txn;
 }
 
-void Clients::note_revisions(const Outcome& outcome) {
-  const auto note = [&](const Listing& listing) {
-    for (const Cell& cell : listing.cells) {
-      seen_[cell.key] = cell.versioned.revision;
+void Clients::record_revisions(const kv::Response& response) {
+  const auto record = [&](const kv::RangeResult& range) {
+    for (const kv::KeyValue& kv : range.kvs) {
+      mod_revisions_[kv.key] = kv.versioned.mod_revision;
     }
   };
-  if (const auto* listed = std::get_if<Listed>(&outcome)) {
-    last_seen_ = listed->revision;
-    note(listed->listing);
-  } else if (const auto* decided = std::get_if<Decided>(&outcome)) {
-    last_seen_ = decided->revision;
-    for (const OperationResult& result : decided->decision.results) {
-      if (const auto* listing = std::get_if<Listing>(&result)) {
-        note(*listing);
+  if (const auto* range_response = std::get_if<kv::RangeResponse>(&response)) {
+    last_revision_ = range_response->revision;
+    record(range_response->result);
+  } else if (const auto* txn_response = std::get_if<kv::TxnResponse>(&response)) {
+    last_revision_ = txn_response->revision;
+    for (const kv::OperationResult& result : txn_response->result.results) {
+      if (const auto* range = std::get_if<kv::RangeResult>(&result)) {
+        record(*range);
       }
     }
   }
 }
 
-Request Clients::draw_request(std::size_t client) {
-  if (plan_.with_history > 0 && chance_.happens(plan_.with_history)) {
-    return draw_with_history(client);
+kv::Request Clients::random_request(std::size_t client) {
+  if (plan_.mvcc_ppm > 0 && rng_.chance(plan_.mvcc_ppm)) {
+    return random_mvcc_request(client);
   }
-  const std::uint64_t choice = chance_.below(1'000'000);
-  if (choice < plan_.gets) {
-    const bool local = chance_.happens(plan_.local_gets);
-    return GetRequest{draw_key(), local ? ReadLevel::local : ReadLevel::linearizable};
+  const std::uint64_t choice = rng_.below(1'000'000);
+  if (choice < plan_.get_ppm) {
+    const bool local = rng_.chance(plan_.local_get_ppm);
+    return kv::GetRequest{random_key(),
+                          local ? kv::ReadConsistency::local : kv::ReadConsistency::linearizable};
   }
-  if (choice < plan_.gets + plan_.deletes) {
-    return DeleteRequest{draw_key()};
+  if (choice < plan_.get_ppm + plan_.delete_ppm) {
+    return kv::DeleteRequest{random_key()};
   }
-  PutRequest put;
+  kv::PutRequest put;
   const std::string value = new_value(client);
-  const std::uint64_t pairs = chance_.number(1, plan_.pairs_max);
-  const std::uint64_t first = chance_.below(plan_.keys);
+  const std::uint64_t pairs = rng_.between(1, plan_.pairs_max);
+  const std::uint64_t first = rng_.below(plan_.keys);
   for (std::uint64_t i = 0; i < pairs && i < plan_.keys; ++i) {
-    put.pairs.push_back({"k" + std::to_string((first + i) % plan_.keys), value});
+    put.pairs.push_back({fmt::format("k{}", (first + i) % plan_.keys), value});
   }
   return put;
 }
 
-std::string Clients::draw_key() { return "k" + std::to_string(chance_.below(plan_.keys)); }
+std::string Clients::random_key() { return fmt::format("k{}", rng_.below(plan_.keys)); }
 
 std::string Clients::new_value(std::size_t client) {
-  std::string value = std::to_string(client) + "." + std::to_string(++values_);
-  value.append(chance_.below(plan_.value_bytes_max + 1), '.');
+  std::string value = fmt::format("{}.{}", client, ++values_generated_);
+  value.append(rng_.below(plan_.value_bytes_max + 1), '.');
   return value;
 }
 
-void Clients::count(const std::optional<Outcome>& outcome) {
-  if (!outcome) {
+void Clients::record_response(const std::optional<kv::Response>& response) {
+  if (!response) {
     return;
   }
-  note_revisions(*outcome);
+  record_revisions(*response);
   std::visit(
       overloaded{
-          [&](const Applied&) { counts_.add(Mark::applied_answers); },
-          [&](const Decided& it) {
-            counts_.add(Mark::applied_answers);
-            counts_.add(it.decision.held ? Mark::transactions_held : Mark::transactions_otherwise);
+          [&](const kv::AppliedResponse&) { coverage_.add(Counter::write_responses); },
+          [&](const kv::TxnResponse& txn) {
+            coverage_.add(Counter::write_responses);
+            coverage_.add(txn.result.succeeded ? Counter::txns_succeeded : Counter::txns_failed);
           },
-          [&](const Listed&) { counts_.add(Mark::listings); },
-          [&](const Watched& it) { counts_.add(Mark::changes_watched, it.told.events.size()); },
-          [&](const Found&) { counts_.add(Mark::reads_answered); },
-          [&](const Missing&) { counts_.add(Mark::reads_answered); },
-          [&](const Refused& it) {
-            const bool forgotten = it.code == ErrorCode::compacted;
-            counts_.add(forgotten ? Mark::revisions_forgotten : Mark::refused);
+          [&](const kv::RangeResponse&) { coverage_.add(Counter::range_responses); },
+          [&](const kv::WatchResponse& watch) {
+            coverage_.add(Counter::watch_events, watch.batch.events.size());
           },
-          [&](const Unknown&) { counts_.add(Mark::unknown); },
+          [&](const kv::GetResponse&) { coverage_.add(Counter::read_responses); },
+          [&](const kv::NotFound&) { coverage_.add(Counter::read_responses); },
+          [&](const kv::Error& error) {
+            const bool is_compacted = error.code == kv::ErrorCode::compacted;
+            coverage_.add(is_compacted ? Counter::compacted_errors : Counter::error_responses);
+          },
+          [&](const kv::UnknownOutcome&) { coverage_.add(Counter::unknown_outcomes); },
           [](const auto&) {},
       },
-      *outcome);
+      *response);
 }
 
-void FrontDesk::ask(Node& node, Request request, Duration patience, Told told) {
-  const std::uint64_t id = ++asked_;
-  const Instant deadline = node.now().mono + patience;
-  waiting_.emplace(id, Waiting{&node, deadline, std::move(told)});
-  counts_.add(Mark::asked);
-  schedule_.at(node.time_of(deadline) + slack, [this, id] { check_in_time(id); });
-  node.take(ClientRequest{{id}, std::move(request), deadline, ""});
+void RequestTracker::submit(Node& node,
+                            kv::Request request,
+                            Duration timeout,
+                            ResponseCallback on_response) {
+  const std::uint64_t id = ++last_request_id_;
+  const Instant deadline = node.now().mono + timeout;
+  pending_.emplace(id, PendingRequest{&node, deadline, std::move(on_response)});
+  coverage_.add(Counter::requests);
+  scheduler_.at(node.to_sim_time(deadline) + deadline_slack, [this, id] { check_deadline(id); });
+  node.step(replica::ClientRequest{{id}, std::move(request), deadline, ""});
 }
 
 // A pause, or a clock that was slowed down, excuses; a check that comes again decides.
-void FrontDesk::check_in_time(std::uint64_t id) {
-  const auto found = waiting_.find(id);
-  if (found == waiting_.end()) {
+void RequestTracker::check_deadline(std::uint64_t id) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) {
     return;
   }
-  const Waiting& waiting = found->second;
-  if (waiting.node->paused()) {
-    schedule_.after(std::chrono::milliseconds(500), [this, id] { check_in_time(id); });
+  const PendingRequest& pending = found->second;
+  if (pending.node->paused()) {
+    scheduler_.after(std::chrono::milliseconds(500), [this, id] { check_deadline(id); });
     return;
   }
-  if (waiting.node->now().mono < waiting.deadline + slack / 2 ||
-      schedule_.now() < waiting.node->awake_since() + slack) {
-    schedule_.after(slack, [this, id] { check_in_time(id); });
+  if (pending.node->now().mono < pending.deadline + deadline_slack / 2 ||
+      scheduler_.now() < pending.node->resumed_at() + deadline_slack) {
+    scheduler_.after(deadline_slack, [this, id] { check_deadline(id); });
     return;
   }
-  throw Broken("each request is answered by its deadline",
-               waiting.node->id().text + " request " + std::to_string(id));
+  throw InvariantViolation("each request is answered by its deadline",
+                           fmt::format("{} request {}", pending.node->id().text, id));
 }
 
-void FrontDesk::answered(const Node& node, const Answer& answer) {
-  auto found = waiting_.extract(answer.id.value);
+void RequestTracker::on_response(const Node& node, const replica::ClientResponse& response) {
+  auto found = pending_.extract(response.id.value);
   require(!found.empty() && found.mapped().node == &node, "each request is answered once", [&] {
-    return node.id().text + " request " + std::to_string(answer.id.value);
+    return fmt::format("{} request {}", node.id().text, response.id.value);
   });
-  counts_.add(Mark::answered);
-  found.mapped().told(answer.outcome);
+  coverage_.add(Counter::responses);
+  found.mapped().on_response(response.body);
 }
 
-void FrontDesk::died(const Node& node) {
-  std::vector<Told> told;
-  std::erase_if(waiting_, [&](auto& item) {
+void RequestTracker::on_node_crash(const Node& node) {
+  std::vector<ResponseCallback> callbacks;
+  std::erase_if(pending_, [&](auto& item) {
     if (item.second.node == &node) {
-      told.push_back(std::move(item.second.told));
+      callbacks.push_back(std::move(item.second.on_response));
       return true;
     }
     return false;
   });
-  for (const Told& one : told) {
-    counts_.add(Mark::lost_with_server);
-    one(std::nullopt);
+  for (const ResponseCallback& callback : callbacks) {
+    coverage_.add(Counter::requests_lost_in_crash);
+    callback(std::nullopt);
   }
 }
 

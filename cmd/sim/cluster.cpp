@@ -7,6 +7,8 @@
 #include "core/raft/message.hpp"
 #include "core/replica/payloads.hpp"
 
+#include <fmt/core.h>
+
 #include <cstdio>
 #include <utility>
 
@@ -18,342 +20,355 @@ const ClusterId cluster_id{"simulated"};
 
 // One log entry that holds the whole first configuration: what a cluster has that was grown and
 // then stopped.
-Recovered grown(const Configuration& configuration) {
-  const Term first{1};
+replica::RecoveredState make_initial_state(const Configuration& configuration) {
+  const Term first_term{1};
   Entry entry{.index = {1},
-              .term = first,
-              .chain = {},
-              .payload = encode_command(ChangeConfiguration{configuration})};
-  entry.chain = chain_after({}, first, entry.payload);
-  return {RecoveredLog{.hard_state = {first, std::nullopt}, .base = {}, .entries = {entry}}};
+              .term = first_term,
+              .log_hash = {},
+              .payload = kv::encode_command(kv::ChangeConfiguration{configuration})};
+  entry.log_hash = next_log_hash({}, first_term, entry.payload);
+  return {
+      raft::RecoveredLog{.hard_state = {first_term, std::nullopt}, .base = {}, .entries = {entry}}};
 }
 
 }  // namespace
 
-Cluster::Cluster(const Plan& wanted, MakeStorage make_storage)
-    : plan(wanted),
-      chance(wanted.seed * 0xd1342543de82ef95U + 7),
-      network(wanted.voters + wanted.spares,
-              wanted.network,
-              schedule,
-              chance,
-              [this](const Parcel& parcel) { deliver(parcel); }),
-      places(nodes, network, wanted.voters + wanted.spares),
-      checker(nodes, wanted.voters + wanted.spares, counts),
-      desk(schedule, counts),
-      make_storage_(std::move(make_storage)) {
+Cluster::Cluster(const Plan& run_plan, StorageFactory storage_factory)
+    : plan(run_plan),
+      rng(run_plan.seed * 0xd1342543de82ef95U + 7),
+      network(run_plan.voters + run_plan.spares,
+              run_plan.network,
+              scheduler,
+              rng,
+              [this](const Packet& packet) { deliver(packet); }),
+      discovery(nodes, network, run_plan.voters + run_plan.spares),
+      checker(nodes, run_plan.voters + run_plan.spares, coverage),
+      requests(scheduler, coverage),
+      storage_factory_(std::move(storage_factory)) {
   make_nodes();
 }
 
 void Cluster::make_nodes() {
   for (std::size_t i = 0; i < plan.voters + plan.spares; ++i) {
-    const std::uint64_t spread = plan.clock_rate_spread;
-    const auto rate = static_cast<std::int64_t>(1'000'000 - spread + chance.below(2 * spread + 1));
-    const Duration up_since = chance.time(Duration(1), std::chrono::hours(1));
-    const Duration wall = plan.wall_start + chance.time(Duration(0), plan.wall_spread);
-    const Clock clock(rate, up_since, wall - up_since);
-    nodes.push_back(std::make_unique<Node>(NodeId{plan.called + std::to_string(i)},
-                                           Disk({++directories_made_}, Recovered()),
+    const std::uint64_t spread = plan.clock_drift_ppm;
+    const auto rate = static_cast<std::int64_t>(1'000'000 - spread + rng.below(2 * spread + 1));
+    const Duration uptime = rng.duration(Duration(1), std::chrono::hours(1));
+    const Duration wall = plan.wall_start + rng.duration(Duration(0), plan.wall_spread);
+    const Clock clock(rate, uptime, wall - uptime);
+    nodes.push_back(std::make_unique<Node>(NodeId{plan.node_id_prefix + std::to_string(i)},
+                                           Disk({++last_storage_id_}, replica::RecoveredState()),
                                            clock,
-                                           schedule,
-                                           chance,
+                                           scheduler,
+                                           rng,
                                            *this));
-    nodes.back()->pace = plan.pace;
-    give_disk(*nodes.back(), Disk({directories_made_}, Recovered()), Recovered());
+    nodes.back()->latencies = plan.latencies;
+    install_disk(*nodes.back(),
+                 Disk({last_storage_id_}, replica::RecoveredState()),
+                 replica::RecoveredState());
   }
 }
 
-void Cluster::give_disk(Node& node, Disk disk, const Recovered& content) {
+void Cluster::install_disk(Node& node, Disk disk, const replica::RecoveredState& content) {
   std::unique_ptr<Storage> storage;
-  if (make_storage_) {
-    storage = make_storage_({.node = node.id(),
-                             .directory = disk.directory(),
-                             .starts = disk.incarnation(),
-                             .first = content,
-                             .seed = plan.seed * 0x2545f4914f6cdd1dU + disk.directory().value,
-                             .counts = &counts});
+  if (storage_factory_) {
+    storage = storage_factory_({.node = node.id(),
+                                .storage_id = disk.storage_id(),
+                                .last_incarnation = disk.incarnation(),
+                                .initial_state = content,
+                                .seed = plan.seed * 0x2545f4914f6cdd1dU + disk.storage_id().value,
+                                .coverage = &coverage});
   }
   node.replace_disk(std::move(disk), std::move(storage));
 }
 
-Member Cluster::member_of(std::size_t number, MemberRole role) const {
+Member Cluster::make_member(std::size_t node_index, MemberRole role) const {
   return {.role = role,
-          .raft_address = places.raft_address_of(number),
-          .http_address = "service" + std::to_string(number) + ":11000",
-          .directory = nodes[number]->disk().directory(),
-          .promote = false};
+          .raft_address = discovery.raft_address_of(node_index),
+          .http_address = fmt::format("service{}:11000", node_index),
+          .storage_id = nodes[node_index]->disk().storage_id(),
+          .auto_promote = false};
 }
 
 void Cluster::boot() {
   Configuration configuration;
-  const std::size_t first = plan.grows ? 1 : plan.voters;
-  for (std::size_t i = 0; i < first; ++i) {
-    configuration.members[nodes[i]->id()] = member_of(i, MemberRole::voter);
+  const std::size_t initial_voters = plan.starts_with_one_node ? 1 : plan.voters;
+  for (std::size_t i = 0; i < initial_voters; ++i) {
+    configuration.members[nodes[i]->id()] = make_member(i, MemberRole::voter);
   }
-  for (std::size_t i = 0; i < first; ++i) {
-    const Recovered content = plan.grows
-                                  ? bootstrap(nodes[0]->id(), member_of(0, MemberRole::voter))
-                                  : grown(configuration);
-    checker.keep(content.entries);
-    give_disk(*nodes[i], Disk(nodes[i]->disk().directory(), content), content);
+  for (std::size_t i = 0; i < initial_voters; ++i) {
+    const replica::RecoveredState content =
+        plan.starts_with_one_node
+            ? replica::bootstrap(nodes[0]->id(), make_member(0, MemberRole::voter))
+            : make_initial_state(configuration);
+    checker.record_entries(content.entries);
+    install_disk(*nodes[i], Disk(nodes[i]->disk().storage_id(), content), content);
     start(i);
   }
 }
 
-void Cluster::start(std::size_t number) {
-  if (plan.fault_weights[static_cast<std::size_t>(FaultKind::old_copy)] > 0 && !make_storage_) {
-    copies_.insert_or_assign(number, nodes[number]->disk());
+void Cluster::start(std::size_t node_index) {
+  if (plan.fault_weights[static_cast<std::size_t>(FaultKind::disk_rollback)] > 0 &&
+      !storage_factory_) {
+    disk_copies_.insert_or_assign(node_index, nodes[node_index]->disk());
   }
-  nodes[number]->recover(cluster_id);
-  checker.starts(*nodes[number]);
-  places.begin(number);
-  nodes[number]->start(cluster_id, plan.options);
-  counts.add(Mark::restarts);
-  if (const auto told = deaths_told_.extract(number); !told.empty()) {
-    faults_told->ends(told.mapped());
+  nodes[node_index]->recover(cluster_id);
+  checker.on_start(*nodes[node_index]);
+  discovery.on_start(node_index);
+  nodes[node_index]->start(cluster_id, plan.options);
+  coverage.add(Counter::restarts);
+  if (const auto kill_fault = kill_faults_.extract(node_index); !kill_fault.empty()) {
+    fault_emitter->emit_end(kill_fault.mapped());
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (i != number && chance.happens(plan.link_hints)) {
-      hint(i, number, true);
-      hint(number, i, true);
+    if (i != node_index && rng.chance(plan.link_notification_ppm)) {
+      notify_link_change(i, node_index, true);
+      notify_link_change(node_index, i, true);
     }
-    if (i != number && !network.is_cut(i, number) && !network.is_cut(number, i)) {
-      greet(i, number);
+    if (i != node_index && !network.is_cut(i, node_index) && !network.is_cut(node_index, i)) {
+      handshake(i, node_index);
     }
   }
 }
 
 // Before anything else flows between two servers, and once for each pair of their lives.
-void Cluster::greet(std::size_t a, std::size_t b) {
+void Cluster::handshake(std::size_t a, std::size_t b) {
   if (!nodes[a]->running() || !nodes[b]->running()) {
     return;
   }
-  const std::pair lives(nodes[std::min(a, b)]->life(), nodes[std::max(a, b)]->life());
-  if (std::exchange(met_[{std::min(a, b), std::max(a, b)}], lives) == lives) {
+  const std::pair generations(nodes[std::min(a, b)]->generation(),
+                              nodes[std::max(a, b)]->generation());
+  if (std::exchange(handshakes_[{std::min(a, b), std::max(a, b)}], generations) == generations) {
     return;
   }
-  const auto greeter = [](const Node& node) {
-    return Greeter{node.id(), node.disk(), node.replica()};
+  const auto peer_info = [](const Node& node) {
+    return PeerInfo{node.id(), node.disk(), node.replica()};
   };
-  Introduction to_a = introduce(greeter(*nodes[b]), greeter(*nodes[a]));
-  Introduction to_b = introduce(greeter(*nodes[a]), greeter(*nodes[b]));
-  nodes[a]->take(std::move(to_a));
-  nodes[b]->take(std::move(to_b));
+  raft::PeerHandshake to_a = make_handshake(peer_info(*nodes[b]), peer_info(*nodes[a]));
+  raft::PeerHandshake to_b = make_handshake(peer_info(*nodes[a]), peer_info(*nodes[b]));
+  nodes[a]->step(std::move(to_a));
+  nodes[b]->step(std::move(to_b));
 }
 
-void Cluster::wipe(std::size_t number) {
+void Cluster::wipe(std::size_t node_index) {
   // The count of starts goes on, as the store sees to it (cmd/node/store).
-  const Incarnation before{nodes[number]->disk().incarnation().value + 1000};
-  give_disk(*nodes[number], Disk({++directories_made_}, Recovered(), before), Recovered());
-  counts.add(Mark::wipes);
+  const Incarnation last_incarnation{nodes[node_index]->disk().incarnation().value + 1000};
+  install_disk(*nodes[node_index],
+               Disk({++last_storage_id_}, replica::RecoveredState(), last_incarnation),
+               replica::RecoveredState());
+  coverage.add(Counter::wipes);
 }
 
-bool Cluster::can_put_back(std::size_t number) const {
-  const Node& node = *nodes[number];
-  const auto copy = copies_.find(number);
-  if (!node.running() || copy == copies_.end() ||
-      copy->second.directory() != node.disk().directory() || copy->second.starts().empty()) {
+bool Cluster::can_roll_back_disk(std::size_t node_index) const {
+  const Node& node = *nodes[node_index];
+  const auto copy = disk_copies_.find(node_index);
+  if (!node.running() || copy == disk_copies_.end() ||
+      copy->second.storage_id() != node.disk().storage_id() ||
+      copy->second.incarnations().empty()) {
     return false;
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const KnownStarts& known = nodes[i]->disk().known_starts();
-    const auto start = known.find(node.id());
-    if (i != number && node.configuration().contains(nodes[i]->id()) &&
-        (nodes[i]->paused() || network.is_cut(i, number) || network.is_cut(number, i) ||
-         start == known.end() || start->second.last != node.disk().incarnation())) {
+    const raft::PeerIncarnations& known = nodes[i]->disk().peer_incarnations();
+    const auto peer = known.find(node.id());
+    if (i != node_index && node.configuration().contains(nodes[i]->id()) &&
+        (nodes[i]->paused() || network.is_cut(i, node_index) || network.is_cut(node_index, i) ||
+         peer == known.end() || peer->second.incarnation != node.disk().incarnation())) {
       return false;
     }
   }
   return true;
 }
 
-void Cluster::put_back(std::size_t number) {
-  Disk old = copies_.at(number);
-  old.put_back_for(nodes[number]->disk());
-  note("# the disk of " + nodes[number]->id().text + " is put back to an older copy");
-  nodes[number]->replace_disk(std::move(old), nullptr);
-  counts.add(Mark::old_copies);
+void Cluster::roll_back_disk(std::size_t node_index) {
+  Disk old_disk = disk_copies_.at(node_index);
+  old_disk.mark_rolled_back(nodes[node_index]->disk());
+  trace(fmt::format("# the disk of {} is put back to an older copy", nodes[node_index]->id().text));
+  nodes[node_index]->replace_disk(std::move(old_disk), nullptr);
+  coverage.add(Counter::disk_rollbacks);
 }
 
-void Cluster::try_damaged_disk(std::size_t number) { nodes[number]->try_damaged_disk(cluster_id); }
-
-void Cluster::hint(std::size_t to, std::size_t about, bool up) {
-  schedule.after(chance.time(plan.network.delay_min, plan.network.delay_max),
-                 [this, to, about, up] {
-                   counts.add(Mark::link_hints);
-                   nodes[to]->take(PeerLink{nodes[about]->id(), up});
-                 });
+void Cluster::recover_corrupted_disk(std::size_t node_index) {
+  nodes[node_index]->recover_corrupted_disk(cluster_id);
 }
 
-Node* Cluster::any_running() {
+void Cluster::notify_link_change(std::size_t to, std::size_t peer, bool up) {
+  scheduler.after(rng.duration(plan.network.delay_min, plan.network.delay_max),
+                  [this, to, peer, up] {
+                    coverage.add(Counter::link_notifications);
+                    nodes[to]->step(raft::PeerLinkChange{nodes[peer]->id(), up});
+                  });
+}
+
+Node* Cluster::random_running_node() {
   std::vector<Node*> running;
   for (const auto& node : nodes) {
     if (node->running()) {
       running.push_back(node.get());
     }
   }
-  return running.empty() ? nullptr : chance.one_of(running);
+  return running.empty() ? nullptr : rng.pick(running);
 }
 
-JoinRequest Cluster::join_request_of(std::size_t number) const {
-  const Member member = member_of(number, MemberRole::learner);
-  return {nodes[number]->id(), member.raft_address, member.http_address, member.directory};
+kv::JoinRequest Cluster::make_join_request(std::size_t node_index) const {
+  const Member member = make_member(node_index, MemberRole::learner);
+  return {nodes[node_index]->id(), member.raft_address, member.http_address, member.storage_id};
 }
 
-JoinRequest Cluster::join_request_of_namesake(std::size_t number) {
-  return {.id = nodes[number]->id(),
+kv::JoinRequest Cluster::make_duplicate_join_request(std::size_t node_index) {
+  return {.id = nodes[node_index]->id(),
           .raft_address = "elsewhere:12000",
           .http_address = "elsewhere:11000",
-          .directory = {++directories_made_},
-          .enlist_only = true};
+          .storage_id = {++last_storage_id_},
+          .add_only = true};
 }
 
 template <class Check>
-void Cluster::judge(const Check& check) {
-  if (!only_lines_count_) {
+void Cluster::run_check(const Check& check) {
+  if (!stream_checker_only_) {
     check();
     return;
   }
   try {
     check();
-  } catch (const Broken&) {
+  } catch (const InvariantViolation&) {
     // The reader of the lines has to find it.
   }
 }
 
-void Cluster::sends(Node& node, const Message& message) {
+void Cluster::on_send(Node& node, const raft::Message& message) {
   if (print_) {
-    note("  " + describe(message));
+    trace("  " + describe(message));
   }
-  judge([&] { checker.sends(node, message); });
-  if (std::holds_alternative<ForwardRequest>(message.body)) {
-    counts.add(Mark::forwarded);
+  run_check([&] { checker.on_send(node, message); });
+  if (std::holds_alternative<raft::ForwardRequest>(message.body)) {
+    coverage.add(Counter::requests_forwarded);
   }
-  const std::size_t to = number_of(message.to);
-  const Member* known = node.configuration().find(message.to);
-  Parcel parcel{.from = number_of(node.id()),
+  const std::size_t to = node_index_of(message.to);
+  const Member* member = node.configuration().find(message.to);
+  Packet packet{.from = node_index_of(node.id()),
                 .to = to,
-                .from_directory = node.disk().directory(),
-                .expected = known != nullptr ? known->directory : DirectoryId{},
+                .from_storage_id = node.disk().storage_id(),
+                .expected_storage_id = member != nullptr ? member->storage_id : StorageId{},
                 .bytes = {}};
   encoded_.clear();
-  encode_message(message, encoded_);
-  parcel.bytes = encoded_;  // as long as it has to be
-  hash.add(parcel.bytes);
-  if (counts.of(Mark::moves) > 0 && !places.reaches(parcel.from, to)) {
-    counts.add(Mark::not_found);
+  raft::encode_message(message, encoded_);
+  packet.bytes = encoded_;  // as long as it has to be
+  trace_hash.add(packet.bytes);
+  if (coverage.get(Counter::address_changes) > 0 && !discovery.can_reach(packet.from, to)) {
+    coverage.add(Counter::peer_address_unknown);
     return;
   }
-  network.send(std::move(parcel));
+  network.send(std::move(packet));
 }
 
-void Cluster::deliver(const Parcel& parcel) {
-  Node& to = *nodes[parcel.to];
-  const NodeId& from = nodes[parcel.from]->id();
+void Cluster::deliver(const Packet& packet) {
+  Node& to = *nodes[packet.to];
+  const NodeId& from = nodes[packet.from]->id();
   if (!to.running()) {
     return;
   }
-  std::optional<Message> message = decode_message(parcel.bytes, from, to.id());
-  require(message && decode_payload(message->body), "what was encoded can be decoded", [&] {
-    return from.text;
-  });
-  const Endpoints ends{.from = from,
-                       .from_directory = parcel.from_directory,
-                       .to_directory = to.disk().directory(),
-                       .expected = parcel.expected};
-  greet(parcel.from, parcel.to);
+  std::optional<raft::Message> message = raft::decode_message(packet.bytes, from, to.id());
+  require(message && replica::decode_payload(message->body),
+          "what was encoded can be decoded",
+          [&] { return from.text; });
+  const Endpoints endpoints{.from = from,
+                            .from_storage_id = packet.from_storage_id,
+                            .to_storage_id = to.disk().storage_id(),
+                            .expected_storage_id = packet.expected_storage_id};
+  handshake(packet.from, packet.to);
   if (!to.running()) {
     return;
   }
-  if (!admits(ends, to.configuration(), message->body)) {
-    counts.add(Mark::wrong_directory);
+  if (!accepts_message(endpoints, to.configuration(), message->body)) {
+    coverage.add(Counter::wrong_storage_id);
     return;
   }
   if (print_) {
-    note("> " + describe(*message));
+    trace("> " + describe(*message));
   }
-  to.take(Received{std::move(*message), parcel.from_directory});
+  to.step(raft::ReceivedMessage{std::move(*message), packet.from_storage_id});
 }
 
-void Cluster::deliver_from_stranger(std::size_t number, std::size_t as) {
-  Node& to = *nodes[number];
+void Cluster::deliver_forged_message(std::size_t node_index, std::size_t claimed_sender) {
+  Node& to = *nodes[node_index];
   if (!to.running()) {
     return;
   }
-  const HardState& state = to.disk().hard_state();
-  Message message =
-      draw_hostile(chance, nodes[as]->id(), to.id(), state.term, to.disk().last_index());
-  const DirectoryId directory{~std::uint64_t{0}};
-  const Endpoints ends{.from = message.from,
-                       .from_directory = directory,
-                       .to_directory = to.disk().directory(),
-                       .expected = {}};
-  if (admits(ends, to.configuration(), message.body)) {
-    counts.add(Mark::hostile_messages);
-    note("> stranger: " + describe(message));
-    to.take(Received{std::move(message), directory});
+  const raft::HardState& state = to.disk().hard_state();
+  raft::Message message =
+      forge_message(rng, nodes[claimed_sender]->id(), to.id(), state.term, to.disk().last_index());
+  const StorageId storage_id{~std::uint64_t{0}};
+  const Endpoints endpoints{.from = message.from,
+                            .from_storage_id = storage_id,
+                            .to_storage_id = to.disk().storage_id(),
+                            .expected_storage_id = {}};
+  if (accepts_message(endpoints, to.configuration(), message.body)) {
+    coverage.add(Counter::forged_messages);
+    trace("> stranger: " + describe(message));
+    to.step(raft::ReceivedMessage{std::move(message), storage_id});
   }
 }
 
-void Cluster::answers(Node& node, Answer answer) {
+void Cluster::on_response(Node& node, replica::ClientResponse response) {
   if (print_) {
-    note("  " + node.id().text + " answers " + std::to_string(answer.id.value) + ": " +
-         describe(answer.outcome));
+    trace(fmt::format(
+        "  {} answers {}: {}", node.id().text, response.id.value, describe(response.body)));
   }
-  desk.answered(node, answer);
+  requests.on_response(node, response);
 }
 
-void Cluster::tells(Node& node, std::vector<Event> events) {
-  if (lines_told_ != nullptr) {
-    lines_told_->tells(events, [&](Instant instant) { return node.past_time_of(instant); });
+void Cluster::on_events(Node& node, std::vector<event::Event> events) {
+  if (event_emitter_ != nullptr) {
+    event_emitter_->emit(events, [&](Instant instant) { return node.step_time_at(instant); });
   }
-  judge([&] { checker.tells(node, events); });
-  for (const Event& event : events) {
+  run_check([&] { checker.on_events(node, events); });
+  for (const event::Event& event : events) {
     if (std::holds_alternative<event::NodeStop>(event.body)) {  // these are its last words
-      schedule.after(Duration(0), [&node, life = node.life()] {
-        if (node.life() == life) {
-          node.crash(in_good_order);
+      scheduler.after(Duration(0), [&node, generation = node.generation()] {
+        if (node.generation() == generation) {
+          node.crash(clean_shutdown_reason);
         }
       });
     }
-    hash.add(event);
+    trace_hash.add(event);
     if (print_) {
       print(describe(event));
     }
   }
 }
 
-void Cluster::wrote(Node& node, const Write& write) {
-  judge([&] { checker.wrote(node, write); });
+void Cluster::on_log_written(Node& node, const raft::LogWrite& write) {
+  run_check([&] { checker.on_log_written(node, write); });
 }
 
-void Cluster::wrote_state(Node& node, const StateWrite& write) { checker.wrote_state(node, write); }
+void Cluster::on_snapshot_written(Node& node, const kv::SnapshotWrite& write) {
+  checker.on_snapshot_written(node, write);
+}
 
-void Cluster::died(Node& node, std::string_view why) {
-  const bool is_between_batches = why == "killed" || why == in_good_order;
-  counts.add(is_between_batches ? Mark::crashes : Mark::crashes_in_batch);
-  note("! " + node.id().text + " dies: " + std::string(why));
-  desk.died(node);
-  const std::size_t number = number_of(node.id());
+void Cluster::on_crash(Node& node, std::string_view reason) {
+  const bool is_between_batches = reason == "killed" || reason == clean_shutdown_reason;
+  coverage.add(is_between_batches ? Counter::crashes : Counter::crashes_in_batch);
+  trace(fmt::format("! {} dies: {}", node.id().text, reason));
+  requests.on_node_crash(node);
+  const std::size_t node_index = node_index_of(node.id());
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (i != number && chance.happens(plan.link_hints)) {
-      hint(i, number, false);
+    if (i != node_index && rng.chance(plan.link_notification_ppm)) {
+      notify_link_change(i, node_index, false);
     }
   }
-  if (faults_told != nullptr && why != in_good_order) {
-    deaths_told_.emplace(number, faults_told->begins("kill", node.id().text));
+  if (fault_emitter != nullptr && reason != clean_shutdown_reason) {
+    kill_faults_.emplace(node_index, fault_emitter->emit_begin("kill", node.id().text));
   }
-  on_death(number);
+  crash_handler(node_index);
 }
 
-void Cluster::found_untold(Node& node) {
-  counts.add(Mark::written_though_untold);
-  note("# " + node.id().text + " has more on its disk than it was told");
+void Cluster::on_unreported_write(Node& node) {
+  coverage.add(Counter::unreported_writes);
+  trace(fmt::format("# {} has more on its disk than it was told", node.id().text));
 }
 
-void Cluster::found_no_space(Node&) { counts.add(Mark::waits_for_space); }
+void Cluster::on_no_space(Node&) { coverage.add(Counter::no_space_retries); }
 
-void Cluster::note(const std::string& text) {
+void Cluster::trace(const std::string& text) {
   if (print_) {
     print(text);
   }
@@ -365,7 +380,7 @@ void Cluster::print(const std::string& text) {
     return;
   }
   char time[32];
-  std::snprintf(time, sizeof time, "%10.6f ", static_cast<double>(schedule.now().count()) / 1e6);
+  std::snprintf(time, sizeof time, "%10.6f ", static_cast<double>(scheduler.now().count()) / 1e6);
   print_(time + text);
 }
 

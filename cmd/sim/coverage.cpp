@@ -4,7 +4,7 @@ namespace graftd::sim {
 
 namespace {
 
-constexpr std::array<std::string_view, marks> names{
+constexpr std::array<std::string_view, counter_count> counter_names{
     "events",
     "messages",
     "lost",
@@ -84,6 +84,8 @@ constexpr std::array<std::string_view, marks> names{
 
 }  // namespace
 
-std::string_view name_of(Mark mark) { return names[static_cast<std::size_t>(mark)]; }
+std::string_view name_of(Counter counter) {
+  return counter_names[static_cast<std::size_t>(counter)];
+}
 
 }  // namespace graftd::sim

@@ -8,26 +8,26 @@
 namespace graftd::sim {
 
 // What a run must come across now and then: a simulator that never truncates a log tests nothing.
-enum class Mark : std::uint8_t {
+enum class Counter : std::uint8_t {
   events,
   messages,
-  lost,
-  copied,
-  late,
-  cut_off,
-  wrong_directory,
+  messages_lost,
+  messages_duplicated,
+  messages_delayed,
+  messages_partitioned,
+  wrong_storage_id,
   elections,
-  pre_votes_refused,
+  pre_votes_rejected,
   votes_granted,
-  votes_refused,
-  leaders_alive,
+  votes_rejected,
+  votes_rejected_leader_alive,
   leader_stepped_down,
   quorum_lost,
   disk_stalled,
   commits,
-  applied,
+  entries_applied,
   truncations,
-  committed_by_counting_later,  // a commit that took entries of an earlier term with it
+  earlier_term_commits,  // a commit that took entries of an earlier term with it
   configurations_appended,
   configurations_committed,
   configurations_rolled_back,
@@ -37,77 +37,78 @@ enum class Mark : std::uint8_t {
   crashes_in_batch,
   restarts,
   wipes,
-  old_copies,
-  hostile_messages,
-  moves,
-  not_found,
-  namesakes_refused,
-  names_taken_over,
+  disk_rollbacks,
+  forged_messages,
+  address_changes,
+  peer_address_unknown,
+  duplicate_ids_rejected,
+  node_ids_taken_over,
   pauses,
-  cuts,
+  partitions,
   storms,
   slow_disks,
   clock_changes,
-  link_hints,
-  asked,
-  answered,
-  applied_answers,
-  reads_answered,
-  refused,
-  unknown,
-  lost_with_server,
-  forwarded,
+  link_notifications,
+  requests,
+  responses,
+  write_responses,
+  read_responses,
+  error_responses,
+  unknown_outcomes,
+  requests_lost_in_crash,
+  requests_forwarded,
   joins,
   removals,
   session_writes,
   session_retries,
-  session_repeats_answered,
+  session_duplicates_acknowledged,
   session_conflicts,
-  transactions_held,
-  transactions_otherwise,
-  listings,
-  revisions_forgotten,
-  changes_watched,
+  txns_succeeded,
+  txns_failed,
+  range_responses,
+  compacted_errors,
+  watch_events,
   leases_renewed,
-  leases_ended,
+  leases_expired,
   snapshots,
   compactions,
-  parts_sent,
-  installs,
+  snapshot_chunks_sent,
+  snapshots_installed,
   full_disks,
-  waits_for_space,
+  no_space_retries,
   // Only with real storage.
-  crashes_in_a_write,
-  torn_by_a_crash,
-  written_though_untold,
-  starts_cut_off,
-  stopped_in_good_order,
-  stopped_by_its_disk,
-  damaged,
-  damaged_in_vain,  // where nothing was
+  crashes_during_write,
+  torn_files,
+  unreported_writes,
+  interrupted_starts,
+  clean_shutdowns,
+  disk_error_exits,
+  corruptions,
+  harmless_corruptions,  // where nothing was
 };
 
-constexpr std::size_t marks = static_cast<std::size_t>(Mark::damaged_in_vain) + 1;
-constexpr std::size_t marks_without_storage = static_cast<std::size_t>(Mark::waits_for_space) + 1;
+constexpr std::size_t counter_count = static_cast<std::size_t>(Counter::harmless_corruptions) + 1;
+constexpr std::size_t counter_count_without_storage =
+    static_cast<std::size_t>(Counter::no_space_retries) + 1;
 
-std::string_view name_of(Mark mark);
+std::string_view name_of(Counter counter);
 
-class Counts {
+class Coverage {
  public:
-  void add(Mark mark, std::uint64_t number = 1) {
-    values_[static_cast<std::size_t>(mark)] += number;
+  void add(Counter counter, std::uint64_t amount = 1) {
+    values_[static_cast<std::size_t>(counter)] += amount;
   }
 
-  std::uint64_t of(Mark mark) const { return values_[static_cast<std::size_t>(mark)]; }
+  std::uint64_t get(Counter counter) const { return values_[static_cast<std::size_t>(counter)]; }
 
-  void merge(const Counts& other) {
-    for (std::size_t i = 0; i < marks; ++i) {
+  void merge(const Coverage& other) {
+    for (std::size_t i = 0; i < counter_count; ++i) {
       values_[i] += other.values_[i];
     }
   }
 
  private:
-  std::array<std::uint64_t, marks> values_{};
+  std::array<std::uint64_t, counter_count> values_{};
 };
 
 }  // namespace graftd::sim

@@ -1,11 +1,13 @@
 #include "cmd/sim/discovery.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 
 namespace graftd::sim {
 
-Places::Places(const Nodes& nodes, const Network& network, std::size_t servers)
+Discovery::Discovery(const Nodes& nodes, const Network& network, std::size_t servers)
     : nodes_(nodes), network_(network), servers_(servers) {
   for (Server& server : servers_) {
     server.address = new_address();
@@ -13,115 +15,123 @@ Places::Places(const Nodes& nodes, const Network& network, std::size_t servers)
   }
 }
 
-std::string Places::new_address() { return "host" + std::to_string(addresses_made_++) + ":12000"; }
+std::string Discovery::new_address() { return fmt::format("host{}:12000", next_address_++); }
 
-void Places::move(const std::vector<std::size_t>& numbers) {
-  for (const std::size_t number : numbers) {
-    servers_[number].address = new_address();
+void Discovery::assign_new_addresses(const std::vector<std::size_t>& node_indexes) {
+  for (const std::size_t node_index : node_indexes) {
+    servers_[node_index].address = new_address();
   }
 }
 
-void Places::exchange(const std::vector<std::size_t>& numbers) {
-  for (std::size_t i = 1; i < numbers.size(); ++i) {
-    std::swap(servers_[numbers[i - 1]].address, servers_[numbers[i]].address);
+void Discovery::rotate_addresses(const std::vector<std::size_t>& node_indexes) {
+  for (std::size_t i = 1; i < node_indexes.size(); ++i) {
+    std::swap(servers_[node_indexes[i - 1]].address, servers_[node_indexes[i]].address);
   }
 }
 
-Whereabouts Places::whereabouts_of(std::size_t number) const {
-  const Disk& disk = nodes_[number]->disk();
-  return {.directory = disk.directory(),
-          .start = disk.incarnation(),
-          .raft_address = servers_[number].address,
+discovery::PeerAddress Discovery::peer_address_of(std::size_t node_index) const {
+  const Disk& disk = nodes_[node_index]->disk();
+  return {.storage_id = disk.storage_id(),
+          .incarnation = disk.incarnation(),
+          .raft_address = servers_[node_index].address,
           .http_address = {}};
 }
 
-void Places::begin(std::size_t number) {
-  servers_[number].book = {};
-  servers_[number].book.learn(nodes_[number]->id(), whereabouts_of(number));
+void Discovery::on_start(std::size_t node_index) {
+  servers_[node_index].book = {};
+  servers_[node_index].book.update(nodes_[node_index]->id(), peer_address_of(node_index));
 }
 
-void Places::ask_around(std::size_t number) {
-  AddressBook told;
+void Discovery::query_addresses(std::size_t node_index) {
+  discovery::AddressBook book;
   for (std::size_t other = 0; other < nodes_.size(); ++other) {
-    if (other != number && is_open(number, other)) {
-      Whereabouts seen = whereabouts_of(other);
-      seen.start = {};  // hearsay
-      told.learn(nodes_[other]->id(), seen);
+    if (other != node_index && can_communicate(node_index, other)) {
+      discovery::PeerAddress address = peer_address_of(other);
+      address.incarnation = {};  // hearsay
+      book.update(nodes_[other]->id(), address);
     }
   }
-  if (nodes_[number]->running()) {
-    learn(number, told, {});
+  if (nodes_[node_index]->running()) {
+    merge(node_index, book, {});
   }
 }
 
-std::pair<std::uint64_t, std::uint64_t> Places::lives_of(std::size_t from, std::size_t to) const {
-  return {nodes_[from]->life(), nodes_[to]->life()};
+std::pair<std::uint64_t, std::uint64_t> Discovery::generations_of(std::size_t from,
+                                                                  std::size_t to) const {
+  return {nodes_[from]->generation(), nodes_[to]->generation()};
 }
 
 // Both run, hear each other, and can answer.
-bool Places::is_open(std::size_t a, std::size_t b) const {
-  const auto answers = [&](std::size_t number) {
-    return nodes_[number]->running() && !nodes_[number]->paused();
+bool Discovery::can_communicate(std::size_t a, std::size_t b) const {
+  const auto is_responsive = [&](std::size_t node_index) {
+    return nodes_[node_index]->running() && !nodes_[node_index]->paused();
   };
-  return answers(a) && answers(b) && !network_.is_cut(a, b) && !network_.is_cut(b, a);
+  return is_responsive(a) && is_responsive(b) && !network_.is_cut(a, b) && !network_.is_cut(b, a);
 }
 
-bool Places::is_linked(std::size_t from, std::size_t to) const {
-  return servers_[from].links[to].lives == lives_of(from, to);
+bool Discovery::is_connected(std::size_t from, std::size_t to) const {
+  return servers_[from].links[to].generations == generations_of(from, to);
 }
 
-bool Places::reaches(std::size_t from, std::size_t to) {
-  return is_linked(from, to) || dial(from, to) || is_linked(to, from);
+bool Discovery::can_reach(std::size_t from, std::size_t to) {
+  return is_connected(from, to) || dial(from, to) || is_connected(to, from);
 }
 
-bool Places::dial(std::size_t from, std::size_t to) {
+bool Discovery::dial(std::size_t from, std::size_t to) {
   const NodeId& peer = nodes_[to]->id();
   const Configuration& configuration = nodes_[from]->configuration();
   if (!configuration.contains(peer)) {
     return false;
   }
   Link& link = servers_[from].links[to];
-  const std::vector<std::string> places =
-      places_of(peer, nodes_[from]->id(), configuration, servers_[from].book);
-  const auto there =
-      std::ranges::find(servers_, places[link.tried % places.size()], &Server::address);
-  const auto found = static_cast<std::size_t>(there - servers_.begin());
-  if (there == servers_.end() || found == from || !is_open(from, found)) {
-    ++link.tried;
+  const std::vector<std::string> addresses =
+      discovery::dial_addresses(peer, nodes_[from]->id(), configuration, servers_[from].book);
+  const auto server = std::ranges::find(
+      servers_, addresses[link.failed_dials % addresses.size()], &Server::address);
+  const auto reached = static_cast<std::size_t>(server - servers_.begin());
+  if (server == servers_.end() || reached == from || !can_communicate(from, reached)) {
+    ++link.failed_dials;
     return false;
   }
   // Who is somebody else tells where he is, too.
-  learn(found, servers_[from].book, nodes_[from]->id());
-  learn(from, servers_[found].book, nodes_[found]->id());
-  if (found != to) {
-    ++link.tried;
+  merge(reached, servers_[from].book, nodes_[from]->id());
+  merge(from, servers_[reached].book, nodes_[reached]->id());
+  if (reached != to) {
+    ++link.failed_dials;
     return false;
   }
-  link = {.lives = lives_of(from, to), .tried = 0};
+  link = {.generations = generations_of(from, to), .failed_dials = 0};
   return true;
 }
 
-void Places::learn(std::size_t number, const AddressBook& news, const NodeId& teller) {
-  const Node& node = *nodes_[number];
-  const auto is_linked_to = [&](const NodeId& peer) { return is_linked(number, number_of(peer)); };
-  if (take_news(
-          servers_[number].book, news, teller, {node.id(), node.configuration(), is_linked_to})) {
-    tell_on(number);
+void Discovery::merge(std::size_t node_index,
+                      const discovery::AddressBook& update,
+                      const NodeId& sender) {
+  const Node& node = *nodes_[node_index];
+  const auto is_connected_to = [&](const NodeId& peer) {
+    return is_connected(node_index, node_index_of(peer));
+  };
+  if (discovery::merge_addresses(servers_[node_index].book,
+                                 update,
+                                 sender,
+                                 {node.id(), node.configuration(), is_connected_to})) {
+    gossip(node_index);
   }
 }
 
 // Who cannot hear it now hears it when he is greeted again.
-void Places::tell_on(std::size_t number) {
-  const AddressBook news = servers_[number].book;
+void Discovery::gossip(std::size_t node_index) {
+  const discovery::AddressBook update = servers_[node_index].book;
   for (std::size_t other = 0; other < servers_.size(); ++other) {
-    if (other == number || (!is_linked(number, other) && !is_linked(other, number))) {
+    if (other == node_index ||
+        (!is_connected(node_index, other) && !is_connected(other, node_index))) {
       continue;
     }
-    if (is_open(number, other)) {
-      learn(other, news, {});
+    if (can_communicate(node_index, other)) {
+      merge(other, update, {});
     } else {
-      servers_[number].links[other].lives = {};
-      servers_[other].links[number].lives = {};
+      servers_[node_index].links[other].generations = {};
+      servers_[other].links[node_index].generations = {};
     }
   }
 }

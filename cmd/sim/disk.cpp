@@ -3,6 +3,8 @@
 #include "cmd/sim/violation.hpp"
 #include "core/kv/snapshot.hpp"
 
+#include <fmt/core.h>
+
 #include <string>
 #include <utility>
 
@@ -11,51 +13,53 @@ namespace graftd::sim {
 namespace {
 
 // Reading a session costs much more than saving it, and most are saved again soon.
-constexpr std::uint64_t saves_between_looks = 16;
+constexpr std::uint64_t saves_between_checks = 16;
 
 // The digest of a state is the sum over its keys and its records.
 std::uint64_t digest_of_record(const std::string& name, const std::string& bytes) {
-  if (is_page_of_history(name)) {
+  if (kv::is_history_record(name)) {
     return 0;  // its revisions tell whether it is whole
   }
   if (name.starts_with('l')) {
-    return Leases::digest_of({ByteReader(name.substr(1)).fixed64()}, bytes).value;
+    return kv::Leases::digest_of({ByteReader(name.substr(1)).fixed64()}, bytes).value;
   }
-  const std::optional<Digest> digest = Sessions::digest_of_record(name, bytes);
+  const std::optional<Digest> digest = kv::Sessions::digest_of_record(name, bytes);
   require(digest.has_value(), "a record that is saved can be read", [&] { return name; });
   return digest->value;
 }
 
 }  // namespace
 
-Disk::Disk(DirectoryId directory, Recovered content, Incarnation starts)
-    : directory_(directory), incarnation_(starts), hard_state_(std::move(content.hard_state)) {
+Disk::Disk(StorageId storage_id, replica::RecoveredState content, Incarnation incarnations)
+    : storage_id_(storage_id),
+      incarnation_(incarnations),
+      hard_state_(std::move(content.hard_state)) {
   for (const Entry& entry : content.entries) {
     append(entry);
   }
 }
 
-Incarnation Disk::count_start() {
-  count_start_as(incarnation_.next());
+Incarnation Disk::next_incarnation() {
+  record_incarnation(incarnation_.next());
   return incarnation_;
 }
 
 // A real one counts on by the clock, which is ahead of all starts that there were.
-void Disk::put_back_for(const Disk& newer) {
+void Disk::mark_rolled_back(const Disk& newer) {
   incarnation_ = newer.incarnation_;
-  forgotten_ = newer.incarnation_;
+  lost_incarnation_ = newer.incarnation_;
 }
 
-void Disk::count_start_as(Incarnation incarnation) {
+void Disk::record_incarnation(Incarnation incarnation) {
   require(incarnation > incarnation_, "each start is counted on the disk", [&] {
-    return std::to_string(incarnation.value) + " after " + std::to_string(incarnation_.value);
+    return fmt::format("{} after {}", incarnation.value, incarnation_.value);
   });
   incarnation_ = incarnation;
-  starts_.insert(starts_.begin(), incarnation);
-  starts_.resize(std::min(starts_.size(), starts_told_max));
+  incarnations_.insert(incarnations_.begin(), incarnation);
+  incarnations_.resize(std::min(incarnations_.size(), raft::incarnation_history_max));
 }
 
-void Disk::apply(const Write& write) {
+void Disk::apply(const raft::LogWrite& write) {
   if (write.reset) {
     reset(*write.reset);
   }
@@ -69,15 +73,15 @@ void Disk::apply(const Write& write) {
     compact(*write.compact_to);
   }
   if (write.hard_state) {
-    take(*write.hard_state);
+    save_hard_state(*write.hard_state);
   }
-  if (write.starts) {
-    known_starts_ = *write.starts;
+  if (write.peer_incarnations) {
+    peer_incarnations_ = *write.peer_incarnations;
   }
 }
 
-void Disk::apply(const StateWrite& write) {
-  std::visit([this](const auto& it) { save(it); }, write);
+void Disk::apply(const kv::SnapshotWrite& write) {
+  std::visit([this](const auto& alternative) { save(alternative); }, write);
 }
 
 std::optional<Position> Disk::position_at(Index index) const {
@@ -93,7 +97,7 @@ std::optional<Position> Disk::position_at(Index index) const {
   return position_of(entries_[index.value - base_.index.value - 1]);
 }
 
-Position Disk::end() const {
+Position Disk::last_position() const {
   if (!in_log(snapshot_.position)) {
     return snapshot_.position;
   }
@@ -108,7 +112,7 @@ bool Disk::in_log(const Position& position) const {
          position_of(entries_[position.index.value - base_.index.value - 1]) == position;
 }
 
-Recovered Disk::recover() {
+replica::RecoveredState Disk::recover() {
   incoming_.reset();
   require(base_.index <= snapshot_.position.index,
           "the log does not begin after the end of the state (S11)",
@@ -116,32 +120,32 @@ Recovered Disk::recover() {
   if (!in_log(snapshot_.position)) {
     reset(snapshot_.position);
   }
-  return {RecoveredLog{.hard_state = hard_state_,
-                       .base = base_,
-                       .entries = {entries_.begin(), entries_.end()},
-                       .starts = known_starts_},
-          snapshot_to_read()};
+  return {raft::RecoveredLog{.hard_state = hard_state_,
+                             .base = base_,
+                             .entries = {entries_.begin(), entries_.end()},
+                             .peer_incarnations = peer_incarnations_},
+          load_snapshot()};
 }
 
-Snapshot Disk::snapshot_to_read() const {
-  Snapshot snapshot{.head = snapshot_, .values = {}, .sessions = {}};
-  const auto where = [&] { return std::to_string(snapshot_.position.index.value); };
-  for (const auto& [key, version] : content_.values) {
-    snapshot.values.load(key, version);
+kv::Snapshot Disk::load_snapshot() const {
+  kv::Snapshot snapshot{.metadata = snapshot_, .state_machine = {}, .sessions = {}};
+  const auto detail = [&] { return std::to_string(snapshot_.position.index.value); };
+  for (const auto& [key, versioned] : content_.values) {
+    snapshot.state_machine.load(key, versioned);
   }
-  History pages;
-  Leases leases;
+  kv::History history;
+  kv::Leases leases;
   for (const auto& [name, record] : content_.records) {
-    require(load_record({snapshot.sessions, pages, leases}, name, record.bytes),
+    require(kv::load_record({snapshot.sessions, history, leases}, name, record.bytes),
             "the records make the sessions, the leases and the history",
-            where);
+            detail);
   }
-  require(
-      snapshot.values.continue_history(snapshot_.revisions, std::move(pages), std::move(leases)),
-      "the history on the disk has no gap",
-      where);
-  const Digest digest = state_digest(snapshot.values, snapshot.sessions);
-  require(digest == snapshot_.digest, "the changes add up", where);
+  require(snapshot.state_machine.finish_loading(
+              snapshot_.revisions, std::move(history), std::move(leases)),
+          "the history on the disk has no gap",
+          detail);
+  const Digest digest = kv::compute_state_hash(snapshot.state_machine, snapshot.sessions);
+  require(digest == snapshot_.state_hash, "the changes add up", detail);
   return snapshot;
 }
 
@@ -155,61 +159,62 @@ void Disk::reset(const Position& base) {
 }
 
 void Disk::compact(const Position& to) {
-  const auto where = [&] { return "to " + std::to_string(to.index.value); };
+  const auto detail = [&] { return fmt::format("to {}", to.index.value); };
   require(
-      to.index <= snapshot_.position.index, "only what the state has is compacted (S11)", where);
-  require(position_at(to.index) == to, "only what the log has is compacted", where);
-  const auto gone = static_cast<std::ptrdiff_t>(to.index.value - base_.index.value);
-  entries_.erase(entries_.begin(), entries_.begin() + gone);
+      to.index <= snapshot_.position.index, "only what the state has is compacted (S11)", detail);
+  require(position_at(to.index) == to, "only what the log has is compacted", detail);
+  const auto count = static_cast<std::ptrdiff_t>(to.index.value - base_.index.value);
+  entries_.erase(entries_.begin(), entries_.begin() + count);
   base_ = to;
 }
 
-void Disk::save(const SaveChanges& it) {
-  const auto where = [&] { return "at " + std::to_string(it.head.position.index.value); };
-  require(it.head.position.index > snapshot_.position.index,
+void Disk::save(const kv::SnapshotDelta& delta) {
+  const auto detail = [&] { return fmt::format("at {}", delta.metadata.position.index.value); };
+  require(delta.metadata.position.index > snapshot_.position.index,
           "the state on the disk does not go back (S3)",
-          where);
-  require(in_log(it.head.position), "the log on the disk has what is in the state", where);
-  for (const KeyWrite& write : last_writes(it.writes, it.counts)) {
-    std::optional<Versioned> version;
+          detail);
+  require(in_log(delta.metadata.position), "the log on the disk has what is in the state", detail);
+  for (const kv::KeyWrite& write : kv::last_writes(delta.commands, delta.put_metadata)) {
+    std::optional<kv::VersionedValue> versioned;
     if (write.value) {
-      version = Versioned{std::string(*write.value), write.revision, write.counts};
+      versioned = kv::VersionedValue{std::string(*write.value), write.revision, write.metadata};
     }
-    content_.change(std::string(write.key), version);
+    content_.update_key(std::string(write.key), versioned);
   }
-  for (const auto& [name, bytes] : it.records) {
-    content_.change_record(name, bytes);
+  for (const auto& [name, bytes] : delta.records) {
+    content_.update_record(name, bytes);
   }
-  snapshot_ = it.head;
-  if (++saves_ % saves_between_looks == 0) {
-    require(state_is_whole(), "the changes make the state", where);
+  snapshot_ = delta.metadata;
+  if (++saves_ % saves_between_checks == 0) {
+    require(verify_state_hash(), "the changes make the state", detail);
   }
 }
 
-void Disk::Content::change(const std::string& key, const std::optional<Versioned>& version) {
+void Disk::Content::update_key(const std::string& key,
+                               const std::optional<kv::VersionedValue>& versioned) {
   const auto old = values.find(key);
   if (old != values.end()) {
-    digest -= StateMachine::digest_of_key(key, old->second).value;
+    digest -= kv::StateMachine::digest_of_key(key, old->second).value;
     values.erase(old);
   }
-  if (version) {
-    digest += StateMachine::digest_of_key(key, *version).value;
-    values.emplace(key, *version);
+  if (versioned) {
+    digest += kv::StateMachine::digest_of_key(key, *versioned).value;
+    values.emplace(key, *versioned);
   }
 }
 
-void Disk::Content::change_record(const std::string& name,
+void Disk::Content::update_record(const std::string& name,
                                   const std::optional<std::string>& bytes) {
-  const auto [at, inserted] = records.try_emplace(name);
-  digest -= at->second.digest.value_or(0);
+  const auto [record, inserted] = records.try_emplace(name);
+  digest -= record->second.digest.value_or(0);
   if (bytes) {
-    at->second = {.bytes = *bytes, .digest = std::nullopt};
+    record->second = {.bytes = *bytes, .digest = std::nullopt};
   } else {
-    records.erase(at);
+    records.erase(record);
   }
 }
 
-void Disk::Content::read_records() {
+void Disk::Content::hash_records() {
   for (auto& [name, record] : records) {
     if (!record.digest) {
       record.digest = digest_of_record(name, record.bytes);
@@ -218,38 +223,38 @@ void Disk::Content::read_records() {
   }
 }
 
-bool Disk::state_is_whole() {
-  content_.read_records();
-  return content_.digest + StateMachine::digest_of(snapshot_.revisions).value ==
-         snapshot_.digest.value;
+bool Disk::verify_state_hash() {
+  content_.hash_records();
+  return content_.digest + kv::StateMachine::digest_of(snapshot_.revisions).value ==
+         snapshot_.state_hash.value;
 }
 
-void Disk::save(const SavePart& it) {
-  if (it.first) {
+void Disk::save(const kv::SnapshotChunk& chunk) {
+  if (chunk.first) {
     incoming_ = Content{};
   }
   require(incoming_.has_value(), "a part follows the first one", [] { return std::string(); });
-  for (const Record& record : it.records) {
-    incoming_->change_record(record.name, record.bytes);
+  for (const kv::StateRecord& record : chunk.records) {
+    incoming_->update_record(record.name, record.bytes);
   }
-  for (const Cell& cell : it.cells) {
-    incoming_->change(cell.key, cell.versioned);
+  for (const kv::KeyValue& kv : chunk.kvs) {
+    incoming_->update_key(kv.key, kv.versioned);
   }
-  if (it.head) {
-    const auto where = [&] { return "at " + std::to_string(it.head->position.index.value); };
-    require(it.head->position.index > snapshot_.position.index,
+  if (chunk.metadata) {
+    const auto detail = [&] { return fmt::format("at {}", chunk.metadata->position.index.value); };
+    require(chunk.metadata->position.index > snapshot_.position.index,
             "the state on the disk does not go back (S3)",
-            where);
+            detail);
     content_ = std::move(*std::exchange(incoming_, std::nullopt));
-    snapshot_ = *it.head;
-    require(state_is_whole(), "the parts make the state", where);
+    snapshot_ = *chunk.metadata;
+    require(verify_state_hash(), "the parts make the state", detail);
   }
 }
 
-const Disk::ConfigurationAt& Disk::configuration_at(Index index) const {
-  for (auto at = configurations_.rbegin(); at != configurations_.rend(); ++at) {
-    if (at->index <= index) {
-      return *at;
+const Disk::ConfigurationEntry& Disk::configuration_at(Index index) const {
+  for (auto entry = configurations_.rbegin(); entry != configurations_.rend(); ++entry) {
+    if (entry->index <= index) {
+      return *entry;
     }
   }
   return configurations_.front();
@@ -266,60 +271,61 @@ void Disk::truncate(Index from) {
 
 void Disk::append(const Entry& entry) {
   const Position last = entries_.empty() ? base_ : position_of(entries_.back());
-  const auto where = [&] { return "entry " + std::to_string(entry.index.value); };
-  require(entry.index == last.index.next(), "the stored log has no hole", where);
-  require(entry.term >= last.term, "terms never fall along the stored log", where);
-  require(entry.chain == chain_after(last.chain, entry.term, entry.payload),
+  const auto detail = [&] { return fmt::format("entry {}", entry.index.value); };
+  require(entry.index == last.index.next(), "the stored log has no hole", detail);
+  require(entry.term >= last.term, "terms never fall along the stored log", detail);
+  require(entry.log_hash == next_log_hash(last.log_hash, entry.term, entry.payload),
           "the stored chain is whole",
-          where);
+          detail);
   entries_.push_back(entry);
-  if (holds_configuration(entry.payload)) {
-    const std::optional<Command> command = decode_command(entry.payload);
-    require(command.has_value(), "a stored configuration can be read", where);
-    configurations_.push_back({entry.index, std::get<ChangeConfiguration>(*command).configuration});
+  if (is_configuration_entry(entry.payload)) {
+    const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+    require(command.has_value(), "a stored configuration can be read", detail);
+    configurations_.push_back(
+        {entry.index, std::get<kv::ChangeConfiguration>(*command).configuration});
   }
 }
 
-void Disk::take(const HardState& hard_state) {
-  const auto what = [&] {
-    return "term " + std::to_string(hard_state_.term.value) + " to " +
-           std::to_string(hard_state.term.value);
+void Disk::save_hard_state(const raft::HardState& hard_state) {
+  const auto detail = [&] {
+    return fmt::format("term {} to {}", hard_state_.term.value, hard_state.term.value);
   };
-  require(hard_state.term >= hard_state_.term, "the stored term never falls", what);
+  require(hard_state.term >= hard_state_.term, "the stored term never falls", detail);
   require(hard_state.term > hard_state_.term || !hard_state_.vote ||
               hard_state.vote == hard_state_.vote,
           "one vote a term (V3)",
-          what);
+          detail);
   hard_state_ = hard_state;
 }
 
-std::string difference(const Recovered& found, const Recovered& wanted) {
-  if (found.hard_state != wanted.hard_state) {
+std::string describe_difference(const replica::RecoveredState& actual,
+                                const replica::RecoveredState& expected) {
+  if (actual.hard_state != expected.hard_state) {
     return "term or vote";
   }
-  if (found.base != wanted.base) {
-    return "base " + std::to_string(found.base.index.value) + ", not " +
-           std::to_string(wanted.base.index.value);
+  if (actual.base != expected.base) {
+    return fmt::format("base {}, not {}", actual.base.index.value, expected.base.index.value);
   }
-  if (found.entries != wanted.entries) {
-    return std::to_string(found.entries.size()) + " entries, or others, not " +
-           std::to_string(wanted.entries.size());
+  if (actual.entries != expected.entries) {
+    return fmt::format(
+        "{} entries, or others, not {}", actual.entries.size(), expected.entries.size());
   }
-  if (found.snapshot.head != wanted.snapshot.head) {
-    return "the state after " + std::to_string(found.snapshot.head.position.index.value) +
-           ", not " + std::to_string(wanted.snapshot.head.position.index.value);
+  if (actual.snapshot.metadata != expected.snapshot.metadata) {
+    return fmt::format("the state after {}, not {}",
+                       actual.snapshot.metadata.position.index.value,
+                       expected.snapshot.metadata.position.index.value);
   }
-  if (found.snapshot.values.digest() != wanted.snapshot.values.digest() ||
-      found.snapshot.values.size() != wanted.snapshot.values.size()) {
+  if (actual.snapshot.state_machine.digest() != expected.snapshot.state_machine.digest() ||
+      actual.snapshot.state_machine.size() != expected.snapshot.state_machine.size()) {
     return "keys";
   }
-  if (!(found.snapshot.values.history() == wanted.snapshot.values.history())) {
+  if (!(actual.snapshot.state_machine.history() == expected.snapshot.state_machine.history())) {
     return "history";
   }
-  if (!(found.snapshot.sessions == wanted.snapshot.sessions)) {
+  if (!(actual.snapshot.sessions == expected.snapshot.sessions)) {
     return "sessions";
   }
-  if (found.starts != wanted.starts) {
+  if (actual.peer_incarnations != expected.peer_incarnations) {
     return "starts of the others";
   }
   return "";

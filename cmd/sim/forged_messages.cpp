@@ -9,100 +9,103 @@ namespace graftd::sim {
 
 namespace {
 
-std::uint64_t any(Chance& chance, std::uint64_t near = 0) {
-  constexpr std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
+std::uint64_t fuzz_number(Rng& rng, std::uint64_t near = 0) {
+  constexpr std::uint64_t max = std::numeric_limits<std::uint64_t>::max();
   const std::array special = {std::uint64_t{0},
                               std::uint64_t{1},
-                              most,
-                              most - 1,
-                              most / 2,
+                              max,
+                              max - 1,
+                              max / 2,
                               std::uint64_t{1} << 40,
                               near,
                               near + 1,
                               near - 1};
-  return chance.happens(300'000) ? chance.next() : chance.one_of(special);
+  return rng.chance(300'000) ? rng.next() : rng.pick(special);
 }
 
-std::vector<Entry> any_entries(Chance& chance, Index prev, Term near) {
-  std::vector<Entry> entries(chance.below(3));
+std::vector<Entry> fuzz_entries(Rng& rng, Index prev, Term near_term) {
+  std::vector<Entry> entries(rng.below(3));
   for (Entry& entry : entries) {
     prev = prev.next();
     entry = {.index = prev,
-             .term = {any(chance, near.value)},
-             .chain = {chance.next()},
-             .payload = std::string(chance.below(9), static_cast<char>(chance.below(256)))};
+             .term = {fuzz_number(rng, near_term.value)},
+             .log_hash = {rng.next()},
+             .payload = std::string(rng.below(9), static_cast<char>(rng.below(256)))};
   }
   return entries;
 }
 
-MessageBody any_append(Chance& chance, Term near, Index last) {
-  const Index prev{any(chance, last.value)};
-  return AppendRequest{.prev_index = prev,
-                       .prev_term = {chance.next()},
-                       .commit = {any(chance, last.value)},
-                       .round = any(chance),
-                       .entries = any_entries(chance, prev, near)};
+raft::MessageBody fuzz_append(Rng& rng, Term near_term, Index last_index) {
+  const Index prev{fuzz_number(rng, last_index.value)};
+  return raft::AppendRequest{.prev_index = prev,
+                             .prev_term = {rng.next()},
+                             .commit = {fuzz_number(rng, last_index.value)},
+                             .round = fuzz_number(rng),
+                             .entries = fuzz_entries(rng, prev, near_term)};
 }
 
 // Never the last part, without which it is no state.
-MessageBody any_part(Chance& chance, Term near, Index last) {
-  InstallRequest part{.transfer = any(chance),
-                      .part = any(chance),
-                      .position = {{any(chance, last.value)}, {any(chance, near.value)}, {9}}};
-  SnapshotChunk chunk;
-  chunk.records.resize(chance.below(3));
-  chunk.cells.resize(chance.below(3));
-  set_chunk(part, chunk);
-  return part;
+raft::MessageBody fuzz_snapshot_chunk(Rng& rng, Term near_term, Index last_index) {
+  raft::InstallSnapshotRequest request{
+      .transfer_id = fuzz_number(rng),
+      .chunk = fuzz_number(rng),
+      .position = {{fuzz_number(rng, last_index.value)}, {fuzz_number(rng, near_term.value)}, {9}}};
+  replica::ChunkPayload chunk;
+  chunk.records.resize(rng.below(3));
+  chunk.kvs.resize(rng.below(3));
+  replica::set_chunk(request, chunk);
+  return request;
 }
 
-MessageBody any_body(Chance& chance, Term near, Index last) {
-  const auto happens = [&] { return chance.happens(500'000); };
-  switch (chance.below(9)) {
+raft::MessageBody fuzz_body(Rng& rng, Term near_term, Index last_index) {
+  const auto coin_flip = [&] { return rng.chance(500'000); };
+  switch (rng.below(9)) {
     case 0:
-      return any_append(chance, near, last);
+      return fuzz_append(rng, near_term, last_index);
     case 1:
-      return any_part(chance, near, last);
+      return fuzz_snapshot_chunk(rng, near_term, last_index);
     case 2:
-      return VoteRequest{.pre = happens(),
-                         .transfer = happens(),
-                         .last_index = {any(chance, last.value)},
-                         .last_term = {any(chance, near.value)}};
+      return raft::VoteRequest{.pre_vote = coin_flip(),
+                               .transfer = coin_flip(),
+                               .last_index = {fuzz_number(rng, last_index.value)},
+                               .last_term = {fuzz_number(rng, near_term.value)}};
     case 3:
-      return TimeoutNow{};
+      return raft::TimeoutNow{};
     case 4:
-      return AppendReply{.accepted = happens(),
-                         .match = {any(chance, last.value)},
-                         .hint_index = {any(chance, last.value)},
-                         .hint_term = {any(chance, near.value)},
-                         .round = any(chance),
-                         .forgot = {any(chance)}};
+      return raft::AppendReply{.accepted = coin_flip(),
+                               .match = {fuzz_number(rng, last_index.value)},
+                               .hint_index = {fuzz_number(rng, last_index.value)},
+                               .hint_term = {fuzz_number(rng, near_term.value)},
+                               .round = fuzz_number(rng),
+                               .lost_incarnation = {fuzz_number(rng)}};
     case 5:
-      return VoteReply{.pre = happens(),
-                       .granted = happens(),
-                       .last_index = {any(chance, last.value)},
-                       .last_term = {any(chance, near.value)}};
+      return raft::VoteReply{.pre_vote = coin_flip(),
+                             .granted = coin_flip(),
+                             .last_index = {fuzz_number(rng, last_index.value)},
+                             .last_term = {fuzz_number(rng, near_term.value)}};
     case 6:
-      return InstallReply{.transfer = any(chance), .part = any(chance), .match = {any(chance)}};
+      return raft::InstallSnapshotReply{.transfer_id = fuzz_number(rng),
+                                        .next_chunk = fuzz_number(rng),
+                                        .match = {fuzz_number(rng)}};
     case 7:
-      return WriteInProgress{.waited = Duration(static_cast<std::int64_t>(any(chance))),
-                             .round = any(chance)};
+      return raft::WriteInProgress{.waited = Duration(static_cast<std::int64_t>(fuzz_number(rng))),
+                                   .round = fuzz_number(rng)};
     default:
-      return ForwardReply{.request = {{any(chance)}, any(chance)},
-                          .data = encode_outcome(Unknown{"no"})};
+      return raft::ForwardReply{.request_id = {{fuzz_number(rng)}, fuzz_number(rng)},
+                                .data = replica::encode_response(kv::UnknownOutcome{"no"})};
   }
 }
 
 }  // namespace
 
-Message draw_hostile(
-    Chance& chance, const NodeId& under_name_of, const NodeId& to, Term near, Index last) {
-  return {.from = under_name_of,
+raft::Message forge_message(
+    Rng& rng, const NodeId& claimed_sender, const NodeId& to, Term near_term, Index last_index) {
+  return {.from = claimed_sender,
           .to = to,
-          .id = {{any(chance)}, any(chance)},
-          .hlc = {static_cast<std::int64_t>(any(chance)), 0},
-          .term = {any(chance, near.value)},
-          .body = any_body(chance, near, last)};
+          .id = {{fuzz_number(rng)}, fuzz_number(rng)},
+          .hlc = {static_cast<std::int64_t>(fuzz_number(rng)), 0},
+          .term = {fuzz_number(rng, near_term.value)},
+          .body = fuzz_body(rng, near_term, last_index)};
 }
 
 }  // namespace graftd::sim

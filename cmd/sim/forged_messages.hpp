@@ -11,7 +11,7 @@ namespace graftd::sim {
 // He does not know the directory of that member, so his answers have to count for nothing. What he
 // must not be able to say does not come up: a whole state, a write of his own, entries that
 // continue the hash chain. Only a certificate keeps those out.
-Message draw_hostile(
-    Chance& chance, const NodeId& under_name_of, const NodeId& to, Term near, Index last);
+raft::Message forge_message(
+    Rng& rng, const NodeId& claimed_sender, const NodeId& to, Term near_term, Index last_index);
 
 }  // namespace graftd::sim

@@ -1,6 +1,8 @@
 #include "cmd/sim/clients.hpp"
 #include "cmd/sim/violation.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
 // Clients that hold a lease with a key of their own. By the true time since they asked for what was
@@ -11,77 +13,79 @@ namespace graftd::sim {
 
 namespace {
 
-constexpr Duration time_min = std::chrono::seconds(1);
-constexpr Duration time_max = std::chrono::seconds(4);
+constexpr Duration lease_ttl_min = std::chrono::seconds(1);
+constexpr Duration lease_ttl_max = std::chrono::seconds(4);
 
 }  // namespace
 
-void Clients::hold(Holder holder) {
-  schedule_.after(chance_.time(Duration(1), holder.time / 2),
-                  [this, holder = std::move(holder)]() mutable {
-                    if (stopped_) {
-                      return;  // and its lease has to end by itself
-                    }
-                    Node& node = *nodes_[chance_.below(nodes_.size())];
-                    if (!node.running()) {
-                      return hold(std::move(holder));
-                    }
-                    ask_as_holder(node, std::move(holder));
-                  });
+void Clients::schedule_lease_request(LeaseHolder holder) {
+  scheduler_.after(rng_.duration(Duration(1), holder.ttl / 2),
+                   [this, holder = std::move(holder)]() mutable {
+                     if (stopped_) {
+                       return;  // and its lease has to end by itself
+                     }
+                     Node& node = *nodes_[rng_.below(nodes_.size())];
+                     if (!node.running()) {
+                       return schedule_lease_request(std::move(holder));
+                     }
+                     submit_lease_request(node, std::move(holder));
+                   });
 }
 
-void Clients::ask_as_holder(Node& node, Holder holder) {
-  Request request;
+void Clients::submit_lease_request(Node& node, LeaseHolder holder) {
+  kv::Request request;
   if (holder.lease == LeaseId{}) {
     // An earlier attempt may yet be carried out: it must not take the key along.
     holder.key = "l" + new_value(0);
-    holder.time = chance_.time(time_min, time_max);
-    TransactionRequest grant;
-    grant.transaction.then.emplace_back(GrantLease{{}, holder.time});
-    grant.transaction.then.emplace_back(KeyValue{holder.key, new_value(0), lease_granted_here});
+    holder.ttl = rng_.duration(lease_ttl_min, lease_ttl_max);
+    kv::TxnRequest grant;
+    grant.txn.then_ops.emplace_back(kv::GrantLeaseOp{{}, holder.ttl});
+    grant.txn.then_ops.emplace_back(kv::PutOp{holder.key, new_value(0), kv::lease_granted_in_txn});
     request = std::move(grant);
-  } else if (chance_.happens(600'000)) {
-    request = RenewRequest{holder.lease};
+  } else if (rng_.chance(600'000)) {
+    request = kv::KeepAliveRequest{holder.lease};
   } else {
-    request = ListRequest{.keys = only(holder.key)};
+    request = kv::RangeRequest{.range = kv::single_key_range(holder.key)};
   }
-  const std::size_t operation = history_.called(request);
-  const Duration asked = schedule_.now();
-  desk_.ask(node,
-            std::move(request),
-            chance_.time(plan_.timeout_min, plan_.timeout_max),
-            [this, operation, asked, holder = std::move(holder)](
-                const std::optional<Outcome>& outcome) mutable {
-              count(outcome);
-              history_.returned(operation, outcome);
-              if (outcome) {
-                see_as_holder(holder, asked, *outcome);
-              }
-              hold(std::move(holder));
-            });
+  const std::size_t operation = history_.record_invoke(request);
+  const Duration sent_at = scheduler_.now();
+  requests_.submit(node,
+                   std::move(request),
+                   rng_.duration(plan_.timeout_min, plan_.timeout_max),
+                   [this, operation, sent_at, holder = std::move(holder)](
+                       const std::optional<kv::Response>& response) mutable {
+                     record_response(response);
+                     history_.record_return(operation, response);
+                     if (response) {
+                       on_lease_response(holder, sent_at, *response);
+                     }
+                     schedule_lease_request(std::move(holder));
+                   });
 }
 
-void Clients::see_as_holder(Holder& holder, Duration asked, const Outcome& outcome) {
-  const auto sure = [&](Duration time) {
-    return asked + time - time * static_cast<Duration::rep>(plan_.clock_rate_spread) / 1'000'000;
+void Clients::on_lease_response(LeaseHolder& holder,
+                                Duration sent_at,
+                                const kv::Response& response) {
+  const auto earliest_expiry = [&](Duration ttl) {
+    return sent_at + ttl - ttl * static_cast<Duration::rep>(plan_.clock_drift_ppm) / 1'000'000;
   };
-  if (const auto* decided = std::get_if<Decided>(&outcome)) {
-    const auto& granted = std::get<LeaseGranted>(decided->decision.results.front());
+  if (const auto* txn = std::get_if<kv::TxnResponse>(&response)) {
+    const auto& granted = std::get<kv::GrantLeaseResult>(txn->result.results.front());
     holder.lease = granted.id;
-    holder.sure_until = sure(granted.time);
-  } else if (const auto* renewed = std::get_if<Renewed>(&outcome)) {
-    holder.sure_until = sure(renewed->time);
-    counts_.add(Mark::leases_renewed);
+    holder.earliest_expiry = earliest_expiry(granted.ttl);
+  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveResponse>(&response)) {
+    holder.earliest_expiry = earliest_expiry(keep_alive->ttl);
+    coverage_.add(Counter::leases_renewed);
   } else {
-    const auto* listed = std::get_if<Listed>(&outcome);
-    const bool is_gone = std::holds_alternative<Missing>(outcome) ||
-                         (listed != nullptr && listed->listing.cells.empty());
-    require(!is_gone || schedule_.now() >= holder.sure_until,
+    const auto* range = std::get_if<kv::RangeResponse>(&response);
+    const bool is_expired = std::holds_alternative<kv::NotFound>(response) ||
+                            (range != nullptr && range->result.kvs.empty());
+    require(!is_expired || scheduler_.now() >= holder.earliest_expiry,
             "no lease ends before its holder expects it (L1)",
-            [&] { return "lease " + std::to_string(holder.lease.value); });
-    if (is_gone) {
+            [&] { return fmt::format("lease {}", holder.lease.value); });
+    if (is_expired) {
       holder.lease = {};
-      counts_.add(Mark::leases_ended);
+      coverage_.add(Counter::leases_expired);
     }
   }
 }

@@ -1,5 +1,7 @@
 #include "cmd/sim/nemesis.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <numeric>
 #include <utility>
@@ -11,88 +13,88 @@ using std::chrono::milliseconds;
 
 Nemesis::Nemesis(Cluster& cluster, Administrator& administrator)
     : cluster_(cluster), administrator_(administrator) {
-  cluster.on_death = [this](std::size_t number) { restart_later(number); };
+  cluster.crash_handler = [this](std::size_t node_index) { restart_later(node_index); };
 }
 
-void Nemesis::start() { rest(); }
+void Nemesis::start() { schedule_next(); }
 
-void Nemesis::rest() {
+void Nemesis::schedule_next() {
   const Plan& plan = cluster_.plan;
-  cluster_.schedule.after(cluster_.chance.time(plan.fault_pause_min, plan.fault_pause_max),
-                          [this] { act(); });
+  cluster_.scheduler.after(cluster_.rng.duration(plan.fault_interval_min, plan.fault_interval_max),
+                           [this] { inject_next(); });
 }
 
-void Nemesis::act() {
+void Nemesis::inject_next() {
   if (stopped_) {
     return;
   }
-  inflict(draw_fault());
-  rest();
+  inject(random_fault());
+  schedule_next();
 }
 
 void Nemesis::stop() {
   stopped_ = true;
-  for (auto& [number, undo] : std::exchange(undo_, {})) {
+  for (auto& [undo_id, undo] : std::exchange(undo_, {})) {
     undo();
   }
-  cluster_.network.calm_down();
+  cluster_.network.stop_faults();
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {
     Node& node = *cluster_.nodes[i];
-    node.disarm();
-    node.calm_disk();
+    node.disarm_crash();
+    node.stop_disk_faults();
     node.set_space(DiskSpace::enough);
     node.disk_blocked_until = {};
     node.resume();
-    if (!node.running() && node.life() > 0) {
+    if (!node.running() && node.generation() > 0) {
       cluster_.start(i);
     }
   }
 }
 
-FaultKind Nemesis::draw_fault() {
+FaultKind Nemesis::random_fault() {
   const auto& weights = cluster_.plan.fault_weights;
-  std::uint64_t at =
-      cluster_.chance.below(std::accumulate(weights.begin(), weights.end(), std::uint64_t{0}));
+  std::uint64_t choice =
+      cluster_.rng.below(std::accumulate(weights.begin(), weights.end(), std::uint64_t{0}));
   std::size_t kind = 0;
-  while (at >= weights[kind]) {
-    at -= weights[kind++];
+  while (choice >= weights[kind]) {
+    choice -= weights[kind++];
   }
   return static_cast<FaultKind>(kind);
 }
 
-void Nemesis::inflict(FaultKind fault) {
+void Nemesis::inject(FaultKind fault) {
   switch (fault) {
     case FaultKind::crash:
-      return cluster_.nodes[draw_target()]->crash("killed");
+      return cluster_.nodes[random_target()]->crash("killed");
     case FaultKind::armed_crash:
-      return cluster_.nodes[draw_target()]->arm(
-          static_cast<CrashPoint>(cluster_.chance.below(crash_points)));
+      return cluster_.nodes[random_target()]->arm_crash(
+          static_cast<CrashPoint>(cluster_.rng.below(crash_point_count)));
     case FaultKind::crash_all:
-      return cluster_.chance.happens(300'000) ? crash_all() : void();
+      return cluster_.rng.chance(300'000) ? crash_all() : void();
     case FaultKind::isolate:
       return isolate(false);
     case FaultKind::isolate_one_way:
       return isolate(true);
-    case FaultKind::halves:
-      return halves(false);
-    case FaultKind::bridge:
-      return halves(true);
-    case FaultKind::random_cuts:
-      return random_cuts();
+    case FaultKind::partition_halves:
+      return partition_halves(false);
+    case FaultKind::partition_bridge:
+      return partition_halves(true);
+    case FaultKind::partition_random_links:
+      return partition_random_links();
     case FaultKind::pause:
       return pause();
     case FaultKind::slow_disk:
       return slow_disk();
-    case FaultKind::wall_jump:
+    case FaultKind::wall_clock_jump:
       return change_clock(false);
-    case FaultKind::rate_change:
+    case FaultKind::clock_rate_change:
       return change_clock(true);
-    case FaultKind::link_hint:
-      return hint();
+    case FaultKind::link_flap:
+      return flap_link();
     case FaultKind::storm:
       return storm();
-    case FaultKind::transfer:
-      return administrator_.transfer();
+    case FaultKind::transfer_leadership:
+      return administrator_.transfer_leadership();
     case FaultKind::add_member:
       return administrator_.add_member();
     case FaultKind::remove_member:
@@ -101,89 +103,90 @@ void Nemesis::inflict(FaultKind fault) {
       return administrator_.wipe_member();
     case FaultKind::full_disk:
       return full_disk();
-    case FaultKind::damaged_disk:
-      return administrator_.damage_member();
-    case FaultKind::old_copy:
-      return administrator_.put_back_member();
-    case FaultKind::stranger:
-      return call_stranger();
-    case FaultKind::orderly_stop:
-      return administrator_.stop_member(draw_target());
-    case FaultKind::move_members:
-      return administrator_.move_members();
-    case FaultKind::namesake:
-      return administrator_.call_namesake();
+    case FaultKind::disk_corruption:
+      return administrator_.corrupt_member_disk();
+    case FaultKind::disk_rollback:
+      return administrator_.roll_back_member_disk();
+    case FaultKind::forged_messages:
+      return forge_messages();
+    case FaultKind::clean_shutdown:
+      return administrator_.stop_member(random_target());
+    case FaultKind::address_change:
+      return administrator_.change_addresses();
+    case FaultKind::duplicate_id:
+      return administrator_.join_duplicate_id();
   }
 }
 
 // Whoever leads is the most interesting.
-std::size_t Nemesis::draw_target() {
+std::size_t Nemesis::random_target() {
   const auto leader = cluster_.checker.last_leader();
-  return leader && cluster_.chance.happens(400'000) ? *leader
-                                                    : cluster_.chance.below(cluster_.nodes.size());
+  return leader && cluster_.rng.chance(400'000) ? *leader
+                                                : cluster_.rng.below(cluster_.nodes.size());
 }
 
-Duration Nemesis::draw_length() {
+Duration Nemesis::random_duration() {
   const Plan& plan = cluster_.plan;
-  return cluster_.chance.skewed_time(plan.fault_length_min, plan.fault_length_max);
+  return cluster_.rng.skewed_duration(plan.fault_duration_min, plan.fault_duration_max);
 }
 
-Nemesis::Shown Nemesis::show(std::string_view kind, std::size_t target) {
-  return cluster_.faults_told == nullptr
-             ? Shown{}
-             : Shown{cluster_.faults_told->begins(kind, cluster_.nodes[target]->id().text)};
+Nemesis::FaultIds Nemesis::emit_fault(std::string_view kind, std::size_t target) {
+  return cluster_.fault_emitter == nullptr ? FaultIds{}
+                                           : FaultIds{cluster_.fault_emitter->emit_begin(
+                                                 kind, cluster_.nodes[target]->id().text)};
 }
 
 // A server that is cut off from all others is one fault; else it is one for each pair.
-Nemesis::Shown Nemesis::show_cuts(const std::set<std::pair<std::size_t, std::size_t>>& cuts) {
-  Shown shown;
-  if (cluster_.faults_told == nullptr || cuts.empty()) {
-    return shown;
+Nemesis::FaultIds Nemesis::emit_partition(
+    const std::set<std::pair<std::size_t, std::size_t>>& cuts) {
+  FaultIds fault_ids;
+  if (cluster_.fault_emitter == nullptr || cuts.empty()) {
+    return fault_ids;
   }
-  const auto begin = [&](std::size_t node, std::string_view peer) {
-    shown.push_back(
-        cluster_.faults_told->begins("partition", cluster_.nodes[node]->id().text, peer));
+  const auto emit = [&](std::size_t node, std::string_view peer) {
+    fault_ids.push_back(
+        cluster_.fault_emitter->emit_begin("partition", cluster_.nodes[node]->id().text, peer));
   };
-  for (std::size_t alone = 0; alone < cluster_.nodes.size(); ++alone) {
-    const bool all = std::all_of(cuts.begin(), cuts.end(), [&](const auto& cut) {
-      return cut.first == alone || cut.second == alone;
+  for (std::size_t isolated = 0; isolated < cluster_.nodes.size(); ++isolated) {
+    const bool is_isolated = std::all_of(cuts.begin(), cuts.end(), [&](const auto& cut) {
+      return cut.first == isolated || cut.second == isolated;
     });
-    if (all && cuts.size() + 1 >= cluster_.nodes.size()) {
-      begin(alone, "*");
-      return shown;
+    if (is_isolated && cuts.size() + 1 >= cluster_.nodes.size()) {
+      emit(isolated, "*");
+      return fault_ids;
     }
   }
   for (const auto& [from, to] : cuts) {
     if (from < to || !cuts.contains({to, from})) {
-      begin(from, cluster_.nodes[to]->id().text);
+      emit(from, cluster_.nodes[to]->id().text);
     }
   }
-  return shown;
+  return fault_ids;
 }
 
-void Nemesis::for_a_while(Shown shown, std::function<void()> undo) {
-  for_length(draw_length(), std::move(shown), std::move(undo));
+void Nemesis::undo_later(FaultIds fault_ids, std::function<void()> undo) {
+  undo_after(random_duration(), std::move(fault_ids), std::move(undo));
 }
 
-void Nemesis::for_length(Duration length, Shown shown, std::function<void()> undo) {
-  const std::uint64_t number = ++inflicted_;
-  undo_.emplace(number, [this, shown = std::move(shown), undo = std::move(undo)] {
+void Nemesis::undo_after(Duration duration, FaultIds fault_ids, std::function<void()> undo) {
+  const std::uint64_t undo_id = ++last_undo_id_;
+  undo_.emplace(undo_id, [this, fault_ids = std::move(fault_ids), undo = std::move(undo)] {
     undo();
-    for (const std::uint64_t fault : shown) {
-      cluster_.faults_told->ends(fault);
+    for (const std::uint64_t fault : fault_ids) {
+      cluster_.fault_emitter->emit_end(fault);
     }
   });
-  cluster_.schedule.after(length, [this, number] {
-    if (const auto found = undo_.extract(number); !found.empty()) {
+  cluster_.scheduler.after(duration, [this, undo_id] {
+    if (const auto found = undo_.extract(undo_id); !found.empty()) {
       found.mapped()();
     }
   });
 }
 
-void Nemesis::restart_later(std::size_t number) {
-  cluster_.schedule.after(stopped_ ? milliseconds(1) : draw_length(), [this, number] {
-    if (!cluster_.nodes[number]->running()) {
-      cluster_.start(number);
+void Nemesis::restart_later(std::size_t node_index) {
+  cluster_.scheduler.after(stopped_ ? milliseconds(1) : random_duration(), [this, node_index] {
+    if (!cluster_.nodes[node_index]->running()) {
+      cluster_.start(node_index);
     }
   });
 }
@@ -194,7 +197,7 @@ void Nemesis::crash_all() {
   }
 }
 
-void Nemesis::cut_between(const std::function<bool(std::size_t, std::size_t)>& is_cut) {
+void Nemesis::partition(const std::function<bool(std::size_t, std::size_t)>& is_cut) {
   std::set<std::pair<std::size_t, std::size_t>> cuts;
   std::string text = "# cut";
   for (std::size_t from = 0; from < cluster_.nodes.size(); ++from) {
@@ -202,14 +205,14 @@ void Nemesis::cut_between(const std::function<bool(std::size_t, std::size_t)>& i
       if (from != to && is_cut(from, to)) {
         cluster_.network.cut(from, to);
         cuts.emplace(from, to);
-        text += " " + std::to_string(from) + ">" + std::to_string(to);
+        text += fmt::format(" {}>{}", from, to);
       }
     }
   }
-  cluster_.counts.add(Mark::cuts);
-  cluster_.note(text);
-  Shown shown = show_cuts(cuts);
-  for_a_while(std::move(shown), [this, cuts = std::move(cuts)] {
+  cluster_.coverage.add(Counter::partitions);
+  cluster_.trace(text);
+  FaultIds fault_ids = emit_partition(cuts);
+  undo_later(std::move(fault_ids), [this, cuts = std::move(cuts)] {
     for (const auto& [from, to] : cuts) {
       cluster_.network.heal(from, to);
     }
@@ -217,131 +220,135 @@ void Nemesis::cut_between(const std::function<bool(std::size_t, std::size_t)>& i
 }
 
 void Nemesis::isolate(bool one_way) {
-  const std::size_t target = draw_target();
-  const bool inbound = !one_way || cluster_.chance.happens(500'000);
+  const std::size_t target = random_target();
+  const bool inbound = !one_way || cluster_.rng.chance(500'000);
   const bool outbound = !one_way || !inbound;
-  cut_between([&](std::size_t from, std::size_t to) {
+  partition([&](std::size_t from, std::size_t to) {
     return (inbound && to == target) || (outbound && from == target);
   });
 }
 
 // With a bridge, one server hears both halves (catalogue V15).
-void Nemesis::halves(bool with_bridge) {
+void Nemesis::partition_halves(bool with_bridge) {
   std::vector<bool> left;
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {
-    left.push_back(cluster_.chance.happens(500'000));
+    left.push_back(cluster_.rng.chance(500'000));
   }
-  const std::size_t bridge = with_bridge ? draw_target() : cluster_.nodes.size();
-  cut_between([&](std::size_t from, std::size_t to) {
+  const std::size_t bridge = with_bridge ? random_target() : cluster_.nodes.size();
+  partition([&](std::size_t from, std::size_t to) {
     return from != bridge && to != bridge && left[from] != left[to];
   });
 }
 
-void Nemesis::random_cuts() {
-  const std::uint64_t share = cluster_.chance.number(50'000, 600'000);
-  cut_between([&](std::size_t, std::size_t) { return cluster_.chance.happens(share); });
+void Nemesis::partition_random_links() {
+  const std::uint64_t probability = cluster_.rng.between(50'000, 600'000);
+  partition([&](std::size_t, std::size_t) { return cluster_.rng.chance(probability); });
 }
 
 void Nemesis::pause() {
-  const std::size_t target = draw_target();
+  const std::size_t target = random_target();
   Node& node = *cluster_.nodes[target];
   if (!node.running() || node.paused()) {
     return;
   }
-  cluster_.counts.add(Mark::pauses);
-  cluster_.note("# " + node.id().text + " is paused");
+  cluster_.coverage.add(Counter::pauses);
+  cluster_.trace(fmt::format("# {} is paused", node.id().text));
   node.pause();
-  for_a_while(show("pause", target), [&node, life = node.life()] {
-    if (node.life() == life) {
+  undo_later(emit_fault("pause", target), [&node, generation = node.generation()] {
+    if (node.generation() == generation) {
       node.resume();
     }
   });
 }
 
 void Nemesis::slow_disk() {
-  const std::size_t target = draw_target();
+  const std::size_t target = random_target();
   Node& node = *cluster_.nodes[target];
-  cluster_.counts.add(Mark::slow_disks);
-  if (cluster_.chance.happens(500'000)) {
-    node.disk_blocked_until = cluster_.schedule.now() + draw_length();
-    if (cluster_.faults_told != nullptr) {
-      cluster_.faults_told->lasts("disk-slow", node.id().text, node.disk_blocked_until);
+  cluster_.coverage.add(Counter::slow_disks);
+  if (cluster_.rng.chance(500'000)) {
+    node.disk_blocked_until = cluster_.scheduler.now() + random_duration();
+    if (cluster_.fault_emitter != nullptr) {
+      cluster_.fault_emitter->emit_interval("disk-slow", node.id().text, node.disk_blocked_until);
     }
     return;
   }
-  node.pace.write_max = cluster_.plan.pace.write_max * 30;
-  for_a_while(show("disk-slow", target), [this, &node] { node.pace = cluster_.plan.pace; });
+  node.latencies.write_max = cluster_.plan.latencies.write_max * 30;
+  undo_later(emit_fault("disk-slow", target),
+             [this, &node] { node.latencies = cluster_.plan.latencies; });
 }
 
 // Of several at once, too; whatever is written there waits, or is refused.
 void Nemesis::full_disk() {
-  const std::size_t target = draw_target();
+  const std::size_t target = random_target();
   Node& node = *cluster_.nodes[target];
   if (node.space() != DiskSpace::enough) {
     return;
   }
-  const DiskSpace space = cluster_.chance.happens(700'000) ? DiskSpace::none : DiskSpace::low;
-  cluster_.counts.add(Mark::full_disks);
-  cluster_.note("# the disk of " + node.id().text + " has space: " + std::string(name_of(space)));
+  const DiskSpace space = cluster_.rng.chance(700'000) ? DiskSpace::none : DiskSpace::low;
+  cluster_.coverage.add(Counter::full_disks);
+  cluster_.trace(
+      fmt::format("# the disk of {} has space: {}", node.id().text, graftd::name_of(space)));
   node.set_space(space);
-  const Duration length =
-      cluster_.chance.time(cluster_.plan.fault_length_min, 4 * cluster_.plan.fault_length_max);
-  for_length(length, show("disk-full", target), [this, &node] {
-    cluster_.note("# the disk of " + node.id().text + " has space again");
+  const Duration duration =
+      cluster_.rng.duration(cluster_.plan.fault_duration_min, 4 * cluster_.plan.fault_duration_max);
+  undo_after(duration, emit_fault("disk-full", target), [this, &node] {
+    cluster_.trace(fmt::format("# the disk of {} has space again", node.id().text));
     node.set_space(DiskSpace::enough);
   });
 }
 
-void Nemesis::change_clock(bool rate) {
-  Node& node = *cluster_.nodes[draw_target()];
-  cluster_.counts.add(Mark::clock_changes);
-  if (rate) {
-    const std::uint64_t spread = cluster_.plan.clock_rate_spread;
+void Nemesis::change_clock(bool changes_rate) {
+  Node& node = *cluster_.nodes[random_target()];
+  cluster_.coverage.add(Counter::clock_changes);
+  if (changes_rate) {
+    const std::uint64_t spread = cluster_.plan.clock_drift_ppm;
     node.set_clock_rate(
-        static_cast<std::int64_t>(1'000'000 - spread + cluster_.chance.below(2 * spread + 1)));
+        static_cast<std::int64_t>(1'000'000 - spread + cluster_.rng.below(2 * spread + 1)));
   } else {
-    const bool is_wrong_hour = cluster_.chance.happens(100'000);
-    const Duration most = is_wrong_hour ? std::chrono::minutes(60) : std::chrono::seconds(20);
-    node.jump_wall(cluster_.chance.time(-most, most));
+    const bool is_large_jump = cluster_.rng.chance(100'000);
+    const Duration jump_max = is_large_jump ? std::chrono::minutes(60) : std::chrono::seconds(20);
+    node.jump_wall(cluster_.rng.duration(-jump_max, jump_max));
   }
 }
 
 // A link that was opened or broke although nobody died.
-void Nemesis::hint() {
-  const std::size_t to = cluster_.chance.below(cluster_.nodes.size());
-  const std::size_t about = draw_target();
-  if (to != about) {
-    const bool up = cluster_.chance.happens(300'000);
-    cluster_.hint(to, about, up);
+void Nemesis::flap_link() {
+  const std::size_t to = cluster_.rng.below(cluster_.nodes.size());
+  const std::size_t peer = random_target();
+  if (to != peer) {
+    const bool up = cluster_.rng.chance(300'000);
+    cluster_.notify_link_change(to, peer, up);
     if (!up) {
-      cluster_.hint(to, about, true);
+      cluster_.notify_link_change(to, peer, true);
     }
   }
 }
 
 // He calls one server, under the name of a member, and talks for a while.
-void Nemesis::call_stranger() {
-  const std::size_t to = draw_target();
-  const std::size_t as = cluster_.chance.below(cluster_.nodes.size());
-  for (std::uint64_t left = cluster_.chance.skewed(1, 30); left > 0 && to != as; --left) {
-    cluster_.schedule.after(cluster_.chance.time(Duration(1), milliseconds(100)),
-                            [this, to, as] { cluster_.deliver_from_stranger(to, as); });
+void Nemesis::forge_messages() {
+  const std::size_t to = random_target();
+  const std::size_t claimed_sender = cluster_.rng.below(cluster_.nodes.size());
+  for (std::uint64_t remaining = cluster_.rng.skewed(1, 30); remaining > 0 && to != claimed_sender;
+       --remaining) {
+    cluster_.scheduler.after(
+        cluster_.rng.duration(Duration(1), milliseconds(100)),
+        [this, to, claimed_sender] { cluster_.deliver_forged_message(to, claimed_sender); });
   }
 }
 
 void Nemesis::storm() {
-  NetworkPlan weather = cluster_.plan.network;
-  weather.in_order = false;
-  weather.loss = cluster_.chance.number(0, 400'000);
-  weather.duplicate = cluster_.chance.number(0, 300'000);
-  weather.late = cluster_.chance.number(0, 400'000);
-  cluster_.counts.add(Mark::storms);
-  cluster_.network.begin_storm(weather);
-  Shown shown;
-  for (std::size_t i = 0; i < cluster_.nodes.size() && cluster_.faults_told != nullptr; ++i) {
-    shown.push_back(cluster_.faults_told->begins("loss", cluster_.nodes[i]->id().text));
+  NetworkPlan conditions = cluster_.plan.network;
+  conditions.in_order = false;
+  conditions.loss_ppm = cluster_.rng.between(0, 400'000);
+  conditions.duplicate_ppm = cluster_.rng.between(0, 300'000);
+  conditions.late_ppm = cluster_.rng.between(0, 400'000);
+  cluster_.coverage.add(Counter::storms);
+  cluster_.network.begin_storm(conditions);
+  FaultIds fault_ids;
+  for (std::size_t i = 0; i < cluster_.nodes.size() && cluster_.fault_emitter != nullptr; ++i) {
+    fault_ids.push_back(cluster_.fault_emitter->emit_begin("loss", cluster_.nodes[i]->id().text));
   }
-  for_a_while(std::move(shown), [this] { cluster_.network.end_storm(); });
+  undo_later(std::move(fault_ids), [this] { cluster_.network.end_storm(); });
 }
 
 }  // namespace graftd::sim

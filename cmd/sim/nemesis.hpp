@@ -23,39 +23,39 @@ class Nemesis {
   void stop();
 
  private:
-  void rest();
-  void act();
-  FaultKind draw_fault();
-  void inflict(FaultKind fault);
+  void schedule_next();
+  void inject_next();
+  FaultKind random_fault();
+  void inject(FaultKind fault);
 
-  std::size_t draw_target();
-  Duration draw_length();
+  std::size_t random_target();
+  Duration random_duration();
   // What whoever watches is told of: by these numbers it ends.
-  using Shown = std::vector<std::uint64_t>;
-  Shown show(std::string_view kind, std::size_t target);
-  Shown show_cuts(const std::set<std::pair<std::size_t, std::size_t>>& cuts);
+  using FaultIds = std::vector<std::uint64_t>;
+  FaultIds emit_fault(std::string_view kind, std::size_t target);
+  FaultIds emit_partition(const std::set<std::pair<std::size_t, std::size_t>>& cuts);
   // Undone after a while, or by stop().
-  void for_a_while(Shown shown, std::function<void()> undo);
-  void for_length(Duration length, Shown shown, std::function<void()> undo);
+  void undo_later(FaultIds fault_ids, std::function<void()> undo);
+  void undo_after(Duration duration, FaultIds fault_ids, std::function<void()> undo);
 
   void crash_all();
   void isolate(bool one_way);
-  void halves(bool with_bridge);
-  void random_cuts();
-  void cut_between(const std::function<bool(std::size_t, std::size_t)>& is_cut);
+  void partition_halves(bool with_bridge);
+  void partition_random_links();
+  void partition(const std::function<bool(std::size_t, std::size_t)>& is_cut);
   void pause();
   void slow_disk();
   void full_disk();
-  void change_clock(bool rate);
-  void hint();
-  void call_stranger();
+  void change_clock(bool changes_rate);
+  void flap_link();
+  void forge_messages();
   void storm();
-  void restart_later(std::size_t number);
+  void restart_later(std::size_t node_index);
 
   Cluster& cluster_;
   Administrator& administrator_;
   std::map<std::uint64_t, std::function<void()>> undo_;
-  std::uint64_t inflicted_ = 0;
+  std::uint64_t last_undo_id_ = 0;
   bool stopped_ = false;
 };
 

@@ -7,59 +7,59 @@ namespace graftd::sim {
 
 Network::Network(std::size_t servers,
                  const NetworkPlan& plan,
-                 Schedule& schedule,
-                 Chance& chance,
-                 std::function<void(const Parcel&)> deliver)
+                 Scheduler& scheduler,
+                 Rng& rng,
+                 std::function<void(const Packet&)> deliver)
     : servers_(servers),
       plan_(plan),
-      weather_(plan),
-      schedule_(schedule),
-      chance_(chance),
+      conditions_(plan),
+      scheduler_(scheduler),
+      rng_(rng),
       deliver_(std::move(deliver)),
       links_(servers * servers) {}
 
-void Network::calm_down() {
-  plan_.loss = 0;
-  plan_.duplicate = 0;
-  plan_.late = 0;
-  weather_ = plan_;
+void Network::stop_faults() {
+  plan_.loss_ppm = 0;
+  plan_.duplicate_ppm = 0;
+  plan_.late_ppm = 0;
+  conditions_ = plan_;
 }
 
-void Network::send(Parcel parcel) {
-  ++counts_.sent;
-  if (chance_.happens(weather_.loss)) {
-    ++counts_.lost;
+void Network::send(Packet packet) {
+  ++stats_.sent;
+  if (rng_.chance(conditions_.loss_ppm)) {
+    ++stats_.lost;
     return;
   }
-  if (chance_.happens(weather_.duplicate)) {
-    ++counts_.copied;
-    deliver_later(parcel);
+  if (rng_.chance(conditions_.duplicate_ppm)) {
+    ++stats_.duplicated;
+    deliver_later(packet);
   }
-  deliver_later(std::move(parcel));
+  deliver_later(std::move(packet));
 }
 
-void Network::deliver_later(Parcel parcel) {
-  const Duration delay = draw_delay(at(parcel.from, parcel.to));
-  schedule_.after(delay, [this, parcel = std::move(parcel)] {
-    if (at(parcel.from, parcel.to).cuts > 0) {
-      ++counts_.cut_off;
+void Network::deliver_later(Packet packet) {
+  const Duration delay = random_delay(link_between(packet.from, packet.to));
+  scheduler_.after(delay, [this, packet = std::move(packet)] {
+    if (link_between(packet.from, packet.to).cuts > 0) {
+      ++stats_.partitioned;
       return;
     }
-    deliver_(parcel);
+    deliver_(packet);
   });
 }
 
-Duration Network::draw_delay(Link& link) {
-  if (chance_.happens(weather_.late)) {
-    ++counts_.late;
-    return chance_.time(weather_.delay_min, weather_.late_max);
+Duration Network::random_delay(Link& link) {
+  if (rng_.chance(conditions_.late_ppm)) {
+    ++stats_.delayed;
+    return rng_.duration(conditions_.delay_min, conditions_.late_delay_max);
   }
-  const Duration delay = chance_.time(weather_.delay_min, weather_.delay_max);
-  if (!weather_.in_order) {
+  const Duration delay = rng_.duration(conditions_.delay_min, conditions_.delay_max);
+  if (!conditions_.in_order) {
     return delay;
   }
-  link.last_arrival = std::max(link.last_arrival, schedule_.now() + delay);
-  return link.last_arrival - schedule_.now();
+  link.last_arrival = std::max(link.last_arrival, scheduler_.now() + delay);
+  return link.last_arrival - scheduler_.now();
 }
 
 }  // namespace graftd::sim

@@ -15,11 +15,11 @@ namespace graftd::sim {
 
 // A message on its way, as bytes, and who its two servers believe to be talking to: what the
 // greeting on a real link establishes.
-struct Parcel {
+struct Packet {
   std::size_t from = 0;
   std::size_t to = 0;
-  DirectoryId from_directory;
-  DirectoryId expected;  // that the sender's configuration has for `to`; 0 = none
+  StorageId from_storage_id;
+  StorageId expected_storage_id;  // that the sender's configuration has for `to`; 0 = none
   std::string bytes;
 };
 
@@ -28,37 +28,37 @@ class Network {
  public:
   Network(std::size_t servers,
           const NetworkPlan& plan,
-          Schedule& schedule,
-          Chance& chance,
-          std::function<void(const Parcel&)> deliver);
+          Scheduler& scheduler,
+          Rng& rng,
+          std::function<void(const Packet&)> deliver);
 
-  void send(Parcel parcel);
+  void send(Packet packet);
 
   // Cuts add up: a link is open when each cut of it was healed.
-  void cut(std::size_t from, std::size_t to) { ++at(from, to).cuts; }
+  void cut(std::size_t from, std::size_t to) { ++link_between(from, to).cuts; }
 
-  void heal(std::size_t from, std::size_t to) { --at(from, to).cuts; }
+  void heal(std::size_t from, std::size_t to) { --link_between(from, to).cuts; }
 
   bool is_cut(std::size_t from, std::size_t to) const {
     return links_[from * servers_ + to].cuts > 0;
   }
 
-  void begin_storm(const NetworkPlan& weather) { weather_ = weather; }
+  void begin_storm(const NetworkPlan& conditions) { conditions_ = conditions; }
 
-  void end_storm() { weather_ = plan_; }
+  void end_storm() { conditions_ = plan_; }
 
   // From now on nothing is lost, copied or late.
-  void calm_down();
+  void stop_faults();
 
-  struct Counts {
+  struct Stats {
     std::uint64_t sent = 0;
     std::uint64_t lost = 0;
-    std::uint64_t copied = 0;
-    std::uint64_t late = 0;
-    std::uint64_t cut_off = 0;
+    std::uint64_t duplicated = 0;
+    std::uint64_t delayed = 0;
+    std::uint64_t partitioned = 0;
   };
 
-  const Counts& counts() const { return counts_; }
+  const Stats& stats() const { return stats_; }
 
  private:
   struct Link {
@@ -66,56 +66,60 @@ class Network {
     Duration last_arrival{};
   };
 
-  Link& at(std::size_t from, std::size_t to) { return links_[from * servers_ + to]; }
+  Link& link_between(std::size_t from, std::size_t to) { return links_[from * servers_ + to]; }
 
-  void deliver_later(Parcel parcel);
-  Duration draw_delay(Link& link);
+  void deliver_later(Packet packet);
+  Duration random_delay(Link& link);
 
   std::size_t servers_;
   NetworkPlan plan_;
-  NetworkPlan weather_;
-  Schedule& schedule_;
-  Chance& chance_;
-  std::function<void(const Parcel&)> deliver_;
+  NetworkPlan conditions_;
+  Scheduler& scheduler_;
+  Rng& rng_;
+  std::function<void(const Packet&)> deliver_;
   std::vector<Link> links_;
-  Counts counts_;
+  Stats stats_;
 };
 
 // Between whom a message travels, by what they are and not by what they are called.
 struct Endpoints {
   NodeId from;
-  DirectoryId from_directory;
-  DirectoryId to_directory;
-  DirectoryId expected;  // that the sender's configuration has for the addressee; 0 = none
+  StorageId from_storage_id;
+  StorageId to_storage_id;
+  StorageId expected_storage_id;  // that the sender's configuration has for the addressee; 0 = none
 };
 
 // What a greeting tells one server of the other.
-struct Greeter {
+struct PeerInfo {
   const NodeId& id;
   const Disk& disk;
-  const Replica& replica;
+  const replica::Replica& replica;
 };
 
-inline Introduction introduce(const Greeter& who, const Greeter& to) {
-  return {.id = who.id,
-          .directory = who.disk.directory(),
-          .starts = who.disk.starts(),
-          .remembers = who.replica.last_start_of(to.id, to.disk.directory())};
+inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& to) {
+  return {.id = from.id,
+          .storage_id = from.disk.storage_id(),
+          .incarnations = from.disk.incarnations(),
+          .our_last_incarnation = from.replica.last_incarnation_of(to.id, to.disk.storage_id())};
 }
 
 // A wiped server is another one under an old name (catalogue M16). Who counts, judges: a leader or
 // candidate asks only the directory that its configuration has, and counts only answers of it. Who
 // is asked does not judge: it may lag, and know only an old directory of its leader.
-inline bool admits(const Endpoints& ends, const Configuration& receiver, const MessageBody& body) {
-  const auto differ = [](DirectoryId a, DirectoryId b) {
+inline bool accepts_message(const Endpoints& endpoints,
+                            const Configuration& receiver,
+                            const raft::MessageBody& body) {
+  const auto differ = [](StorageId a, StorageId b) {
     return a.value != 0 && b.value != 0 && a != b;
   };
-  if (std::holds_alternative<AppendReply>(body) || std::holds_alternative<VoteReply>(body) ||
-      std::holds_alternative<InstallReply>(body)) {
-    const Member* sender = receiver.find(ends.from);
-    return sender == nullptr || !differ(sender->directory, ends.from_directory);
+  if (std::holds_alternative<raft::AppendReply>(body) ||
+      std::holds_alternative<raft::VoteReply>(body) ||
+      std::holds_alternative<raft::InstallSnapshotReply>(body)) {
+    const Member* sender = receiver.find(endpoints.from);
+    return sender == nullptr || !differ(sender->storage_id, endpoints.from_storage_id);
   }
-  return std::holds_alternative<ForwardReply>(body) || !differ(ends.expected, ends.to_directory);
+  return std::holds_alternative<raft::ForwardReply>(body) ||
+         !differ(endpoints.expected_storage_id, endpoints.to_storage_id);
 }
 
 }  // namespace graftd::sim

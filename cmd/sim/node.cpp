@@ -13,7 +13,7 @@ namespace {
 // What the peer links hold for a server that does not read; beyond it messages are lost.
 constexpr std::size_t backlog_max = 2000;
 // A replica whose deadline does not move on when it is ticked would spin.
-constexpr int ticks_at_once_max = 1000;
+constexpr int same_time_ticks_max = 1000;
 
 }  // namespace
 
@@ -23,90 +23,91 @@ std::string_view name_of(CrashPoint point) {
       return "before the write";
     case CrashPoint::write_lost:
       return "the write lost";
-    case CrashPoint::before_speak:
+    case CrashPoint::before_send:
       return "after the write, before speaking";
-    case CrashPoint::mid_speak:
+    case CrashPoint::during_send:
       return "in the middle of speaking";
-    case CrashPoint::after_speak:
+    case CrashPoint::after_send:
       return "after speaking";
     case CrashPoint::before_vote_write:
       return "before the write of a vote";
     case CrashPoint::vote_write_lost:
       return "the write of a vote lost";
-    case CrashPoint::before_vote_speak:
+    case CrashPoint::before_vote_send:
       return "after the write of a vote, before speaking";
-    case CrashPoint::after_vote_speak:
+    case CrashPoint::after_vote_send:
       return "after speaking a vote";
     case CrashPoint::before_compaction:
       return "before the write of a compaction";
     case CrashPoint::compaction_lost:
       return "the write of a compaction lost";
-    case CrashPoint::compaction_unseen:
+    case CrashPoint::compaction_unreported:
       return "after the write of a compaction, before speaking";
-    case CrashPoint::state_write_lost:
+    case CrashPoint::snapshot_write_lost:
       return "the write of a state lost";
-    case CrashPoint::state_unseen:
+    case CrashPoint::snapshot_unreported:
       return "after the write of a state, before its report";
   }
   return "";
 }
 
 Node::Node(
-    NodeId id, Disk disk, Clock clock, Schedule& schedule, Chance& chance, NodeObserver& world)
+    NodeId id, Disk disk, Clock clock, Scheduler& scheduler, Rng& rng, NodeObserver& observer)
     : id_(std::move(id)),
       disk_(std::move(disk)),
       clock_(clock),
-      schedule_(schedule),
-      chance_(chance),
-      world_(world) {}
+      scheduler_(scheduler),
+      rng_(rng),
+      observer_(observer) {}
 
-void Node::start(const ClusterId& cluster, ReplicaOptions options) {
-  require(running_ == nullptr, "only a server that is down is started", [&] { return id_.text; });
-  ++life_;
-  running_ = std::make_unique<Running>();
-  const Identity identity{.cluster = cluster,
-                          .node = id_,
-                          .directory = disk_.directory(),
-                          .incarnation = disk_.incarnation(),
-                          .starts = disk_.starts()};
-  running_->replica = std::make_unique<Replica>(
-      identity, options, std::exchange(recovered_, Recovered()), begin_turn());
-  guarded([&] {
-    running_->loop = std::make_unique<ReplicaLoop>(*running_->replica, outlets());
-    running_->loop->take(Report{event::NodeStart{.version = "sim"}});
+void Node::start(const ClusterId& cluster, replica::Options options) {
+  require(process_ == nullptr, "only a server that is down is started", [&] { return id_.text; });
+  ++generation_;
+  process_ = std::make_unique<Process>();
+  const raft::Identity identity{.cluster = cluster,
+                                .node = id_,
+                                .storage_id = disk_.storage_id(),
+                                .incarnation = disk_.incarnation(),
+                                .incarnations = disk_.incarnations()};
+  process_->replica = std::make_unique<replica::Replica>(
+      identity, options, std::exchange(recovered_, replica::RecoveredState()), begin_step());
+  run_guarded([&] {
+    process_->loop = std::make_unique<replica::Loop>(*process_->replica, make_callbacks());
+    process_->loop->step(replica::ExternalEvent{event::NodeStart{.version = "sim"}});
   });
   if (space_ != DiskSpace::enough) {
-    look_later();
+    schedule_space_check();
   }
 }
 
-void Node::crash(std::string_view why) {
+void Node::crash(std::string_view reason) {
   if (!running()) {
     return;
   }
-  running_->dying = true;
+  process_->crashed = true;
   if (storage_ != nullptr) {
-    if (!unsure_.write) {
-      unsure_.write = running_->writing;
+    if (!in_doubt_.log) {
+      in_doubt_.log = process_->pending_log_write;
     }
-    if (!unsure_.state) {
-      unsure_.state = running_->saving;
+    if (!in_doubt_.snapshot) {
+      in_doubt_.snapshot = process_->pending_snapshot_write;
     }
-    storage_->crash(running_->writing ? &*running_->writing : nullptr,
-                    running_->saving ? &*running_->saving : nullptr);
+    storage_->crash(
+        process_->pending_log_write ? &*process_->pending_log_write : nullptr,
+        process_->pending_snapshot_write ? &*process_->pending_snapshot_write : nullptr);
   }
-  armed_.reset();
+  armed_crash_.reset();
   paused_ = false;
   backlog_.clear();
-  ++life_;
-  world_.died(*this, why);
-  bury();
+  ++generation_;
+  observer_.on_crash(*this, reason);
+  destroy_if_crashed();
 }
 
 // A replica cannot be destroyed from within one of its own calls.
-void Node::bury() {
-  if (depth_ == 0 && running_ != nullptr && running_->dying) {
-    running_.reset();
+void Node::destroy_if_crashed() {
+  if (call_depth_ == 0 && process_ != nullptr && process_->crashed) {
+    process_.reset();
   }
 }
 
@@ -121,23 +122,23 @@ void Node::resume() {
     return;
   }
   paused_ = false;
-  awake_since_ = schedule_.now();
-  if (std::exchange(running_->write_done_while_paused, false)) {
-    finish_write();
+  resumed_at_ = scheduler_.now();
+  if (std::exchange(process_->write_done_while_paused, false)) {
+    report_log_write();
   }
-  if (running() && std::exchange(running_->state_done_while_paused, false)) {
-    take(StateWritten{Duration(1), 0});
+  if (running() && std::exchange(process_->snapshot_done_while_paused, false)) {
+    step(replica::SnapshotWritten{Duration(1), 0});
   }
-  for (std::deque<Input> backlog = std::exchange(backlog_, {}); !backlog.empty();
+  for (std::deque<replica::Input> backlog = std::exchange(backlog_, {}); !backlog.empty();
        backlog.pop_front()) {
-    take(std::move(backlog.front()));
+    step(std::move(backlog.front()));
   }
-  if (running() && std::exchange(running_->timer_due_while_paused, false)) {
-    guarded([&] { running_->loop->tick(); });
+  if (running() && std::exchange(process_->timer_due_while_paused, false)) {
+    run_guarded([&] { process_->loop->tick(); });
   }
 }
 
-void Node::take(Input&& input) {
+void Node::step(replica::Input&& input) {
   if (!running()) {
     return;
   }
@@ -147,115 +148,118 @@ void Node::take(Input&& input) {
     }
     return;
   }
-  guarded([&] { running_->loop->take(std::move(input)); });
+  run_guarded([&] { process_->loop->step(std::move(input)); });
 }
 
-ReplicaOutlets Node::outlets() {
-  return {.now = [this] { return begin_turn(); },
-          .write = [this](Write write) { begin_write(std::move(write)); },
-          .write_state = [this](StateWrite write) { begin_state_write(std::move(write)); },
-          .send = [this](const Message& message) { send(message); },
-          .answer =
-              [this](Answer answer) {
-                if (!running_->dying) {
-                  world_.answers(*this, std::move(answer));
-                }
-              },
-          .tell =
-              [this](std::vector<Event> events) {
-                if (!running_->dying) {
-                  world_.tells(*this, std::move(events));
-                }
-              },
-          .flush_soon = [this] { flush_soon(); },
-          .tick_at = [this](Instant instant) { set_timer(instant); }};
+replica::Callbacks Node::make_callbacks() {
+  return {
+      .now = [this] { return begin_step(); },
+      .write_log = [this](raft::LogWrite write) { begin_log_write(std::move(write)); },
+      .write_snapshot = [this](kv::SnapshotWrite write) { begin_snapshot_write(std::move(write)); },
+      .send = [this](const raft::Message& message) { send(message); },
+      .respond =
+          [this](replica::ClientResponse response) {
+            if (!process_->crashed) {
+              observer_.on_response(*this, std::move(response));
+            }
+          },
+      .emit =
+          [this](std::vector<event::Event> events) {
+            if (!process_->crashed) {
+              observer_.on_events(*this, std::move(events));
+            }
+          },
+      .schedule_flush = [this] { schedule_flush(); },
+      .schedule_tick = [this](Instant instant) { set_timer(instant); }};
 }
 
-Moment Node::begin_turn() {
-  const Moment moment = now();
-  if (remembers_times_) {
-    times_.emplace_back(moment.mono, schedule_.now());
+Timestamps Node::begin_step() {
+  const Timestamps timestamps = now();
+  if (records_step_times_) {
+    step_times_.emplace_back(timestamps.mono, scheduler_.now());
   }
-  return moment;
+  return timestamps;
 }
 
-Duration Node::past_time_of(Instant instant) {
-  while (times_.size() > 1 && times_.front().first < instant) {
-    times_.pop_front();
+Duration Node::step_time_at(Instant instant) {
+  while (step_times_.size() > 1 && step_times_.front().first < instant) {
+    step_times_.pop_front();
   }
-  return times_.empty() ? schedule_.now() : times_.front().second;
+  return step_times_.empty() ? scheduler_.now() : step_times_.front().second;
 }
 
-void Node::send(const Message& message) {
-  if (running_->dying) {
+void Node::send(const raft::Message& message) {
+  if (process_->crashed) {
     return;
   }
-  world_.sends(*this, message);
-  if (running_->speaking) {
-    crash(name_of(CrashPoint::mid_speak));
+  observer_.on_send(*this, message);
+  if (process_->crash_on_send) {
+    crash(name_of(CrashPoint::during_send));
   }
 }
 
 // With no time to gather, every input is a batch of its own as long as the disk keeps up.
-void Node::flush_soon() {
-  if (running_->dying || running_->flush_asked) {
+void Node::schedule_flush() {
+  if (process_->crashed || process_->flush_scheduled) {
     return;
   }
-  if (pace.gather_max == Duration(0)) {
-    running_->loop->flush();
+  if (latencies.batch_delay_max == Duration(0)) {
+    process_->loop->flush();
     return;
   }
-  running_->flush_asked = true;
-  schedule_.after(chance_.time(Duration(0), pace.gather_max), [this, life = life_] {
-    if (life == life_) {
-      running_->flush_asked = false;
-      guarded([&] { running_->loop->flush(); });
-    }
-  });
+  process_->flush_scheduled = true;
+  scheduler_.after(rng_.duration(Duration(0), latencies.batch_delay_max),
+                   [this, generation = generation_] {
+                     if (generation == generation_) {
+                       process_->flush_scheduled = false;
+                       run_guarded([&] { process_->loop->flush(); });
+                     }
+                   });
 }
 
 // A timer that is put off, as with each heartbeat, stays in the schedule and is looked at again
 // when it is due.
 void Node::set_timer(Instant instant) {
-  if (running_->dying) {
+  if (process_->crashed) {
     return;
   }
-  running_->wanted_tick = instant;
-  wake_at(clock_.time_of(instant));
+  process_->tick_deadline = instant;
+  wake_at(clock_.to_sim_time(instant));
 }
 
 void Node::set_clock_rate(std::int64_t rate_ppm) {
-  clock_.set_rate(schedule_.now(), rate_ppm);
-  if (running() && running_->timer) {
-    wake_at(clock_.time_of(running_->wanted_tick));
+  clock_.set_rate(scheduler_.now(), rate_ppm);
+  if (running() && process_->timer) {
+    wake_at(clock_.to_sim_time(process_->tick_deadline));
   }
 }
 
 void Node::wake_at(Duration due) {
-  if (!running_->timer || *running_->timer > due) {
-    running_->timer = due;
-    schedule_.at(due, [this, life = life_, due] { timer_due(life, due); });
+  if (!process_->timer || *process_->timer > due) {
+    process_->timer = due;
+    scheduler_.at(due, [this, generation = generation_, due] { on_timer(generation, due); });
   }
 }
 
-void Node::timer_due(std::uint64_t life, Duration set_for) {
-  if (life != life_ || running_->timer != set_for) {
+void Node::on_timer(std::uint64_t generation, Duration due) {
+  if (generation != generation_ || process_->timer != due) {
     return;
   }
-  running_->timer.reset();
-  if (now().mono < running_->wanted_tick) {
-    wake_at(clock_.time_of(running_->wanted_tick));
+  process_->timer.reset();
+  if (now().mono < process_->tick_deadline) {
+    wake_at(clock_.to_sim_time(process_->tick_deadline));
     return;
   }
   if (paused_) {
-    running_->timer_due_while_paused = true;
+    process_->timer_due_while_paused = true;
     return;
   }
-  ticks_at_once_ = schedule_.now() == last_tick_ ? ticks_at_once_ + 1 : 0;
-  last_tick_ = schedule_.now();
-  require(
-      ticks_at_once_ < ticks_at_once_max, "time moves on after a tick", [&] { return id_.text; });
-  guarded([&] { running_->loop->tick(); });
+  same_time_ticks_ = scheduler_.now() == last_tick_ ? same_time_ticks_ + 1 : 0;
+  last_tick_ = scheduler_.now();
+  require(same_time_ticks_ < same_time_ticks_max, "time moves on after a tick", [&] {
+    return id_.text;
+  });
+  run_guarded([&] { process_->loop->tick(); });
 }
 
 }  // namespace graftd::sim

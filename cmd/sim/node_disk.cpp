@@ -3,6 +3,8 @@
 #include "cmd/sim/violation.hpp"
 #include "core/kv/snapshot.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -13,269 +15,282 @@ namespace {
 
 // As cmd/node/disk and cmd/node/state_thread: between two attempts of a write that finds no space,
 // and how late it is noticed that space is short.
-constexpr Duration attempt_interval = std::chrono::milliseconds(200);
-constexpr Duration state_attempt_interval_min = std::chrono::seconds(1);
-constexpr Duration state_attempt_interval_max = std::chrono::seconds(16);
-constexpr Duration look_interval = std::chrono::milliseconds(500);
+constexpr Duration log_retry_interval = std::chrono::milliseconds(200);
+constexpr Duration snapshot_retry_interval_min = std::chrono::seconds(1);
+constexpr Duration snapshot_retry_interval_max = std::chrono::seconds(16);
+constexpr Duration space_check_interval = std::chrono::milliseconds(500);
 
 }  // namespace
 
 void Node::replace_disk(Disk disk, std::unique_ptr<Storage> storage) {
   disk_ = std::move(disk);
   storage_ = std::move(storage);
-  unsure_ = {};
+  in_doubt_ = {};
   set_space(space_);
 }
 
 void Node::set_space(DiskSpace space) {
-  const bool changes = std::exchange(space_, space) != space;
+  const bool changed = std::exchange(space_, space) != space;
   if (storage_ != nullptr) {
-    storage_->fill(space == DiskSpace::none);
+    storage_->set_full(space == DiskSpace::none);
   }
-  if (changes) {
-    look_later();
+  if (changed) {
+    schedule_space_check();
   }
 }
 
 // As cmd/node/space_watch: that a disk is full shows when a write is refused.
-void Node::look_later() {
+void Node::schedule_space_check() {
   if (running()) {
-    schedule_.after(chance_.time(Duration(0), look_interval), [this, life = life_] {
-      if (life == life_ && running_->space_told != DiskSpace::none) {
-        tell_space(space_ == DiskSpace::none ? DiskSpace::low : space_);
-      }
-    });
+    scheduler_.after(
+        rng_.duration(Duration(0), space_check_interval), [this, generation = generation_] {
+          if (generation == generation_ && process_->reported_space != DiskSpace::none) {
+            report_space(space_ == DiskSpace::none ? DiskSpace::low : space_);
+          }
+        });
   }
 }
 
-void Node::tell_space(DiskSpace space) {
-  if (running() && running_->space_told != space) {
-    running_->space_told = space;
-    take(SpaceLeft{.space = space, .free_bytes = 0});
+void Node::report_space(DiskSpace space) {
+  if (running() && process_->reported_space != space) {
+    process_->reported_space = space;
+    step(replica::DiskSpaceChange{.space = space, .free_bytes = 0});
   }
 }
 
-template <class What>
-WriteEnd Node::attempt(const What& write) {
+template <class WriteType>
+WriteResult Node::try_write(const WriteType& write) {
   if (storage_ != nullptr) {
     return storage_->write(write);
   }
-  return space_ == DiskSpace::none ? WriteEnd::no_space : WriteEnd::done;
+  return space_ == DiskSpace::none ? WriteResult::no_space : WriteResult::done;
 }
 
-void Node::calm_disk() {
+void Node::stop_disk_faults() {
   if (storage_ != nullptr) {
-    storage_->calm_down();
+    storage_->stop_faults();
   }
 }
 
 void Node::recover(const ClusterId& cluster) {
   if (storage_ == nullptr) {
-    disk_.count_start();
+    disk_.next_incarnation();
     recovered_ = disk_.recover();
     return;
   }
-  Storage::Opened opened = storage_->open(cluster);
-  settle(opened.recovered);
-  disk_.count_start_as(opened.incarnation);
+  Storage::OpenResult opened = storage_->open(cluster);
+  resolve_in_doubt_writes(opened.recovered);
+  disk_.record_incarnation(opened.incarnation);
   recovered_ = std::move(opened.recovered);
 }
 
-void Node::try_damaged_disk(const ClusterId& cluster) {
+void Node::recover_corrupted_disk(const ClusterId& cluster) {
   if (storage_ == nullptr) {
     return;  // the model has no bits
   }
-  std::optional<Recovered> found = storage_->open_damaged(cluster);
-  if (!found) {
+  std::optional<replica::RecoveredState> recovered = storage_->open_corrupted(cluster);
+  if (!recovered) {
     return;
   }
-  const Snapshot& state = found->snapshot;
-  const Index index = state.head.position.index;
+  const kv::Snapshot& snapshot = recovered->snapshot;
+  const Index index = snapshot.metadata.position.index;
   // An older state is as good where the log goes on from it.
-  if (index < disk_.snapshot().position.index && index >= found->base.index) {
-    require(state_digest(state.values, state.sessions) == state.head.digest,
+  if (index < disk_.snapshot().position.index && index >= recovered->base.index) {
+    require(kv::compute_state_hash(snapshot.state_machine, snapshot.sessions) ==
+                snapshot.metadata.state_hash,
             "a state that is found is what its head says",
             [&] { return id_.text; });
     if (index.value > 0) {
-      world_.wrote_state(*this, SaveChanges{.head = state.head, .writes = {}, .records = {}});
+      observer_.on_snapshot_written(
+          *this, kv::SnapshotDelta{.metadata = snapshot.metadata, .commands = {}, .records = {}});
     }
-    found->snapshot = Disk(disk_).recover().snapshot;
+    recovered->snapshot = Disk(disk_).recover().snapshot;
   }
-  settle(*found);
+  resolve_in_doubt_writes(*recovered);
 }
 
 // What was under way is there or it is not, each of the two as a whole; all else is as it was told.
-void Node::settle(const Recovered& found) {
-  std::string all_as_told;
-  for (const auto& [write, state] :
+void Node::resolve_in_doubt_writes(const replica::RecoveredState& recovered) {
+  std::string first_mismatch;
+  for (const auto& [log_written, snapshot_written] :
        {std::pair{false, false}, {true, false}, {false, true}, {true, true}}) {
-    if ((write && !unsure_.write) || (state && !unsure_.state)) {
+    if ((log_written && !in_doubt_.log) || (snapshot_written && !in_doubt_.snapshot)) {
       continue;
     }
     Disk disk = disk_;
-    if (state) {
-      disk.apply(*unsure_.state);
+    if (snapshot_written) {
+      disk.apply(*in_doubt_.snapshot);
     }
-    if (write) {
-      disk.apply(*unsure_.write);
+    if (log_written) {
+      disk.apply(*in_doubt_.log);
     }
-    const std::string wrong = difference(found, disk.recover());
-    if (wrong.empty()) {
-      return adopt(std::move(disk), write, state);
+    const std::string mismatch = describe_difference(recovered, disk.recover());
+    if (mismatch.empty()) {
+      return adopt_disk(std::move(disk), log_written, snapshot_written);
     }
-    all_as_told = all_as_told.empty() ? wrong : all_as_told;
+    first_mismatch = first_mismatch.empty() ? mismatch : first_mismatch;
     // The starts of others have a file of their own, which is written first.
-    if (!write && unsure_.write && unsure_.write->starts) {
-      Write starts;
-      starts.starts = unsure_.write->starts;
-      disk.apply(starts);
-      if (difference(found, disk.recover()).empty()) {
-        return adopt(std::move(disk), false, state);
+    if (!log_written && in_doubt_.log && in_doubt_.log->peer_incarnations) {
+      raft::LogWrite incarnations_write;
+      incarnations_write.peer_incarnations = in_doubt_.log->peer_incarnations;
+      disk.apply(incarnations_write);
+      if (describe_difference(recovered, disk.recover()).empty()) {
+        return adopt_disk(std::move(disk), false, snapshot_written);
       }
     }
   }
   require(false, "a server finds on its disk what it was told is there (D1, D5)", [&] {
-    return id_.text + ": " + all_as_told;
+    return fmt::format("{}: {}", id_.text, first_mismatch);
   });
 }
 
-void Node::adopt(Disk disk, bool write, bool state) {
+void Node::adopt_disk(Disk disk, bool log_written, bool snapshot_written) {
   disk_ = std::move(disk);
-  const Unsure was = std::exchange(unsure_, {});
-  if (state) {
-    world_.wrote_state(*this, *was.state);
+  const InDoubtWrites in_doubt = std::exchange(in_doubt_, {});
+  if (snapshot_written) {
+    observer_.on_snapshot_written(*this, *in_doubt.snapshot);
   }
-  if (write) {
-    world_.wrote(*this, *was.write);
+  if (log_written) {
+    observer_.on_log_written(*this, *in_doubt.log);
   }
-  if (write || state) {
-    world_.found_untold(*this);
+  if (log_written || snapshot_written) {
+    observer_.on_unreported_write(*this);
   }
 }
 
-bool Node::strikes(CrashPoint always, CrashPoint with_vote) const {
-  return armed_ == always || (armed_ == with_vote && running_->holds_vote);
+bool Node::should_crash(CrashPoint always, CrashPoint with_vote) const {
+  return armed_crash_ == always || (armed_crash_ == with_vote && process_->write_has_vote);
 }
 
-bool Node::strikes(CrashPoint always, CrashPoint with_vote, CrashPoint with_compaction) const {
-  return strikes(always, with_vote) || (armed_ == with_compaction && running_->compacts);
+bool Node::should_crash(CrashPoint always, CrashPoint with_vote, CrashPoint with_compaction) const {
+  return should_crash(always, with_vote) ||
+         (armed_crash_ == with_compaction && process_->write_compacts);
 }
 
-void Node::begin_write(Write write) {
-  if (running_->dying) {
+void Node::begin_log_write(raft::LogWrite write) {
+  if (process_->crashed) {
     return;
   }
-  running_->holds_vote = write.hard_state.has_value() && write.hard_state->vote.has_value();
-  running_->compacts = write.compact_to.has_value() || write.reset.has_value();
-  if (strikes(
+  process_->write_has_vote = write.hard_state.has_value() && write.hard_state->vote.has_value();
+  process_->write_compacts = write.compact_to.has_value() || write.reset.has_value();
+  if (should_crash(
           CrashPoint::before_write, CrashPoint::before_vote_write, CrashPoint::before_compaction)) {
-    crash(name_of(*armed_));
+    crash(name_of(*armed_crash_));
     return;
   }
-  running_->writing = std::move(write);
-  running_->writing_since = schedule_.now();
-  const Duration done =
-      std::max(disk_blocked_until, schedule_.now() + chance_.time(pace.write_min, pace.write_max));
-  schedule_.at(done, [this, life = life_] { write_done(life); });
+  process_->pending_log_write = std::move(write);
+  process_->log_write_started = scheduler_.now();
+  const Duration done_at =
+      std::max(disk_blocked_until,
+               scheduler_.now() + rng_.duration(latencies.write_min, latencies.write_max));
+  scheduler_.at(done_at, [this, generation = generation_] { complete_log_write(generation); });
 }
 
-void Node::write_done(std::uint64_t life) {
-  if (life != life_) {
+void Node::complete_log_write(std::uint64_t generation) {
+  if (generation != generation_) {
     return;
   }
-  if (schedule_.now() < disk_blocked_until) {
-    schedule_.at(disk_blocked_until, [this, life] { write_done(life); });
+  if (scheduler_.now() < disk_blocked_until) {
+    scheduler_.at(disk_blocked_until, [this, generation] { complete_log_write(generation); });
     return;
   }
-  if (strikes(CrashPoint::write_lost, CrashPoint::vote_write_lost, CrashPoint::compaction_lost)) {
-    crash(name_of(*armed_));
+  if (should_crash(
+          CrashPoint::write_lost, CrashPoint::vote_write_lost, CrashPoint::compaction_lost)) {
+    crash(name_of(*armed_crash_));
     return;
   }
-  const WriteEnd end = attempt(*running_->writing);
-  if (end == WriteEnd::no_space) {
-    world_.found_no_space(*this);
-    schedule_.after(attempt_interval, [this, life] { write_done(life); });
-    tell_space(DiskSpace::none);
+  const WriteResult result = try_write(*process_->pending_log_write);
+  if (result == WriteResult::no_space) {
+    observer_.on_no_space(*this);
+    scheduler_.after(log_retry_interval, [this, generation] { complete_log_write(generation); });
+    report_space(DiskSpace::none);
     return;
   }
-  const Write write = std::move(*std::exchange(running_->writing, std::nullopt));
-  if (end == WriteEnd::failed) {
-    unsure_.write = write;
+  const raft::LogWrite write = std::move(*std::exchange(process_->pending_log_write, std::nullopt));
+  if (result == WriteResult::failed) {
+    in_doubt_.log = write;
     crash("its disk failed");
     return;
   }
   disk_.apply(write);
-  world_.wrote(*this, write);
-  if (running_->space_told == DiskSpace::none) {
-    tell_space(space_ == DiskSpace::none ? DiskSpace::low : space_);
+  observer_.on_log_written(*this, write);
+  if (process_->reported_space == DiskSpace::none) {
+    report_space(space_ == DiskSpace::none ? DiskSpace::low : space_);
   }
-  if (strikes(
-          CrashPoint::before_speak, CrashPoint::before_vote_speak, CrashPoint::compaction_unseen)) {
-    crash(name_of(*armed_));
+  if (should_crash(CrashPoint::before_send,
+                   CrashPoint::before_vote_send,
+                   CrashPoint::compaction_unreported)) {
+    crash(name_of(*armed_crash_));
     return;
   }
   if (paused_) {
-    running_->write_done_while_paused = true;
+    process_->write_done_while_paused = true;
     return;
   }
-  finish_write();
+  report_log_write();
 }
 
-void Node::finish_write() {
-  const bool dies_after = strikes(CrashPoint::after_speak, CrashPoint::after_vote_speak);
-  guarded([&] {
-    running_->speaking = armed_ == CrashPoint::mid_speak;
-    running_->loop->written(Duration(1));
-    running_->speaking = false;
+void Node::report_log_write() {
+  const bool crashes_after = should_crash(CrashPoint::after_send, CrashPoint::after_vote_send);
+  run_guarded([&] {
+    process_->crash_on_send = armed_crash_ == CrashPoint::during_send;
+    process_->loop->on_log_written(Duration(1));
+    process_->crash_on_send = false;
   });
-  if (dies_after && running()) {
-    crash(name_of(CrashPoint::after_speak));
+  if (crashes_after && running()) {
+    crash(name_of(CrashPoint::after_send));
   }
 }
 
 // Beside the writes of the log, and slower.
-void Node::begin_state_write(StateWrite write) {
-  if (running_->dying) {
+void Node::begin_snapshot_write(kv::SnapshotWrite write) {
+  if (process_->crashed) {
     return;
   }
-  require(!running_->saving, "one state is written at a time", [&] { return id_.text; });
-  running_->saving = std::move(write);
-  schedule_.at(std::max(disk_blocked_until,
-                        schedule_.now() + chance_.time(pace.write_min, pace.state_write_max)),
-               [this, life = life_] { state_write_done(life, state_attempt_interval_min); });
+  require(!process_->pending_snapshot_write, "one state is written at a time", [&] {
+    return id_.text;
+  });
+  process_->pending_snapshot_write = std::move(write);
+  scheduler_.at(
+      std::max(disk_blocked_until,
+               scheduler_.now() + rng_.duration(latencies.write_min, latencies.snapshot_write_max)),
+      [this, generation = generation_] {
+        complete_snapshot_write(generation, snapshot_retry_interval_min);
+      });
 }
 
-void Node::state_write_done(std::uint64_t life, Duration next_attempt) {
-  if (life != life_) {
+void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
+  if (generation != generation_) {
     return;
   }
-  if (armed_ == CrashPoint::state_write_lost) {
-    crash(name_of(*armed_));
+  if (armed_crash_ == CrashPoint::snapshot_write_lost) {
+    crash(name_of(*armed_crash_));
     return;
   }
-  const WriteEnd end = attempt(*running_->saving);
-  if (end == WriteEnd::no_space) {
-    schedule_.after(next_attempt, [this, life, next_attempt] {
-      state_write_done(life, std::min(2 * next_attempt, state_attempt_interval_max));
+  const WriteResult result = try_write(*process_->pending_snapshot_write);
+  if (result == WriteResult::no_space) {
+    scheduler_.after(backoff, [this, generation, backoff] {
+      complete_snapshot_write(generation, std::min(2 * backoff, snapshot_retry_interval_max));
     });
     return;
   }
-  const StateWrite write = std::move(*std::exchange(running_->saving, std::nullopt));
-  if (end == WriteEnd::failed) {
-    unsure_.state = write;
+  const kv::SnapshotWrite write =
+      std::move(*std::exchange(process_->pending_snapshot_write, std::nullopt));
+  if (result == WriteResult::failed) {
+    in_doubt_.snapshot = write;
     crash("its disk failed");
     return;
   }
   disk_.apply(write);
-  world_.wrote_state(*this, write);
-  if (armed_ == CrashPoint::state_unseen) {
-    crash(name_of(*armed_));
+  observer_.on_snapshot_written(*this, write);
+  if (armed_crash_ == CrashPoint::snapshot_unreported) {
+    crash(name_of(*armed_crash_));
     return;
   }
   if (paused_) {
-    running_->state_done_while_paused = true;
+    process_->snapshot_done_while_paused = true;
   } else {
-    take(StateWritten{Duration(1), 0});
+    step(replica::SnapshotWritten{Duration(1), 0});
   }
 }
 

@@ -6,80 +6,80 @@ namespace {
 
 using std::chrono::milliseconds;
 
-std::size_t draw_voters(Chance& chance) {
+std::size_t random_voter_count(Rng& rng) {
   static const std::vector<std::size_t> common{3, 3, 3, 3, 5, 5, 5, 4, 2, 1, 7};
-  return chance.one_of(common);
+  return rng.pick(common);
 }
 
-ReplicaOptions draw_options(Chance& chance) {
-  ReplicaOptions options;
-  options.election_timeout = chance.time(milliseconds(150), milliseconds(1000));
-  options.heartbeat_interval = options.election_timeout / chance.number(4, 8);
-  options.broken_link_delay_max = chance.time(milliseconds(1), milliseconds(100));
-  options.disk_stall_max = options.election_timeout * chance.number(1, 4);
-  options.append_entries_max = chance.skewed(1, 512);
-  options.append_bytes_max = chance.skewed(1, 1 << 16);
-  options.inflight_messages_max = chance.skewed(1, 64);
-  options.inflight_bytes_max = chance.skewed(1, 1 << 20);
-  options.uncommitted_bytes_max = chance.skewed(200, 1 << 20);
-  options.requests_max = chance.number(8, 256);
-  options.request_bytes_max = chance.skewed(4096, 1 << 20);
-  options.promote_lag_max = chance.skewed(0, 256);
-  options.trace = Trace::full;
-  options.seed = chance.next();
+replica::Options random_options(Rng& rng) {
+  replica::Options options;
+  options.election_timeout = rng.duration(milliseconds(150), milliseconds(1000));
+  options.heartbeat_interval = options.election_timeout / rng.between(4, 8);
+  options.broken_link_delay_max = rng.duration(milliseconds(1), milliseconds(100));
+  options.disk_stall_timeout = options.election_timeout * rng.between(1, 4);
+  options.append_entries_max = rng.skewed(1, 512);
+  options.append_bytes_max = rng.skewed(1, 1 << 16);
+  options.inflight_messages_max = rng.skewed(1, 64);
+  options.inflight_bytes_max = rng.skewed(1, 1 << 20);
+  options.uncommitted_bytes_max = rng.skewed(200, 1 << 20);
+  options.pending_requests_max = rng.between(8, 256);
+  options.pending_bytes_max = rng.skewed(4096, 1 << 20);
+  options.promote_lag_max = rng.skewed(0, 256);
+  options.trace = event::TraceLevel::full;
+  options.seed = rng.next();
   return options;
 }
 
 // Some plans have no snapshots at all; in the others they come all the time or seldom.
-void draw_snapshots(Plan& plan, Chance& chance) {
-  ReplicaOptions& options = plan.options;
-  plan.pace.state_write_max = plan.pace.write_max * chance.number(1, 20);
-  if (chance.happens(150'000)) {
+void randomize_snapshots(Plan& plan, Rng& rng) {
+  replica::Options& options = plan.options;
+  plan.latencies.snapshot_write_max = plan.latencies.write_max * rng.between(1, 20);
+  if (rng.chance(150'000)) {
     return;
   }
-  options.snapshot_threshold = chance.skewed(2, 1000);
-  options.snapshot_interval = chance.skewed_time(milliseconds(5), milliseconds(10'000));
-  options.snapshot_bytes_max = chance.skewed(100, 1 << 20);
-  options.trailing_logs = chance.happens(300'000) ? 0 : chance.skewed(1, 300);
-  options.trailing_bytes_max = chance.skewed(1, 1 << 16);
-  options.snapshot_part_bytes_max = chance.skewed(1, 4096);
+  options.snapshot_threshold = rng.skewed(2, 1000);
+  options.snapshot_interval = rng.skewed_duration(milliseconds(5), milliseconds(10'000));
+  options.snapshot_bytes_max = rng.skewed(100, 1 << 20);
+  options.trailing_logs = rng.chance(300'000) ? 0 : rng.skewed(1, 300);
+  options.trailing_bytes_max = rng.skewed(1, 1 << 16);
+  options.snapshot_chunk_bytes_max = rng.skewed(1, 4096);
 }
 
-NetworkPlan draw_network(Chance& chance) {
+NetworkPlan random_network_plan(Rng& rng) {
   NetworkPlan network;
-  network.delay_min = chance.time(Duration(50), milliseconds(2));
-  network.delay_max = network.delay_min + chance.skewed_time(Duration(10), milliseconds(30));
-  network.in_order = chance.happens(300'000);
-  network.loss = chance.happens(500'000) ? chance.skewed(1000, 100'000) : 0;
-  network.duplicate = chance.happens(500'000) ? chance.skewed(1000, 100'000) : 0;
-  network.late = chance.happens(500'000) ? chance.skewed(1000, 50'000) : 0;
-  network.late_max = chance.time(milliseconds(100), milliseconds(6000));
+  network.delay_min = rng.duration(Duration(50), milliseconds(2));
+  network.delay_max = network.delay_min + rng.skewed_duration(Duration(10), milliseconds(30));
+  network.in_order = rng.chance(300'000);
+  network.loss_ppm = rng.chance(500'000) ? rng.skewed(1000, 100'000) : 0;
+  network.duplicate_ppm = rng.chance(500'000) ? rng.skewed(1000, 100'000) : 0;
+  network.late_ppm = rng.chance(500'000) ? rng.skewed(1000, 50'000) : 0;
+  network.late_delay_max = rng.duration(milliseconds(100), milliseconds(6000));
   return network;
 }
 
-ClientPlan draw_clients(Chance& chance) {
+ClientPlan random_client_plan(Rng& rng) {
   ClientPlan clients;
-  clients.clients = chance.number(2, 6);
-  clients.keys = chance.skewed(1, 12);
-  clients.think_max = chance.time(milliseconds(20), milliseconds(250));
+  clients.clients = rng.between(2, 6);
+  clients.keys = rng.skewed(1, 12);
+  clients.think_time_max = rng.duration(milliseconds(20), milliseconds(250));
   clients.timeout_min = milliseconds(100);
-  clients.timeout_max = chance.time(milliseconds(200), milliseconds(4000));
-  clients.gets = chance.number(200'000, 600'000);
-  clients.deletes = chance.happens(500'000) ? chance.number(0, 100'000) : 0;
-  clients.local_gets = chance.number(0, 50'000);
-  clients.pairs_max = chance.happens(300'000) ? 3 : 1;
-  clients.value_bytes_max = chance.skewed(0, 500);
+  clients.timeout_max = rng.duration(milliseconds(200), milliseconds(4000));
+  clients.get_ppm = rng.between(200'000, 600'000);
+  clients.delete_ppm = rng.chance(500'000) ? rng.between(0, 100'000) : 0;
+  clients.local_get_ppm = rng.between(0, 50'000);
+  clients.pairs_max = rng.chance(300'000) ? 3 : 1;
+  clients.value_bytes_max = rng.skewed(0, 500);
   return clients;
 }
 
 // The kinds that came later have chance of their own, so that the other plans stay as they are.
-constexpr std::size_t drawn_together = static_cast<std::size_t>(FaultKind::full_disk);
+constexpr std::size_t base_fault_kind_count = static_cast<std::size_t>(FaultKind::full_disk);
 
-std::array<std::uint64_t, fault_kinds> draw_weights(Chance& chance) {
-  std::array<std::uint64_t, fault_kinds> weights{};
-  for (std::size_t kind = 0; kind < drawn_together; ++kind) {
+std::array<std::uint64_t, fault_kind_count> random_fault_weights(Rng& rng) {
+  std::array<std::uint64_t, fault_kind_count> weights{};
+  for (std::size_t kind = 0; kind < base_fault_kind_count; ++kind) {
     std::uint64_t& weight = weights[kind];
-    weight = chance.happens(500'000) ? chance.number(1, 10) : 0;
+    weight = rng.chance(500'000) ? rng.between(1, 10) : 0;
   }
   // Without a single crash or cut little happens at all.
   if (weights[static_cast<std::size_t>(FaultKind::armed_crash)] +
@@ -92,115 +92,116 @@ std::array<std::uint64_t, fault_kinds> draw_weights(Chance& chance) {
 }
 
 // From chance of their own: plans without sessions are what they were before there were any.
-void draw_sessions(Plan& plan) {
-  Chance chance(plan.seed * 0xbf58476d1ce4e5b9U + 3);
-  if (chance.happens(500'000)) {
-    plan.clients.in_session = chance.number(100'000, 1'000'000);
-    plan.clients.retries_max = chance.number(1, 12);
-    plan.clients.one_session = chance.happens(250'000);
+void randomize_sessions(Plan& plan) {
+  Rng rng(plan.seed * 0xbf58476d1ce4e5b9U + 3);
+  if (rng.chance(500'000)) {
+    plan.clients.session_ppm = rng.between(100'000, 1'000'000);
+    plan.clients.retries_max = rng.between(1, 12);
+    plan.clients.shared_session = rng.chance(250'000);
   }
-  plan.options.sessions_max = chance.skewed(1, 16);
-  plan.options.session_life = chance.skewed_time(milliseconds(100), milliseconds(60'000));
+  plan.options.sessions_max = rng.skewed(1, 16);
+  plan.options.session_ttl = rng.skewed_duration(milliseconds(100), milliseconds(60'000));
 }
 
-void draw_history(Plan& plan) {
-  Chance chance(plan.seed * 0xd6e8feb86659fd93U + 17);
-  if (chance.happens(400'000)) {
-    plan.clients.with_history = chance.number(50'000, 600'000);
+void randomize_history(Plan& plan) {
+  Rng rng(plan.seed * 0xd6e8feb86659fd93U + 17);
+  if (rng.chance(400'000)) {
+    plan.clients.mvcc_ppm = rng.between(50'000, 600'000);
     plan.clients.watchers = 3;
-    plan.clients.holders = 2;
+    plan.clients.lease_holders = 2;
   }
-  plan.options.history_bytes_max = chance.skewed(300, 200'000);
-  plan.options.history_min = chance.skewed_time(milliseconds(0), milliseconds(10'000));
+  plan.options.history_bytes_max = rng.skewed(300, 200'000);
+  plan.options.history_retention = rng.skewed_duration(milliseconds(0), milliseconds(10'000));
 }
 
-void draw_full_disks(Plan& plan) {
-  Chance chance(plan.seed * 0x9fb21c651e98df25U + 11);
-  if (chance.happens(350'000)) {
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::full_disk)] = chance.number(2, 20);
-  }
-}
-
-void draw_damaged_disks(Plan& plan) {
-  Chance chance(plan.seed * 0xd6e8feb86659fd93U + 13);
-  if (chance.happens(300'000)) {
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::damaged_disk)] = chance.number(1, 10);
+void randomize_full_disks(Plan& plan) {
+  Rng rng(plan.seed * 0x9fb21c651e98df25U + 11);
+  if (rng.chance(350'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::full_disk)] = rng.between(2, 20);
   }
 }
 
-void draw_old_copies(Plan& plan) {
-  Chance chance(plan.seed * 0xa0761d6478bd642fU + 17);
-  if (chance.happens(300'000)) {
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::old_copy)] = chance.number(1, 10);
+void randomize_disk_corruption(Plan& plan) {
+  Rng rng(plan.seed * 0xd6e8feb86659fd93U + 13);
+  if (rng.chance(300'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::disk_corruption)] = rng.between(1, 10);
   }
 }
 
-void draw_strangers(Plan& plan) {
-  Chance chance(plan.seed * 0xe7037ed1a0b428dbU + 19);
-  if (chance.happens(300'000)) {
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::stranger)] = chance.number(2, 20);
+void randomize_disk_rollbacks(Plan& plan) {
+  Rng rng(plan.seed * 0xa0761d6478bd642fU + 17);
+  if (rng.chance(300'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::disk_rollback)] = rng.between(1, 10);
   }
 }
 
-void draw_moves(Plan& plan) {
-  Chance chance(plan.seed * 0x8ebc6af09c88c6e3U + 23);
-  if (chance.happens(300'000)) {
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::move_members)] = chance.number(1, 10);
+void randomize_forged_messages(Plan& plan) {
+  Rng rng(plan.seed * 0xe7037ed1a0b428dbU + 19);
+  if (rng.chance(300'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::forged_messages)] = rng.between(2, 20);
   }
-  if (chance.happens(200'000)) {
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::namesake)] = chance.number(1, 10);
+}
+
+void randomize_address_changes(Plan& plan) {
+  Rng rng(plan.seed * 0x8ebc6af09c88c6e3U + 23);
+  if (rng.chance(300'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::address_change)] = rng.between(1, 10);
+  }
+  if (rng.chance(200'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::duplicate_id)] = rng.between(1, 10);
   }
 }
 
 }  // namespace
 
-Plan draw_plan(std::uint64_t seed, Duration length) {
-  Chance chance(seed * 0x9e3779b97f4a7c15U + 1);
+Plan random_plan(std::uint64_t seed, Duration duration) {
+  Rng rng(seed * 0x9e3779b97f4a7c15U + 1);
   Plan plan;
   plan.seed = seed;
-  plan.voters = draw_voters(chance);
-  plan.spares = chance.below(3);
-  plan.grows = chance.happens(150'000);
-  plan.options = draw_options(chance);
-  plan.pace.write_min = chance.time(Duration(20), milliseconds(1));
-  plan.pace.write_max = plan.pace.write_min + chance.skewed_time(Duration(10), milliseconds(40));
-  plan.pace.gather_max =
-      chance.happens(300'000) ? chance.time(Duration(1), milliseconds(3)) : Duration(0);
-  plan.network = draw_network(chance);
-  plan.clients = draw_clients(chance);
-  plan.clock_rate_spread = chance.happens(500'000) ? 200'000 : 100;
-  plan.clients.clock_rate_spread = plan.clock_rate_spread;
-  plan.fault_weights = draw_weights(chance);
-  plan.fault_pause_max = plan.options.election_timeout * chance.number(1, 12);
-  plan.fault_length_max = plan.options.election_timeout * chance.number(2, 10);
-  plan.length = length;
-  draw_sessions(plan);
-  draw_history(plan);
-  draw_full_disks(plan);
-  draw_damaged_disks(plan);
-  draw_old_copies(plan);
-  draw_strangers(plan);
-  draw_moves(plan);
-  draw_snapshots(plan, chance);
+  plan.voters = random_voter_count(rng);
+  plan.spares = rng.below(3);
+  plan.starts_with_one_node = rng.chance(150'000);
+  plan.options = random_options(rng);
+  plan.latencies.write_min = rng.duration(Duration(20), milliseconds(1));
+  plan.latencies.write_max =
+      plan.latencies.write_min + rng.skewed_duration(Duration(10), milliseconds(40));
+  plan.latencies.batch_delay_max =
+      rng.chance(300'000) ? rng.duration(Duration(1), milliseconds(3)) : Duration(0);
+  plan.network = random_network_plan(rng);
+  plan.clients = random_client_plan(rng);
+  plan.clock_drift_ppm = rng.chance(500'000) ? 200'000 : 100;
+  plan.clients.clock_drift_ppm = plan.clock_drift_ppm;
+  plan.fault_weights = random_fault_weights(rng);
+  plan.fault_interval_max = plan.options.election_timeout * rng.between(1, 12);
+  plan.fault_duration_max = plan.options.election_timeout * rng.between(2, 10);
+  plan.duration = duration;
+  randomize_sessions(plan);
+  randomize_history(plan);
+  randomize_full_disks(plan);
+  randomize_disk_corruption(plan);
+  randomize_disk_rollbacks(plan);
+  randomize_forged_messages(plan);
+  randomize_address_changes(plan);
+  randomize_snapshots(plan, rng);
   return plan;
 }
 
-Plan draw_plan_of_strangers(std::uint64_t seed, Duration length) {
-  Plan plan = draw_plan(seed, length);
+Plan random_forgery_plan(std::uint64_t seed, Duration duration) {
+  Plan plan = random_plan(seed, duration);
   plan.voters = 3;
   plan.spares = 0;
-  plan.grows = false;
+  plan.starts_with_one_node = false;
   plan.fault_weights = {};
-  plan.fault_weights[static_cast<std::size_t>(FaultKind::stranger)] = 1;
-  plan.fault_pause_max = milliseconds(20);
-  plan.serves = false;
+  plan.fault_weights[static_cast<std::size_t>(FaultKind::forged_messages)] = 1;
+  plan.fault_interval_max = milliseconds(20);
+  plan.expects_progress = false;
   return plan;
 }
 
-Duration election_time(const Plan& plan) {
+Duration election_time_max(const Plan& plan) {
   const Duration slowest = plan.options.election_timeout * 2 * 1'000'000 /
-                           static_cast<std::int64_t>(1'000'000 - plan.clock_rate_spread);
-  return slowest + 4 * plan.network.delay_max + 4 * plan.pace.write_max;
+                           static_cast<std::int64_t>(1'000'000 - plan.clock_drift_ppm);
+  return slowest + 4 * plan.network.delay_max + 4 * plan.latencies.write_max;
 }
 
 }  // namespace graftd::sim

@@ -6,6 +6,8 @@
 #include "cmd/sim/nemesis.hpp"
 #include "cmd/sim/violation.hpp"
 
+#include <fmt/core.h>
+
 #include <string>
 
 namespace graftd::sim {
@@ -13,118 +15,127 @@ namespace graftd::sim {
 namespace {
 
 // Nobody holds them any more: all their time, on the slowest clock, and the entry that ends them.
-constexpr Duration leases_end_within = std::chrono::seconds(8);
+constexpr Duration lease_expiry_wait = std::chrono::seconds(8);
 
 // A run in which less than this happened has tested nothing.
-void check_enough_happened(const Plan& plan, const Counts& counts) {
-  const auto at_least = [&](Mark mark, std::uint64_t number) {
-    require(counts.of(mark) >= number, "a run has to do something", [&] {
-      return std::string(name_of(mark)) + ": only " + std::to_string(counts.of(mark));
+void check_coverage(const Plan& plan, const Coverage& coverage) {
+  const auto at_least = [&](Counter counter, std::uint64_t minimum) {
+    require(coverage.get(counter) >= minimum, "a run has to do something", [&] {
+      return fmt::format("{}: only {}", name_of(counter), coverage.get(counter));
     });
   };
-  at_least(Mark::elections, 1);
-  at_least(Mark::commits, plan.serves ? 10 : 1);
-  at_least(Mark::applied_answers, plan.serves ? 5 : 0);
-  at_least(Mark::messages, plan.voters > 1 ? 10 : 0);
+  at_least(Counter::elections, 1);
+  at_least(Counter::commits, plan.expects_progress ? 10 : 1);
+  at_least(Counter::write_responses, plan.expects_progress ? 5 : 0);
+  at_least(Counter::messages, plan.voters > 1 ? 10 : 0);
 }
 
-void check_end(const Cluster& cluster, const Clients& clients, const Recovery& recovery) {
-  const std::vector<Entry> log = recovery.log();
-  const Canon& canon = cluster.checker.canon();
-  require(canon.last().value <= log.size(), "no committed entry is lost", [&] {
-    return "entry " + std::to_string(canon.last().value);
+void check_final_state(const Cluster& cluster,
+                       const Clients& clients,
+                       const LivenessCheck& liveness) {
+  const std::vector<Entry> log = liveness.committed_log();
+  const Ledger& ledger = cluster.checker.ledger();
+  require(ledger.commit_index().value <= log.size(), "no committed entry is lost", [&] {
+    return fmt::format("entry {}", ledger.commit_index().value);
   });
-  for (Index i{1}; i <= canon.last(); i = i.next()) {
-    require(log[i.value - 1].chain == canon.at(i).chain, "no committed entry is lost", [&] {
-      return "entry " + std::to_string(i.value);
+  for (Index i{1}; i <= ledger.commit_index(); i = i.next()) {
+    require(log[i.value - 1].log_hash == ledger.at(i).log_hash, "no committed entry is lost", [&] {
+      return fmt::format("entry {}", i.value);
     });
   }
   clients.history().check(log);
 }
 
-void add_network_counts(Counts& counts, const Network::Counts& network) {
-  counts.add(Mark::lost, network.lost);
-  counts.add(Mark::copied, network.copied);
-  counts.add(Mark::late, network.late);
-  counts.add(Mark::cut_off, network.cut_off);
+void add_network_stats(Coverage& coverage, const Network::Stats& network) {
+  coverage.add(Counter::messages_lost, network.lost);
+  coverage.add(Counter::messages_duplicated, network.duplicated);
+  coverage.add(Counter::messages_delayed, network.delayed);
+  coverage.add(Counter::messages_partitioned, network.partitioned);
 }
 
-void hear_stream(StreamChecker& stream, bool only, RunResult& result) {
+void collect_stream_results(StreamChecker& stream, bool stream_checker_only, RunResult& result) {
   stream.finish();
-  if (only || result.broken.empty()) {
-    result.broken = stream.violation();
+  if (stream_checker_only || result.violation.empty()) {
+    result.violation = stream.violation();
   }
-  result.stream_faulty = stream.faulty();
+  result.stream_had_faults = stream.has_faults();
   result.stream_events = stream.checker().events();
-  result.stream_table = viz::checks_table(stream.checker());
+  result.stream_table = viz::check::render_table(stream.checker());
   for (const viz::check::Property& property : stream.checker().properties()) {
-    result.stream_unknown += property.report.unknowns();
+    result.stream_unknowns += property.report.unknowns();
   }
 }
 
 }  // namespace
 
-RunResult run(const Plan& plan, const Watch& watch) {
-  Cluster cluster(plan, watch.storage ? watch.storage(plan.seed) : MakeStorage{});
-  cluster.print_with(watch.print);
+RunResult run(const Plan& plan, const RunOptions& options) {
+  Cluster cluster(
+      plan,
+      options.make_storage_factory ? options.make_storage_factory(plan.seed) : StorageFactory{});
+  cluster.set_trace_printer(options.on_trace_line);
   Administrator administrator(cluster);
   Nemesis nemesis(cluster, administrator);
-  Clients clients(
-      cluster.nodes, plan.clients, cluster.desk, cluster.schedule, cluster.chance, cluster.counts);
-  StreamChecker stream(plan.seed, watch.event_faults);
-  EventLines lines(cluster.schedule, [&](const ToldLine& line) {
-    if (watch.tell) {
-      watch.tell(line);
+  Clients clients(cluster.nodes,
+                  plan.clients,
+                  cluster.requests,
+                  cluster.scheduler,
+                  cluster.rng,
+                  cluster.coverage);
+  StreamChecker stream(plan.seed, options.event_faults);
+  EventEmitter event_emitter(cluster.scheduler, [&](const EventLine& line) {
+    if (options.on_event_line) {
+      options.on_event_line(line);
     }
-    if (watch.stream) {
-      stream.take(line.source, line.text, cluster.schedule.now().count());
+    if (options.use_stream_checker) {
+      stream.push(line.source, line.text, cluster.scheduler.now().count());
     }
   });
-  if (watch.tell || watch.stream) {
-    cluster.tell(lines, watch.stream_only);
-    clients.tell(lines);
+  if (options.on_event_line || options.use_stream_checker) {
+    cluster.set_event_emitter(event_emitter, options.stream_checker_only);
+    clients.set_emitter(event_emitter);
   }
-  FaultLines faults(cluster.schedule, watch.tell);
-  if (watch.tell) {
-    cluster.tell_faults(faults);
+  FaultEmitter fault_emitter(cluster.scheduler, options.on_event_line);
+  if (options.on_event_line) {
+    cluster.set_fault_emitter(fault_emitter);
   }
   RunResult result;
   try {
     cluster.boot();
-    administrator.grow();
+    administrator.grow_cluster();
     nemesis.start();
     clients.start();
-    cluster.schedule.run_until(plan.length);
+    cluster.scheduler.run_until(plan.duration);
     nemesis.stop();
     clients.stop();
-    administrator.go_by_the_book();
-    cluster.note("# the faults are over");
-    Recovery recovery(cluster, administrator, clients);
-    recovery.run();
-    if (plan.clients.holders > 0) {
-      cluster.schedule.run_until(cluster.schedule.now() + leases_end_within);
+    administrator.join_through_members();
+    cluster.trace("# the faults are over");
+    LivenessCheck liveness(cluster, administrator, clients);
+    liveness.run();
+    if (plan.clients.lease_holders > 0) {
+      cluster.scheduler.run_until(cluster.scheduler.now() + lease_expiry_wait);
     }
-    check_end(cluster, clients, recovery);
-    check_enough_happened(plan, cluster.counts);
-  } catch (const Broken& broken) {
-    result.broken = broken.what();
+    check_final_state(cluster, clients, liveness);
+    check_coverage(plan, cluster.coverage);
+  } catch (const InvariantViolation& violation) {
+    result.violation = violation.what();
   }
-  if (watch.stream) {
-    hear_stream(stream, watch.stream_only, result);
+  if (options.use_stream_checker) {
+    collect_stream_results(stream, options.stream_checker_only, result);
   }
-  add_network_counts(cluster.counts, cluster.network.counts());
-  result.hash = cluster.hash.value();
-  result.counts = cluster.counts;
-  result.simulated = cluster.schedule.now();
+  add_network_stats(cluster.coverage, cluster.network.stats());
+  result.trace_hash = cluster.trace_hash.value();
+  result.coverage = cluster.coverage;
+  result.simulated = cluster.scheduler.now();
   return result;
 }
 
 std::string describe(const Plan& plan) {
-  const auto ms = [](Duration time) { return std::to_string(time.count() / 1000) + " ms"; };
-  return std::to_string(plan.voters) + (plan.grows ? " nodes added one at a time, " : " nodes, ") +
+  const auto ms = [](Duration time) { return fmt::format("{} ms", time.count() / 1000); };
+  return std::to_string(plan.voters) +
+         (plan.starts_with_one_node ? " nodes added one at a time, " : " nodes, ") +
          std::to_string(plan.spares) + " spare nodes, election timeout " +
          ms(plan.options.election_timeout) + ", network delays up to " +
-         ms(plan.network.delay_max) + ", disk writes up to " + ms(plan.pace.write_max) +
+         ms(plan.network.delay_max) + ", disk writes up to " + ms(plan.latencies.write_max) +
          ", at most " + std::to_string(plan.options.append_entries_max) +
          " entries per message and " + std::to_string(plan.options.inflight_messages_max) +
          " messages in flight, " + std::to_string(plan.clients.clients) + " clients using " +
@@ -133,103 +144,106 @@ std::string describe(const Plan& plan) {
 
 namespace {
 
-constexpr Duration look_every = std::chrono::milliseconds(50);
+constexpr Duration poll_interval = std::chrono::milliseconds(50);
 // With windows of one entry a server catches up slowly, but it has to move.
-constexpr Duration standstill_max = std::chrono::seconds(20);
-constexpr Duration agreement_max = std::chrono::minutes(30);
+constexpr Duration stall_timeout = std::chrono::seconds(20);
+constexpr Duration convergence_timeout = std::chrono::minutes(30);
 constexpr int election_times_max = 10;
 
 }  // namespace
 
-Recovery::Recovery(Cluster& cluster, Administrator& administrator, Clients& clients)
+LivenessCheck::LivenessCheck(Cluster& cluster, Administrator& administrator, Clients& clients)
     : cluster_(cluster), administrator_(administrator), clients_(clients) {}
 
-void Recovery::run() {
+void LivenessCheck::run() {
   await_leader();
-  await_agreement();
+  await_convergence();
 }
 
 // The leader may have compacted most of it; what was committed there is known.
-std::vector<Entry> Recovery::log() const {
+std::vector<Entry> LivenessCheck::committed_log() const {
   const Node& leader = *cluster_.nodes[*leader_];
   std::vector<Entry> log;
   for (Index i{1}; i <= leader.disk().last_index(); i = i.next()) {
-    log.push_back(cluster_.checker.canon().kept(cluster_.checker.stored_at(leader, i)->chain));
+    log.push_back(cluster_.checker.ledger().stored_entry(
+        cluster_.checker.stored_position(leader, i)->log_hash));
   }
   return log;
 }
 
-StatusReport Recovery::status_of(Node& node) {
-  StatusReport report;
-  cluster_.desk.ask(node, StatusRequest{}, look_every, [&report](const auto& outcome) {
-    report = std::get<StatusReport>(*outcome);
-  });
-  cluster_.schedule.run_until(cluster_.schedule.now() + cluster_.plan.pace.gather_max);
-  require(report.commit <= report.last && report.applied <= report.commit &&
-              report.persisted <= report.last,
+kv::StatusResponse LivenessCheck::query_status(Node& node) {
+  kv::StatusResponse status;
+  cluster_.requests.submit(
+      node, kv::StatusRequest{}, poll_interval, [&status](const auto& response) {
+        status = std::get<kv::StatusResponse>(*response);
+      });
+  cluster_.scheduler.run_until(cluster_.scheduler.now() + cluster_.plan.latencies.batch_delay_max);
+  require(status.commit_index <= status.last_index && status.applied_index <= status.commit_index &&
+              status.persisted_index <= status.last_index,
           "a status makes sense",
           [&] { return node.id().text; });
-  return report;
+  return status;
 }
 
 // The one that leads in the highest term.
-std::optional<std::size_t> Recovery::find_leader() {
+std::optional<std::size_t> LivenessCheck::find_leader() {
   std::optional<std::size_t> leader;
-  Term latest;
+  Term highest_term;
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {
     if (!cluster_.nodes[i]->running()) {
       continue;
     }
-    const StatusReport status = status_of(*cluster_.nodes[i]);
-    if (status.role == RoleName::leader && status.term > latest) {
-      latest = status.term;
+    const kv::StatusResponse status = query_status(*cluster_.nodes[i]);
+    if (status.role == RaftRole::leader && status.term > highest_term) {
+      highest_term = status.term;
       leader = i;
     }
   }
   return leader;
 }
 
-void Recovery::await_leader() {
-  const Duration until =
-      cluster_.schedule.now() + election_times_max * election_time(cluster_.plan);
+void LivenessCheck::await_leader() {
+  const Duration deadline =
+      cluster_.scheduler.now() + election_times_max * election_time_max(cluster_.plan);
   do {
-    cluster_.schedule.run_until(cluster_.schedule.now() + look_every);
+    cluster_.scheduler.run_until(cluster_.scheduler.now() + poll_interval);
     leader_ = find_leader();
-    require(leader_ || cluster_.schedule.now() < until,
+    require(leader_ || cluster_.scheduler.now() < deadline,
             "liveness: a leader within ten election timeouts",
             [] { return "nobody leads"; });
   } while (!leader_);
 }
 
-std::uint64_t Recovery::work_done() const {
-  std::uint64_t sum = cluster_.checker.canon().last().value;
+std::uint64_t LivenessCheck::progress() const {
+  std::uint64_t sum = cluster_.checker.ledger().commit_index().value;
   for (const auto& node : cluster_.nodes) {
     sum += node->disk().last_index().value;
   }
   return sum;
 }
 
-void Recovery::await_agreement() {
-  const Duration until = cluster_.schedule.now() + agreement_max;
-  Duration moved = cluster_.schedule.now();
-  std::uint64_t work = work_done();
-  while (!agreed()) {
-    cluster_.schedule.run_until(cluster_.schedule.now() + look_every);
-    if (const std::uint64_t now = work_done(); now != work) {
-      work = now;
-      moved = cluster_.schedule.now();
+void LivenessCheck::await_convergence() {
+  const Duration deadline = cluster_.scheduler.now() + convergence_timeout;
+  Duration last_progress_at = cluster_.scheduler.now();
+  std::uint64_t last_progress = progress();
+  while (!has_converged()) {
+    cluster_.scheduler.run_until(cluster_.scheduler.now() + poll_interval);
+    if (const std::uint64_t current = progress(); current != last_progress) {
+      last_progress = current;
+      last_progress_at = cluster_.scheduler.now();
     }
-    require(cluster_.schedule.now() - moved < standstill_max && cluster_.schedule.now() < until,
+    require(cluster_.scheduler.now() - last_progress_at < stall_timeout &&
+                cluster_.scheduler.now() < deadline,
             "liveness: a new write is committed and all members agree",
             [&] {
               return std::string(leader_ ? "there is a leader" : "nobody leads") +
                      (written_ ? ", it took a write" : ", no write was taken") +
-                     (administrator_.idle() ? "" : ", a server could not join");
+                     (administrator_.is_idle() ? "" : ", a server could not join");
             });
   }
 }
 
-void Recovery::write() {
+void LivenessCheck::ensure_write() {
   if (!writing_ && !written_) {
     writing_ = true;
     Node& node = *cluster_.nodes[*leader_];
@@ -240,35 +254,36 @@ void Recovery::write() {
   }
 }
 
-bool Recovery::agreed() {
+bool LivenessCheck::has_converged() {
   leader_ = find_leader();
   if (!leader_) {
     return false;
   }
-  write();
+  ensure_write();
   const Node& leader = *cluster_.nodes[*leader_];
-  return written_ && administrator_.idle() && all_as(leader, status_of(*cluster_.nodes[*leader_]));
+  return written_ && administrator_.is_idle() &&
+         all_members_match(leader, query_status(*cluster_.nodes[*leader_]));
 }
 
-bool Recovery::all_as(const Node& leader, const StatusReport& wanted) {
-  if (wanted.applied != wanted.last) {
+bool LivenessCheck::all_members_match(const Node& leader, const kv::StatusResponse& expected) {
+  if (expected.applied_index != expected.last_index) {
     return false;  // its state is that of an earlier entry
   }
   const Configuration configuration = leader.configuration();
   for (const auto& [id, member] : configuration.members) {
-    Node& node = *cluster_.nodes[number_of(id)];
+    Node& node = *cluster_.nodes[node_index_of(id)];
     if (!node.running()) {
       return false;
     }
-    const StatusReport status = status_of(node);
-    if (status.last != wanted.last || status.chain != wanted.chain ||
-        status.commit != wanted.last || status.applied != status.commit ||
-        status.persisted != status.last) {
+    const kv::StatusResponse status = query_status(node);
+    if (status.last_index != expected.last_index || status.log_hash != expected.log_hash ||
+        status.commit_index != expected.last_index || status.applied_index != status.commit_index ||
+        status.persisted_index != status.last_index) {
       return false;
     }
-    require(status.state == wanted.state, "the same log gives the same state", [&] {
-      return node.id().text + " and " + leader.id().text + " after entry " +
-             std::to_string(wanted.last.value);
+    require(status.state_hash == expected.state_hash, "the same log gives the same state", [&] {
+      return fmt::format(
+          "{} and {} after entry {}", node.id().text, leader.id().text, expected.last_index.value);
     });
   }
   return true;

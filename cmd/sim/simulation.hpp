@@ -18,54 +18,54 @@
 namespace graftd::sim {
 
 // Who watches a run besides the simulator's own checker.
-struct Watch {
-  std::function<void(const std::string&)> print;  // each line of the trace
-  EventLines::Tell tell;                          // each event line
-  bool stream = false;                            // vizor's checker reads the event lines
-  bool stream_only = false;                       // ... and nobody else judges
-  EventFaults event_faults = EventFaults::none;   // on the way to it
+struct RunOptions {
+  std::function<void(const std::string&)> on_trace_line;  // each line of the trace
+  EventEmitter::LineCallback on_event_line;               // each event line
+  bool use_stream_checker = false;                        // vizor's checker reads the event lines
+  bool stream_checker_only = false;                       // ... and nobody else judges
+  EventFaults event_faults = EventFaults::none;           // on the way to it
   // What the servers store through besides the model of a disk, if anything.
-  std::function<MakeStorage(std::uint64_t seed)> storage;
+  std::function<StorageFactory(std::uint64_t seed)> make_storage_factory;
 };
 
 struct RunResult {
-  std::string broken;  // empty: all went well
-  std::uint64_t hash = 0;
-  Counts counts;
+  std::string violation;  // empty: all went well
+  std::uint64_t trace_hash = 0;
+  Coverage coverage;
   Duration simulated{};
   // With Watch::stream: what vizor's checker read, and where it could not tell.
   std::uint64_t stream_events = 0;
-  std::uint64_t stream_unknown = 0;
-  bool stream_faulty = false;  // events were lost, doubled, late or of a wrong time
+  std::uint64_t stream_unknowns = 0;
+  bool stream_had_faults = false;  // events were lost, doubled, late or of a wrong time
   std::string stream_table;
 };
 
 // One run: faults and clients for the plan's length, then neither; the cluster has to elect a
 // leader, to take a write, and to agree.
-RunResult run(const Plan& plan, const Watch& watch = {});
+RunResult run(const Plan& plan, const RunOptions& options = {});
 
 // The plan in one line.
 std::string describe(const Plan& plan);
 
 // The second half of a run: nothing is broken any more, so the cluster has no excuse. Throws
 // Broken when it does not come together.
-class Recovery {
+class LivenessCheck {
  public:
-  Recovery(Cluster& cluster, Administrator& administrator, Clients& clients);
+  LivenessCheck(Cluster& cluster, Administrator& administrator, Clients& clients);
 
   void run();
   // All committed entries, as everybody has them by now.
-  std::vector<Entry> log() const;
+  std::vector<Entry> committed_log() const;
 
  private:
   void await_leader();
-  void await_agreement();
-  bool agreed();
-  bool all_as(const Node& leader, const StatusReport& wanted);
+  void await_convergence();
+  bool has_converged();
+  bool all_members_match(const Node& leader, const kv::StatusResponse& expected);
   std::optional<std::size_t> find_leader();
-  StatusReport status_of(Node& node);
-  void write();
-  std::uint64_t work_done() const;
+  kv::StatusResponse query_status(Node& node);
+  void ensure_write();
+  std::uint64_t progress() const;
 
   Cluster& cluster_;
   Administrator& administrator_;

@@ -1,27 +1,31 @@
 #pragma once
 
+#include <fmt/core.h>
+
 #include <stdexcept>
 #include <string>
 
 namespace graftd::sim {
 
 // A rule was broken: the run ends here.
-class Broken : public std::runtime_error {
+class InvariantViolation : public std::runtime_error {
  public:
-  Broken(const std::string& rule, const std::string& detail)
-      : std::runtime_error(rule + ": " + detail) {}
+  InvariantViolation(const std::string& invariant, const std::string& detail)
+      : std::runtime_error(fmt::format("{}: {}", invariant, detail)) {}
 };
 
 template <class Detail>
-[[noreturn, gnu::noinline]] void break_rule(const char* rule, const Detail& detail) {
-  throw Broken(rule, detail());
+[[noreturn, gnu::noinline]] void throw_violation(const char* invariant, const Detail& detail) {
+  throw InvariantViolation(invariant, detail());
 }
 
 // The detail is built only when the rule is broken: these checks run after every event.
 template <class Detail>
-[[gnu::always_inline]] inline void require(bool holds, const char* rule, const Detail& detail) {
-  if (!holds) [[unlikely]] {
-    break_rule(rule, detail);
+[[gnu::always_inline]] inline void require(bool condition,
+                                           const char* invariant,
+                                           const Detail& detail) {
+  if (!condition) [[unlikely]] {
+    throw_violation(invariant, detail);
   }
 }
 

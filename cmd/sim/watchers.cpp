@@ -1,5 +1,7 @@
 #include "cmd/sim/clients.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
 // Clients that watch keys: whoever tells them, and whatever happens to it, they go on behind what
@@ -7,56 +9,60 @@
 
 namespace graftd::sim {
 
-KeyRange Clients::draw_watched() {
-  const std::string key = "t" + std::to_string(chance_.below(5));
-  switch (chance_.below(3)) {
+kv::KeyRange Clients::random_watch_range() {
+  const std::string key = fmt::format("t{}", rng_.below(5));
+  switch (rng_.below(3)) {
     case 0:
-      return only(key);
+      return kv::single_key_range(key);
     case 1:
-      return beginning_with("t");
+      return kv::prefix_range("t");
     default:
-      return {"t1", "t" + std::to_string(chance_.below(5))};
+      return {"t1", fmt::format("t{}", rng_.below(5))};
   }
 }
 
 // Mostly at once; a slow one comes back when much has happened.
-void Clients::watch(WatchRequest from) {
-  const Duration pause = chance_.happens(100'000) ? 20 * plan_.think_max : Duration(1);
-  schedule_.after(chance_.time(Duration(0), pause), [this, from = std::move(from)]() mutable {
-    if (stopped_) {
-      return;
-    }
-    Node& node = *nodes_[chance_.below(nodes_.size())];
-    if (!node.running()) {
-      schedule_.after(plan_.think_max,
-                      [this, from = std::move(from)]() mutable { watch(std::move(from)); });
-      return;
-    }
-    from.with_before = chance_.happens(500'000);
-    from.at_once = chance_.happens(100'000);
-    const std::size_t operation = history_.called(from);
-    Request request = from;
-    desk_.ask(
-        node,
-        std::move(request),
-        chance_.time(plan_.timeout_min, plan_.timeout_max),
-        [this, operation, from = std::move(from)](const std::optional<Outcome>& outcome) mutable {
-          count(outcome);
-          history_.returned(operation, outcome);
-          see(std::move(from), outcome);
-        });
-  });
+void Clients::schedule_watch(kv::WatchRequest watch_request) {
+  const Duration delay_max = rng_.chance(100'000) ? 20 * plan_.think_time_max : Duration(1);
+  scheduler_.after(rng_.duration(Duration(0), delay_max),
+                   [this, watch_request = std::move(watch_request)]() mutable {
+                     if (stopped_) {
+                       return;
+                     }
+                     Node& node = *nodes_[rng_.below(nodes_.size())];
+                     if (!node.running()) {
+                       scheduler_.after(plan_.think_time_max,
+                                        [this, watch_request = std::move(watch_request)]() mutable {
+                                          schedule_watch(std::move(watch_request));
+                                        });
+                       return;
+                     }
+                     watch_request.prev_kv = rng_.chance(500'000);
+                     watch_request.respond_immediately = rng_.chance(100'000);
+                     const std::size_t operation = history_.record_invoke(watch_request);
+                     kv::Request request = watch_request;
+                     requests_.submit(node,
+                                      std::move(request),
+                                      rng_.duration(plan_.timeout_min, plan_.timeout_max),
+                                      [this, operation, watch_request = std::move(watch_request)](
+                                          const std::optional<kv::Response>& response) mutable {
+                                        record_response(response);
+                                        history_.record_return(operation, response);
+                                        on_watch_response(std::move(watch_request), response);
+                                      });
+                   });
 }
 
-void Clients::see(WatchRequest from, const std::optional<Outcome>& outcome) {
-  const auto* watched = outcome ? std::get_if<Watched>(&*outcome) : nullptr;
-  const auto* refused = outcome ? std::get_if<Refused>(&*outcome) : nullptr;
-  if (watched != nullptr) {
-    from.from = watched->told.next;
-  } else if (refused != nullptr && refused->code == ErrorCode::compacted) {
-    from.from = {};
+void Clients::on_watch_response(kv::WatchRequest watch_request,
+                                const std::optional<kv::Response>& response) {
+  const auto* watch = response ? std::get_if<kv::WatchResponse>(&*response) : nullptr;
+  const auto* error = response ? std::get_if<kv::Error>(&*response) : nullptr;
+  if (watch != nullptr) {
+    watch_request.start_revision = watch->batch.next_revision;
+  } else if (error != nullptr && error->code == kv::ErrorCode::compacted) {
+    watch_request.start_revision = {};
   }
-  watch(std::move(from));
+  schedule_watch(std::move(watch_request));
 }
 
 }  // namespace graftd::sim

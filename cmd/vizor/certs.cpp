@@ -4,23 +4,24 @@
 #include "cmd/logging/log.hpp"
 #include "net/tls/certificates.hpp"
 
-namespace graftd {
+namespace graftd::vizor {
 
-void take_credentials(const CredentialWords& words,
-                      bool tolerates_plain,
-                      viz::VizorOptions& options) {
-  if (!words.certs.empty()) {
-    options.certificates = std::make_shared<Certificates>(
-        CertificatesOptions{.folder = words.certs,
-                            .serves = true,
-                            .tolerates_plain = tolerates_plain,
-                            .tell = detail_logger(LogLevel::info, "TLS certificate status"),
-                            .warn = detail_logger(LogLevel::warn, "TLS certificate problem")});
+void apply_credentials(const cli::CredentialFlags& flags,
+                       bool allows_plaintext,
+                       viz::server::Options& options) {
+  if (!flags.certs.empty()) {
+    options.certificates = std::make_shared<tls::Certificates>(tls::CertificatesOptions{
+        .directory = flags.certs,
+        .is_server = true,
+        .allows_plaintext = allows_plaintext,
+        .log_info = logging::detail_logger(logging::Level::info, "TLS certificate status"),
+        .log_warning = logging::detail_logger(logging::Level::warn, "TLS certificate problem")});
   }
   if (options.beats) {
     options.beats->certificates = options.certificates;
   }
-  use_credentials({options.certificates, token_of(words, process_environment("GRAFTD_TOKEN"))});
+  cli::set_process_credentials(
+      {options.certificates, cli::resolve_token(flags, cli::process_environment("GRAFTD_TOKEN"))});
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

@@ -3,12 +3,12 @@
 #include "cmd/cli/credentials.hpp"
 #include "viz/server/server.hpp"
 
-namespace graftd {
+namespace graftd::vizor {
 
 // Has the ports of a vizor speak TLS, and its calls to nodes show what was named. Throws as
 // Certificates does.
-void take_credentials(const CredentialWords& words,
-                      bool tolerates_plain,
-                      viz::VizorOptions& options);
+void apply_credentials(const cli::CredentialFlags& flags,
+                       bool allows_plaintext,
+                       viz::server::Options& options);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

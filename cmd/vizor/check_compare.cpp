@@ -4,6 +4,8 @@
 #include "viz/check/check_files.hpp"
 #include "viz/compare/comparison.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -14,7 +16,7 @@
 #include <iterator>
 #include <stdexcept>
 
-namespace graftd {
+namespace graftd::vizor {
 namespace {
 
 void append_all(std::istream& stream, std::string& text) {
@@ -24,108 +26,114 @@ void append_all(std::istream& stream, std::string& text) {
   }
 }
 
-void print_summary(const viz::Checker& checker,
-                   const viz::FileFigures& figures,
+void print_summary(const viz::check::Checker& checker,
+                   const viz::check::FileStats& stats,
                    double seconds,
                    std::ostream& out) {
-  out << viz::checks_table(checker) << figures.events << " events in " << std::fixed
+  out << viz::check::render_table(checker) << stats.events << " events in " << std::fixed
       << std::setprecision(2) << seconds << " s: "
       << (checker.verdict() == viz::check::Verdict::violated ? "an invariant is violated"
           : checker.verdict() == viz::check::Verdict::unknown
               ? "no violation found, but evidence is missing"
               : "all invariants hold")
       << "\n";
-  if (figures.unreadable > 0) {
-    out << figures.unreadable << " lines are not events; the first is line "
-        << figures.unreadable_first << "\n";
+  if (stats.unparsed > 0) {
+    out << stats.unparsed << " lines are not events; the first is line "
+        << stats.first_unparsed_line << "\n";
   }
 }
 
-viz::Outline outline_of_file(const std::string& text, const std::string& name) {
-  viz::Outline outline = viz::outline_of(text);
-  if (outline.events == 0) {
-    throw std::runtime_error("no events found in " + name +
-                             "; vizor compare expects the output of `graftd node -events FILE`");
+viz::compare::RunSummary summarize_file(const std::string& text, const std::string& name) {
+  viz::compare::RunSummary summary = viz::compare::summarize_run(text);
+  if (summary.events == 0) {
+    throw std::runtime_error(fmt::format(
+        "no events found in {}; vizor compare expects the output of `graftd node -events FILE`",
+        name));
   }
-  return outline;
+  return summary;
 }
 
-viz::Comparison compare_texts(const std::string& one_text,
-                              const std::string& one,
-                              const std::string& other) {
-  const viz::Outline outline = outline_of_file(one_text, one);
-  return viz::compare(outline, outline_of_file(read_recorded({other}), other));
+viz::compare::Comparison compare_with_file(const std::string& first_text,
+                                           const std::string& first_name,
+                                           const std::string& other_path) {
+  const viz::compare::RunSummary summary = summarize_file(first_text, first_name);
+  return viz::compare::compare_runs(summary,
+                                    summarize_file(read_event_files({other_path}), other_path));
 }
 
-int check_recorded(const std::vector<std::string>& files, bool json, std::ostream& out) {
+int run_check(const std::vector<std::string>& files, bool json, std::ostream& out) {
   if (files.empty()) {
-    throw BadUsage("check requires an event file, for example: graftd vizor check run.ndjson");
+    throw cli::UsageError(
+        "check requires an event file, for example: graftd vizor check run.ndjson");
   }
-  const std::string text = read_recorded(files);
+  const std::string text = read_event_files(files);
   const auto begin = std::chrono::steady_clock::now();
-  viz::Checker checker(true);
-  const viz::FileFigures figures = viz::check_lines(text, checker);
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  if (figures.events == 0) {
-    throw std::runtime_error("no events found in " + files.front() +
-                             "; vizor check expects the output of `graftd node -events FILE`");
+  viz::check::Checker checker(true);
+  const viz::check::FileStats stats = viz::check::check_lines(text, checker);
+  const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - begin;
+  if (stats.events == 0) {
+    throw std::runtime_error(fmt::format(
+        "no events found in {}; vizor check expects the output of `graftd node -events FILE`",
+        files.front()));
   }
   if (json) {
-    out << viz::checks_json(checker, figures.events) << "\n";
+    out << viz::check::render_json(checker, stats.events) << "\n";
   } else {
-    print_summary(checker, figures, took.count(), out);
+    print_summary(checker, stats, elapsed.count(), out);
   }
   return checker.verdict() == viz::check::Verdict::violated ? 1 : 0;
 }
 
-int compare_recorded(const std::vector<std::string>& files, bool json, std::ostream& out) {
+int run_compare(const std::vector<std::string>& files, bool json, std::ostream& out) {
   if (files.size() != 2) {
-    throw BadUsage(
+    throw cli::UsageError(
         "compare requires two event files, for example: graftd vizor compare before.ndjson "
         "after.ndjson");
   }
-  const std::string& one = files[0];
-  const std::string& other = files[1];
-  const viz::Comparison comparison = compare_texts(read_recorded({one}), one, other);
-  out << (json ? viz::comparison_json(comparison, one, other) + "\n"
-               : viz::comparison_table(comparison, one, other));
+  const std::string& first_path = files[0];
+  const std::string& other_path = files[1];
+  const viz::compare::Comparison comparison =
+      compare_with_file(read_event_files({first_path}), first_path, other_path);
+  out << (json ? viz::compare::render_json(comparison, first_path, other_path) + "\n"
+               : viz::compare::render_table(comparison, first_path, other_path));
   return comparison.same_histories ? 0 : 1;
 }
 
 // Declares -json on `command`, and makes `run` its action.
-void set_report_action(CliCommand& command,
+void set_report_action(cli::Command& command,
                        int (*run)(const std::vector<std::string>& files,
                                   bool json,
                                   std::ostream& out)) {
   bool& json = command.make_state<bool>();
   command.json_flag(json, "print the result as JSON");
-  command.set_action(
-      [&json, run](const Invocation& call) { return run(call.operands, json, call.streams.out); });
+  command.set_action([&json, run](const cli::Invocation& invocation) {
+    return run(invocation.operands, json, invocation.streams.out);
+  });
 }
 
 }  // namespace
 
-void add_check_command(CliCommand& vizor) {
-  CliCommand& command = vizor.add_command(
+void add_check_command(cli::Command& vizor) {
+  cli::Command& command = vizor.add_command(
       {.name = "check",
        .operands = "FILE...",
        .summary = "check recorded events for violations of Raft's invariants",
-       .text =
+       .description =
            "Each FILE contains one event per line, as written by `graftd node -events FILE` or "
            "`graftd chaos sim -events FILE`, from any number of nodes and in any order; - is "
            "standard input. All files are checked together as one run. The exit code is 1 if an "
            "invariant is violated.",
        .standalone = true,
        .examples = "graftd vizor check n1.ndjson n2.ndjson n3.ndjson"});
-  set_report_action(command, check_recorded);
+  set_report_action(command, run_check);
 }
 
-void add_compare_command(CliCommand& vizor) {
-  CliCommand& command = vizor.add_command(
+void add_compare_command(cli::Command& vizor) {
+  cli::Command& command = vizor.add_command(
       {.name = "compare",
        .operands = "RUN OTHER",
        .summary = "compare two recorded runs",
-       .text =
+       .description =
            "RUN and OTHER are event files, as for `graftd vizor check`. The output shows the "
            "first difference in leaders, applied entries and roles; milestone times since the "
            "first election; and statistics. A * marks each difference. The exit code is 1 "
@@ -135,10 +143,10 @@ void add_compare_command(CliCommand& vizor) {
        .standalone = true,
        .examples = "graftd chaos sim --seed 7 -events before.ndjson\n"
                    "graftd vizor compare before.ndjson after.ndjson"});
-  set_report_action(command, compare_recorded);
+  set_report_action(command, run_compare);
 }
 
-std::string read_recorded(const std::vector<std::string>& files) {
+std::string read_event_files(const std::vector<std::string>& files) {
   std::string text;
   for (const std::string& file : files) {
     if (file == "-") {
@@ -151,17 +159,17 @@ std::string read_recorded(const std::vector<std::string>& files) {
     }
     std::ifstream stream(file, std::ios::binary);
     if (!stream) {
-      throw std::runtime_error("cannot read " + file + ": " + std::strerror(errno));
+      throw std::runtime_error(fmt::format("cannot read {}: {}", file, std::strerror(errno)));
     }
     append_all(stream, text);
   }
   return text;
 }
 
-std::string comparison_with(const std::string& text,
+std::string comparison_json(const std::string& text,
                             const std::string& name,
-                            const std::string& other) {
-  return viz::comparison_json(compare_texts(text, name, other), name, other);
+                            const std::string& other_path) {
+  return viz::compare::render_json(compare_with_file(text, name, other_path), name, other_path);
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

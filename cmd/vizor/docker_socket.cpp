@@ -2,9 +2,11 @@
 
 #include "cmd/cli/bad_usage.hpp"
 
+#include <fmt/core.h>
+
 #include <filesystem>
 
-namespace graftd {
+namespace graftd::vizor {
 namespace {
 
 bool is_socket(const std::string& path) {
@@ -14,25 +16,26 @@ bool is_socket(const std::string& path) {
 
 }  // namespace
 
-std::string find_engine(const Environment& environment) {
+std::string find_docker_socket(const cli::Environment& environment) {
   constexpr std::string_view scheme = "unix://";
   const std::string host = environment("DOCKER_HOST").value_or("");
   if (host.starts_with(scheme)) {
     return host.substr(scheme.size());
   }
   if (!host.empty()) {
-    throw BadUsage("-docker: DOCKER_HOST is \"" + host +
-                   "\", but vizor supports only Unix sockets; pass -docker=SOCKET");
+    throw cli::UsageError(fmt::format(
+        "-docker: DOCKER_HOST is \"{}\", but vizor supports only Unix sockets; pass -docker=SOCKET",
+        host));
   }
-  const std::string usual = "/var/run/docker.sock";
-  for (const std::string& path : {usual,
+  const std::string default_path = "/var/run/docker.sock";
+  for (const std::string& path : {default_path,
                                   environment("XDG_RUNTIME_DIR").value_or("") + "/docker.sock",
                                   std::string("/run/podman/podman.sock")}) {
     if (is_socket(path)) {
       return path;
     }
   }
-  return usual;
+  return default_path;
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

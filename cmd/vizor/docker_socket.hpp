@@ -4,9 +4,9 @@
 
 #include <string>
 
-namespace graftd {
+namespace graftd::vizor {
 
 // Where the engine of containers listens when -docker does not say it. Throws BadUsage.
-std::string find_engine(const Environment& environment);
+std::string find_docker_socket(const cli::Environment& environment);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

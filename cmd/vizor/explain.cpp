@@ -7,6 +7,8 @@
 #include "viz/explain/summary.hpp"
 #include "viz/timeline/timeline.hpp"
 
+#include <fmt/core.h>
+
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -15,11 +17,8 @@
 #include <iostream>
 #include <stdexcept>
 
-namespace graftd {
+namespace graftd::vizor {
 namespace {
-
-using viz::story::Incident;
-using viz::story::Story;
 
 constexpr const char* explain_examples =
     "graftd vizor explain node0.log node1.log node2.log\n"
@@ -32,64 +31,70 @@ std::int64_t now_us() {
       .count();
 }
 
-void read_all(std::istream& stream, const std::string& name, viz::foreign::Logs& logs) {
+void feed_stream(std::istream& stream,
+                 const std::string& name,
+                 viz::explain::LogAnalyzer& analyzer) {
   std::vector<char> buffer(256 << 10);
-  logs.open(name);
+  analyzer.open_file(name);
   do {
     stream.read(buffer.data(), static_cast<std::streamsize>(buffer.size()));
-    logs.put({buffer.data(), static_cast<std::size_t>(stream.gcount())});
+    analyzer.feed({buffer.data(), static_cast<std::size_t>(stream.gcount())});
   } while (stream);
   if (stream.bad()) {
-    throw std::runtime_error("cannot read " + name + " completely: " + std::strerror(errno));
+    throw std::runtime_error(
+        fmt::format("cannot read {} completely: {}", name, std::strerror(errno)));
   }
 }
 
-void read_file(const std::string& file, viz::foreign::Logs& logs) {
+void feed_file(const std::string& file, viz::explain::LogAnalyzer& analyzer) {
   if (file == "-") {
-    return read_all(std::cin, "standard input", logs);
+    return feed_stream(std::cin, "standard input", analyzer);
   }
   std::error_code ignored;
   if (std::filesystem::is_directory(file, ignored)) {
-    throw std::runtime_error(file + " is a directory; pass the log files in it: graftd vizor " +
-                             "explain " + file + (file.ends_with('/') ? "" : "/") + "*");
+    throw std::runtime_error(
+        fmt::format("{} is a directory; pass the log files in it: graftd vizor explain {}{}*",
+                    file,
+                    file,
+                    file.ends_with('/') ? "" : "/"));
   }
   std::ifstream stream(file, std::ios::binary);
   if (!stream) {
-    throw std::runtime_error("cannot read " + file + ": " + std::strerror(errno));
+    throw std::runtime_error(fmt::format("cannot read {}: {}", file, std::strerror(errno)));
   }
-  read_all(stream, file, logs);
+  feed_stream(stream, file, analyzer);
 }
 
 // What cannot be read is said, and does not keep the others from being explained. Returns how many
 // those are; throws when there is no other.
-std::size_t read_files(const std::vector<std::string>& files, viz::foreign::Logs& logs) {
-  std::size_t unread = 0;
+std::size_t feed_files(const std::vector<std::string>& files, viz::explain::LogAnalyzer& analyzer) {
+  std::size_t failed_files = 0;
   for (const std::string& file : files) {
     try {
-      read_file(file, logs);
+      feed_file(file, analyzer);
     } catch (const std::runtime_error& error) {
-      if (++unread == files.size()) {
+      if (++failed_files == files.size()) {
         throw;
       }
       std::cerr << "graftd vizor explain: " << error.what() << "\n";
     }
   }
-  return unread;
+  return failed_files;
 }
 
 // How a cluster begins is told, and is no incident.
-bool is_beginning(const Incident& incident) {
+bool is_bootstrap(const viz::timeline::Incident& incident) {
   return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
 
-void append_names(std::string& line, const std::vector<std::string>& names) {
+void append_members(std::string& line, const std::vector<std::string>& names) {
   line += ",\"members\":[";
   append_list(line, names, [&](const std::string& name) { append_json_string(line, name); });
   line += ']';
 }
 
-void append_text(std::string& line, std::string_view name, const std::string& text) {
-  line += ",\"" + std::string(name) + "\":";
+void append_string_field(std::string& line, std::string_view name, const std::string& text) {
+  line += fmt::format(",\"{}\":", name);
   if (text.empty()) {
     line += "null";
   } else {
@@ -97,86 +102,92 @@ void append_text(std::string& line, std::string_view name, const std::string& te
   }
 }
 
-std::string json_of(const Incident& incident) {
-  std::string line = "{\"start\":\"" + viz::foreign::time_text(incident.from.from_us) + "\"";
-  append_text(line, "end", incident.to ? viz::foreign::time_text(incident.to->to_us) : "");
-  append_text(line, "kind", incident.kind);
-  append_text(line, "leader", incident.leader);
+std::string incident_to_json(const viz::timeline::Incident& incident) {
+  std::string line = "{\"start\":\"" + viz::explain::format_time_us(incident.from.from_us) + "\"";
+  append_string_field(
+      line, "end", incident.to ? viz::explain::format_time_us(incident.to->to_us) : "");
+  append_string_field(line, "kind", incident.kind);
+  append_string_field(line, "leader", incident.leader);
   line += ",\"term\":" + (incident.term == 0 ? "null" : std::to_string(incident.term));
-  append_names(line, incident.members);
+  append_members(line, incident.members);
   line += ",\"no_writes_ms\":";
-  line += incident.cost_known ? std::to_string(incident.no_writes_us.value_or(0) / 1000) : "null";
-  const std::string cost = to_text(incident.cost);
-  append_text(line, "text", to_text(incident.head) + (cost.empty() ? "" : " " + cost));
-  append_text(line, "cause", to_text(incident.cause));
+  line += incident.impact_known ? std::to_string(incident.no_writes_us.value_or(0) / 1000) : "null";
+  const std::string impact = viz::timeline::to_text(incident.impact);
+  append_string_field(
+      line, "text", viz::timeline::to_text(incident.title) + (impact.empty() ? "" : " " + impact));
+  append_string_field(line, "cause", viz::timeline::to_text(incident.cause));
   return line + ",\"certainty\":\"" + (incident.likely ? "likely" : "fact") + "\"}";
 }
 
-void print_json(const Story& story, std::ostream& out) {
-  for (auto incident = story.incidents.rbegin(); incident != story.incidents.rend(); ++incident) {
-    if (!is_beginning(*incident)) {
-      out << json_of(*incident) << "\n";
+void print_json(const viz::timeline::Timeline& timeline, std::ostream& out) {
+  for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
+       ++incident) {
+    if (!is_bootstrap(*incident)) {
+      out << incident_to_json(*incident) << "\n";
     }
   }
 }
 
-std::string date_of(std::int64_t us) { return viz::foreign::time_text(us).substr(0, 10); }
+std::string format_date(std::int64_t us) { return viz::explain::format_time_us(us).substr(0, 10); }
 
 // The newest last, as logs are read.
-void print_text(const Story& story, const viz::foreign::Logs& logs, std::ostream& out) {
-  out << summary_of(logs) << "\n";
-  const viz::foreign::Figures& figures = logs.figures();
-  const bool has_dates = date_of(figures.first_us) != date_of(figures.last_us);
+void print_text(const viz::timeline::Timeline& timeline,
+                const viz::explain::LogAnalyzer& analyzer,
+                std::ostream& out) {
+  out << viz::explain::format_summary(analyzer) << "\n";
+  const viz::explain::ParseStats& stats = analyzer.stats();
+  const bool spans_days = format_date(stats.first_us) != format_date(stats.last_us);
   std::string date;
-  bool any = false;
-  for (auto incident = story.incidents.rbegin(); incident != story.incidents.rend(); ++incident) {
-    any = any || !is_beginning(*incident);
-    if (has_dates && date != date_of(incident->from.from_us)) {
+  bool has_incidents = false;
+  for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
+       ++incident) {
+    has_incidents = has_incidents || !is_bootstrap(*incident);
+    if (spans_days && date != format_date(incident->from.from_us)) {
       out << (date.empty() ? "" : "\n");
-      date = date_of(incident->from.from_us);
+      date = format_date(incident->from.from_us);
       out << date << "\n";
     }
-    out << to_text(*incident);
+    out << viz::timeline::to_text(*incident);
   }
-  if (!any) {
+  if (!has_incidents) {
     out << "No incidents.\n";
   }
   constexpr std::size_t width = 100;
-  const std::string checks = checks_of(logs);
-  out << (checks.empty() ? "" : "\n" + wrapped(checks, 0, width));
+  const std::string checks = viz::explain::format_checks(analyzer);
+  out << (checks.empty() ? "" : "\n" + cli::wrap_text(checks, 0, width));
 }
 
 int explain_logs(const std::vector<std::string>& files, bool json, std::ostream& out) {
   if (files.empty()) {
-    throw BadUsage(
+    throw cli::UsageError(
         "explain requires log files, for example: graftd vizor explain node0.log node1.log "
         "node2.log");
   }
-  viz::foreign::Logs logs({.now_us = now_us()});
-  const std::size_t unread = read_files(files, logs);
-  logs.finish();
-  const Story story = story_of(logs);
-  if (story.left_out > 0) {
-    std::cerr << "graftd vizor explain: showing the newest " << story.incidents.size()
-              << " incidents; the logs have " << story.left_out
+  viz::explain::LogAnalyzer analyzer({.now_us = now_us()});
+  const std::size_t failed_files = feed_files(files, analyzer);
+  analyzer.finish();
+  const viz::timeline::Timeline timeline = viz::explain::build_timeline(analyzer);
+  if (timeline.omitted > 0) {
+    std::cerr << "graftd vizor explain: showing the newest " << timeline.incidents.size()
+              << " incidents; the logs have " << timeline.omitted
               << " older ones; pass a shorter time range to see them\n";
   }
   if (json) {
-    print_json(story, out);
+    print_json(timeline, out);
   } else {
-    print_text(story, logs, out);
+    print_text(timeline, analyzer, out);
   }
-  return unread == 0 ? 0 : 1;
+  return failed_files == 0 ? 0 : 1;
 }
 
 }  // namespace
 
-void add_explain_command(CliCommand& vizor) {
-  CliCommand& command = vizor.add_command(
+void add_explain_command(cli::Command& vizor) {
+  cli::Command& command = vizor.add_command(
       {.name = "explain",
        .operands = "FILE...",
        .summary = "report incidents from the logs of etcd, Consul, Nomad, Vault or graftd",
-       .text =
+       .description =
            "Each FILE is the unmodified log of one or more members: plain text, gzip, or the "
            "output of kubectl, docker, journalctl or a log collector. Use - for standard input. "
            "Pass the logs of all members if you can.\n"
@@ -186,15 +197,15 @@ void add_explain_command(CliCommand& vizor) {
   bool& json = command.make_state<bool>();
   const auto is_json = [](const std::string& flag, const std::string& format) {
     if (format != "text" && format != "json") {
-      throw BadUsage(flag + ": \"" + format + "\" is neither text nor json");
+      throw cli::UsageError(fmt::format("{}: \"{}\" is neither text nor json", flag, format));
     }
     return format == "json";
   };
   command.option("o", json, "output format; json prints one line per incident", is_json)
       ->type_name("text|json");
-  command.set_action([&json](const Invocation& call) {
-    return explain_logs(call.operands, json, call.streams.out);
+  command.set_action([&json](const cli::Invocation& invocation) {
+    return explain_logs(invocation.operands, json, invocation.streams.out);
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

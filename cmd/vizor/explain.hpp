@@ -1,11 +1,13 @@
 #pragma once
 
-namespace graftd {
+namespace graftd::cli {
+class Command;
+}
 
-class CliCommand;
+namespace graftd::vizor {
 
 // Adds `vizor explain`, which reports incidents from recorded events and from the logs of other
 // programs that use Raft.
-void add_explain_command(CliCommand& vizor);
+void add_explain_command(cli::Command& vizor);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

@@ -2,54 +2,62 @@
 
 #include "cmd/cli/bad_usage.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <utility>
 
-namespace graftd {
+namespace graftd::vizor {
 namespace {
 
 constexpr const char* standard_input = "-";
 
-viz::TailTarget parse_target(const std::string& word) {
+viz::sources::TailTarget parse_target(const std::string& value) {
   // A path may hold the sign as well, behind its first slash.
-  const std::size_t sign = word.find('=');
-  if (sign != std::string::npos && sign < word.find('/')) {
-    viz::TailTarget target{.path = word.substr(sign + 1), .node = word.substr(0, sign)};
+  const std::size_t equals = value.find('=');
+  if (equals != std::string::npos && equals < value.find('/')) {
+    viz::sources::TailTarget target{.path = value.substr(equals + 1),
+                                    .node = value.substr(0, equals)};
     if (target.path.empty() || target.node.empty()) {
-      throw BadUsage("-tail: \"" + word + "\" is incomplete; use NODE=FILE or FILE");
+      throw cli::UsageError(
+          fmt::format("-tail: \"{}\" is incomplete; use NODE=FILE or FILE", value));
     }
     return target;
   }
-  if (word.empty()) {
-    throw BadUsage("-tail: specify a file, or - for standard input");
+  if (value.empty()) {
+    throw cli::UsageError("-tail: specify a file, or - for standard input");
   }
-  const std::string name = std::filesystem::path(word).stem().string();
-  return {.path = word, .node = word == standard_input ? "stdin" : name};
+  const std::string name = std::filesystem::path(value).stem().string();
+  return {.path = value, .node = value == standard_input ? "stdin" : name};
 }
 
 }  // namespace
 
-std::vector<viz::TailTarget> parse_tail_targets(const std::vector<std::string>& words) {
-  if (words.size() > viz::TailCollector::files_max) {
-    throw BadUsage("-tail: vizor can follow at most " +
-                   std::to_string(viz::TailCollector::files_max) + " files");
+std::vector<viz::sources::TailTarget> parse_tail_targets(const std::vector<std::string>& values) {
+  if (values.size() > viz::sources::TailCollector::files_max) {
+    throw cli::UsageError(fmt::format("-tail: vizor can follow at most {} files",
+                                      viz::sources::TailCollector::files_max));
   }
-  std::vector<viz::TailTarget> targets;
-  for (const std::string& word : words) {
-    viz::TailTarget target = parse_target(word);
-    if (std::ranges::find(targets, target.path, &viz::TailTarget::path) != targets.end()) {
-      throw BadUsage("-tail: " + target.path + " is given twice");
+  std::vector<viz::sources::TailTarget> targets;
+  for (const std::string& value : values) {
+    viz::sources::TailTarget target = parse_target(value);
+    if (std::ranges::find(targets, target.path, &viz::sources::TailTarget::path) != targets.end()) {
+      throw cli::UsageError(fmt::format("-tail: {} is given twice", target.path));
     }
-    const auto other = std::ranges::find(targets, target.node, &viz::TailTarget::node);
+    const auto other = std::ranges::find(targets, target.node, &viz::sources::TailTarget::node);
     if (other != targets.end()) {
-      throw BadUsage("-tail: " + other->path + " and " + target.path + " would both be node \"" +
-                     target.node + "\"; name them: -tail n1=" + other->path +
-                     " -tail n2=" + target.path);
+      throw cli::UsageError(fmt::format(
+          "-tail: {} and {} would both be node \"{}\"; name them: -tail n1={} -tail n2={}",
+          other->path,
+          target.path,
+          target.node,
+          other->path,
+          target.path));
     }
     targets.push_back(std::move(target));
   }
   return targets;
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::vizor {
 
 // The values of -tail: [NODE=]FILE. Without a name the file's own is the node's. Throws BadUsage.
-std::vector<viz::TailTarget> parse_tail_targets(const std::vector<std::string>& words);
+std::vector<viz::sources::TailTarget> parse_tail_targets(const std::vector<std::string>& values);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

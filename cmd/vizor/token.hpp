@@ -1,10 +1,12 @@
 #pragma once
 
-namespace graftd {
+namespace graftd::cli {
+class Command;
+}
 
-class CliCommand;
+namespace graftd::vizor {
 
 // Adds `vizor token`, which creates, replaces or revokes a token and prints only its secret.
-void add_token_command(CliCommand& vizor);
+void add_token_command(cli::Command& vizor);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

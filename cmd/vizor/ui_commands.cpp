@@ -10,35 +10,37 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::vizor {
 namespace {
 
-constexpr int exit_refused = 2;
+constexpr int exit_rejected = 2;
 
-int run(const viz::CommandLine& line, std::ostream& said) {
-  const std::vector<std::string> words(line.begin() + 1, line.end());
+int dispatch_ui_command(const viz::server::CommandLine& line, std::ostream& output) {
+  const std::vector<std::string> args(line.begin() + 1, line.end());
   if (line.front() == "client") {
-    std::istringstream nothing;
-    return run_client(words, empty_environment, {.in = nothing, .out = said, .err = said});
+    std::istringstream empty_input;
+    return client::run_client(
+        args, cli::empty_environment, {.in = empty_input, .out = output, .err = output});
   }
   chaos::SystemHost host(chaos::call_http);
-  return chaos::run_chaos(words, empty_environment, host, said, said);
+  return chaos::run_chaos(args, cli::empty_environment, host, output, output);
 }
 
 }  // namespace
 
-viz::CommandOutcome carry_out(const viz::CommandLine& line) {
+viz::server::CommandResult run_ui_command(const viz::server::CommandLine& line) {
   ensure(!line.empty(), "a command has a name");
-  chaos::Command typed{.words = {"graftd"}};
-  typed.words.insert(typed.words.end(), line.begin(), line.end());
-  std::ostringstream said;
-  int exit = exit_refused;
+  chaos::Command shell_command{.argv = {"graftd"}};
+  shell_command.argv.insert(shell_command.argv.end(), line.begin(), line.end());
+  std::ostringstream output;
+  int exit_code = exit_rejected;
   try {
-    exit = run(line, said);
+    exit_code = dispatch_ui_command(line, output);
   } catch (const std::exception& error) {
-    said << error.what() << "\n";
+    output << error.what() << "\n";
   }
-  return {.command = chaos::to_shell(typed), .exit = exit, .said = said.str()};
+  return {
+      .command = chaos::to_shell(shell_command), .exit_code = exit_code, .output = output.str()};
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

@@ -2,10 +2,10 @@
 
 #include "viz/server/ui_commands.hpp"
 
-namespace graftd {
+namespace graftd::vizor {
 
 // Carries out a line of `graftd chaos` or `graftd client` as the command line does, but for the
 // environment, which is not read: the line says all.
-viz::CommandOutcome carry_out(const viz::CommandLine& line);
+viz::server::CommandResult run_ui_command(const viz::server::CommandLine& line);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

@@ -8,20 +8,20 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::vizor {
 
-struct VizorCommand {
-  viz::VizorOptions options;
+struct ServeConfig {
+  viz::server::Options server;
   // Files of recorded events to show instead of live ones.
-  std::vector<std::string> replay;
+  std::vector<std::string> replay_files;
   // A recorded run that is laid beside it; empty for none.
-  std::string compare;
-  CredentialWords credentials{};
+  std::string compare_file;
+  cli::CredentialFlags credentials{};
   bool insecure = false;  // with certificates: it takes plain connections too
-  LogFormat log_format = LogFormat::text;
+  logging::Format log_format = logging::Format::text;
 };
 
 // Adds `vizor` and its subcommands to the command tree. `serve` and `replay` run `handler`.
-CliCommand& declare_vizor(CliCommand& graftd, OptionsHandler<VizorCommand> handler);
+cli::Command& declare_vizor(cli::Command& graftd, cli::OptionsHandler<ServeConfig> handler);
 
-}  // namespace graftd
+}  // namespace graftd::vizor

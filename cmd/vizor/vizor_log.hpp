@@ -3,19 +3,19 @@
 #include "cmd/logging/log.hpp"
 #include "viz/log_notice.hpp"
 
-namespace graftd {
+namespace graftd::vizor {
 
 // Writes a message from viz/ to the log. Call start_log() first.
 inline void log_vizor_notice(const viz::LogNotice& notice) {
-  LogMessage message{notice.text};
+  logging::Message message{notice.text};
   for (const viz::LogNotice::Field& field : notice.fields) {
     message.fields.emplace_back(field.key, field.value);
     message.fields.back().is_number = field.is_number;
   }
-  log_at(notice.level == viz::LogNotice::Level::info   ? LogLevel::info
-         : notice.level == viz::LogNotice::Level::warn ? LogLevel::warn
-                                                       : LogLevel::error,
-         message);
+  logging::log_at(notice.level == viz::LogNotice::Level::info   ? logging::Level::info
+                  : notice.level == viz::LogNotice::Level::warn ? logging::Level::warn
+                                                                : logging::Level::error,
+                  message);
 }
 
-}  // namespace graftd
+}  // namespace graftd::vizor

@@ -5,138 +5,155 @@
 
 #include <optional>
 
-namespace graftd {
+namespace graftd::event {
 
 // What is said of each event: what it is, and its fields in the line.
 
 namespace {
 
-About about(const event::NodeStart&) { return {"node.start", "node", "info"}; }
+Descriptor describe(const NodeStart&) { return {"node.start", "node", "info"}; }
 
-void write(Fields& d, const event::NodeStart& it) {
-  d.text("trace", it.trace == Trace::full ? "full" : "core");
-  d.digest("dir", {it.directory.value});
-  d.text("version", it.version).signed_number("pid", it.pid).text("host", it.host);
-  d.text("boot_id", it.boot_id).text("time_ns", it.time_ns).text("http", it.http);
-  d.text("raft", it.raft);
-  d.object("params", [&](Fields& params) {
-    for (const event::Param& param : it.params) {
+void write_fields(FieldWriter& out, const NodeStart& event) {
+  out.text("trace", event.trace == TraceLevel::full ? "full" : "core");
+  out.digest("dir", {event.storage_id.value});
+  out.text("version", event.version).signed_number("pid", event.pid).text("host", event.host);
+  out.text("boot_id", event.boot_id).text("time_ns", event.time_ns).text("http", event.http);
+  out.text("raft", event.raft);
+  out.object("params", [&](FieldWriter& params) {
+    for (const Param& param : event.params) {
       params.signed_number(param.name, param.value);
     }
   });
-  d.object("config", [&](Fields& config) {
-    config.nodes("voters", it.configuration.voters());
-    config.nodes("learners", it.configuration.learners());
-    config.index("index", it.configuration_index);
-    config.digests("dirs", it.configuration.voter_directories());
+  out.object("config", [&](FieldWriter& config) {
+    config.nodes("voters", event.configuration.voters());
+    config.nodes("learners", event.configuration.learners());
+    config.index("index", event.configuration_index);
+    config.digests("dirs", event.configuration.voter_storage_ids());
   });
-  d.object("restored", [&](Fields& restored) {
-    restored.term("term", it.restored_term);
-    if (it.restored_vote) {
-      restored.node("voted_for", *it.restored_vote);
+  out.object("restored", [&](FieldWriter& restored) {
+    restored.term("term", event.restored_term);
+    if (event.restored_vote) {
+      restored.node("voted_for", *event.restored_vote);
     }
-    restored.index("last", it.restored_tip.index).term("last_term", it.restored_tip.term);
-    restored.digest("tip", it.restored_tip.chain);
-    restored.index("snap_index", it.restored_snapshot.index);
-    restored.term("snap_term", it.restored_snapshot.term);
-    restored.digest("snap_tip", it.restored_snapshot.chain);
+    restored.index("last", event.restored_last.index).term("last_term", event.restored_last.term);
+    restored.digest("tip", event.restored_last.log_hash);
+    restored.index("snap_index", event.restored_snapshot.index);
+    restored.term("snap_term", event.restored_snapshot.term);
+    restored.digest("snap_tip", event.restored_snapshot.log_hash);
   });
 }
 
-About about(const event::NodeStop& it) {
-  return {"node.stop", "node", it.error.empty() ? "info" : "error"};
+Descriptor describe(const NodeStop& event) {
+  return {"node.stop", "node", event.error.empty() ? "info" : "error"};
 }
 
-void write(Fields& d, const event::NodeStop& it) {
-  d.text("reason", it.reason).text("error", it.error);
+void write_fields(FieldWriter& out, const NodeStop& event) {
+  out.text("reason", event.reason).text("error", event.error);
 }
 
-About about(const event::NodeStat&) { return {"node.stat", "node", "debug"}; }
+Descriptor describe(const NodeStat&) { return {"node.stat", "node", "debug"}; }
 
-void write(Fields& d, const event::NodeStat& it) {
-  d.index("commit", it.commit).index("last", it.last).index("applied", it.applied);
-  d.digest("tip", it.tip).digest("sm", it.state);
-  d.signed_number("rss", it.rss_bytes).fraction("cpu", it.cpu_percent);
-  d.number("log_bytes", it.log_bytes).number("keys", it.keys);
-  d.number("ev_queue", it.events_queued).number("ev_dropped", it.events_dropped);
-  d.signed_number("sync_us_max", it.sync_us_max);
-  if (it.leader) {
-    d.node("leader", *it.leader).signed_number("leader_us", it.leader_us);
-    d.nodes("voters", it.voters);
+void write_fields(FieldWriter& out, const NodeStat& event) {
+  out.index("commit", event.commit).index("last", event.last).index("applied", event.applied);
+  out.digest("tip", event.log_hash).digest("sm", event.state_hash);
+  out.signed_number("rss", event.rss_bytes).real("cpu", event.cpu_percent);
+  out.number("log_bytes", event.log_bytes).number("keys", event.keys);
+  out.number("ev_queue", event.events_queued).number("ev_dropped", event.events_dropped);
+  out.signed_number("sync_us_max", event.sync_us_max);
+  if (event.leader) {
+    out.node("leader", *event.leader).signed_number("leader_us", event.leader_us);
+    out.nodes("voters", event.voters);
   }
 }
 
-About about(const event::NodeStall&) { return {"node.stall", "node", "warn"}; }
+Descriptor describe(const NodeStall&) { return {"node.stall", "node", "warn"}; }
 
-void write(Fields& d, const event::NodeStall& it) { d.signed_number("us", it.us); }
+void write_fields(FieldWriter& out, const NodeStall& event) { out.signed_number("us", event.us); }
 
-About about(const event::TraceGap&) { return {"trace.gap", "node", "warn"}; }
+Descriptor describe(const TraceGap&) { return {"trace.gap", "node", "warn"}; }
 
-void write(Fields& d, const event::TraceGap& it) {
-  d.number("from", it.from).number("to", it.to).text("why", it.why);
+void write_fields(FieldWriter& out, const TraceGap& event) {
+  out.number("from", event.from).number("to", event.to).text("why", event.reason);
 }
 
-About about(const event::LogLine& it) { return {"log", it.module, it.level, Trace::news}; }
-
-void write(Fields& d, const event::LogLine& it) {
-  d.text("msg", it.message).pairs("kv", it.details);
+Descriptor describe(const LogLine& event) {
+  return {"log", event.module, event.level, TraceLevel::operator_log};
 }
 
-About about(const event::TimerFire& it) {
-  return {"timer.fire", "raft", "debug", it.timer == "heartbeat" ? Trace::full : Trace::core};
+void write_fields(FieldWriter& out, const LogLine& event) {
+  out.text("msg", event.message).pairs("kv", event.fields);
 }
 
-void write(Fields& d, const event::TimerFire& it) {
-  d.text("timer", it.timer).signed_number("waited_us", it.waited_us);
+Descriptor describe(const TimerFire& event) {
+  return {"timer.fire",
+          "raft",
+          "debug",
+          event.timer == "heartbeat" ? TraceLevel::full : TraceLevel::core};
 }
 
-About about(const event::TermChange&) { return {"term.change", "raft", "info"}; }
-
-void write(Fields& d, const event::TermChange& it) {
-  d.term("from", it.from).term("to", it.to).text("why", it.why);
+void write_fields(FieldWriter& out, const TimerFire& event) {
+  out.text("timer", event.timer).signed_number("waited_us", event.waited_us);
 }
 
-About about(const event::RoleChange&) { return {"role.change", "raft", "info", Trace::news}; }
+Descriptor describe(const TermChange&) { return {"term.change", "raft", "info"}; }
 
-void write(Fields& d, const event::RoleChange& it) {
-  d.text("from", it.from).text("to", it.to).text("why", it.why);
-  d.index("last", it.tip.index).term("last_term", it.tip.term).digest("tip", it.tip.chain);
-  d.index("commit", it.commit).nodes("votes", it.votes);
-  d.index("config_index", it.configuration_index);
+void write_fields(FieldWriter& out, const TermChange& event) {
+  out.term("from", event.from).term("to", event.to).text("why", event.reason);
 }
 
-About about(const event::LeaderSeen&) { return {"leader.seen", "raft", "info", Trace::news}; }
-
-void write(Fields& d, const event::LeaderSeen& it) { d.node("leader", it.leader); }
-
-About about(const event::Vote&) { return {"vote", "raft", "info"}; }
-
-void write(Fields& d, const event::Vote& it) {
-  d.node("for", it.candidate).term("term", it.term);
-  d.flag("granted", it.granted).flag("pre", it.pre).text("why", it.why);
-  d.index("cand_last", it.candidate_last).term("cand_last_term", it.candidate_last_term);
+Descriptor describe(const RoleChange&) {
+  return {"role.change", "raft", "info", TraceLevel::operator_log};
 }
 
-About about(const event::HardStatePersist&) { return {"hs.persist", "store", "debug"}; }
+void write_fields(FieldWriter& out, const RoleChange& event) {
+  out.text("from", event.from).text("to", event.to).text("why", event.reason);
+  out.index("last", event.last.index)
+      .term("last_term", event.last.term)
+      .digest("tip", event.last.log_hash);
+  out.index("commit", event.commit).nodes("votes", event.votes);
+  out.index("config_index", event.configuration_index);
+}
 
-void write(Fields& d, const event::HardStatePersist& it) {
-  d.term("term", it.term);
-  if (it.voted_for) {
-    d.node("voted_for", *it.voted_for);
+Descriptor describe(const LeaderSeen&) {
+  return {"leader.seen", "raft", "info", TraceLevel::operator_log};
+}
+
+void write_fields(FieldWriter& out, const LeaderSeen& event) { out.node("leader", event.leader); }
+
+Descriptor describe(const Vote&) { return {"vote", "raft", "info"}; }
+
+void write_fields(FieldWriter& out, const Vote& event) {
+  out.node("for", event.candidate).term("term", event.term);
+  out.flag("granted", event.granted).flag("pre", event.pre_vote).text("why", event.reason);
+  out.index("cand_last", event.candidate_last).term("cand_last_term", event.candidate_last_term);
+}
+
+Descriptor describe(const HardStatePersist&) { return {"hs.persist", "store", "debug"}; }
+
+void write_fields(FieldWriter& out, const HardStatePersist& event) {
+  out.term("term", event.term);
+  if (event.voted_for) {
+    out.node("voted_for", *event.voted_for);
   }
-  d.signed_number("us", it.us);
+  out.signed_number("us", event.us);
 }
 
-About about(const event::QuorumCheck& it) {
-  return it.ok ? About{"quorum.check", "raft", "debug", Trace::full}
-               : About{"quorum.check", "raft", "warn"};
+Descriptor describe(const QuorumCheck& event) {
+  return event.ok ? Descriptor{"quorum.check", "raft", "debug", TraceLevel::full}
+                  : Descriptor{"quorum.check", "raft", "warn"};
 }
 
-void write(Fields& d, const event::QuorumCheck& it) { d.flag("ok", it.ok).nodes("acks", it.heard); }
+void write_fields(FieldWriter& out, const QuorumCheck& event) {
+  out.flag("ok", event.ok).nodes("acks", event.acks);
+}
 
-About about(const event::Transfer&) { return {"transfer", "raft", "info", Trace::news}; }
+Descriptor describe(const LeadershipTransfer&) {
+  return {"transfer", "raft", "info", TraceLevel::operator_log};
+}
 
-void write(Fields& d, const event::Transfer& it) { d.node("to", it.to).text("phase", it.phase); }
+void write_fields(FieldWriter& out, const LeadershipTransfer& event) {
+  out.node("to", event.to).text("phase", event.phase);
+}
 
 template <class Field, class Write>
 void write_if(const std::optional<Field>& field, Write write) {
@@ -145,230 +162,255 @@ void write_if(const std::optional<Field>& field, Write write) {
   }
 }
 
-void write_message(Fields& d, const event::MessageFields& it) {
-  write_if(it.prev_index, [&](Index value) { d.index("prev_index", value); });
-  write_if(it.prev_term, [&](Term value) { d.term("prev_term", value); });
-  write_if(it.entries, [&](std::uint64_t value) { d.number("n", value); });
-  write_if(it.last, [&](Index value) { d.index("last", value); });
-  write_if(it.last_term, [&](Term value) { d.term("last_term", value); });
-  write_if(it.commit, [&](Index value) { d.index("commit", value); });
-  write_if(it.heartbeat, [&](bool value) { d.flag("hb", value); });
-  write_if(it.ok, [&](bool value) { d.flag("ok", value); });
-  write_if(it.match, [&](Index value) { d.index("match", value); });
-  write_if(it.hint, [&](Index value) { d.index("hint", value); });
-  write_if(it.pre, [&](bool value) { d.flag("pre", value); });
-  write_if(it.transfer, [&](bool value) { d.flag("transfer", value); });
-  write_if(it.granted, [&](bool value) { d.flag("granted", value); });
-  write_if(it.part, [&](std::uint64_t value) { d.number("part", value); });
-  write_if(it.done, [&](bool value) { d.flag("done", value); });
+void write_message(FieldWriter& out, const MessageFields& message) {
+  write_if(message.prev_index, [&](Index value) { out.index("prev_index", value); });
+  write_if(message.prev_term, [&](Term value) { out.term("prev_term", value); });
+  write_if(message.entries, [&](std::uint64_t value) { out.number("n", value); });
+  write_if(message.last, [&](Index value) { out.index("last", value); });
+  write_if(message.last_term, [&](Term value) { out.term("last_term", value); });
+  write_if(message.commit, [&](Index value) { out.index("commit", value); });
+  write_if(message.heartbeat, [&](bool value) { out.flag("hb", value); });
+  write_if(message.ok, [&](bool value) { out.flag("ok", value); });
+  write_if(message.match, [&](Index value) { out.index("match", value); });
+  write_if(message.hint, [&](Index value) { out.index("hint", value); });
+  write_if(message.pre_vote, [&](bool value) { out.flag("pre", value); });
+  write_if(message.transfer, [&](bool value) { out.flag("transfer", value); });
+  write_if(message.granted, [&](bool value) { out.flag("granted", value); });
+  write_if(message.chunk, [&](std::uint64_t value) { out.number("part", value); });
+  write_if(message.done, [&](bool value) { out.flag("done", value); });
 }
 
-About about(const event::MessageSend&) { return {"msg.send", "net", "debug", Trace::full}; }
+Descriptor describe(const MessageSend&) { return {"msg.send", "net", "debug", TraceLevel::full}; }
 
-void write(Fields& d, const event::MessageSend& it) {
-  d.message("id", it.from, it.id).node("to", it.to).text("kind", it.fields.kind);
-  write_message(d, it.fields);
+void write_fields(FieldWriter& out, const MessageSend& event) {
+  out.message_id("id", event.from, event.id).node("to", event.to).text("kind", event.fields.kind);
+  write_message(out, event.fields);
 }
 
-About about(const event::MessageReceive&) { return {"msg.recv", "net", "debug", Trace::full}; }
+Descriptor describe(const MessageReceive&) {
+  return {"msg.recv", "net", "debug", TraceLevel::full};
+}
 
-void write(Fields& d, const event::MessageReceive& it) {
-  d.message("id", it.from, it.id).node("from", it.from).text("kind", it.fields.kind);
-  d.term("mterm", it.message_term);
-  write_message(d, it.fields);
-  d.text("verdict", it.verdict);
-  if (it.election_us >= 0) {
-    d.signed_number("el", it.election_us);
+void write_fields(FieldWriter& out, const MessageReceive& event) {
+  out.message_id("id", event.from, event.id)
+      .node("from", event.from)
+      .text("kind", event.fields.kind);
+  out.term("mterm", event.message_term);
+  write_message(out, event.fields);
+  out.text("verdict", event.result);
+  if (event.election_timeout_us >= 0) {
+    out.signed_number("el", event.election_timeout_us);
   }
 }
 
-About about(const event::MessageDrop&) { return {"msg.drop", "net", "warn", Trace::full}; }
+Descriptor describe(const MessageDrop&) { return {"msg.drop", "net", "warn", TraceLevel::full}; }
 
-void write(Fields& d, const event::MessageDrop& it) {
-  d.message("id", it.from, it.id).node("from", it.from).node("to", it.to).text("why", it.why);
+void write_fields(FieldWriter& out, const MessageDrop& event) {
+  out.message_id("id", event.from, event.id)
+      .node("from", event.from)
+      .node("to", event.to)
+      .text("why", event.reason);
 }
 
-About about(const event::PeerConnection&) { return {"peer.conn", "net", "info"}; }
+Descriptor describe(const PeerConnection&) { return {"peer.conn", "net", "info"}; }
 
-void write(Fields& d, const event::PeerConnection& it) {
-  d.node("peer", it.peer).text("state", it.state).text("error", it.error);
+void write_fields(FieldWriter& out, const PeerConnection& event) {
+  out.node("peer", event.peer).text("state", event.state).text("error", event.error);
 }
 
-void write_entry(Fields& fields, const event::EntrySummary& it) {
-  fields.index("i", it.index).term("t", it.term).digest("h", it.chain);
-  fields.text("op", it.op).text("key", it.key).value(it.value, it.value_bytes);
-  fields.text("op_id", it.op_id);
+void write_entry(FieldWriter& fields, const EntrySummary& entry) {
+  fields.index("i", entry.index).term("t", entry.term).digest("h", entry.log_hash);
+  fields.text("op", entry.op).text("key", entry.key).value(entry.value, entry.value_bytes);
+  fields.text("op_id", entry.op_id);
 }
 
-About about(const event::LogAppend&) { return {"log.append", "store", "debug", Trace::full}; }
+Descriptor describe(const LogAppend&) { return {"log.append", "store", "debug", TraceLevel::full}; }
 
-void write(Fields& d, const event::LogAppend& it) {
-  d.index("first", it.first).digest("prev", it.prev);
-  d.list("entries", it.entries, [&](const event::EntrySummary& entry) {
-    d.nested([&](Fields& fields) { write_entry(fields, entry); });
+void write_fields(FieldWriter& out, const LogAppend& event) {
+  out.index("first", event.first).digest("prev", event.prev_log_hash);
+  out.list("entries", event.entries, [&](const EntrySummary& entry) {
+    out.nested([&](FieldWriter& fields) { write_entry(fields, entry); });
   });
-  d.text("src", it.source);
+  out.text("src", event.source);
 }
 
-About about(const event::LogTruncate&) { return {"log.truncate", "store", "warn"}; }
+Descriptor describe(const LogTruncate&) { return {"log.truncate", "store", "warn"}; }
 
-void write(Fields& d, const event::LogTruncate& it) {
-  d.index("from", it.from).index("old_last", it.old_last).digest("new_tip", it.new_tip.chain);
+void write_fields(FieldWriter& out, const LogTruncate& event) {
+  out.index("from", event.from)
+      .index("old_last", event.old_last)
+      .digest("new_tip", event.new_last.log_hash);
 }
 
-About about(const event::LogCompact&) { return {"log.compact", "snap", "info"}; }
+Descriptor describe(const LogCompact&) { return {"log.compact", "snap", "info"}; }
 
-void write(Fields& d, const event::LogCompact& it) {
-  d.index("to", it.to).index("snap_index", it.snapshot_index);
+void write_fields(FieldWriter& out, const LogCompact& event) {
+  out.index("to", event.to).index("snap_index", event.snapshot_index);
 }
 
-void write_snapshot(Fields& d, const Position& position, Digest state) {
-  d.index("index", position.index).term("term", position.term);
-  d.digest("tip", position.chain).digest("sm", state);
+void write_snapshot(FieldWriter& out, const Position& position, Digest state_hash) {
+  out.index("index", position.index).term("term", position.term);
+  out.digest("tip", position.log_hash).digest("sm", state_hash);
 }
 
-About about(const event::SnapshotBegin&) { return {"snap.begin", "snap", "info"}; }
+Descriptor describe(const SnapshotBegin&) { return {"snap.begin", "snap", "info"}; }
 
-void write(Fields& d, const event::SnapshotBegin& it) { write_snapshot(d, it.position, it.state); }
-
-About about(const event::SnapshotEnd&) { return {"snap.end", "snap", "info"}; }
-
-void write(Fields& d, const event::SnapshotEnd& it) {
-  write_snapshot(d, it.position, it.state);
-  d.number("bytes", it.bytes).signed_number("us", it.us).flag("ok", true);
+void write_fields(FieldWriter& out, const SnapshotBegin& event) {
+  write_snapshot(out, event.position, event.state_hash);
 }
 
-About about(const event::SnapshotInstall&) { return {"snap.install", "snap", "info"}; }
+Descriptor describe(const SnapshotEnd&) { return {"snap.end", "snap", "info"}; }
 
-void write(Fields& d, const event::SnapshotInstall& it) {
-  write_snapshot(d, it.position, it.state);
-  d.node("from", it.from).flag("kept_suffix", it.kept_suffix);
+void write_fields(FieldWriter& out, const SnapshotEnd& event) {
+  write_snapshot(out, event.position, event.state_hash);
+  out.number("bytes", event.bytes).signed_number("us", event.us).flag("ok", true);
 }
 
-About about(const event::LogPersist&) { return {"log.persist", "store", "debug", Trace::full}; }
+Descriptor describe(const SnapshotInstall&) { return {"snap.install", "snap", "info"}; }
 
-void write(Fields& d, const event::LogPersist& it) {
-  d.index("last", it.tip.index).term("last_term", it.tip.term).digest("tip", it.tip.chain);
-  d.signed_number("us", it.us).number("bytes", it.bytes);
+void write_fields(FieldWriter& out, const SnapshotInstall& event) {
+  write_snapshot(out, event.position, event.state_hash);
+  out.node("from", event.from).flag("kept_suffix", event.kept_suffix);
 }
 
-About about(const event::Progress&) { return {"progress", "raft", "debug", Trace::full}; }
-
-void write(Fields& d, const event::Progress& it) {
-  d.node("peer", it.peer).index("match", it.match).index("next", it.next);
-  d.text("state", it.state).number("inflight", it.inflight);
+Descriptor describe(const LogPersist&) {
+  return {"log.persist", "store", "debug", TraceLevel::full};
 }
 
-About about(const event::Commit&) { return {"commit", "raft", "info"}; }
-
-void write(Fields& d, const event::Commit& it) {
-  d.index("from", it.from).index("to", it.to).digest("h", it.chain);
-  d.term("t", it.term).text("by", it.by);
+void write_fields(FieldWriter& out, const LogPersist& event) {
+  out.index("last", event.last.index)
+      .term("last_term", event.last.term)
+      .digest("tip", event.last.log_hash);
+  out.signed_number("us", event.us).number("bytes", event.bytes);
 }
 
-About about(const event::Apply&) { return {"apply", "raft", "debug", Trace::full}; }
+Descriptor describe(const Progress&) { return {"progress", "raft", "debug", TraceLevel::full}; }
 
-void write(Fields& d, const event::Apply& it) {
-  d.index("first", it.first).index("last", it.last);
-  d.digests("hs", it.chains).digest("sm", it.state);
-  if (!it.revisions.empty()) {
-    d.numbers("revs", it.revisions);
+void write_fields(FieldWriter& out, const Progress& event) {
+  out.node("peer", event.peer).index("match", event.match).index("next", event.next);
+  out.text("state", event.state).number("inflight", event.inflight);
+}
+
+Descriptor describe(const Commit&) { return {"commit", "raft", "info"}; }
+
+void write_fields(FieldWriter& out, const Commit& event) {
+  out.index("from", event.from).index("to", event.to).digest("h", event.log_hash);
+  out.term("t", event.term).text("by", event.source);
+}
+
+Descriptor describe(const Apply&) { return {"apply", "raft", "debug", TraceLevel::full}; }
+
+void write_fields(FieldWriter& out, const Apply& event) {
+  out.index("first", event.first).index("last", event.last);
+  out.digests("hs", event.log_hashes).digest("sm", event.state_hash);
+  if (!event.revisions.empty()) {
+    out.numbers("revs", event.revisions);
   }
 }
 
-About about(const event::Decide&) { return {"txn.apply", "store", "debug", Trace::full}; }
+Descriptor describe(const TxnApply&) { return {"txn.apply", "store", "debug", TraceLevel::full}; }
 
-void write_key(Fields& fields, const event::KeyWritten& it) {
-  fields.text("key", it.key).value(it.value, it.value_bytes);
-  if (it.lease != LeaseId{}) {
-    fields.number("lease", it.lease.value);
+void write_key(FieldWriter& fields, const WrittenKey& key) {
+  fields.text("key", key.key).value(key.value, key.value_bytes);
+  if (key.lease != LeaseId{}) {
+    fields.number("lease", key.lease.value);
   }
-  if (it.is_gone) {
+  if (key.deleted) {
     fields.flag("deleted", true);
   }
 }
 
-void write(Fields& d, const event::Decide& it) {
-  d.index("index", it.index).digest("h", it.chain).number("rev", it.revision.value);
-  d.flag("succeeded", it.held);
-  d.list("keys", it.keys, [&](const event::KeyWritten& key) {
-    d.nested([&](Fields& fields) { write_key(fields, key); });
+void write_fields(FieldWriter& out, const TxnApply& event) {
+  out.index("index", event.index).digest("h", event.log_hash).number("rev", event.revision.value);
+  out.flag("succeeded", event.succeeded);
+  out.list("keys", event.keys, [&](const WrittenKey& key) {
+    out.nested([&](FieldWriter& fields) { write_key(fields, key); });
   });
-  d.number("changed", it.keys_changed);
-  if (!it.granted.empty()) {
-    d.list("granted", it.granted, [&](const auto& lease) {
-      d.nested([&](Fields& fields) {
+  out.number("changed", event.keys_changed);
+  if (!event.granted_leases.empty()) {
+    out.list("granted", event.granted_leases, [&](const auto& lease) {
+      out.nested([&](FieldWriter& fields) {
         fields.number("lease", lease.first.value).signed_number("ttl_us", lease.second.count());
       });
     });
   }
-  if (!it.ended.empty()) {
-    d.numbers("revoked_leases", it.ended);
+  if (!event.revoked_leases.empty()) {
+    out.numbers("revoked_leases", event.revoked_leases);
   }
 }
 
-About about(const event::ConfigurationChange&) {
-  return {"config.change", "raft", "info", Trace::news};
+Descriptor describe(const ConfigurationChange&) {
+  return {"config.change", "raft", "info", TraceLevel::operator_log};
 }
 
-void write(Fields& d, const event::ConfigurationChange& it) {
-  d.index("index", it.index).text("kind", it.kind).text("phase", it.phase);
-  d.nodes("voters", it.configuration.voters()).nodes("learners", it.configuration.learners());
-  d.nodes("old_voters", it.old_voters);
-  d.digests("dirs", it.configuration.voter_directories());
+void write_fields(FieldWriter& out, const ConfigurationChange& event) {
+  out.index("index", event.index).text("kind", event.kind).text("phase", event.phase);
+  out.nodes("voters", event.configuration.voters())
+      .nodes("learners", event.configuration.learners());
+  out.nodes("old_voters", event.old_voters);
+  out.digests("dirs", event.configuration.voter_storage_ids());
 }
 
-About about(const event::ClientAsk&) { return {"client.req", "http", "debug", Trace::full}; }
+Descriptor describe(const ClientRequest&) {
+  return {"client.req", "http", "debug", TraceLevel::full};
+}
 
-void write(Fields& d, const event::ClientAsk& it) {
-  d.text("op", it.op).text("kind", it.kind).text("key", it.key);
-  d.value(it.value, it.value_bytes).text("consistency", it.consistency);
-  if (it.lease != LeaseId{}) {
-    d.number("lease", it.lease.value);
+void write_fields(FieldWriter& out, const ClientRequest& event) {
+  out.text("op", event.op).text("kind", event.kind).text("key", event.key);
+  out.value(event.value, event.value_bytes).text("consistency", event.consistency);
+  if (event.lease != LeaseId{}) {
+    out.number("lease", event.lease.value);
   }
 }
 
-About about(const event::ReadIndex&) { return {"read.index", "raft", "debug", Trace::full}; }
+Descriptor describe(const ReadIndex&) { return {"read.index", "raft", "debug", TraceLevel::full}; }
 
-void write(Fields& d, const event::ReadIndex& it) {
-  d.text("op", it.op).index("index", it.index).text("how", "quorum").nodes("acks", it.heard);
+void write_fields(FieldWriter& out, const ReadIndex& event) {
+  out.text("op", event.op)
+      .index("index", event.index)
+      .text("how", "quorum")
+      .nodes("acks", event.acks);
 }
 
-About about(const event::ClientAnswer&) { return {"client.resp", "http", "debug", Trace::full}; }
+Descriptor describe(const ClientResponse&) {
+  return {"client.resp", "http", "debug", TraceLevel::full};
+}
 
-void write(Fields& d, const event::ClientAnswer& it) {
-  d.text("op", it.op).text("status", it.status).index("index", it.index);
-  d.value(it.value, it.value.size()).signed_number("us", it.us);
-  if (!it.watched.empty()) {
-    d.list("watch_events", it.watched, [&](const auto& change) {
-      d.nested([&](Fields& fields) {
+void write_fields(FieldWriter& out, const ClientResponse& event) {
+  out.text("op", event.op).text("status", event.status).index("index", event.index);
+  out.value(event.value, event.value.size()).signed_number("us", event.us);
+  if (!event.watch_events.empty()) {
+    out.list("watch_events", event.watch_events, [&](const auto& change) {
+      out.nested([&](FieldWriter& fields) {
         fields.text("key", change.first).number("rev", change.second.value);
       });
     });
   }
 }
 
-About about(const event::FaultBegin&) { return {"fault.begin", "chaos", "warn"}; }
+Descriptor describe(const FaultBegin&) { return {"fault.begin", "chaos", "warn"}; }
 
-void write(Fields& d, const event::FaultBegin& it) {
-  d.text("id", it.id).text("kind", it.kind).pairs("params", it.params);
+void write_fields(FieldWriter& out, const FaultBegin& event) {
+  out.text("id", event.id).text("kind", event.kind).pairs("params", event.params);
 }
 
-About about(const event::FaultEnd&) { return {"fault.end", "chaos", "warn"}; }
+Descriptor describe(const FaultEnd&) { return {"fault.end", "chaos", "warn"}; }
 
-void write(Fields& d, const event::FaultEnd& it) { d.text("id", it.id).text("kind", it.kind); }
+void write_fields(FieldWriter& out, const FaultEnd& event) {
+  out.text("id", event.id).text("kind", event.kind);
+}
 
 }  // namespace
 
-About about(const EventBody& body) {
-  return std::visit([](const auto& it) { return about(it); }, body);
+Descriptor describe(const Body& body) {
+  return std::visit([](const auto& event) { return describe(event); }, body);
 }
 
-bool append_event_body(const EventBody& body, const Shortening& shortening, std::string& out) {
-  Fields fields(out, shortening);
-  std::visit([&](const auto& it) { write(fields, it); }, body);
+bool append_body(const Body& body, const TruncationLimits& limits, std::string& out) {
+  FieldWriter fields(out, limits);
+  std::visit([&](const auto& event) { write_fields(fields, event); }, body);
   fields.end();
-  return fields.cut();
+  return fields.truncated();
 }
 
-}  // namespace graftd
+}  // namespace graftd::event

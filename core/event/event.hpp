@@ -15,9 +15,7 @@
 // The events of docs "events.md": every view of vizor and every safety check is a function of this
 // stream. Bodies are plain values; core/event/line turns them into lines.
 
-namespace graftd {
-
-namespace event {
+namespace graftd::event {
 
 // ---- Raft ----
 
@@ -29,14 +27,14 @@ struct TimerFire {
 struct TermChange {
   Term from;
   Term to;
-  std::string_view why;
+  std::string_view reason;
 };
 
 struct RoleChange {
   std::string_view from;  // follower, pre-candidate, candidate, leader
   std::string_view to;
-  std::string_view why;
-  Position tip;
+  std::string_view reason;
+  Position last;
   Index commit;
   std::vector<NodeId> votes;
   Index configuration_index;
@@ -50,9 +48,9 @@ struct Vote {
   NodeId candidate;
   Term term;
   bool granted = false;
-  bool pre = false;
-  std::string_view why;  // stale-term, already-voted, log-behind, leader-alive, leader, disk-full,
-                         // forgot
+  bool pre_vote = false;
+  std::string_view reason;  // stale-term, already-voted, log-behind, leader-alive, leader,
+                            // disk-full, forgot
   Index candidate_last;
   Term candidate_last_term;
 };
@@ -65,10 +63,10 @@ struct HardStatePersist {
 
 struct QuorumCheck {
   bool ok = false;
-  std::vector<NodeId> heard;
+  std::vector<NodeId> acks;
 };
 
-struct Transfer {
+struct LeadershipTransfer {
   NodeId to;
   std::string_view phase;  // started, ordered, aborted
 };
@@ -86,10 +84,10 @@ struct MessageFields {
   std::optional<bool> ok;
   std::optional<Index> match;
   std::optional<Index> hint;
-  std::optional<bool> pre;
+  std::optional<bool> pre_vote;
   std::optional<bool> transfer;
   std::optional<bool> granted;
-  std::optional<std::uint64_t> part;
+  std::optional<std::uint64_t> chunk;
   std::optional<bool> done;
 };
 
@@ -105,15 +103,15 @@ struct MessageReceive {
   MessageId id;
   Term message_term;
   MessageFields fields;
-  std::string_view verdict;       // ok, stale-term, mismatch, ...
-  std::int64_t election_us = -1;  // when it resets the election timer: how far
+  std::string_view result;                // ok, stale-term, mismatch, ...
+  std::int64_t election_timeout_us = -1;  // when it resets the election timer: how far
 };
 
 struct MessageDrop {
   NodeId from;
   MessageId id;
   NodeId to;
-  std::string why;  // queue-full, closed, partition, loss, down
+  std::string reason;  // queue-full, closed, partition, loss, down
 };
 
 struct PeerConnection {
@@ -125,7 +123,7 @@ struct PeerConnection {
 struct EntrySummary {
   Index index;
   Term term;
-  Digest chain;
+  Digest log_hash;
   std::string op;   // noop, put, del, config
   std::string key;  // of the first pair; cut
   std::string value;
@@ -135,7 +133,7 @@ struct EntrySummary {
 
 struct LogAppend {
   Index first;
-  Digest prev;
+  Digest prev_log_hash;
   std::vector<EntrySummary> entries;
   std::string_view source;  // propose, leader, bootstrap
 };
@@ -143,7 +141,7 @@ struct LogAppend {
 struct LogTruncate {
   Index from;
   Index old_last;
-  Position new_tip;
+  Position new_last;
 };
 
 // Entries up to `to` are gone from the log: they are in the snapshot.
@@ -154,25 +152,25 @@ struct LogCompact {
 
 struct SnapshotBegin {
   Position position;
-  Digest state;
+  Digest state_hash;
 };
 
 struct SnapshotEnd {
   Position position;
-  Digest state;
+  Digest state_hash;
   std::uint64_t bytes = 0;
   std::int64_t us = 0;
 };
 
 struct SnapshotInstall {
   Position position;
-  Digest state;
+  Digest state_hash;
   NodeId from;
   bool kept_suffix = false;
 };
 
 struct LogPersist {
-  Position tip;
+  Position last;
   std::uint64_t bytes = 0;
   std::int64_t us = 0;  // filled in when the write is done
 };
@@ -188,38 +186,38 @@ struct Progress {
 struct Commit {
   Index from;
   Index to;
-  Digest chain;
-  Term term;            // of the entry `to`
-  std::string_view by;  // quorum, leader, snapshot
+  Digest log_hash;
+  Term term;                // of the entry `to`
+  std::string_view source;  // quorum, leader, snapshot
 };
 
 struct Apply {
   Index first;
   Index last;
-  std::vector<Digest> chains;
+  std::vector<Digest> log_hashes;
   // Of the store behind each entry; empty before it counts, when they are the indexes.
   std::vector<Revision> revisions;
-  Digest state;
+  Digest state_hash;
 };
 
-struct KeyWritten {
+struct WrittenKey {
   std::string key;
   std::string value;  // cut
   std::uint64_t value_bytes = 0;
   LeaseId lease{};
-  bool is_gone = false;
+  bool deleted = false;
 };
 
 // What came of a transaction.
-struct Decide {
+struct TxnApply {
   Index index;
-  Digest chain;
+  Digest log_hash;
   Revision revision;
-  bool held = false;             // all its comparisons did
-  std::vector<KeyWritten> keys;  // the first of those that it changed
+  bool succeeded = false;        // all its comparisons did
+  std::vector<WrittenKey> keys;  // the first of those that it changed
   std::uint64_t keys_changed = 0;
-  std::vector<std::pair<LeaseId, Duration>> granted;
-  std::vector<LeaseId> ended;
+  std::vector<std::pair<LeaseId, Duration>> granted_leases;
+  std::vector<LeaseId> revoked_leases;
 };
 
 struct ConfigurationChange {
@@ -232,7 +230,7 @@ struct ConfigurationChange {
 
 // ---- clients ----
 
-struct ClientAsk {
+struct ClientRequest {
   std::string op;
   std::string_view kind;  // get, put, del, txn, watch, keepalive, join, ...
   std::string key;        // or the first that is watched
@@ -245,15 +243,15 @@ struct ClientAsk {
 struct ReadIndex {
   std::string op;
   Index index;
-  std::vector<NodeId> heard;
+  std::vector<NodeId> acks;
 };
 
-struct ClientAnswer {
+struct ClientResponse {
   std::string op;
   std::string_view status;  // ok, missing, refused, unknown
   Index index;
   std::string value;
-  std::vector<std::pair<std::string, Revision>> watched;  // the first changes that were told
+  std::vector<std::pair<std::string, Revision>> watch_events;  // the first changes that were told
   std::int64_t us = 0;
 };
 
@@ -270,43 +268,41 @@ struct FaultEnd {
   std::string kind;
 };
 
-}  // namespace event
-
-using EventBody = std::variant<event::NodeStart,
-                               event::NodeStop,
-                               event::NodeStat,
-                               event::NodeStall,
-                               event::TraceGap,
-                               event::LogLine,
-                               event::TimerFire,
-                               event::TermChange,
-                               event::RoleChange,
-                               event::LeaderSeen,
-                               event::Vote,
-                               event::HardStatePersist,
-                               event::QuorumCheck,
-                               event::Transfer,
-                               event::MessageSend,
-                               event::MessageReceive,
-                               event::MessageDrop,
-                               event::PeerConnection,
-                               event::LogAppend,
-                               event::LogTruncate,
-                               event::LogCompact,
-                               event::SnapshotBegin,
-                               event::SnapshotEnd,
-                               event::SnapshotInstall,
-                               event::LogPersist,
-                               event::Progress,
-                               event::Commit,
-                               event::Apply,
-                               event::Decide,
-                               event::ConfigurationChange,
-                               event::ClientAsk,
-                               event::ReadIndex,
-                               event::ClientAnswer,
-                               event::FaultBegin,
-                               event::FaultEnd>;
+using Body = std::variant<NodeStart,
+                          NodeStop,
+                          NodeStat,
+                          NodeStall,
+                          TraceGap,
+                          LogLine,
+                          TimerFire,
+                          TermChange,
+                          RoleChange,
+                          LeaderSeen,
+                          Vote,
+                          HardStatePersist,
+                          QuorumCheck,
+                          LeadershipTransfer,
+                          MessageSend,
+                          MessageReceive,
+                          MessageDrop,
+                          PeerConnection,
+                          LogAppend,
+                          LogTruncate,
+                          LogCompact,
+                          SnapshotBegin,
+                          SnapshotEnd,
+                          SnapshotInstall,
+                          LogPersist,
+                          Progress,
+                          Commit,
+                          Apply,
+                          TxnApply,
+                          ConfigurationChange,
+                          ClientRequest,
+                          ReadIndex,
+                          ClientResponse,
+                          FaultBegin,
+                          FaultEnd>;
 
 // What every event carries, and what happened.
 struct Event {
@@ -314,22 +310,22 @@ struct Event {
   Incarnation incarnation;
   std::uint64_t seq = 0;  // dense from 1 per incarnation: a hole is a lost event
   Hlc hlc;
-  Moment at;
+  Timestamps time;
   Term term;                // after the event
   std::uint64_t cause = 0;  // seq of the event on this node that led to it; 0: none
   std::string_view file;    // where it was recorded: "core/raft/log.cpp"
   int line = 0;
-  EventBody body;
+  Body body;
 };
 
 // What an event is, whatever it says.
-struct About {
-  std::string_view type;      // "role.change", "msg.send", ...
-  std::string_view module;    // who tells it: raft, store, snap, net, http, node, chaos
-  std::string_view level;     // debug, info, warn, error
-  Trace trace = Trace::core;  // the lowest level at which it is told
+struct Descriptor {
+  std::string_view type;    // "role.change", "msg.send", ...
+  std::string_view module;  // who tells it: raft, store, snap, net, http, node, chaos
+  std::string_view level;   // debug, info, warn, error
+  TraceLevel trace_level = TraceLevel::core;  // the lowest level at which it is told
 };
 
-About about(const EventBody& body);
+Descriptor describe(const Body& body);
 
-}  // namespace graftd
+}  // namespace graftd::event

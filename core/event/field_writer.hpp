@@ -10,10 +10,10 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::event {
 
 // How much of a text or a list is told.
-struct Shortening {
+struct TruncationLimits {
   std::size_t text_bytes_max = 1024;
   std::size_t value_bytes_max = 128;
   std::size_t items_max = 1024;
@@ -21,84 +21,84 @@ struct Shortening {
 
 // Appends the fields of `body` as a JSON object. Returns whether anything but a value was
 // shortened: of values `vlen` tells the length anyway.
-bool append_event_body(const EventBody& body, const Shortening& shortening, std::string& out);
+bool append_body(const Body& body, const TruncationLimits& limits, std::string& out);
 
 // Appends the fields of one object. Empty texts and absent values are left out.
-class Fields {
+class FieldWriter {
  public:
-  Fields(std::string& out, const Shortening& shortening) : out_(out), shortening_(shortening) {
+  FieldWriter(std::string& out, const TruncationLimits& limits) : out_(out), limits_(limits) {
     out_ += '{';
   }
 
   void end() { out_ += '}'; }
 
-  bool cut() const { return cut_; }
+  bool truncated() const { return truncated_; }
 
-  Fields& text(std::string_view name, std::string_view value) {
+  FieldWriter& text(std::string_view name, std::string_view value) {
     if (value.empty()) {
       return *this;
     }
-    const std::string_view told = prefix_of(value, shortening_.text_bytes_max);
-    label(name);
-    append_ascii(out_, told);
-    if (told.size() < value.size()) {
-      cut_ = true;
-      label(name, "_len");
+    const std::string_view shown = truncate_utf8(value, limits_.text_bytes_max);
+    write_key(name);
+    append_ascii_json_string(out_, shown);
+    if (shown.size() < value.size()) {
+      truncated_ = true;
+      write_key(name, "_len");
       append_number(out_, static_cast<std::uint64_t>(value.size()));
     }
     return *this;
   }
 
   // What a user stored: the first bytes, and how many there are.
-  Fields& value(std::string_view value, std::uint64_t bytes) {
+  FieldWriter& value(std::string_view value, std::uint64_t bytes) {
     if (value.empty() && bytes == 0) {
       return *this;
     }
-    label("val");
-    append_ascii(out_, prefix_of(value, shortening_.value_bytes_max));
+    write_key("val");
+    append_ascii_json_string(out_, truncate_utf8(value, limits_.value_bytes_max));
     return number("vlen", std::max<std::uint64_t>(bytes, value.size()));
   }
 
-  Fields& number(std::string_view name, std::uint64_t value) {
-    label(name);
+  FieldWriter& number(std::string_view name, std::uint64_t value) {
+    write_key(name);
     append_number(out_, value);
     return *this;
   }
 
-  Fields& signed_number(std::string_view name, std::int64_t value) {
-    label(name);
+  FieldWriter& signed_number(std::string_view name, std::int64_t value) {
+    write_key(name);
     append_number(out_, value);
     return *this;
   }
 
-  Fields& fraction(std::string_view name, double value) {
-    label(name);
+  FieldWriter& real(std::string_view name, double value) {
+    write_key(name);
     append_number(out_, value);
     return *this;
   }
 
-  Fields& flag(std::string_view name, bool value) {
-    label(name);
+  FieldWriter& flag(std::string_view name, bool value) {
+    write_key(name);
     out_ += value ? "true" : "false";
     return *this;
   }
 
-  Fields& digest(std::string_view name, Digest value) {
-    label(name);
+  FieldWriter& digest(std::string_view name, Digest value) {
+    write_key(name);
     append_digest(value);
     return *this;
   }
 
-  Fields& index(std::string_view name, Index value) { return number(name, value.value); }
+  FieldWriter& index(std::string_view name, Index value) { return number(name, value.value); }
 
-  Fields& term(std::string_view name, Term value) { return number(name, value.value); }
+  FieldWriter& term(std::string_view name, Term value) { return number(name, value.value); }
 
-  Fields& node(std::string_view name, const NodeId& value) { return text(name, value.text); }
+  FieldWriter& node(std::string_view name, const NodeId& value) { return text(name, value.text); }
 
   // A message by its name: "node0.3.17".
-  Fields& message(std::string_view name, const NodeId& from, MessageId id) {
-    label(name);
-    append_ascii(out_, from.text);
+  FieldWriter& message_id(std::string_view name, const NodeId& from, MessageId id) {
+    write_key(name);
+    append_ascii_json_string(out_, from.text);
     out_.back() = '.';
     append_number(out_, id.incarnation.value);
     out_ += '.';
@@ -107,85 +107,85 @@ class Fields {
     return *this;
   }
 
-  Fields& nodes(std::string_view name, const std::vector<NodeId>& values) {
-    return list(name, values, [&](const NodeId& id) { append_short(id.text); });
+  FieldWriter& nodes(std::string_view name, const std::vector<NodeId>& values) {
+    return list(name, values, [&](const NodeId& id) { append_truncated(id.text); });
   }
 
-  Fields& digests(std::string_view name, const std::vector<Digest>& values) {
+  FieldWriter& digests(std::string_view name, const std::vector<Digest>& values) {
     return list(name, values, [&](Digest value) { append_digest(value); });
   }
 
   // Of revisions, or what else has a number for its value.
   template <class Number>
-  Fields& numbers(std::string_view name, const std::vector<Number>& values) {
+  FieldWriter& numbers(std::string_view name, const std::vector<Number>& values) {
     return list(name, values, [&](Number number) { append_number(out_, number.value); });
   }
 
   // `append(item)` writes one element.
   template <class Items, class Append>
-  Fields& list(std::string_view name, const Items& items, Append append) {
-    label(name);
+  FieldWriter& list(std::string_view name, const Items& items, Append append) {
+    write_key(name);
     out_ += '[';
-    const std::size_t told = std::min(items.size(), shortening_.items_max);
-    for (std::size_t i = 0; i < told; ++i) {
+    const std::size_t written = std::min(items.size(), limits_.items_max);
+    for (std::size_t i = 0; i < written; ++i) {
       if (i > 0) {
         out_ += ',';
       }
       append(items[i]);
     }
     out_ += ']';
-    return count(name, told, items.size());
+    return mark_truncated(name, written, items.size());
   }
 
   // `write(fields)` fills in an object of its own.
   template <class Write>
-  Fields& object(std::string_view name, Write write) {
-    label(name);
+  FieldWriter& object(std::string_view name, Write write) {
+    write_key(name);
     nested(write);
     return *this;
   }
 
   template <class Write>
   void nested(Write write) {
-    Fields inner(out_, shortening_);
+    FieldWriter inner(out_, limits_);
     write(inner);
     inner.end();
-    cut_ = cut_ || inner.cut_;
+    truncated_ = truncated_ || inner.truncated_;
   }
 
   // Names and values that the event brings itself.
-  Fields& pairs(std::string_view name,
-                const std::vector<std::pair<std::string, std::string>>& pairs) {
+  FieldWriter& pairs(std::string_view name,
+                     const std::vector<std::pair<std::string, std::string>>& pairs) {
     if (pairs.empty()) {
       return *this;
     }
-    const std::size_t told = std::min(pairs.size(), shortening_.items_max);
-    object(name, [&](Fields& fields) {
-      for (std::size_t i = 0; i < told; ++i) {
+    const std::size_t written = std::min(pairs.size(), limits_.items_max);
+    object(name, [&](FieldWriter& fields) {
+      for (std::size_t i = 0; i < written; ++i) {
         fields.pair(pairs[i].first, pairs[i].second);
       }
     });
-    return count(name, told, pairs.size());
+    return mark_truncated(name, written, pairs.size());
   }
 
-  Fields& pair(std::string_view name, std::string_view value) {
-    separate();
-    append_short(name);
+  FieldWriter& pair(std::string_view name, std::string_view value) {
+    write_separator();
+    append_truncated(name);
     out_ += ':';
-    append_short(value);
+    append_truncated(value);
     return *this;
   }
 
  private:
-  void separate() {
+  void write_separator() {
     if (!first_) {
       out_ += ',';
     }
     first_ = false;
   }
 
-  void label(std::string_view name, std::string_view suffix = {}) {
-    separate();
+  void write_key(std::string_view name, std::string_view suffix = {}) {
+    write_separator();
     out_ += '"';
     out_ += name;
     out_ += suffix;
@@ -198,26 +198,26 @@ class Fields {
     out_ += '"';
   }
 
-  void append_short(std::string_view text) {
-    const std::string_view told = prefix_of(text, shortening_.text_bytes_max);
-    cut_ = cut_ || told.size() < text.size();
-    append_ascii(out_, told);
+  void append_truncated(std::string_view text) {
+    const std::string_view shown = truncate_utf8(text, limits_.text_bytes_max);
+    truncated_ = truncated_ || shown.size() < text.size();
+    append_ascii_json_string(out_, shown);
   }
 
-  Fields& count(std::string_view name, std::size_t told, std::size_t all) {
-    if (told == all) {
+  FieldWriter& mark_truncated(std::string_view name, std::size_t written, std::size_t total) {
+    if (written == total) {
       return *this;
     }
-    cut_ = true;
-    label(name, "_n");
-    append_number(out_, static_cast<std::uint64_t>(all));
+    truncated_ = true;
+    write_key(name, "_n");
+    append_number(out_, static_cast<std::uint64_t>(total));
     return *this;
   }
 
   std::string& out_;
-  const Shortening& shortening_;
+  const TruncationLimits& limits_;
   bool first_ = true;
-  bool cut_ = false;
+  bool truncated_ = false;
 };
 
-}  // namespace graftd
+}  // namespace graftd::event

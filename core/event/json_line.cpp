@@ -5,7 +5,7 @@
 
 #include <array>
 
-namespace graftd {
+namespace graftd::event {
 
 namespace {
 
@@ -13,7 +13,7 @@ constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t value_bytes_max = 128;
 
 // Tried one after the other until the line is short enough; with the last one it always is.
-constexpr std::array<Shortening, 6> shortenings = {{
+constexpr std::array<TruncationLimits, 6> truncation_steps = {{
     {.text_bytes_max = 1024, .value_bytes_max = value_bytes_max, .items_max = 1024},
     {.text_bytes_max = 512, .value_bytes_max = value_bytes_max, .items_max = 512},
     {.text_bytes_max = 256, .value_bytes_max = 64, .items_max = 64},
@@ -25,7 +25,7 @@ constexpr std::array<Shortening, 6> shortenings = {{
 // `label` is what stands before the value: ,"node":
 void append_name(std::string& out, std::string_view label, std::string_view name) {
   out += label;
-  append_ascii(out, prefix_of(name, name_bytes_max));
+  append_ascii_json_string(out, truncate_utf8(name, name_bytes_max));
 }
 
 template <class Number>
@@ -37,128 +37,126 @@ void append_if(std::string& out, std::string_view label, const std::optional<Num
 }
 
 // "node0/3/17"
-void append_cause(std::string& out, const EventHead& head) {
-  append_name(out, ",\"cause\":", head.node);
+void append_cause(std::string& out, const Header& header) {
+  append_name(out, ",\"cause\":", header.node);
   out.back() = '/';
-  append_number(out, head.incarnation);
+  append_number(out, header.incarnation);
   out += '/';
-  append_number(out, head.cause);
+  append_number(out, header.cause);
   out += '"';
 }
 
 // "core/raft/election.cpp:130"
-void append_place(std::string& out, const EventHead& head) {
-  append_name(out, ",\"loc\":", head.file);
+void append_source_location(std::string& out, const Header& header) {
+  append_name(out, ",\"loc\":", header.file);
   out.back() = ':';
-  append_number(out, std::int64_t{head.line});
+  append_number(out, std::int64_t{header.line});
   out += '"';
 }
 
 // What both events of clients say; the rest of the details is to follow.
 void begin_client_event(std::string& out,
-                        const ClientEventHead& head,
+                        const ClientHeader& header,
                         std::string_view type,
                         std::string_view op,
                         const std::optional<std::string_view>& value) {
-  append_event_head(
+  append_header(
       out,
-      {.run = head.run.empty() ? std::nullopt : std::optional(head.run),
-       .node = head.client,
-       .incarnation = head.incarnation,
-       .seq = head.number,
-       .hlc = Hlc{.us = head.wall_us, .counter = static_cast<std::uint32_t>(head.number)},
-       .wall_us = head.wall_us,
-       .mono_us = head.mono_us,
+      {.cluster_id = header.cluster_id.empty() ? std::nullopt : std::optional(header.cluster_id),
+       .node = header.client,
+       .incarnation = header.incarnation,
+       .seq = header.seq,
+       .hlc = Hlc{.us = header.wall_us, .counter = static_cast<std::uint32_t>(header.seq)},
+       .wall_us = header.wall_us,
+       .mono_us = header.mono_us,
        .type = type,
        .term = 0,
        .module = "client",
        .level = "debug"});
   out += "{\"op\":";
-  append_ascii(out, op);
-  if (!head.clock.empty()) {
-    append_field(out, "clock", head.clock);
+  append_ascii_json_string(out, op);
+  if (!header.clock.empty()) {
+    append_field(out, "clock", header.clock);
   }
   if (value) {
-    append_field(out, "val", prefix_of(*value, value_bytes_max));
+    append_field(out, "val", truncate_utf8(*value, value_bytes_max));
     append_field(out, "vlen", std::uint64_t{value->size()});
   }
 }
 
 }  // namespace
 
-void append_event_head(std::string& out, const EventHead& head) {
+void append_header(std::string& out, const Header& header) {
   out += "{\"v\":1";
-  if (head.run) {
-    append_name(out, ",\"run\":", *head.run);
+  if (header.cluster_id) {
+    append_name(out, ",\"run\":", *header.cluster_id);
   }
-  append_name(out, ",\"node\":", head.node);
+  append_name(out, ",\"node\":", header.node);
   out += ",\"inc\":";
-  append_number(out, head.incarnation);
-  append_if(out, ",\"seq\":", head.seq);
-  if (head.hlc) {
+  append_number(out, header.incarnation);
+  append_if(out, ",\"seq\":", header.seq);
+  if (header.hlc) {
     out += ",\"hlc\":[";
-    append_number(out, head.hlc->us);
+    append_number(out, header.hlc->us);
     out += ',';
-    append_number(out, std::uint64_t{head.hlc->counter});
+    append_number(out, std::uint64_t{header.hlc->counter});
     out += ']';
   }
-  append_if(out, ",\"wall\":", head.wall_us);
-  append_if(out, ",\"mono\":", head.mono_us);
-  append_name(out, ",\"type\":", head.type);
-  append_if(out, ",\"term\":", head.term);
-  if (head.cause != 0) {
-    append_cause(out, head);
+  append_if(out, ",\"wall\":", header.wall_us);
+  append_if(out, ",\"mono\":", header.mono_us);
+  append_name(out, ",\"type\":", header.type);
+  append_if(out, ",\"term\":", header.term);
+  if (header.cause != 0) {
+    append_cause(out, header);
   }
-  append_name(out, ",\"mod\":", head.module);
-  if (!head.file.empty()) {
-    append_place(out, head);
+  append_name(out, ",\"mod\":", header.module);
+  if (!header.file.empty()) {
+    append_source_location(out, header);
   }
-  append_name(out, ",\"lvl\":", head.level);
+  append_name(out, ",\"lvl\":", header.level);
   out += ",\"d\":";
 }
 
-void append_event_line(const Event& event, const std::string& run, std::string& out) {
+void append_json_line(const Event& event, const std::string& cluster_id, std::string& out) {
   const std::size_t begin = out.size();
-  const About kind = about(event.body);
-  append_event_head(out,
-                    {.run = run,
-                     .node = event.node.text,
-                     .incarnation = event.incarnation.value,
-                     .seq = event.seq,
-                     .hlc = event.hlc,
-                     .wall_us = event.at.wall.time_since_epoch().count(),
-                     .mono_us = event.at.mono.time_since_epoch().count(),
-                     .type = kind.type,
-                     .term = event.term.value,
-                     .cause = event.cause,
-                     .module = kind.module,
-                     .file = event.file,
-                     .line = event.line,
-                     .level = kind.level});
-  const std::size_t body = out.size();
-  for (const Shortening& shortening : shortenings) {
-    out.resize(body);
-    const bool cut = append_event_body(event.body, shortening, out);
-    out += cut ? ",\"cut\":true}\n" : "}\n";
-    if (out.size() - begin < event_line_bytes_max) {
+  const Descriptor descriptor = describe(event.body);
+  append_header(out,
+                {.cluster_id = cluster_id,
+                 .node = event.node.text,
+                 .incarnation = event.incarnation.value,
+                 .seq = event.seq,
+                 .hlc = event.hlc,
+                 .wall_us = event.time.wall.time_since_epoch().count(),
+                 .mono_us = event.time.mono.time_since_epoch().count(),
+                 .type = descriptor.type,
+                 .term = event.term.value,
+                 .cause = event.cause,
+                 .module = descriptor.module,
+                 .file = event.file,
+                 .line = event.line,
+                 .level = descriptor.level});
+  const std::size_t body_offset = out.size();
+  for (const TruncationLimits& limits : truncation_steps) {
+    out.resize(body_offset);
+    const bool truncated = append_body(event.body, limits, out);
+    out += truncated ? ",\"cut\":true}\n" : "}\n";
+    if (out.size() - begin < line_bytes_max) {
       return;
     }
   }
 }
 
-void append_client_event(std::string& out, const ClientEventHead& head, const ClientCall& call) {
-  begin_client_event(out, head, "op.invoke", call.op, call.value);
-  append_field(out, "kind", call.kind);
-  append_field(out, "key", call.key);
+void append_client_event(std::string& out, const ClientHeader& header, const ClientInvoke& invoke) {
+  begin_client_event(out, header, "op.invoke", invoke.op, invoke.value);
+  append_field(out, "kind", invoke.kind);
+  append_field(out, "key", invoke.key);
   out += "}}\n";
 }
 
-void append_client_event(std::string& out,
-                         const ClientEventHead& head,
-                         const ClientReturn& answer) {
-  begin_client_event(out, head, "op.return", answer.op, answer.value);
-  append_field(out, "status", answer.status);
+void append_client_event(std::string& out, const ClientHeader& header, const ClientReturn& result) {
+  begin_client_event(out, header, "op.return", result.op, result.value);
+  append_field(out, "status", result.status);
   out += "}}\n";
 }
 
-}  // namespace graftd
+}  // namespace graftd::event

@@ -12,13 +12,11 @@
 
 // Events of the process that a server is, whatever it does in the cluster.
 
-namespace graftd {
+namespace graftd::event {
 
 // off: nothing. news: what a node tells people, leaders, members and errors. core: roles, votes,
 // membership, commits, faults. full: every message and entry.
-enum class Trace : std::uint8_t { off, news, core, full };
-
-namespace event {
+enum class TraceLevel : std::uint8_t { off, operator_log, core, full };
 
 struct Param {
   std::string name;
@@ -35,13 +33,13 @@ struct NodeStart {
   std::string raft;
   std::vector<Param> params;
   // Filled in by the replica: what is told, and what was found on the disk.
-  Trace trace = Trace::core;
-  DirectoryId directory;
+  TraceLevel trace = TraceLevel::core;
+  StorageId storage_id;
   Configuration configuration;
   Index configuration_index;
   Term restored_term;
   std::optional<NodeId> restored_vote;
-  Position restored_tip;
+  Position restored_last;
   Position restored_snapshot;
 };
 
@@ -60,8 +58,8 @@ struct NodeStat {
   Index commit;
   Index last;
   Index applied;
-  Digest tip;
-  Digest state;
+  Digest log_hash;
+  Digest state_hash;
   std::uint64_t log_bytes = 0;
   std::uint64_t keys = 0;
   // For who listens only since a moment ago: whom it has followed, in this term, for so long.
@@ -80,7 +78,7 @@ struct NodeStall {
 struct TraceGap {
   std::uint64_t from = 0;
   std::uint64_t to = 0;
-  std::string why;
+  std::string reason;
 };
 
 // Free text, as a log line: for people.
@@ -88,9 +86,7 @@ struct LogLine {
   std::string level;   // trace, debug, info, warn, error
   std::string module;  // node, store, http, net, raft, chaos
   std::string message;
-  std::vector<std::pair<std::string, std::string>> details;
+  std::vector<std::pair<std::string, std::string>> fields;
 };
 
-}  // namespace event
-
-}  // namespace graftd
+}  // namespace graftd::event

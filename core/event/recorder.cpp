@@ -4,13 +4,13 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::event {
 
 namespace {
 
 // What a batch has of them as a rule when all are told: each time that they outgrow their place,
 // all are moved.
-constexpr std::size_t events_soon = 8;
+constexpr std::size_t initial_event_capacity = 8;
 
 // What `make` returns comes to be where it is to stay: an event is large.
 template <class Make>
@@ -25,25 +25,22 @@ InPlace(Make) -> InPlace<Make>;
 
 }  // namespace
 
-EventRecorder::EventRecorder(NodeId node, Incarnation incarnation, Trace trace)
+Recorder::Recorder(NodeId node, Incarnation incarnation, TraceLevel trace)
     : node_(std::move(node)), incarnation_(incarnation), trace_(trace) {}
 
-std::uint64_t EventRecorder::record(Occasion& turn,
-                                    EventBody&& body,
-                                    std::string_view file,
-                                    int line) {
-  if (!wants(body)) {
+std::uint64_t Recorder::record(Context& ctx, Body&& body, std::string_view file, int line) {
+  if (!is_enabled(body)) {
     return 0;
   }
-  if (turn.events.empty()) {
-    turn.events.reserve(events_soon);
+  if (ctx.events.empty()) {
+    ctx.events.reserve(initial_event_capacity);
   }
-  turn.events.emplace_back(InPlace{[&] {
+  ctx.events.emplace_back(InPlace{[&] {
     return Event{.node = node_,
                  .incarnation = incarnation_,
                  .seq = ++seq_,
-                 .hlc = tick(turn.now.wall),
-                 .at = turn.now,
+                 .hlc = advance_clock(ctx.now.wall),
+                 .time = ctx.now,
                  .term = term_,
                  .cause = cause_,
                  .file = file,
@@ -53,25 +50,22 @@ std::uint64_t EventRecorder::record(Occasion& turn,
   return seq_;
 }
 
-void EventRecorder::record_cause(Occasion& turn,
-                                 EventBody&& body,
-                                 std::string_view file,
-                                 int line) {
-  if (const std::uint64_t seq = record(turn, std::move(body), file, line); seq != 0) {
+void Recorder::record_as_cause(Context& ctx, Body&& body, std::string_view file, int line) {
+  if (const std::uint64_t seq = record(ctx, std::move(body), file, line); seq != 0) {
     cause_ = seq;
   }
 }
 
-Hlc EventRecorder::tick(WallInstant wall) {
+Hlc Recorder::advance_clock(WallInstant wall) {
   const std::int64_t us = wall.time_since_epoch().count();
   clock_ = us > clock_.us ? Hlc{us, 0} : Hlc{clock_.us, clock_.counter + 1};
   return clock_;
 }
 
-bool EventRecorder::merge(Hlc remote, WallInstant wall) {
+bool Recorder::merge_clock(Hlc remote, WallInstant wall) {
   const std::int64_t us = wall.time_since_epoch().count();
-  const std::int64_t own = std::max(us, clock_.us);
-  if (remote.us > own && remote.us - own > ahead_max.count()) {
+  const std::int64_t local = std::max(us, clock_.us);
+  if (remote.us > local && remote.us - local > clock_skew_max.count()) {
     return false;
   }
   const Hlc latest = std::max(remote, clock_);
@@ -79,11 +73,11 @@ bool EventRecorder::merge(Hlc remote, WallInstant wall) {
   return true;
 }
 
-std::string EventRecorder::mid_of(const NodeId& from, MessageId id) const {
-  std::string mid = from.text;
-  append_number(mid += '.', id.incarnation.value);
-  append_number(mid += '.', id.number);
-  return mid;
+std::string Recorder::format_message_id(const NodeId& from, MessageId id) const {
+  std::string text = from.text;
+  append_number(text += '.', id.incarnation.value);
+  append_number(text += '.', id.number);
+  return text;
 }
 
-}  // namespace graftd
+}  // namespace graftd::event

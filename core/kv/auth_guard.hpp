@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // The part of an authorization decision that depends on replicated state. The member that takes a
 // request authorizes it against the users and roles that it has applied, and attaches a guard. The
@@ -18,11 +18,11 @@ struct AuthGuard {
   Revision auth_revision{};
   // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
   // may use any lease.
-  std::optional<std::vector<KeyRange>> lease_keys{};
+  std::optional<std::vector<KeyRange>> lease_key_ranges{};
   bool operator==(const AuthGuard&) const = default;
 };
 
 void write_guard(ByteWriter& out, const AuthGuard& guard);
 AuthGuard read_guard(ByteReader& in);
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -8,197 +8,199 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
-constexpr std::string_view first_line = "graftd backup, format 1\n";
-constexpr std::size_t part_bytes_max = std::size_t{64} << 20;
+constexpr std::string_view magic_line = "graftd backup, format 1\n";
+constexpr std::size_t chunk_bytes_max = std::size_t{64} << 20;
 
-enum class PieceKind : std::uint8_t { head = 1, keys = 2, end = 3 };
+enum class ChunkKind : std::uint8_t { header = 1, keys = 2, trailer = 3 };
 
-std::string payload_of(PieceKind kind) { return {static_cast<char>(kind)}; }
+std::string begin_payload(ChunkKind kind) { return {static_cast<char>(kind)}; }
 
 // What belongs to the state besides keys.
-std::uint64_t share_of(const BackupHead& head) {
+std::uint64_t state_hash_of(const BackupHeader& header) {
   Leases leases;
-  for (const auto& [id, time] : head.leases) {
-    leases.grant(id, time);
+  for (const auto& [id, ttl] : header.leases) {
+    leases.grant(id, ttl);
   }
   return leases.digest().value +
-         StateMachine::digest_of(Revisions{head.revision, head.revision}).value;
+         StateMachine::digest_of(Revisions{header.revision, header.revision}).value;
 }
 
-std::uint64_t share_of(const std::vector<Cell>& cells) {
+std::uint64_t state_hash_of(const std::vector<KeyValue>& kvs) {
   std::uint64_t sum = 0;
-  for (const Cell& cell : cells) {
-    sum += StateMachine::digest_of_key(cell.key, cell.versioned).value;
+  for (const KeyValue& kv : kvs) {
+    sum += StateMachine::digest_of_key(kv.key, kv.versioned).value;
   }
   return sum;
 }
 
-BackupHead read_head(ByteReader& in) {
-  BackupHead head{.cluster = {std::string(in.text())}, .revision = {in.number()}, .leases = {}};
-  head.time_us = in.signed_number();
-  head.leases.resize(in.count(2));
+BackupHeader read_header(ByteReader& in) {
+  BackupHeader header{.cluster = {std::string(in.text())}, .revision = {in.varint()}, .leases = {}};
+  header.time_us = in.signed_varint();
+  header.leases.resize(in.list_size(2));
   LeaseId last;  // they come in their order, each once
-  for (auto& [id, time] : head.leases) {
-    id = {in.number()};
-    time = read_lease_time(in);
-    if (id <= last || time <= Duration::zero()) {
+  for (auto& [id, ttl] : header.leases) {
+    id = {in.varint()};
+    ttl = read_lease_duration(in);
+    if (id <= last || ttl <= Duration::zero()) {
       in.fail();
     }
     last = id;
   }
-  return head;
+  return header;
 }
 
 }  // namespace
 
-std::string BackupWriter::close(std::string payload) {
-  sum_ = digest_of(payload, sum_);
-  std::string part;
-  ByteWriter out(part);
+std::string BackupWriter::frame_chunk(std::string payload) {
+  checksum_ = digest_of(payload, checksum_);
+  std::string chunk;
+  ByteWriter out(chunk);
   out.text(payload);
-  out.fixed64(sum_.value);
-  return part;
+  out.fixed64(checksum_.value);
+  return chunk;
 }
 
-std::string BackupWriter::begin(const BackupHead& head) {
-  state_ = share_of(head);
-  std::string payload = payload_of(PieceKind::head);
+std::string BackupWriter::begin(const BackupHeader& header) {
+  state_hash_ = state_hash_of(header);
+  std::string payload = begin_payload(ChunkKind::header);
   ByteWriter out(payload);
-  out.text(head.cluster.text);
-  out.number(head.revision.value);
-  out.signed_number(head.time_us);
-  out.number(head.leases.size());
-  for (const auto& [id, time] : head.leases) {
-    out.number(id.value);
-    out.signed_number(time.count());
+  out.text(header.cluster.text);
+  out.varint(header.revision.value);
+  out.signed_varint(header.time_us);
+  out.varint(header.leases.size());
+  for (const auto& [id, ttl] : header.leases) {
+    out.varint(id.value);
+    out.signed_varint(ttl.count());
   }
-  return std::string(first_line) + close(std::move(payload));
+  return std::string(magic_line) + frame_chunk(std::move(payload));
 }
 
-std::string BackupWriter::add(const std::vector<Cell>& cells) {
-  keys_ += cells.size();
-  state_ += share_of(cells);
-  std::string payload = payload_of(PieceKind::keys);
+std::string BackupWriter::add(const std::vector<KeyValue>& kvs) {
+  key_count_ += kvs.size();
+  state_hash_ += state_hash_of(kvs);
+  std::string payload = begin_payload(ChunkKind::keys);
   ByteWriter out(payload);
-  out.number(cells.size());
-  for (const Cell& cell : cells) {
-    write_cell(out, cell);
+  out.varint(kvs.size());
+  for (const KeyValue& kv : kvs) {
+    write_key_value(out, kv);
   }
-  return close(std::move(payload));
+  return frame_chunk(std::move(payload));
 }
 
 std::string BackupWriter::end() {
-  std::string payload = payload_of(PieceKind::end);
+  std::string payload = begin_payload(ChunkKind::trailer);
   ByteWriter out(payload);
-  out.number(keys_);
-  out.fixed64(state_);
-  return close(std::move(payload));
+  out.varint(key_count_);
+  out.fixed64(state_hash_);
+  return frame_chunk(std::move(payload));
 }
 
-BackupFlaw BackupReader::read(std::string_view bytes, const Take& take) {
-  rest_ += bytes;
-  if (!began_) {
-    if (!rest_.starts_with(first_line.substr(0, rest_.size()))) {
+BackupError BackupReader::feed(std::string_view bytes, const ChunkCallback& on_chunk) {
+  buffer_ += bytes;
+  if (!has_magic_) {
+    if (!buffer_.starts_with(magic_line.substr(0, buffer_.size()))) {
       return "not a graftd backup";
     }
-    if (rest_.size() < first_line.size()) {
+    if (buffer_.size() < magic_line.size()) {
       return std::nullopt;
     }
-    began_ = true;
-    rest_.erase(0, first_line.size());
+    has_magic_ = true;
+    buffer_.erase(0, magic_line.size());
   }
   for (;;) {
-    auto next = next_part();
-    if (auto* flaw = std::get_if<std::string>(&next)) {
-      return std::move(*flaw);
+    auto next = next_chunk();
+    if (auto* error = std::get_if<std::string>(&next)) {
+      return std::move(*error);
     }
-    if (std::holds_alternative<Waits>(next)) {
+    if (std::holds_alternative<NeedMoreData>(next)) {
       return std::nullopt;
     }
-    take(std::move(std::get<BackupPart>(next)));
+    on_chunk(std::move(std::get<BackupChunk>(next)));
   }
 }
 
-std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::next_part() {
-  if (rest_.empty()) {
-    return Waits{};
+std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader::next_chunk() {
+  if (buffer_.empty()) {
+    return NeedMoreData{};
   }
-  if (ended_) {
-    if (rest_.find_first_not_of('\0') != std::string::npos) {
+  if (has_trailer_) {
+    if (buffer_.find_first_not_of('\0') != std::string::npos) {
       return "unexpected data after the end of the backup";
     }
-    rest_.clear();  // what is filled up with zeros: etcd's clients want certain sizes
-    return Waits{};
+    buffer_.clear();  // what is filled up with zeros: etcd's clients want certain sizes
+    return NeedMoreData{};
   }
-  ByteReader size(rest_);
-  const std::uint64_t bytes = size.number();
-  if (!size.ok() && rest_.size() < number_bytes_max) {
-    return Waits{};
+  ByteReader length_reader(buffer_);
+  const std::uint64_t bytes = length_reader.varint();
+  if (!length_reader.ok() && buffer_.size() < varint_bytes_max) {
+    return NeedMoreData{};
   }
-  if (!size.ok() || bytes > part_bytes_max) {
+  if (!length_reader.ok() || bytes > chunk_bytes_max) {
     return "a chunk has an invalid length";
   }
-  const std::size_t before = rest_.size() - size.left();
-  if (size.left() < bytes + sizeof(std::uint64_t)) {
-    return Waits{};
+  const std::size_t length_bytes = buffer_.size() - length_reader.remaining();
+  if (length_reader.remaining() < bytes + sizeof(std::uint64_t)) {
+    return NeedMoreData{};
   }
-  const std::string payload = rest_.substr(before, bytes);
-  ByteReader sum(std::string_view(rest_).substr(before + bytes));
-  sum_ = digest_of(payload, sum_);
-  if (sum.fixed64() != sum_.value) {
+  const std::string payload = buffer_.substr(length_bytes, bytes);
+  ByteReader checksum_reader(std::string_view(buffer_).substr(length_bytes + bytes));
+  checksum_ = digest_of(payload, checksum_);
+  if (checksum_reader.fixed64() != checksum_.value) {
     return "a chunk does not match its checksum";
   }
-  rest_.erase(0, before + bytes + sizeof(std::uint64_t));
+  buffer_.erase(0, length_bytes + bytes + sizeof(std::uint64_t));
   return decode(payload);
 }
 
-std::variant<BackupPart, BackupReader::Waits, std::string> BackupReader::decode(
+std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader::decode(
     std::string_view payload) {
   ByteReader in(payload, payload.size());  // the head has all leases, however many
-  const auto kind = static_cast<PieceKind>(in.byte());
-  BackupPart part;
-  if (kind == PieceKind::head && !has_head_) {
-    BackupHead head = read_head(in);
-    has_head_ = true;
-    revision_ = head.revision;
+  const auto kind = static_cast<ChunkKind>(in.byte());
+  BackupChunk chunk;
+  if (kind == ChunkKind::header && !has_header_) {
+    BackupHeader header = read_header(in);
+    has_header_ = true;
+    revision_ = header.revision;
     if (revision_ == Revision{} || revision_.value >= json_safe_limit) {
       return "the backup's revision is out of range";
     }
-    state_ = in.ok() ? share_of(head) : 0;
-    part = std::move(head);
-  } else if (kind == PieceKind::keys && has_head_) {
-    std::vector<Cell> cells(in.count(6));
-    for (Cell& cell : cells) {
-      cell = read_cell(in);
-      if (cell.versioned.revision > revision_) {
+    state_hash_ = in.ok() ? state_hash_of(header) : 0;
+    chunk = std::move(header);
+  } else if (kind == ChunkKind::keys && has_header_) {
+    std::vector<KeyValue> kvs(in.list_size(6));
+    for (KeyValue& kv : kvs) {
+      kv = read_key_value(in);
+      if (kv.versioned.mod_revision > revision_) {
         return "a key has a later revision than the backup";
       }
     }
-    keys_ += cells.size();
-    state_ += share_of(cells);
-    part = std::move(cells);
-  } else if (kind == PieceKind::end && has_head_) {
-    const BackupEnd end{.keys = in.number(), .digest = {in.fixed64()}};
-    if (end.keys != keys_ || end.digest.value != state_) {
+    key_count_ += kvs.size();
+    state_hash_ += state_hash_of(kvs);
+    chunk = std::move(kvs);
+  } else if (kind == ChunkKind::trailer && has_header_) {
+    const BackupTrailer trailer{.key_count = in.varint(), .state_hash = {in.fixed64()}};
+    if (trailer.key_count != key_count_ || trailer.state_hash.value != state_hash_) {
       return "the keys do not match the backup's recorded totals";
     }
-    ended_ = true;
-    part = end;
+    has_trailer_ = true;
+    chunk = trailer;
   } else {
     in.fail();
   }
   if (!in.finished()) {
     return "a chunk cannot be decoded; a newer graftd may have written it";
   }
-  return part;
+  return chunk;
 }
 
-BackupFlaw BackupReader::finish() const {
-  return ended_ ? BackupFlaw() : began_ ? "the backup is truncated" : "not a graftd backup";
+BackupError BackupReader::finish() const {
+  return has_trailer_ ? BackupError()
+         : has_magic_ ? "the backup is truncated"
+                      : "not a graftd backup";
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -12,13 +12,13 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // A store at one revision, as a file: a line that says what it is, then parts, each with its length
 // and a checksum over it and all before it. So a file that is cut, joined or damaged is told from a
 // whole one, also while it is still coming.
 
-struct BackupHead {
+struct BackupHeader {
   ClusterId cluster;  // that it comes from
   Revision revision;
   std::int64_t time_us = 0;  // since 1970, by the clock of the node that wrote it
@@ -28,55 +28,55 @@ struct BackupHead {
 };
 
 // Behind the last key.
-struct BackupEnd {
-  std::uint64_t keys = 0;
-  Digest digest;  // of the state that it makes
+struct BackupTrailer {
+  std::uint64_t key_count = 0;
+  Digest state_hash;  // of the state that it makes
 };
 
 // Keys come in their order.
-using BackupPart = std::variant<BackupHead, std::vector<Cell>, BackupEnd>;
+using BackupChunk = std::variant<BackupHeader, std::vector<KeyValue>, BackupTrailer>;
 
 class BackupWriter {
  public:
-  std::string begin(const BackupHead& head);
-  std::string add(const std::vector<Cell>& cells);
+  std::string begin(const BackupHeader& header);
+  std::string add(const std::vector<KeyValue>& kvs);
   std::string end();
 
  private:
-  std::string close(std::string payload);
+  std::string frame_chunk(std::string payload);
 
-  Digest sum_;
-  std::uint64_t keys_ = 0;
-  std::uint64_t state_ = 0;
+  Digest checksum_;
+  std::uint64_t key_count_ = 0;
+  std::uint64_t state_hash_ = 0;
 };
 
 // What is wrong with a file, as a sentence; nothing: so far it is whole.
-using BackupFlaw = std::optional<std::string>;
+using BackupError = std::optional<std::string>;
 
 class BackupReader {
  public:
-  using Take = std::function<void(BackupPart&& part)>;
+  using ChunkCallback = std::function<void(BackupChunk&& chunk)>;
 
   // The next bytes, however they were cut; each part as soon as it is whole. Nothing comes behind a
   // flaw.
-  BackupFlaw read(std::string_view bytes, const Take& take);
+  BackupError feed(std::string_view bytes, const ChunkCallback& on_chunk);
   // Whether the end is missing.
-  BackupFlaw finish() const;
+  BackupError finish() const;
 
  private:
-  struct Waits {};  // for more bytes
+  struct NeedMoreData {};  // for more bytes
 
-  std::variant<BackupPart, Waits, std::string> next_part();
-  std::variant<BackupPart, Waits, std::string> decode(std::string_view payload);
+  std::variant<BackupChunk, NeedMoreData, std::string> next_chunk();
+  std::variant<BackupChunk, NeedMoreData, std::string> decode(std::string_view payload);
 
-  std::string rest_;
-  bool began_ = false;
-  bool ended_ = false;
-  bool has_head_ = false;
+  std::string buffer_;
+  bool has_magic_ = false;
+  bool has_trailer_ = false;
+  bool has_header_ = false;
   Revision revision_;
-  Digest sum_;
-  std::uint64_t keys_ = 0;
-  std::uint64_t state_ = 0;
+  Digest checksum_;
+  std::uint64_t key_count_ = 0;
+  std::uint64_t state_hash_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
@@ -19,83 +19,82 @@ void write_kind(ByteWriter& out, Kind kind) { out.byte(static_cast<std::uint8_t>
 
 Put read_put(ByteReader& in) {
   Put put;
-  put.pairs.resize(in.count(2));
-  for (KeyValue& pair : put.pairs) {
+  put.pairs.resize(in.list_size(2));
+  for (PutOp& pair : put.pairs) {
     pair.key = in.text();
     pair.value = in.text();
   }
   return put;
 }
 
-void write_write(ByteWriter& out, const Put& put) {
+void encode_write(ByteWriter& out, const Put& put) {
   write_kind(out, Kind::put);
-  out.number(put.pairs.size());
-  for (const KeyValue& pair : put.pairs) {
+  out.varint(put.pairs.size());
+  for (const PutOp& pair : put.pairs) {
     out.text(pair.key);
     out.text(pair.value);
   }
 }
 
-void write_write(ByteWriter& out, const Delete& del) {
+void encode_write(ByteWriter& out, const Delete& del) {
   write_kind(out, Kind::del);
   out.text(del.key);
 }
 
-void write_write(ByteWriter& out, const KeyTransaction& transaction) {
-  write_kind(out, Kind::transaction);
-  write_transaction(out, transaction);
+void encode_write(ByteWriter& out, const Txn& txn) {
+  write_kind(out, Kind::txn);
+  write_txn(out, txn);
 }
 
-void write_session(ByteWriter& out, const InSession& it) {
+void write_session_write(ByteWriter& out, const SessionWrite& command) {
   // A transaction has a kind of its own, so that needs_decoding() can go by the first byte.
   write_kind(out,
-             std::holds_alternative<KeyTransaction>(it.write) ? Kind::transaction_in_session
-                                                              : Kind::in_session);
-  out.text(it.key.client);
-  out.number(it.key.sequence);
-  out.signed_number(it.stamp.time_us);
-  out.signed_number(it.stamp.life_us);
-  out.number(it.stamp.sessions_max);
-  std::visit([&](const auto& write) { write_write(out, write); }, it.write);
+             std::holds_alternative<Txn>(command.write) ? Kind::txn_in_session : Kind::in_session);
+  out.text(command.key.client);
+  out.varint(command.key.sequence);
+  out.signed_varint(command.stamp.time_us);
+  out.signed_varint(command.stamp.ttl_us);
+  out.varint(command.stamp.sessions_max);
+  std::visit([&](const auto& write) { encode_write(out, write); }, command.write);
 }
 
-std::optional<Command> read_in_session(ByteReader& in, bool is_transaction) {
-  InSession it;
-  it.key.client = in.text();
-  it.key.sequence = in.number();
-  it.stamp.time_us = in.signed_number();
-  it.stamp.life_us = in.signed_number();
-  it.stamp.sessions_max = in.number();
+std::optional<Command> read_session_write(ByteReader& in, bool is_txn) {
+  SessionWrite command;
+  command.key.client = in.text();
+  command.key.sequence = in.varint();
+  command.stamp.time_us = in.signed_varint();
+  command.stamp.ttl_us = in.signed_varint();
+  command.stamp.sessions_max = in.varint();
   const auto kind = static_cast<Kind>(in.byte());
-  if (kind == Kind::put && !is_transaction) {
-    it.write = read_put(in);
-  } else if (kind == Kind::del && !is_transaction) {
-    it.write = Delete{std::string(in.text())};
-  } else if (kind == Kind::transaction && is_transaction) {
-    it.write = read_transaction(in);
+  if (kind == Kind::put && !is_txn) {
+    command.write = read_put(in);
+  } else if (kind == Kind::del && !is_txn) {
+    command.write = Delete{std::string(in.text())};
+  } else if (kind == Kind::txn && is_txn) {
+    command.write = read_txn(in);
   } else {
     return std::nullopt;
   }
-  return it;
+  return command;
 }
 
 void write_checkpoint(ByteWriter& out, const LeaseCheckpoint& checkpoint) {
   write_kind(out, Kind::lease_checkpoint);
-  out.signed_number(checkpoint.clock.count());
-  out.number(checkpoint.as_of.value);
-  out.number(checkpoint.deadlines.size());
+  out.signed_varint(checkpoint.clock.count());
+  out.varint(checkpoint.as_of.value);
+  out.varint(checkpoint.deadlines.size());
   for (const auto& [id, deadline] : checkpoint.deadlines) {
-    out.number(id.value);
-    out.signed_number(deadline.count());
+    out.varint(id.value);
+    out.signed_varint(deadline.count());
   }
 }
 
 LeaseCheckpoint read_checkpoint(ByteReader& in) {
-  LeaseCheckpoint checkpoint{.clock = read_lease_time(in), .as_of = {in.number()}};
-  checkpoint.deadlines.resize(in.count(2));
+  LeaseCheckpoint checkpoint{.clock = read_lease_duration(in), .as_of = {in.varint()}};
+  checkpoint.deadlines.resize(in.list_size(2));
   for (auto& [id, deadline] : checkpoint.deadlines) {
-    id = {in.number()};
-    deadline = read_lease_time(in);
+    id = {in.varint()};
+    deadline = read_lease_duration(in);
   }
   return checkpoint;
 }
@@ -104,14 +103,14 @@ bool has_kind(std::string_view payload, Kind kind) {
   return payload.starts_with(static_cast<char>(kind));
 }
 
-bool has_readable_guard(std::string_view payload) {
+bool has_valid_guard(std::string_view payload) {
   if (!has_kind(payload, Kind::guarded)) {
     return true;
   }
   ByteReader in(ByteReader(payload.substr(1)).text());
   read_guard(in);
   // Raft recognizes a configuration by its first byte.
-  return in.finished() && !holds_configuration(without_guard(payload));
+  return in.finished() && !is_configuration_entry(without_guard(payload));
 }
 
 std::optional<Command> read_command(ByteReader& in) {
@@ -126,18 +125,18 @@ std::optional<Command> read_command(ByteReader& in) {
     case Kind::configuration:
       return ChangeConfiguration{read_configuration(in)};
     case Kind::in_session:
-    case Kind::transaction_in_session:
-      return read_in_session(in, kind == Kind::transaction_in_session);
+    case Kind::txn_in_session:
+      return read_session_write(in, kind == Kind::txn_in_session);
     case Kind::compact_history:
-      return CompactHistory{in.boolean() ? std::optional(Revision{in.number()}) : std::nullopt};
+      return CompactHistory{in.boolean() ? std::optional(Revision{in.varint()}) : std::nullopt};
     case Kind::lease_checkpoint:
       return read_checkpoint(in);
     case Kind::bump_revision:
-      return BumpRevision{.wall_us = in.signed_number(), .by = in.number()};
+      return BumpRevision{.wall_us = in.signed_varint(), .amount = in.varint()};
     case Kind::guarded:
       break;
-    case Kind::transaction:
-      return read_transaction(in);
+    case Kind::txn:
+      return read_txn(in);
   }
   return std::nullopt;
 }
@@ -147,7 +146,7 @@ std::optional<Command> read_command(ByteReader& in) {
 Revision bumped_revision(Revision revision, const BumpRevision& bump) {
   constexpr std::uint64_t ceiling = json_safe_limit - (std::uint64_t{1} << 40);
   const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(bump.wall_us, 0));
-  std::uint64_t distance = bump.by;
+  std::uint64_t distance = bump.amount;
   if (distance == 0 && clock > revision.value) {
     distance = clock - revision.value;
   } else if (distance == 0) {
@@ -173,7 +172,7 @@ std::string_view without_guard(std::string_view payload) {
   }
   ByteReader in(payload.substr(1));
   in.text();
-  return payload.substr(payload.size() - in.left());
+  return payload.substr(payload.size() - in.remaining());
 }
 
 std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard) {
@@ -188,70 +187,70 @@ std::string encode_command(const Command& command, const std::optional<AuthGuard
   }
   std::visit(overloaded{
                  [&](const Noop&) { write_kind(out, Kind::noop); },
-                 [&](const Put& put) { write_write(out, put); },
-                 [&](const Delete& del) { write_write(out, del); },
+                 [&](const Put& put) { encode_write(out, put); },
+                 [&](const Delete& del) { encode_write(out, del); },
                  [&](const ChangeConfiguration& change) {
                    write_kind(out, Kind::configuration);
                    write_configuration(out, change.configuration);
                  },
-                 [&](const InSession& it) { write_session(out, it); },
-                 [&](const CompactHistory& it) {
+                 [&](const SessionWrite& write) { write_session_write(out, write); },
+                 [&](const CompactHistory& compaction) {
                    write_kind(out, Kind::compact_history);
-                   out.boolean(it.to.has_value());
-                   if (it.to) {
-                     out.number(it.to->value);
+                   out.boolean(compaction.to.has_value());
+                   if (compaction.to) {
+                     out.varint(compaction.to->value);
                    }
                  },
-                 [&](const LeaseCheckpoint& it) { write_checkpoint(out, it); },
-                 [&](const BumpRevision& it) {
+                 [&](const LeaseCheckpoint& checkpoint) { write_checkpoint(out, checkpoint); },
+                 [&](const BumpRevision& bump) {
                    write_kind(out, Kind::bump_revision);
-                   out.signed_number(it.wall_us);
-                   out.number(it.by);
+                   out.signed_varint(bump.wall_us);
+                   out.varint(bump.amount);
                  },
-                 [&](const KeyTransaction& it) { write_write(out, it); },
+                 [&](const Txn& txn) { encode_write(out, txn); },
              },
              command);
   return payload;
 }
 
-Digest digest_of_write(const InSession& command) {
+Digest digest_of_write(const SessionWrite& command) {
   std::string payload;
   ByteWriter out(payload);
-  std::visit(overloaded{[&](const KeyTransaction& it) {
-                          write_kind(out, Kind::transaction);
-                          write_transaction_body(out, it);
+  std::visit(overloaded{[&](const Txn& txn) {
+                          write_kind(out, Kind::txn);
+                          write_txn_body(out, txn);
                         },
-                        [&](const auto& write) { write_write(out, write); }},
+                        [&](const auto& write) { encode_write(out, write); }},
              command.write);
   return digest_of(payload);
 }
 
-const KeyTransaction* transaction_in(const Command& command) {
-  const auto* in_session = std::get_if<InSession>(&command);
-  return in_session != nullptr ? std::get_if<KeyTransaction>(&in_session->write)
-                               : std::get_if<KeyTransaction>(&command);
+const Txn* find_txn(const Command& command) {
+  const auto* session_write = std::get_if<SessionWrite>(&command);
+  return session_write != nullptr ? std::get_if<Txn>(&session_write->write)
+                                  : std::get_if<Txn>(&command);
 }
 
 std::optional<Command> decode_command(std::string_view payload) {
   ByteReader in(without_guard(payload));
   std::optional<Command> command = read_command(in);
-  if (!in.finished() || !has_readable_guard(payload)) {
+  if (!in.finished() || !has_valid_guard(payload)) {
     command.reset();
   }
   return command;
 }
 
-bool is_readable(std::string_view payload) {
-  if (holds_configuration(payload) || needs_decoding(payload)) {
+bool is_decodable(std::string_view payload) {
+  if (is_configuration_entry(payload) || needs_decoding(payload)) {
     return decode_command(payload).has_value();
   }
-  return has_readable_guard(payload) &&
-         read_writes(
+  return has_valid_guard(payload) &&
+         for_each_write(
              payload, [](std::string_view, std::string_view) {}, [](std::string_view) {});
 }
 
-void read_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes) {
-  read_writes(
+void append_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes) {
+  for_each_write(
       payload,
       [&](std::string_view key, std::string_view value) {
         writes.push_back({.key = key, .value = value, .revision = revision});
@@ -261,9 +260,9 @@ void read_key_writes(std::string_view payload, Revision revision, std::vector<Ke
       });
 }
 
-bool holds_session(std::string_view payload) {
+bool is_session_write(std::string_view payload) {
   const std::string_view command = without_guard(payload);
-  return has_kind(command, Kind::in_session) || has_kind(command, Kind::transaction_in_session);
+  return has_kind(command, Kind::in_session) || has_kind(command, Kind::txn_in_session);
 }
 
 bool needs_decoding(std::string_view payload) {
@@ -275,14 +274,14 @@ namespace {
 
 // A write's place in the order of the keys. Most keys differ in their first bytes, which are here:
 // to look at the keys themselves is to wait for memory.
-struct Place {
-  std::uint64_t begins = 0;
-  std::uint64_t goes_on = 0;
-  std::size_t at = 0;  // in the order of the log
+struct SortKey {
+  std::uint64_t prefix_high = 0;
+  std::uint64_t prefix_low = 0;
+  std::size_t index = 0;  // in the order of the log
 };
 
 // Eight bytes of a key, so that numbers compare as the bytes do; zeros behind its end.
-std::uint64_t eight_bytes(std::string_view key, std::size_t from) {
+std::uint64_t load_key_word(std::string_view key, std::size_t from) {
   std::uint64_t bytes = 0;
   for (std::size_t i = from; i < from + 8; ++i) {
     bytes = bytes << 8 | (i < key.size() ? static_cast<unsigned char>(key[i]) : 0);
@@ -290,29 +289,30 @@ std::uint64_t eight_bytes(std::string_view key, std::size_t from) {
   return bytes;
 }
 
-void keep_last(std::vector<KeyWrite>& writes) {
-  std::vector<Place> places;
-  places.reserve(writes.size());
+void deduplicate_writes(std::vector<KeyWrite>& writes) {
+  std::vector<SortKey> sort_keys;
+  sort_keys.reserve(writes.size());
   for (const KeyWrite& write : writes) {
-    places.push_back({eight_bytes(write.key, 0), eight_bytes(write.key, 8), places.size()});
+    sort_keys.push_back(
+        {load_key_word(write.key, 0), load_key_word(write.key, 8), sort_keys.size()});
   }
-  std::ranges::sort(places, [&](const Place& a, const Place& b) {
-    if (a.begins != b.begins) {
-      return a.begins < b.begins;
+  std::ranges::sort(sort_keys, [&](const SortKey& a, const SortKey& b) {
+    if (a.prefix_high != b.prefix_high) {
+      return a.prefix_high < b.prefix_high;
     }
-    if (a.goes_on != b.goes_on) {
-      return a.goes_on < b.goes_on;
+    if (a.prefix_low != b.prefix_low) {
+      return a.prefix_low < b.prefix_low;
     }
-    const int order = writes[a.at].key.compare(writes[b.at].key);
-    return order != 0 ? order < 0 : a.at < b.at;
+    const int order = writes[a.index].key.compare(writes[b.index].key);
+    return order != 0 ? order < 0 : a.index < b.index;
   });
   std::vector<KeyWrite> kept;
   kept.reserve(writes.size());
-  for (const Place& place : places) {
-    if (!kept.empty() && kept.back().key == writes[place.at].key) {
-      kept.back() = writes[place.at];
+  for (const SortKey& sort_key : sort_keys) {
+    if (!kept.empty() && kept.back().key == writes[sort_key.index].key) {
+      kept.back() = writes[sort_key.index];
     } else {
-      kept.push_back(writes[place.at]);
+      kept.push_back(writes[sort_key.index]);
     }
   }
   writes = std::move(kept);
@@ -321,27 +321,27 @@ void keep_last(std::vector<KeyWrite>& writes) {
 }  // namespace
 
 // Now and then on the way, too, so that few keys that are written often take little memory.
-std::vector<KeyWrite> last_writes(const CarriedOutCommands& commands,
-                                  const std::deque<Counts>& counts) {
-  constexpr std::size_t kept_at_least = 16'384;
+std::vector<KeyWrite> last_writes(const AppliedCommands& commands,
+                                  const std::deque<KeyMetadata>& metadata) {
+  constexpr std::size_t threshold_min = 16'384;
   std::vector<KeyWrite> writes;
-  std::size_t enough = kept_at_least;
-  auto count = counts.begin();
-  for (const CarriedOut& command : commands) {
-    const std::size_t before = writes.size();
-    read_key_writes(command.payload, command.revision, writes);
-    for (std::size_t at = before; at < writes.size(); ++at) {
-      if (writes[at].value) {
-        writes[at].counts = *count++;
+  std::size_t threshold = threshold_min;
+  auto next_metadata = metadata.begin();
+  for (const AppliedCommand& command : commands) {
+    const std::size_t old_size = writes.size();
+    append_key_writes(command.payload, command.revision, writes);
+    for (std::size_t i = old_size; i < writes.size(); ++i) {
+      if (writes[i].value) {
+        writes[i].metadata = *next_metadata++;
       }
     }
-    if (writes.size() >= enough) {
-      keep_last(writes);
-      enough = std::max(kept_at_least, 2 * writes.size());
+    if (writes.size() >= threshold) {
+      deduplicate_writes(writes);
+      threshold = std::max(threshold_min, 2 * writes.size());
     }
   }
-  keep_last(writes);
+  deduplicate_writes(writes);
   return writes;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

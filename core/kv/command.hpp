@@ -16,29 +16,29 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // What the state machine has written, as the log has it.
-struct CarriedOut {
+struct AppliedCommand {
   Revision revision;
   Payload payload;
 };
 
 // In the order of the log. A deque, because hundreds of thousands gather, one at a time.
-using CarriedOutCommands = std::deque<CarriedOut>;
+using AppliedCommands = std::deque<AppliedCommand>;
 
 // What became of one key. The texts are those of the payload: it has to be there as long.
 struct KeyWrite {
   std::string_view key;
   std::optional<std::string_view> value;  // nothing: erased
   Revision revision;
-  Counts counts{};
+  KeyMetadata metadata{};
 };
 
 // What is left of these commands: the last write to each key, in the order of the keys. To be
 // worked out by whoever saves it, and not while the commands are carried out.
-std::vector<KeyWrite> last_writes(const CarriedOutCommands& commands,
-                                  const std::deque<Counts>& counts);
+std::vector<KeyWrite> last_writes(const AppliedCommands& commands,
+                                  const std::deque<KeyMetadata>& metadata);
 
 // The first entry of a term: lets the leader commit what earlier terms left (thesis §6.4).
 struct Noop {
@@ -47,7 +47,7 @@ struct Noop {
 
 // All pairs or none: one entry.
 struct Put {
-  std::vector<KeyValue> pairs;
+  std::vector<PutOp> pairs;
   bool operator==(const Put&) const = default;
 };
 
@@ -68,17 +68,17 @@ struct SessionKey {
 // applies: the time, and the limits.
 struct SessionStamp {
   std::int64_t time_us = 0;  // since 1970
-  std::int64_t life_us = 0;  // an idle session ends after it
+  std::int64_t ttl_us = 0;   // an idle session ends after it
   std::uint64_t sessions_max = 0;
   bool operator==(const SessionStamp&) const = default;
 };
 
 // A write that is carried out once, however often it comes (core/kv/sessions.hpp).
-struct InSession {
+struct SessionWrite {
   SessionKey key;
   SessionStamp stamp;
-  std::variant<Put, Delete, KeyTransaction> write;
-  bool operator==(const InSession&) const = default;
+  std::variant<Put, Delete, Txn> write;
+  bool operator==(const SessionWrite&) const = default;
 };
 
 // In force from the moment it is in the log (thesis §4.1).
@@ -107,7 +107,7 @@ struct LeaseCheckpoint {
 // used again and makes their watches fail as compacted.
 struct BumpRevision {
   std::int64_t wall_us = 0;  // the wall clock, in microseconds since 1970
-  std::uint64_t by = 0;      // a fixed distance; with 0 the distance follows from wall_us
+  std::uint64_t amount = 0;  // a fixed distance; with 0 the distance follows from wall_us
   bool operator==(const BumpRevision&) const = default;
 };
 
@@ -122,9 +122,9 @@ using Command = std::variant<Noop,
                              Put,
                              Delete,
                              ChangeConfiguration,
-                             InSession,
+                             SessionWrite,
                              CompactHistory,
-                             KeyTransaction,
+                             Txn,
                              LeaseCheckpoint,
                              BumpRevision>;
 
@@ -136,17 +136,17 @@ std::optional<AuthGuard> guard_of(std::string_view payload);
 // Returns the payload after its guard, or an empty string if the guard's length is malformed.
 std::string_view without_guard(std::string_view payload);
 // In a session or not; null: it is another command.
-const KeyTransaction* transaction_in(const Command& command);
+const Txn* find_txn(const Command& command);
 // Of the write alone, as if it were in no session: what a repeated one must be equal to.
-Digest digest_of_write(const InSession& command);
+Digest digest_of_write(const SessionWrite& command);
 // Nothing for bytes that no version of this program has written.
 std::optional<Command> decode_command(std::string_view payload);
 // Whether decode_command() would take it, without a copy.
-bool is_readable(std::string_view payload);
+bool is_decodable(std::string_view payload);
 // Appends what it writes to keys, without a copy. Of a payload that decode_command() has taken.
-void read_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes);
+void append_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes);
 // Returns true if the payload is an InSession. Does not decode it.
-bool holds_session(std::string_view payload);
+bool is_session_write(std::string_view payload);
 // Returns true for the commands that read_writes() cannot handle, other than a configuration.
 bool needs_decoding(std::string_view payload);
 
@@ -158,8 +158,8 @@ enum class CommandKind : std::uint8_t {
   configuration = configuration_entry_tag,
   in_session = 4,
   compact_history = 5,
-  transaction = 6,
-  transaction_in_session = 7,
+  txn = 6,
+  txn_in_session = 7,
   lease_checkpoint = 8,
   bump_revision = 9,
   guarded = 10,
@@ -169,16 +169,16 @@ enum class CommandKind : std::uint8_t {
 // texts of the payload. False if no version of this program has written it, which may show only
 // behind the last call. A configuration is not looked into; what a transaction writes, its payload
 // does not say.
-template <class Put, class Erase>
-bool read_writes(std::string_view payload, Put put, Erase erase) {
+template <class OnPut, class OnDelete>
+bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) {
   ByteReader in(without_guard(payload));
   auto kind = static_cast<CommandKind>(in.byte());
   if (kind == CommandKind::in_session) {
     in.text();  // the client
-    in.number();
-    in.signed_number();
-    in.signed_number();
-    in.number();
+    in.varint();
+    in.signed_varint();
+    in.signed_varint();
+    in.varint();
     kind = static_cast<CommandKind>(in.byte());
     if (kind != CommandKind::put && kind != CommandKind::del) {
       return false;
@@ -186,13 +186,13 @@ bool read_writes(std::string_view payload, Put put, Erase erase) {
   }
   switch (kind) {
     case CommandKind::put:
-      for (std::uint64_t pairs = in.count(2); pairs > 0; --pairs) {
+      for (std::uint64_t pairs = in.list_size(2); pairs > 0; --pairs) {
         const std::string_view key = in.text();
-        put(key, in.text());
+        on_put(key, in.text());
       }
       return in.finished();
     case CommandKind::del:
-      erase(in.text());
+      on_delete(in.text());
       return in.finished();
     case CommandKind::noop:
       return in.finished();
@@ -200,8 +200,8 @@ bool read_writes(std::string_view payload, Put put, Erase erase) {
       return in.ok();
     case CommandKind::in_session:
     case CommandKind::compact_history:
-    case CommandKind::transaction:
-    case CommandKind::transaction_in_session:
+    case CommandKind::txn:
+    case CommandKind::txn_in_session:
     case CommandKind::lease_checkpoint:
     case CommandKind::bump_revision:
     case CommandKind::guarded:
@@ -210,4 +210,4 @@ bool read_writes(std::string_view payload, Put put, Erase erase) {
   return false;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

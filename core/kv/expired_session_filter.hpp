@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // Names that must not be used again, in a bounded place: a Bloom filter. A name that was added is
 // found until it is dropped. One in forty that was not added is found, too, for each generation
@@ -21,10 +21,10 @@ namespace graftd {
 //
 // It is stored and sent page by page, and all bits of a name are in one page: so a name that is
 // added changes one page, and the error rate is hardly worse than if they were anywhere.
-class NameFilter {
+class ExpiredSessionFilter {
  public:
   // Of one generation, for one in forty: 1 MiB of bits, four of them for each name.
-  static constexpr std::uint64_t names_max = std::uint64_t{1} << 20;
+  static constexpr std::uint64_t generation_capacity = std::uint64_t{1} << 20;
 
   // Generations are counted, so that a page keeps its name when its generation is not the younger
   // one any more.
@@ -37,13 +37,13 @@ class NameFilter {
   // What there is besides pages, of the younger generation.
   struct Counters {
     std::uint64_t generation = 0;
-    std::uint64_t names = 0;
-    std::int64_t since_us = 0;
+    std::uint64_t name_count = 0;
+    std::int64_t started_us = 0;
     bool operator==(const Counters&) const = default;
   };
 
-  void add(Digest name, std::int64_t time_us, std::int64_t life_us);
-  bool may_hold(Digest name) const;
+  void add(Digest name, std::int64_t time_us, std::int64_t ttl_us);
+  bool may_contain(Digest name) const;
 
   // Of the bits in all pages: a sum, so that a name costs what it changes.
   Digest digest() const { return {digest_}; }
@@ -54,9 +54,9 @@ class NameFilter {
 
   std::vector<PageKey> pages() const;
   // Nothing for one that is not there, or not any more.
-  std::optional<std::string> page(PageKey key) const;
+  std::optional<std::string> encode_page(PageKey key) const;
   // Those that add() has changed or dropped since the last call: some thousand at most.
-  std::set<PageKey> take_changes();
+  std::set<PageKey> drain_changes();
 
   // A filter is put together again from its pages and counters; no change. False: these bytes are
   // no page, or it is there already.
@@ -67,7 +67,7 @@ class NameFilter {
   void load(const Counters& counters) { counters_ = counters; }
 
   // Whatever was noted as changed.
-  bool operator==(const NameFilter& other) const {
+  bool operator==(const ExpiredSessionFilter& other) const {
     return pages_ == other.pages_ && counters_ == other.counters_;
   }
 
@@ -80,9 +80,9 @@ class NameFilter {
     std::vector<std::uint64_t> words;                   // these, in their order
     bool operator==(const Page&) const = default;
 
-    bool uses(std::uint64_t word) const { return (used[word / 64] >> (word % 64) & 1) != 0; }
+    bool has_word(std::uint64_t word) const { return (used[word / 64] >> (word % 64) & 1) != 0; }
 
-    bool holds(std::uint64_t bit) const;
+    bool contains(std::uint64_t bit) const;
     // Whether it was not there yet.
     bool set(std::uint64_t bit);
 
@@ -91,8 +91,8 @@ class NameFilter {
     std::uint64_t digest(PageKey key) const;
   };
 
-  static std::optional<Page> read_page(PageKey key, std::string_view bytes);
-  bool may_hold(std::uint64_t generation, Digest name) const;
+  static std::optional<Page> decode_page(PageKey key, std::string_view bytes);
+  bool may_contain(std::uint64_t generation, Digest name) const;
   void begin_generation(std::int64_t time_us);
 
   std::map<PageKey, Page> pages_;  // those with a bit
@@ -101,4 +101,4 @@ class NameFilter {
   std::set<PageKey> changed_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -7,93 +7,93 @@
 #include <tuple>
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
-constexpr std::uint8_t erased_flag = 1;
-constexpr std::uint8_t was_there_flag = 2;
+constexpr std::uint8_t deleted_flag = 1;
+constexpr std::uint8_t has_old_value_flag = 2;
 
-std::uint64_t weight_of(const KeyChange& change) {
-  constexpr std::uint64_t fixed = sizeof(KeyChange) + 32;
-  return fixed + change.key.size() + (change.before ? change.before->value.size() : 0);
+std::uint64_t approximate_bytes(const KeyChange& change) {
+  constexpr std::uint64_t overhead = sizeof(KeyChange) + 32;
+  return overhead + change.key.size() + (change.old_value ? change.old_value->value.size() : 0);
 }
 
-void write_change(ByteWriter& out, const KeyChange& it) {
-  out.byte((it.erased ? erased_flag : 0) | (it.before ? was_there_flag : 0));
-  out.text(it.key);
-  out.number(it.at.value);
-  out.number(it.previous.value);
-  out.number(it.order);
-  if (it.before) {
-    out.text(it.before->value);
-    out.number(it.before->revision.value);
-    write_counts(out, it.before->counts);
+void write_change(ByteWriter& out, const KeyChange& change) {
+  out.byte((change.deleted ? deleted_flag : 0) | (change.old_value ? has_old_value_flag : 0));
+  out.text(change.key);
+  out.varint(change.revision.value);
+  out.varint(change.previous_revision.value);
+  out.varint(change.order);
+  if (change.old_value) {
+    out.text(change.old_value->value);
+    out.varint(change.old_value->mod_revision.value);
+    write_key_metadata(out, change.old_value->metadata);
   }
 }
 
-KeyChange read_past_change(ByteReader& in) {
-  KeyChange it;
+KeyChange read_change(ByteReader& in) {
+  KeyChange change;
   const std::uint8_t flags = in.byte();
-  it.erased = (flags & erased_flag) != 0;
-  it.key = in.text();
-  it.at = {in.number()};
-  it.previous = {in.number()};
-  it.order = static_cast<std::uint32_t>(in.number());
-  if ((flags & was_there_flag) != 0) {
-    Versioned& before = it.before.emplace();
-    before.value = in.text();
-    before.revision = {in.number()};
-    before.counts = read_counts(in);
+  change.deleted = (flags & deleted_flag) != 0;
+  change.key = in.text();
+  change.revision = {in.varint()};
+  change.previous_revision = {in.varint()};
+  change.order = static_cast<std::uint32_t>(in.varint());
+  if ((flags & has_old_value_flag) != 0) {
+    VersionedValue& old_value = change.old_value.emplace();
+    old_value.value = in.text();
+    old_value.mod_revision = {in.varint()};
+    old_value.metadata = read_key_metadata(in);
   }
-  if ((flags & ~(erased_flag | was_there_flag)) != 0) {
+  if ((flags & ~(deleted_flag | has_old_value_flag)) != 0) {
     in.fail();
   }
-  return it;
+  return change;
 }
 
 }  // namespace
 
 void History::add(KeyChange change) {
-  ensure(change.at > compacted_, "what is compacted does not change");
-  if (changes_.empty() || changes_.back().at != change.at) {
+  ensure(change.revision > compacted_, "what is compacted does not change");
+  if (changes_.empty() || changes_.back().revision != change.revision) {
     next_order_ = 0;
   }
   change.order = next_order_++;
-  if (change.before) {
-    change.previous = change.before->revision;
-  } else if (const auto gone = gone_.find(change.key); gone != gone_.end()) {
-    change.previous = gone->second;
+  if (change.old_value) {
+    change.previous_revision = change.old_value->mod_revision;
+  } else if (const auto tombstone = tombstones_.find(change.key); tombstone != tombstones_.end()) {
+    change.previous_revision = tombstone->second;
   }
   ByteWriter out(open_page_);
   write_change(out, change);
   const bool is_full = open_page_.size() >= page_bytes;
-  ensure(keep(std::move(change)), "a key changed when it says that it did");
+  ensure(insert(std::move(change)), "a key changed when it says that it did");
   if (is_full) {
     close_page();
   }
 }
 
-bool History::keep(KeyChange change) {
-  if (change.previous != Revision{} && change.previous >= retained_ &&
-      change.previous < change.at) {
-    std::size_t before = place_of(change.previous, change.key);
-    if (before == changes_.size() || changes_[before].key != change.key) {
+bool History::insert(KeyChange change) {
+  if (change.previous_revision != Revision{} && change.previous_revision >= retained_ &&
+      change.previous_revision < change.revision) {
+    std::size_t previous_index = index_of(change.previous_revision, change.key);
+    if (previous_index == changes_.size() || changes_[previous_index].key != change.key) {
       return false;
     }
-    while (changes_again(before)) {
-      ++before;
+    while (has_repeat_change(previous_index)) {
+      ++previous_index;
     }
-    changes_[before].following = change.at;
+    changes_[previous_index].next_revision = change.revision;
   }
-  if (change.erased) {
-    gone_.insert_or_assign(change.key, change.at);
-  } else if (!gone_.empty()) {
-    if (const auto gone = gone_.find(change.key); gone != gone_.end()) {
-      gone_.erase(gone);
+  if (change.deleted) {
+    tombstones_.insert_or_assign(change.key, change.revision);
+  } else if (!tombstones_.empty()) {
+    if (const auto tombstone = tombstones_.find(change.key); tombstone != tombstones_.end()) {
+      tombstones_.erase(tombstone);
     }
   }
-  bytes_ += weight_of(change);
+  bytes_ += approximate_bytes(change);
   changes_.push_back(std::move(change));
   return true;
 }
@@ -101,7 +101,7 @@ bool History::keep(KeyChange change) {
 void History::end_revision() {
   const auto end = changes_.end();
   auto begin = end;
-  while (begin != changes_.begin() && std::prev(begin)->at == changes_.back().at) {
+  while (begin != changes_.begin() && std::prev(begin)->revision == changes_.back().revision) {
     --begin;
   }
   if (end - begin > 1) {
@@ -112,141 +112,146 @@ void History::end_revision() {
 }
 
 // Each revision has one change at least, which leaves few places where most of them have just one.
-std::size_t History::place_of(Revision at, std::string_view key) const {
-  if (changes_.empty() || at > changes_.back().at) {
+std::size_t History::index_of(Revision revision, std::string_view key) const {
+  if (changes_.empty() || revision > changes_.back().revision) {
     return changes_.size();
   }
-  const std::uint64_t least = at.value - std::min(at, changes_.front().at).value;
-  const std::uint64_t most = changes_.size() - (changes_.back().at.value - at.value);
+  const std::uint64_t low = revision.value - std::min(revision, changes_.front().revision).value;
+  const std::uint64_t high = changes_.size() - (changes_.back().revision.value - revision.value);
   const auto begin = changes_.begin();
-  const auto place =
-      std::lower_bound(begin + static_cast<std::ptrdiff_t>(least),
-                       begin + static_cast<std::ptrdiff_t>(most),
-                       std::pair(at, key),
-                       [](const KeyChange& change, const auto& wanted) {
-                         return std::pair(change.at, std::string_view(change.key)) < wanted;
+  const auto index =
+      std::lower_bound(begin + static_cast<std::ptrdiff_t>(low),
+                       begin + static_cast<std::ptrdiff_t>(high),
+                       std::pair(revision, key),
+                       [](const KeyChange& change, const auto& target) {
+                         return std::pair(change.revision, std::string_view(change.key)) < target;
                        });
-  return static_cast<std::size_t>(place - begin);
+  return static_cast<std::size_t>(index - begin);
 }
 
 bool History::discard_compacted(Revision keep_from) {
   retained_ = std::max(retained_, std::min(compacted_, keep_from));
-  for (std::size_t left = dropped_at_once_max;
-       left > 0 && !changes_.empty() && changes_.front().at < retained_;
-       --left) {
+  for (std::size_t budget = discard_batch_max;
+       budget > 0 && !changes_.empty() && changes_.front().revision < retained_;
+       --budget) {
     const KeyChange& oldest = changes_.front();
-    if (oldest.erased) {
-      const auto gone = gone_.find(oldest.key);
-      if (gone != gone_.end() && gone->second < retained_) {
-        gone_.erase(gone);
+    if (oldest.deleted) {
+      const auto tombstone = tombstones_.find(oldest.key);
+      if (tombstone != tombstones_.end() && tombstone->second < retained_) {
+        tombstones_.erase(tombstone);
       }
     }
-    bytes_ -= weight_of(oldest);
-    ++dropped_;
+    bytes_ -= approximate_bytes(oldest);
+    ++discarded_count_;
     changes_.pop_front();
   }
-  return changes_.empty() || changes_.front().at >= compacted_;
+  return changes_.empty() || changes_.front().revision >= compacted_;
 }
 
 void History::restart_at(Revision revision) {
   compacted_ = retained_ = revision;
-  dropped_ += changes_.size();
+  discarded_count_ += changes_.size();
   changes_.clear();
-  gone_.clear();
+  tombstones_.clear();
   open_page_.clear();
   bytes_ = 0;
 }
 
 bool History::operator==(const History& other) const {
-  const auto begin = [](const History& it) {
-    return it.changes_.begin() + static_cast<std::ptrdiff_t>(it.place_of(it.compacted_));
+  const auto begin = [](const History& history) {
+    return history.changes_.begin() +
+           static_cast<std::ptrdiff_t>(history.index_of(history.compacted_));
   };
   return compacted_ == other.compacted_ &&
          std::equal(begin(*this), changes_.end(), begin(other), other.changes_.end());
 }
 
-Revision History::revision_behind(std::size_t changes) const {
+Revision History::revision_after(std::size_t changes) const {
   if (changes_.empty()) {
     return compacted_;
   }
-  return changes_[std::min(changes, changes_.size() - 1)].at;
+  return changes_[std::min(changes, changes_.size() - 1)].revision;
 }
 
-std::size_t History::change_at(std::string_view key, Revision at) const {
-  const std::size_t place = place_of(at, key);
-  ensure(place < changes_.size() && changes_[place].at == at && changes_[place].key == key,
-         "the history has every change since its oldest revision");
-  return place;
+std::size_t History::find_change(std::string_view key, Revision revision) const {
+  const std::size_t index = index_of(revision, key);
+  ensure(
+      index < changes_.size() && changes_[index].revision == revision && changes_[index].key == key,
+      "the history has every change since its oldest revision");
+  return index;
 }
 
-bool History::changes_again(std::size_t place) const {
-  return place + 1 < changes_.size() && changes_[place + 1].at == changes_[place].at &&
-         changes_[place + 1].key == changes_[place].key;
+bool History::has_repeat_change(std::size_t index) const {
+  return index + 1 < changes_.size() && changes_[index + 1].revision == changes_[index].revision &&
+         changes_[index + 1].key == changes_[index].key;
 }
 
-const Versioned* History::result_of(std::size_t place, const Versioned* now) const {
-  const KeyChange& change = changes_[place];
-  if (change.erased) {
+const VersionedValue* History::value_after(std::size_t index, const VersionedValue* current) const {
+  const KeyChange& change = changes_[index];
+  if (change.deleted) {
     return nullptr;
   }
-  const bool again = changes_again(place);
-  if (!again && change.following == Revision{}) {
-    return now;
+  const bool repeated = has_repeat_change(index);
+  if (!repeated && change.next_revision == Revision{}) {
+    return current;
   }
-  const KeyChange& next = changes_[again ? place + 1 : change_at(change.key, change.following)];
-  return next.before ? &*next.before : nullptr;
+  const KeyChange& next =
+      changes_[repeated ? index + 1 : find_change(change.key, change.next_revision)];
+  return next.old_value ? &*next.old_value : nullptr;
 }
 
-Revision History::last_change_of(std::string_view key, const Versioned* now) const {
-  if (now != nullptr) {
-    return now->revision;
+Revision History::last_change_revision(std::string_view key, const VersionedValue* current) const {
+  if (current != nullptr) {
+    return current->mod_revision;
   }
-  const auto gone = gone_.find(key);
-  return gone == gone_.end() ? Revision{} : gone->second;
+  const auto tombstone = tombstones_.find(key);
+  return tombstone == tombstones_.end() ? Revision{} : tombstone->second;
 }
 
 std::optional<std::vector<std::size_t>> History::changes_of(std::string_view key,
-                                                            const Versioned* now,
+                                                            const VersionedValue* current,
                                                             Revision from) const {
-  constexpr std::size_t followed_max = 1000;
-  std::vector<std::size_t> places;
-  for (Revision at = last_change_of(key, now); at >= from;) {
-    if (places.size() >= followed_max) {
+  constexpr std::size_t changes_max = 1000;
+  std::vector<std::size_t> indexes;
+  for (Revision revision = last_change_revision(key, current); revision >= from;) {
+    if (indexes.size() >= changes_max) {
       return std::nullopt;
     }
-    places.push_back(change_at(key, at));
-    at = changes_[places.back()].previous;
-    while (changes_again(places.back())) {
-      places.push_back(places.back() + 1);
+    indexes.push_back(find_change(key, revision));
+    revision = changes_[indexes.back()].previous_revision;
+    while (has_repeat_change(indexes.back())) {
+      indexes.push_back(indexes.back() + 1);
     }
   }
-  std::ranges::sort(places);
-  return places;
+  std::ranges::sort(indexes);
+  return indexes;
 }
 
-const Versioned* History::find(std::string_view key, const Versioned* now, Revision at) const {
-  ensure(at >= compacted_, "what is compacted is not read");
-  const Revision last = last_change_of(key, now);
-  if (last <= at) {
-    return now;
+const VersionedValue* History::find(std::string_view key,
+                                    const VersionedValue* current,
+                                    Revision revision) const {
+  ensure(revision >= compacted_, "what is compacted is not read");
+  const Revision last = last_change_revision(key, current);
+  if (last <= revision) {
+    return current;
   }
-  const KeyChange* change = &changes_[change_at(key, last)];
-  while (change->previous > at) {
-    change = &changes_[change_at(key, change->previous)];
+  const KeyChange* change = &changes_[find_change(key, last)];
+  while (change->previous_revision > revision) {
+    change = &changes_[find_change(key, change->previous_revision)];
   }
-  return change->before ? &*change->before : nullptr;
+  return change->old_value ? &*change->old_value : nullptr;
 }
 
 void History::close_page() {
   if (open_page_.empty()) {
     return;
   }
-  unsaved_.push_back({.number = ++pages_made_, .bytes = std::exchange(open_page_, {})});
-  pages_.push_back(
-      {.number = pages_made_, .last = changes_.empty() ? compacted_ : changes_.back().at});
+  unsaved_.push_back({.number = ++last_page_number_, .bytes = std::exchange(open_page_, {})});
+  pages_.push_back({.number = last_page_number_,
+                    .last = changes_.empty() ? compacted_ : changes_.back().revision});
 }
 
-History::Unsaved History::take_unsaved() {
+History::Unsaved History::drain_unsaved() {
   close_page();
   Unsaved unsaved{.pages = std::exchange(unsaved_, {}), .compacted = {}};
   while (!pages_.empty() && pages_.front().last < compacted_) {
@@ -259,44 +264,44 @@ History::Unsaved History::take_unsaved() {
   return unsaved;
 }
 
-void History::go_on_from(const History& saved, Revision newest) {
+void History::rebase_on(const History& saved, Revision latest) {
   pages_ = saved.pages_;
-  pages_made_ = saved.pages_made_;
+  last_page_number_ = saved.last_page_number_;
   unsaved_.clear();
   open_page_.clear();
   ByteWriter out(open_page_);
   for (const KeyChange& change : changes_) {
-    if (change.at > newest) {
+    if (change.revision > latest) {
       write_change(out, change);
     }
   }
 }
 
-bool History::discard_some(std::size_t changes) {
+bool History::discard_batch(std::size_t changes) {
   for (; changes > 0 && !changes_.empty(); --changes) {
     changes_.pop_back();
   }
   return changes_.empty();
 }
 
-std::optional<Revision> History::needed_by(const Reader& reader) const {
-  if (reader.passed < dropped_) {
+std::optional<Revision> History::revision_needed_by(const Reader& reader) const {
+  if (reader.position < discarded_count_) {
     return std::nullopt;
   }
-  const std::uint64_t place = reader.passed - dropped_;
-  return place < changes_.size() ? changes_[place].at : reader.up_to.next();
+  const std::uint64_t index = reader.position - discarded_count_;
+  return index < changes_.size() ? changes_[index].revision : reader.up_to.next();
 }
 
-std::optional<History::Page> History::read(Reader& reader) const {
-  ensure(reader.passed >= dropped_, "the changes that a reader needs are retained");
+std::optional<History::Page> History::read_page(Reader& reader) const {
+  ensure(reader.position >= discarded_count_, "the changes that a reader needs are retained");
   Page page{.number = reader.pages + 1, .bytes = {}};
   ByteWriter out(page.bytes);
-  for (std::uint64_t at = reader.passed - dropped_; at < changes_.size(); ++at) {
-    if (changes_[at].at > reader.up_to || page.bytes.size() >= page_bytes) {
+  for (std::uint64_t i = reader.position - discarded_count_; i < changes_.size(); ++i) {
+    if (changes_[i].revision > reader.up_to || page.bytes.size() >= page_bytes) {
       break;
     }
-    write_change(out, changes_[at]);
-    ++reader.passed;
+    write_change(out, changes_[i]);
+    ++reader.position;
   }
   if (page.bytes.empty()) {
     return std::nullopt;
@@ -305,39 +310,39 @@ std::optional<History::Page> History::read(Reader& reader) const {
   return page;
 }
 
-bool History::load(std::uint64_t number, std::string_view bytes) {
+bool History::load_page(std::uint64_t number, std::string_view bytes) {
   ByteReader in(bytes);
   std::vector<KeyChange> changes;
-  while (in.ok() && in.left() > 0) {
-    changes.push_back(read_past_change(in));
+  while (in.ok() && in.remaining() > 0) {
+    changes.push_back(read_change(in));
   }
   return in.ok() && !changes.empty() && loading_.emplace(number, std::move(changes)).second;
 }
 
-bool History::complete(Revision compacted, Revision newest) {
+bool History::finish_loading(Revision compacted, Revision latest) {
   compacted_ = retained_ = compacted;
   Revision last = std::max(compacted, Revision{1});  // neither need have changes
   for (auto& [number, changes] : std::exchange(loading_, {})) {
-    pages_.push_back({.number = number, .last = changes.back().at});
-    pages_made_ = number;
+    pages_.push_back({.number = number, .last = changes.back().revision});
+    last_page_number_ = number;
     for (KeyChange& change : changes) {
-      if (change.at < compacted) {
+      if (change.revision < compacted) {
         continue;
       }
-      if (change.at != last && change.at != last.next()) {
+      if (change.revision != last && change.revision != last.next()) {
         return false;
       }
-      if (change.at != last) {
+      if (change.revision != last) {
         end_revision();
-        last = change.at;
+        last = change.revision;
       }
-      if (!keep(std::move(change))) {
+      if (!insert(std::move(change))) {
         return false;
       }
     }
   }
   end_revision();
-  return last == newest;
+  return last == latest;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -8,18 +8,18 @@
 #include <iterator>
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
-void write_counts(ByteWriter& out, const Counts& counts) {
-  out.number(counts.created.value);
-  out.number(counts.version);
-  out.number(counts.lease.value);
+void write_key_metadata(ByteWriter& out, const KeyMetadata& metadata) {
+  out.varint(metadata.create_revision.value);
+  out.varint(metadata.version);
+  out.varint(metadata.lease.value);
 }
 
-Counts read_counts(ByteReader& in) {
-  Counts counts{.created = {in.number()}, .version = in.number()};
-  counts.lease = {in.number()};
-  return counts;
+KeyMetadata read_key_metadata(ByteReader& in) {
+  KeyMetadata metadata{.create_revision = {in.varint()}, .version = in.varint()};
+  metadata.lease = {in.varint()};
+  return metadata;
 }
 
 namespace {
@@ -28,22 +28,22 @@ std::uint16_t fingerprint_of(std::string_view key) {
   return static_cast<std::uint16_t>(digest_of(key).value);
 }
 
-std::ptrdiff_t offset(std::size_t at) { return static_cast<std::ptrdiff_t>(at); }
+std::ptrdiff_t to_offset(std::size_t index) { return static_cast<std::ptrdiff_t>(index); }
 
 // In the order of the keys, as far as eight bytes behind the first `skipped` tell.
-std::uint64_t head_of(std::string_view key, std::size_t skipped) {
+std::uint64_t abbreviate(std::string_view key, std::size_t prefix_size) {
   char bytes[8] = {};
-  const std::string_view rest = key.substr(std::min(skipped, key.size()), sizeof bytes);
-  std::ranges::copy(rest, bytes);
-  return __builtin_bswap64(word_at(bytes));
+  const std::string_view suffix = key.substr(std::min(prefix_size, key.size()), sizeof bytes);
+  std::ranges::copy(suffix, bytes);
+  return __builtin_bswap64(load_fixed64(bytes));
 }
 
 template <typename T>
-std::vector<T> split_off(std::vector<T>& from, std::size_t at) {
-  std::vector<T> rest(std::make_move_iterator(from.begin() + offset(at)),
+std::vector<T> split_off(std::vector<T>& from, std::size_t index) {
+  std::vector<T> tail(std::make_move_iterator(from.begin() + to_offset(index)),
                       std::make_move_iterator(from.end()));
-  from.erase(from.begin() + offset(at), from.end());
-  return rest;
+  from.erase(from.begin() + to_offset(index), from.end());
+  return tail;
 }
 
 template <typename T>
@@ -56,73 +56,74 @@ void append(std::vector<T>& to, std::vector<T>& from) {
 // ---- a leaf ----
 
 std::size_t KeyMap::Leaf::find(std::string_view key, std::uint16_t fingerprint) const {
-  for (auto at = fingerprints.begin();; ++at) {
-    at = std::find(at, fingerprints.end(), fingerprint);
-    const auto cell = static_cast<std::size_t>(at - fingerprints.begin());
-    if (at == fingerprints.end() || cells[cell].key == key) {
-      return cell;
+  for (auto pos = fingerprints.begin();; ++pos) {
+    pos = std::find(pos, fingerprints.end(), fingerprint);
+    const auto index = static_cast<std::size_t>(pos - fingerprints.begin());
+    if (pos == fingerprints.end() || items[index].key == key) {
+      return index;
     }
   }
 }
 
-Versioned& KeyMap::Leaf::insert(std::string_view key, std::uint16_t fingerprint) {
-  const auto at = std::ranges::lower_bound(cells, key, {}, &Cell::key);
-  fingerprints.insert(fingerprints.begin() + (at - cells.begin()), fingerprint);
-  return cells.insert(at, Cell{std::string(key), {}})->version;
+VersionedValue& KeyMap::Leaf::insert(std::string_view key, std::uint16_t fingerprint) {
+  const auto pos = std::ranges::lower_bound(items, key, {}, &Item::key);
+  fingerprints.insert(fingerprints.begin() + (pos - items.begin()), fingerprint);
+  return items.insert(pos, Item{std::string(key), {}})->versioned;
 }
 
-void KeyMap::Leaf::erase(std::size_t at) {
-  fingerprints.erase(fingerprints.begin() + offset(at));
-  cells.erase(cells.begin() + offset(at));
+void KeyMap::Leaf::erase(std::size_t index) {
+  fingerprints.erase(fingerprints.begin() + to_offset(index));
+  items.erase(items.begin() + to_offset(index));
 }
 
-KeyMap::Leaf KeyMap::Leaf::split_off(std::size_t at) {
-  return {graftd::split_off(fingerprints, at), graftd::split_off(cells, at)};
+KeyMap::Leaf KeyMap::Leaf::split_off(std::size_t index) {
+  return {kv::split_off(fingerprints, index), kv::split_off(items, index)};
 }
 
 void KeyMap::Leaf::append(Leaf next) {
-  graftd::append(fingerprints, next.fingerprints);
-  graftd::append(cells, next.cells);
+  kv::append(fingerprints, next.fingerprints);
+  kv::append(items, next.items);
 }
 
 // ---- the tree ----
 
-std::size_t KeyMap::leaf_of(std::string_view key) const {
+std::size_t KeyMap::find_leaf(std::string_view key) const {
   if (leaves_.size() < 2) {
     return 0;
   }
-  if (const int order = key.substr(0, shared_.size()).compare(shared_); order != 0) {
+  if (const int order = key.substr(0, common_prefix_.size()).compare(common_prefix_); order != 0) {
     return order < 0 ? 0 : leaves_.size() - 1;
   }
-  const auto [begin, end] =
-      std::equal_range(heads_.begin(), heads_.end(), head_of(key, shared_.size()));
-  const auto next = std::upper_bound(
-      lowest_.begin() + (begin - heads_.begin()), lowest_.begin() + (end - heads_.begin()), key);
-  return static_cast<std::size_t>(next - lowest_.begin()) - 1;
+  const auto [begin, end] = std::equal_range(
+      abbreviations_.begin(), abbreviations_.end(), abbreviate(key, common_prefix_.size()));
+  const auto next = std::upper_bound(separators_.begin() + (begin - abbreviations_.begin()),
+                                     separators_.begin() + (end - abbreviations_.begin()),
+                                     key);
+  return static_cast<std::size_t>(next - separators_.begin()) - 1;
 }
 
-const Versioned* KeyMap::find(std::string_view key) const {
-  const std::size_t leaf = leaf_of(key);
+const VersionedValue* KeyMap::find(std::string_view key) const {
+  const std::size_t leaf = find_leaf(key);
   if (leaf == leaves_.size()) {
     return nullptr;
   }
-  const auto& cells = leaves_[leaf].cells;
-  const std::size_t at = leaves_[leaf].find(key, fingerprint_of(key));
-  return at == cells.size() ? nullptr : &cells[at].version;
+  const auto& items = leaves_[leaf].items;
+  const std::size_t pos = leaves_[leaf].find(key, fingerprint_of(key));
+  return pos == items.size() ? nullptr : &items[pos].versioned;
 }
 
-std::pair<Versioned&, bool> KeyMap::find_or_add(std::string_view key) {
+std::pair<VersionedValue&, bool> KeyMap::find_or_insert(std::string_view key) {
   const std::uint16_t fingerprint = fingerprint_of(key);
-  std::size_t leaf = leaf_of(key);
+  std::size_t leaf = find_leaf(key);
   if (leaf == leaves_.size()) {
     add_leaf(0, "", {});
   }
-  auto& cells = leaves_[leaf].cells;
-  if (const std::size_t at = leaves_[leaf].find(key, fingerprint); at < cells.size()) {
-    return {cells[at].version, false};
+  auto& items = leaves_[leaf].items;
+  if (const std::size_t index = leaves_[leaf].find(key, fingerprint); index < items.size()) {
+    return {items[index].versioned, false};
   }
   ++size_;
-  if (cells.size() == leaf_max) {
+  if (items.size() == leaf_capacity) {
     leaf = split(leaf, key);
   }
   return {leaves_[leaf].insert(key, fingerprint), true};
@@ -132,131 +133,132 @@ std::pair<Versioned&, bool> KeyMap::find_or_add(std::string_view key) {
 // snapshot do, the last leaf stays full and the key opens the next one.
 std::size_t KeyMap::split(std::size_t full, std::string_view key) {
   const std::size_t next = full + 1;
-  if (next == leaves_.size() && leaves_[full].cells.back().key < key) {
+  if (next == leaves_.size() && leaves_[full].items.back().key < key) {
     add_leaf(next, std::string(key), {});
     return next;
   }
-  Leaf upper = leaves_[full].split_off(leaf_max / 2);
-  std::string lowest = upper.cells.front().key;
-  add_leaf(next, std::move(lowest), std::move(upper));
-  return key < lowest_[next] ? full : next;
+  Leaf upper = leaves_[full].split_off(leaf_capacity / 2);
+  std::string separator = upper.items.front().key;
+  add_leaf(next, std::move(separator), std::move(upper));
+  return key < separators_[next] ? full : next;
 }
 
-void KeyMap::add_leaf(std::size_t at, std::string lowest, Leaf leaf) {
-  leaves_.insert(leaves_.begin() + offset(at), std::move(leaf));
-  lowest_.insert(lowest_.begin() + offset(at), std::move(lowest));
+void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
+  leaves_.insert(leaves_.begin() + to_offset(index), std::move(leaf));
+  separators_.insert(separators_.begin() + to_offset(index), std::move(separator));
   if (leaves_.size() == 2) {
-    shared_ = lowest_[1];
+    common_prefix_ = separators_[1];
   }
-  const std::string& added = lowest_[at];
-  const auto differ = std::ranges::mismatch(shared_, added);
-  if (at > 0 && differ.in1 != shared_.end()) {
-    shared_.erase(differ.in1, shared_.end());
-    heads_.clear();
-    for (const std::string& name : lowest_) {
-      heads_.push_back(head_of(name, shared_.size()));
+  const std::string& added = separators_[index];
+  const auto mismatch = std::ranges::mismatch(common_prefix_, added);
+  if (index > 0 && mismatch.in1 != common_prefix_.end()) {
+    common_prefix_.erase(mismatch.in1, common_prefix_.end());
+    abbreviations_.clear();
+    for (const std::string& key : separators_) {
+      abbreviations_.push_back(abbreviate(key, common_prefix_.size()));
     }
   } else {
-    heads_.insert(heads_.begin() + offset(at), head_of(added, shared_.size()));
+    abbreviations_.insert(abbreviations_.begin() + to_offset(index),
+                          abbreviate(added, common_prefix_.size()));
   }
 }
 
-std::optional<Versioned> KeyMap::take(std::string_view key) {
-  const std::size_t leaf = leaf_of(key);
+std::optional<VersionedValue> KeyMap::extract(std::string_view key) {
+  const std::size_t leaf = find_leaf(key);
   if (leaf == leaves_.size()) {
     return std::nullopt;
   }
-  const std::size_t at = leaves_[leaf].find(key, fingerprint_of(key));
-  if (at == leaves_[leaf].cells.size()) {
+  const std::size_t index = leaves_[leaf].find(key, fingerprint_of(key));
+  if (index == leaves_[leaf].items.size()) {
     return std::nullopt;
   }
-  Versioned taken = std::move(leaves_[leaf].cells[at].version);
-  erase(leaf, at);
-  return taken;
+  VersionedValue extracted = std::move(leaves_[leaf].items[index].versioned);
+  erase(leaf, index);
+  return extracted;
 }
 
 void KeyMap::erase_last() {
   ensure(size_ > 0, "only what is there is erased");
-  erase(leaves_.size() - 1, leaves_.back().cells.size() - 1);
+  erase(leaves_.size() - 1, leaves_.back().items.size() - 1);
 }
 
 // Whatever is erased, two neighbours hold more than a quarter of a leaf.
-void KeyMap::erase(std::size_t leaf, std::size_t at) {
+void KeyMap::erase(std::size_t leaf, std::size_t index) {
   --size_;
-  leaves_[leaf].erase(at);
-  if (leaves_[leaf].cells.empty()) {
-    drop_leaf(leaf);
+  leaves_[leaf].erase(index);
+  if (leaves_[leaf].items.empty()) {
+    remove_leaf(leaf);
     return;
   }
-  join_with_next(leaf);
+  merge_with_next(leaf);
   if (leaf > 0) {
-    join_with_next(leaf - 1);
+    merge_with_next(leaf - 1);
   }
 }
 
-void KeyMap::join_with_next(std::size_t leaf) {
+void KeyMap::merge_with_next(std::size_t leaf) {
   const std::size_t next = leaf + 1;
   if (next < leaves_.size() &&
-      leaves_[leaf].cells.size() + leaves_[next].cells.size() <= leaf_max / 4) {
+      leaves_[leaf].items.size() + leaves_[next].items.size() <= leaf_capacity / 4) {
     leaves_[leaf].append(std::move(leaves_[next]));
-    drop_leaf(next);
+    remove_leaf(next);
   }
 }
 
-void KeyMap::drop_leaf(std::size_t leaf) {
-  leaves_.erase(leaves_.begin() + offset(leaf));
+void KeyMap::remove_leaf(std::size_t leaf) {
+  leaves_.erase(leaves_.begin() + to_offset(leaf));
   // The second leaf becomes the first: it keeps the empty name.
-  const std::size_t name = leaf == 0 && !leaves_.empty() ? 1 : leaf;
-  lowest_.erase(lowest_.begin() + offset(name));
-  heads_.erase(heads_.begin() + offset(name));
+  const std::size_t separator_index = leaf == 0 && !leaves_.empty() ? 1 : leaf;
+  separators_.erase(separators_.begin() + to_offset(separator_index));
+  abbreviations_.erase(abbreviations_.begin() + to_offset(separator_index));
 }
 
 // ---- places ----
 
-KeyMap::Cursor KeyMap::after(std::string_view key) const {
-  const std::size_t leaf = leaf_of(key);
+KeyMap::Cursor KeyMap::upper_bound(std::string_view key) const {
+  const std::size_t leaf = find_leaf(key);
   if (leaf == leaves_.size()) {
     return first();
   }
-  return place_in(leaf, std::ranges::upper_bound(leaves_[leaf].cells, key, {}, &Cell::key));
+  return cursor_at(leaf, std::ranges::upper_bound(leaves_[leaf].items, key, {}, &Item::key));
 }
 
-KeyMap::Cursor KeyMap::from(std::string_view key) const {
-  const std::size_t leaf = leaf_of(key);
+KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
+  const std::size_t leaf = find_leaf(key);
   if (leaf == leaves_.size()) {
     return first();
   }
-  return place_in(leaf, std::ranges::lower_bound(leaves_[leaf].cells, key, {}, &Cell::key));
+  return cursor_at(leaf, std::ranges::lower_bound(leaves_[leaf].items, key, {}, &Item::key));
 }
 
-KeyMap::Cursor KeyMap::place_in(std::size_t leaf, std::vector<Cell>::const_iterator at) const {
-  const auto& cells = leaves_[leaf].cells;
-  if (at == cells.end()) {
+KeyMap::Cursor KeyMap::cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const {
+  const auto& items = leaves_[leaf].items;
+  if (pos == items.end()) {
     return {*this, leaf + 1, 0};
   }
-  return {*this, leaf, static_cast<std::size_t>(at - cells.begin())};
+  return {*this, leaf, static_cast<std::size_t>(pos - items.begin())};
 }
 
 std::uint64_t KeyMap::count(const Cursor& from, const Cursor& to) const {
-  if (from.leaf_ > to.leaf_ || (from.leaf_ == to.leaf_ && from.at_ >= to.at_)) {
+  if (from.leaf_ > to.leaf_ || (from.leaf_ == to.leaf_ && from.index_ >= to.index_)) {
     return 0;
   }
-  std::uint64_t keys = to.at_;
+  std::uint64_t keys = to.index_;
   for (std::size_t leaf = from.leaf_; leaf < to.leaf_; ++leaf) {
-    keys += leaves_[leaf].cells.size();
+    keys += leaves_[leaf].items.size();
   }
-  return keys - from.at_;
+  return keys - from.index_;
 }
 
-const KeyMap::Cell* KeyMap::Cursor::cell() const {
-  return leaf_ == values_.leaves_.size() ? nullptr : &values_.leaves_[leaf_].cells[at_];
+const KeyMap::Item* KeyMap::Cursor::item() const {
+  return leaf_ == map_.leaves_.size() ? nullptr : &map_.leaves_[leaf_].items[index_];
 }
 
 void KeyMap::Cursor::advance() {
-  if (++at_ == values_.leaves_[leaf_].cells.size()) {
+  if (++index_ == map_.leaves_[leaf_].items.size()) {
     ++leaf_;
-    at_ = 0;
+    index_ = 0;
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
 bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges) {
   for (auto key = lease.keys.begin(); key != lease.keys.end();) {
-    const auto range =
-        std::ranges::find_if(ranges, [&](const KeyRange& one) { return one.holds(*key); });
+    const auto range = std::ranges::find_if(
+        ranges, [&](const KeyRange& candidate) { return candidate.contains(*key); });
     if (range == ranges.end()) {
       return false;
     }
@@ -20,38 +20,38 @@ bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges) {
   return true;
 }
 
-Duration read_lease_time(ByteReader& in) {
-  const std::int64_t us = in.signed_number();
+Duration read_lease_duration(ByteReader& in) {
+  const std::int64_t us = in.signed_varint();
   return Duration(us < 0 || us > std::int64_t{1} << 60 ? in.fail() : us);
 }
 
 // The clock is stored as a lease whose TTL is the time.
-std::string Leases::bytes_of(const Lease& lease) {
+std::string Leases::encode(const Lease& lease) {
   std::string bytes;
   ByteWriter out(bytes);
-  out.signed_number(lease.time.count());
-  out.number(lease.granted.value);
-  out.signed_number(lease.deadline.count());
+  out.signed_varint(lease.ttl.count());
+  out.varint(lease.grant_index.value);
+  out.signed_varint(lease.deadline.count());
   return bytes;
 }
 
-std::optional<std::string> Leases::record_of(LeaseId id) const {
+std::optional<std::string> Leases::encode_record(LeaseId id) const {
   if (id == LeaseId{}) {
-    return clock_ == Duration{} ? std::nullopt : std::optional(bytes_of({.time = clock_}));
+    return clock_ == Duration{} ? std::nullopt : std::optional(encode({.ttl = clock_}));
   }
   const Lease* lease = find(id);
-  return lease == nullptr ? std::nullopt : std::optional(bytes_of(*lease));
+  return lease == nullptr ? std::nullopt : std::optional(encode(*lease));
 }
 
 template <class Edit>
 void Leases::update(LeaseId id, Edit edit) {
-  const auto share = [&] {
-    const std::optional<std::string> record = record_of(id);
+  const auto record_digest = [&] {
+    const std::optional<std::string> record = encode_record(id);
     return record ? digest_of(id, *record).value : 0;
   };
-  digest_ -= share();
+  digest_ -= record_digest();
   edit();
-  digest_ += share();
+  digest_ += record_digest();
   changed_.insert(id);
 }
 
@@ -64,55 +64,56 @@ const Lease* Leases::find(LeaseId id) const {
   return found == leases_.end() ? nullptr : &found->second;
 }
 
-void Leases::grant(LeaseId id, Duration time, Index granted) {
+void Leases::grant(LeaseId id, Duration ttl, Index grant_index) {
   ensure(id != LeaseId{} && find(id) == nullptr, "a new lease has an unused ID");
-  update(id, [&] { leases_.emplace(id, Lease{.time = time, .granted = granted}); });
+  update(id, [&] { leases_.emplace(id, Lease{.ttl = ttl, .grant_index = grant_index}); });
 }
 
 void Leases::apply(const LeaseCheckpoint& checkpoint) {
   update({}, [&] { clock_ = std::max(clock_, checkpoint.clock); });
   for (const auto& entry : checkpoint.deadlines) {
     const auto found = leases_.find(entry.first);
-    if (found != leases_.end() && found->second.granted <= checkpoint.as_of) {
+    if (found != leases_.end() && found->second.grant_index <= checkpoint.as_of) {
       update(entry.first, [&] { found->second.deadline = entry.second; });
     }
   }
 }
 
-void Leases::end(LeaseId id) {
+void Leases::revoke(LeaseId id) {
   const auto found = leases_.find(id);
   ensure(found != leases_.end() && found->second.keys.empty(), "the keys of a lease go first");
   update(id, [&] { leases_.erase(found); });
 }
 
-std::vector<Leases::Saved> Leases::take_changes() {
-  std::vector<Saved> changes;
+std::vector<Leases::SavedRecord> Leases::drain_changes() {
+  std::vector<SavedRecord> changes;
   for (const LeaseId id : std::exchange(changed_, {})) {
-    changes.push_back({id, record_of(id)});
+    changes.push_back({id, encode_record(id)});
   }
   return changes;
 }
 
-std::vector<Leases::Saved> Leases::records() const {
-  std::vector<Saved> all;
-  if (std::optional<std::string> clock = record_of({})) {
-    all.push_back({{}, std::move(clock)});
+std::vector<Leases::SavedRecord> Leases::records() const {
+  std::vector<SavedRecord> result;
+  if (std::optional<std::string> clock = encode_record({})) {
+    result.push_back({{}, std::move(clock)});
   }
   for (const auto& [id, lease] : leases_) {
-    all.push_back({id, bytes_of(lease)});
+    result.push_back({id, encode(lease)});
   }
-  return all;
+  return result;
 }
 
 bool Leases::load(LeaseId id, std::string_view bytes) {
   ByteReader in(bytes);
-  const Lease lease{
-      .time = read_lease_time(in), .granted = {in.number()}, .deadline = read_lease_time(in)};
-  if (!in.finished() || lease.time == Duration{} || record_of(id)) {
+  const Lease lease{.ttl = read_lease_duration(in),
+                    .grant_index = {in.varint()},
+                    .deadline = read_lease_duration(in)};
+  if (!in.finished() || lease.ttl == Duration{} || encode_record(id)) {
     return false;
   }
   if (id == LeaseId{}) {
-    clock_ = lease.time;
+    clock_ = lease.ttl;
   } else {
     leases_.emplace(id, lease);
   }
@@ -120,7 +121,7 @@ bool Leases::load(LeaseId id, std::string_view bytes) {
   return true;
 }
 
-void Leases::go_on_from(const Leases& saved) {
+void Leases::rebase_on(const Leases& saved) {
   changed_.insert(LeaseId{});
   for (const auto* leases : {&saved.leases_, &std::as_const(leases_)}) {
     for (const auto& [id, lease] : *leases) {
@@ -129,4 +130,4 @@ void Leases::go_on_from(const Leases& saved) {
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

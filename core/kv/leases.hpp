@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // A lease and its keys, which are deleted in one revision when the lease ends. Only the leader
 // knows exactly how much time is left (core/replica/lease_countdown.hpp).
 struct Lease {
-  Duration time;    // the TTL
-  Index granted{};  // the entry that granted it; 0 if it came from a backup
+  Duration ttl;         // the TTL
+  Index grant_index{};  // the entry that granted it; 0 if it came from a backup
   // The expiry on the lease clock according to the last checkpoint. 0 means that there is no
   // checkpoint, so a new leader must assume that the lease has just been renewed.
   Duration deadline{};
@@ -31,7 +31,7 @@ bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges);
 
 // Reads a TTL or a time on the lease clock. Fails the reader if the value is negative or so large
 // that adding two of them could overflow.
-Duration read_lease_time(ByteReader& in);
+Duration read_lease_duration(ByteReader& in);
 
 // The leases of a store, part of the replicated state.
 class Leases {
@@ -45,20 +45,20 @@ class Leases {
   // quorum.
   Duration clock() const { return clock_; }
 
-  void grant(LeaseId id, Duration time, Index granted = {});
+  void grant(LeaseId id, Duration ttl, Index grant_index = {});
   // Ignores leases that do not exist.
   void apply(const LeaseCheckpoint& checkpoint);
   // Its keys must be gone.
-  void end(LeaseId id);
+  void revoke(LeaseId id);
 
   // To a lease that is there, or to none.
-  void tie(LeaseId id, std::string_view key) {
+  void attach(LeaseId id, std::string_view key) {
     if (id != LeaseId{}) {
       leases_.at(id).keys.emplace(key);
     }
   }
 
-  void untie(LeaseId id, std::string_view key) {
+  void detach(LeaseId id, std::string_view key) {
     if (id != LeaseId{}) {
       leases_.at(id).keys.erase(std::string(key));
     }
@@ -73,24 +73,24 @@ class Leases {
 
   // ---- for snapshots: outside, each is a record, without its keys; the clock has ID 0 ----
 
-  struct Saved {
+  struct SavedRecord {
     LeaseId id;
     std::optional<std::string> bytes;  // nothing: it has ended
   };
 
   // What has changed since the last call.
-  std::vector<Saved> take_changes();
-  std::vector<Saved> records() const;
+  std::vector<SavedRecord> drain_changes();
+  std::vector<SavedRecord> records() const;
   // False: records() has not made it, or it is there already.
   bool load(LeaseId id, std::string_view bytes);
   // The state on the disk was replaced by an earlier one, which has these.
-  void go_on_from(const Leases& saved);
+  void rebase_on(const Leases& saved);
 
-  static std::string bytes_of(const Lease& lease);
+  static std::string encode(const Lease& lease);
   static Digest digest_of(LeaseId id, std::string_view bytes);
 
  private:
-  std::optional<std::string> record_of(LeaseId id) const;
+  std::optional<std::string> encode_record(LeaseId id) const;
   // Runs `edit`, which changes the record `id`, and updates the digest.
   template <class Edit>
   void update(LeaseId id, Edit edit);
@@ -101,4 +101,4 @@ class Leases {
   std::uint64_t digest_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::kv

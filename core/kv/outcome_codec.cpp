@@ -5,93 +5,93 @@
 
 // Outcomes as they travel from the leader to who forwarded a request.
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
-enum class OutcomeKind : std::uint8_t {
+enum class ResponseKind : std::uint8_t {
   applied = 1,
-  found = 2,
-  missing = 3,
+  get = 2,
+  not_found = 3,
   members = 4,
-  refused = 5,
+  error = 5,
   unknown = 6,
-  listed = 7,
-  decided = 8,
-  renewed = 9,
+  range = 7,
+  txn = 8,
+  keep_alive = 9,
   leases = 10,
 };
 
-void put_kind(ByteWriter& out, OutcomeKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
+void write_kind(ByteWriter& out, ResponseKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
 
-void write_report(ByteWriter& out, const MemberReport& report) {
-  out.text(report.id.text);
-  write_member(out, report.member);
-  out.boolean(report.leader);
-  out.boolean(report.reachable);
-  out.number(report.match.value);
-  out.number(report.lag);
-  out.signed_number(report.last_contact_us);
+void write_member_status(ByteWriter& out, const MemberStatus& status) {
+  out.text(status.id.text);
+  write_member(out, status.member);
+  out.boolean(status.is_leader);
+  out.boolean(status.reachable);
+  out.varint(status.match_index.value);
+  out.varint(status.lag);
+  out.signed_varint(status.last_contact_us);
 }
 
-MemberReport read_report(ByteReader& in) {
-  MemberReport report;
-  report.id.text = in.text();
-  report.member = read_member(in);
-  report.leader = in.boolean();
-  report.reachable = in.boolean();
-  report.match = {in.number()};
-  report.lag = in.number();
-  report.last_contact_us = in.signed_number();
-  return report;
+MemberStatus read_member_status(ByteReader& in) {
+  MemberStatus status;
+  status.id.text = in.text();
+  status.member = read_member(in);
+  status.is_leader = in.boolean();
+  status.reachable = in.boolean();
+  status.match_index = {in.varint()};
+  status.lag = in.varint();
+  status.last_contact_us = in.signed_varint();
+  return status;
 }
 
-MembersReport read_members(ByteReader& in) {
-  MembersReport members;
-  members.members.resize(in.count(11));
-  for (MemberReport& report : members.members) {
-    report = read_report(in);
+MembersResponse read_members(ByteReader& in) {
+  MembersResponse response;
+  response.members.resize(in.list_size(11));
+  for (MemberStatus& status : response.members) {
+    status = read_member_status(in);
   }
-  return members;
+  return response;
 }
 
-Refused read_refused(ByteReader& in) {
-  Refused refused;
+Error read_error(ByteReader& in) {
+  Error error;
   const std::uint8_t code = in.byte();
   if (code > static_cast<std::uint8_t>(ErrorCode::auth_changed)) {
     in.fail();
   }
-  refused.code = static_cast<ErrorCode>(code);
-  refused.message = in.text();
-  return refused;
+  error.code = static_cast<ErrorCode>(code);
+  error.message = in.text();
+  return error;
 }
 
-LeasesReport read_leases(ByteReader& in) {
-  LeasesReport report;
-  report.revision = {in.number()};
-  report.leases.resize(in.count(5));
-  for (LeaseReport& lease : report.leases) {
-    lease.id = {in.number()};
-    lease.time = Duration(in.signed_number());
-    lease.left = Duration(in.signed_number());
-    lease.keys_tied = in.number();
-    lease.keys.resize(in.count(1));
+LeasesResponse read_leases(ByteReader& in) {
+  LeasesResponse response;
+  response.revision = {in.varint()};
+  response.leases.resize(in.list_size(5));
+  for (LeaseStatus& lease : response.leases) {
+    lease.id = {in.varint()};
+    lease.ttl = Duration(in.signed_varint());
+    lease.remaining = Duration(in.signed_varint());
+    lease.key_count = in.varint();
+    lease.keys.resize(in.list_size(1));
     for (std::string& key : lease.keys) {
       key = in.text();
     }
   }
-  return report;
+  return response;
 }
 
-void write_leases(ByteWriter& out, const LeasesReport& report) {
-  out.number(report.revision.value);
-  out.number(report.leases.size());
-  for (const LeaseReport& lease : report.leases) {
-    out.number(lease.id.value);
-    out.signed_number(lease.time.count());
-    out.signed_number(lease.left.count());
-    out.number(lease.keys_tied);
-    out.number(lease.keys.size());
+void write_leases(ByteWriter& out, const LeasesResponse& response) {
+  out.varint(response.revision.value);
+  out.varint(response.leases.size());
+  for (const LeaseStatus& lease : response.leases) {
+    out.varint(lease.id.value);
+    out.signed_varint(lease.ttl.count());
+    out.signed_varint(lease.remaining.count());
+    out.varint(lease.key_count);
+    out.varint(lease.keys.size());
     for (const std::string& key : lease.keys) {
       out.text(key);
     }
@@ -100,108 +100,108 @@ void write_leases(ByteWriter& out, const LeasesReport& report) {
 
 }  // namespace
 
-void write_outcome(ByteWriter& out, const Outcome& outcome) {
+void write_response(ByteWriter& out, const Response& response) {
   std::visit(overloaded{
-                 [&](const Applied& it) {
-                   put_kind(out, OutcomeKind::applied);
-                   out.number(it.index.value);
-                   out.number(it.revision.value);
+                 [&](const AppliedResponse& applied) {
+                   write_kind(out, ResponseKind::applied);
+                   out.varint(applied.index.value);
+                   out.varint(applied.revision.value);
                  },
-                 [&](const Found& it) {
-                   put_kind(out, OutcomeKind::found);
-                   out.text(it.value);
-                   out.number(it.revision.value);
+                 [&](const GetResponse& get) {
+                   write_kind(out, ResponseKind::get);
+                   out.text(get.value);
+                   out.varint(get.mod_revision.value);
                  },
-                 [&](const Missing&) { put_kind(out, OutcomeKind::missing); },
-                 [&](const MembersReport& it) {
-                   put_kind(out, OutcomeKind::members);
-                   out.number(it.members.size());
-                   for (const MemberReport& report : it.members) {
-                     write_report(out, report);
+                 [&](const NotFound&) { write_kind(out, ResponseKind::not_found); },
+                 [&](const MembersResponse& members) {
+                   write_kind(out, ResponseKind::members);
+                   out.varint(members.members.size());
+                   for (const MemberStatus& status : members.members) {
+                     write_member_status(out, status);
                    }
                  },
-                 [&](const StatusReport&) {
+                 [&](const StatusResponse&) {
                    ensure(false, "a status is asked of the server itself, never forwarded");
                  },
-                 [&](const Watched&) {
+                 [&](const WatchResponse&) {
                    ensure(false, "the server that is asked answers a watch, and forwards none");
                  },
-                 [&](const Refused& it) {
-                   put_kind(out, OutcomeKind::refused);
-                   out.byte(static_cast<std::uint8_t>(it.code));
-                   out.text(it.message);
+                 [&](const Error& error) {
+                   write_kind(out, ResponseKind::error);
+                   out.byte(static_cast<std::uint8_t>(error.code));
+                   out.text(error.message);
                  },
-                 [&](const Unknown& it) {
-                   put_kind(out, OutcomeKind::unknown);
-                   out.text(it.message);
+                 [&](const UnknownOutcome& unknown) {
+                   write_kind(out, ResponseKind::unknown);
+                   out.text(unknown.message);
                  },
-                 [&](const Listed& it) {
-                   put_kind(out, OutcomeKind::listed);
-                   out.number(it.revision.value);
-                   out.number(it.current.value);
-                   write_listing(out, it.listing);
+                 [&](const RangeResponse& range) {
+                   write_kind(out, ResponseKind::range);
+                   out.varint(range.revision.value);
+                   out.varint(range.current_revision.value);
+                   write_range_result(out, range.result);
                  },
-                 [&](const Decided& it) {
-                   put_kind(out, OutcomeKind::decided);
-                   out.number(it.index.value);
-                   out.number(it.revision.value);
-                   write_decision(out, it.decision);
+                 [&](const TxnResponse& txn) {
+                   write_kind(out, ResponseKind::txn);
+                   out.varint(txn.index.value);
+                   out.varint(txn.revision.value);
+                   write_txn_result(out, txn.result);
                  },
-                 [&](const Renewed& it) {
-                   put_kind(out, OutcomeKind::renewed);
-                   out.number(it.lease.value);
-                   out.signed_number(it.time.count());
+                 [&](const KeepAliveResponse& keep_alive) {
+                   write_kind(out, ResponseKind::keep_alive);
+                   out.varint(keep_alive.lease.value);
+                   out.signed_varint(keep_alive.ttl.count());
                  },
-                 [&](const LeasesReport& it) {
-                   put_kind(out, OutcomeKind::leases);
-                   write_leases(out, it);
+                 [&](const LeasesResponse& leases) {
+                   write_kind(out, ResponseKind::leases);
+                   write_leases(out, leases);
                  },
              },
-             outcome);
+             response);
 }
 
-Outcome read_outcome(ByteReader& in) {
-  switch (static_cast<OutcomeKind>(in.byte())) {
-    case OutcomeKind::applied:
-      return Applied{.index = {in.number()}, .revision = {in.number()}};
-    case OutcomeKind::found: {
-      Found found;
-      found.value = in.text();
-      found.revision = {in.number()};
-      return found;
+Response read_response(ByteReader& in) {
+  switch (static_cast<ResponseKind>(in.byte())) {
+    case ResponseKind::applied:
+      return AppliedResponse{.index = {in.varint()}, .revision = {in.varint()}};
+    case ResponseKind::get: {
+      GetResponse get;
+      get.value = in.text();
+      get.mod_revision = {in.varint()};
+      return get;
     }
-    case OutcomeKind::missing:
-      return Missing{};
-    case OutcomeKind::members:
+    case ResponseKind::not_found:
+      return NotFound{};
+    case ResponseKind::members:
       return read_members(in);
-    case OutcomeKind::refused:
-      return read_refused(in);
-    case OutcomeKind::unknown:
-      return Unknown{std::string(in.text())};
-    case OutcomeKind::listed: {
-      Listed listed;
-      listed.revision = {in.number()};
-      listed.current = {in.number()};
-      listed.listing = read_listing(in);
-      return listed;
+    case ResponseKind::error:
+      return read_error(in);
+    case ResponseKind::unknown:
+      return UnknownOutcome{std::string(in.text())};
+    case ResponseKind::range: {
+      RangeResponse range;
+      range.revision = {in.varint()};
+      range.current_revision = {in.varint()};
+      range.result = read_range_result(in);
+      return range;
     }
-    case OutcomeKind::decided: {
-      Decided decided;
-      decided.index = {in.number()};
-      decided.revision = {in.number()};
-      decided.decision = read_decision(in);
-      return decided;
+    case ResponseKind::txn: {
+      TxnResponse txn;
+      txn.index = {in.varint()};
+      txn.revision = {in.varint()};
+      txn.result = read_txn_result(in);
+      return txn;
     }
-    case OutcomeKind::renewed: {
-      Renewed renewed{.lease = {in.number()}, .time = {}};
-      renewed.time = Duration(in.signed_number());
-      return renewed;
+    case ResponseKind::keep_alive: {
+      KeepAliveResponse keep_alive{.lease = {in.varint()}, .ttl = {}};
+      keep_alive.ttl = Duration(in.signed_varint());
+      return keep_alive;
     }
-    case OutcomeKind::leases:
+    case ResponseKind::leases:
       return read_leases(in);
   }
   in.fail();
-  return Missing{};
+  return NotFound{};
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

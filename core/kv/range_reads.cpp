@@ -6,90 +6,93 @@
 
 // How a store reads ranges, as they are and as they were, and what happened to them.
 
-namespace graftd {
+namespace graftd::kv {
 
-Listing StateMachine::read(const ReadKeys& it) const {
-  std::uint64_t bytes_listed = 0;
-  return read(it, bytes_listed);
+RangeResult StateMachine::range(const RangeOp& op) const {
+  std::uint64_t bytes_read = 0;
+  return range(op, bytes_read);
 }
 
-Listing StateMachine::read(const ReadKeys& it, std::uint64_t& bytes_listed) const {
-  Listing listing;
-  const auto take = [&](const std::string& key, const Versioned& version) {
-    listing.more = (it.keys_max != 0 && listing.cells.size() >= it.keys_max) ||
-                   bytes_listed >= listing_bytes_max;
-    if (!listing.more) {
-      bytes_listed += weight_of(key, version);
-      listing.cells.push_back({key, version});
+RangeResult StateMachine::range(const RangeOp& op, std::uint64_t& bytes_read) const {
+  RangeResult result;
+  const auto collect = [&](const std::string& key, const VersionedValue& value) {
+    result.more = (op.limit != 0 && result.kvs.size() >= op.limit) || bytes_read >= range_bytes_max;
+    if (!result.more) {
+      bytes_read += approximate_bytes(key, value);
+      result.kvs.push_back({key, value});
     }
-    return !listing.more;
+    return !result.more;
   };
-  if (it.extent != Extent::count) {
-    it.at == Revision{} ? visit_now(it.keys, take) : visit_at(it.keys, it.at, take);
+  if (op.mode != RangeMode::count) {
+    op.revision == Revision{} ? for_each_current(op.range, collect)
+                              : for_each_at(op.range, op.revision, collect);
   }
-  if (it.extent != Extent::keys) {
-    const bool is_whole = it.extent == Extent::keys_and_count && !listing.more;
-    listing.count = is_whole ? listing.cells.size() : count(it);
+  if (op.mode != RangeMode::keys) {
+    const bool is_complete = op.mode == RangeMode::keys_and_count && !result.more;
+    result.count = is_complete ? result.kvs.size() : count(op);
   }
-  return listing;
+  return result;
 }
 
-std::uint64_t StateMachine::count(const ReadKeys& it) const {
-  std::uint64_t keys = 0;
-  if (it.at != Revision{}) {
-    visit_at(it.keys, it.at, [&](const std::string& /*key*/, const Versioned& /*version*/) {
-      ++keys;
-      return true;
-    });
-    return keys;
+std::uint64_t StateMachine::count(const RangeOp& op) const {
+  std::uint64_t total = 0;
+  if (op.revision != Revision{}) {
+    for_each_at(
+        op.range, op.revision, [&](const std::string& /*key*/, const VersionedValue& /*version*/) {
+          ++total;
+          return true;
+        });
+    return total;
   }
-  return values_.count(values_.from(it.keys.from),
-                       it.keys.to ? values_.from(*it.keys.to) : values_.end());
+  return keys_.count(keys_.lower_bound(op.range.from),
+                     op.range.to ? keys_.lower_bound(*op.range.to) : keys_.end());
 }
 
 // Each key that is there, until `visit` returns false.
-template <class Visit>
-void StateMachine::visit_now(const KeyRange& keys, Visit visit) const {
-  auto place = values_.from(keys.from);
-  while (place.cell() != nullptr && keys.holds(place.cell()->key) &&
-         visit(place.cell()->key, place.cell()->version)) {
-    place.advance();
+template <class Visitor>
+void StateMachine::for_each_current(const KeyRange& range, Visitor visit) const {
+  auto cursor = keys_.lower_bound(range.from);
+  while (cursor.item() != nullptr && range.contains(cursor.item()->key) &&
+         visit(cursor.item()->key, cursor.item()->versioned)) {
+    cursor.advance();
   }
 }
 
 // The same of those that were there. Each is there now, or it is gone; or there was none since.
-template <class Visit>
-void StateMachine::visit_at(const KeyRange& keys, Revision at, Visit visit) const {
-  ensure(at <= revision_, "a revision that is read exists");
-  auto place = values_.from(keys.from);
-  auto gone = history_.gone().lower_bound(keys.from);
+template <class Visitor>
+void StateMachine::for_each_at(const KeyRange& range, Revision revision, Visitor visit) const {
+  ensure(revision <= revision_, "a revision that is read exists");
+  auto cursor = keys_.lower_bound(range.from);
+  auto tombstone = history_.tombstones().lower_bound(range.from);
   for (;;) {
-    const KeyMap::Cell* cell = place.cell();
-    const bool is_there = cell != nullptr && keys.holds(cell->key);
-    const bool was_there = gone != history_.gone().end() && keys.holds(gone->first);
-    if (!is_there && !was_there) {
+    const KeyMap::Item* item = cursor.item();
+    const bool has_item = item != nullptr && range.contains(item->key);
+    const bool has_tombstone =
+        tombstone != history_.tombstones().end() && range.contains(tombstone->first);
+    if (!has_item && !has_tombstone) {
       break;
     }
-    const bool is_gone = was_there && (!is_there || gone->first < cell->key);
-    const std::string& key = is_gone ? gone->first : cell->key;
-    const Versioned* version = history_.find(key, is_gone ? nullptr : &cell->version, at);
-    if (version != nullptr && !visit(key, *version)) {
+    const bool is_deleted = has_tombstone && (!has_item || tombstone->first < item->key);
+    const std::string& key = is_deleted ? tombstone->first : item->key;
+    const VersionedValue* value =
+        history_.find(key, is_deleted ? nullptr : &item->versioned, revision);
+    if (value != nullptr && !visit(key, *value)) {
       break;
     }
-    if (is_gone) {
-      ++gone;
+    if (is_deleted) {
+      ++tombstone;
     } else {
-      place.advance();
+      cursor.advance();
     }
   }
 }
 
-KeyEvent StateMachine::event_of(std::size_t place, bool with_before) const {
-  const KeyChange& change = history_.changes()[place];
-  const Versioned* now = history_.result_of(place, values_.find(change.key));
-  KeyEvent event{.key = change.key, .at = change.at, .now = {}, .before = {}};
-  event.now = now != nullptr ? std::optional(*now) : std::nullopt;
-  event.before = with_before ? change.before : std::nullopt;
+WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const {
+  const KeyChange& change = history_.changes()[index];
+  const VersionedValue* current = history_.value_after(index, keys_.find(change.key));
+  WatchEvent event{.key = change.key, .revision = change.revision, .current = {}, .previous = {}};
+  event.current = current != nullptr ? std::optional(*current) : std::nullopt;
+  event.previous = prev_kv ? change.old_value : std::nullopt;
   return event;
 }
 
@@ -97,65 +100,66 @@ namespace {
 
 constexpr std::uint64_t events_bytes_max = 1 << 20;
 
-std::uint64_t weight_of(const KeyEvent& event) {
-  return weight_of(event.key, event.now) + (event.before ? event.before->value.size() : 0);
+std::uint64_t approximate_bytes(const WatchEvent& event) {
+  return approximate_bytes(event.key, event.current) +
+         (event.previous ? event.previous->value.size() : 0);
 }
 
 }  // namespace
 
 // Most watches are of one key, while others are written all the time.
-std::optional<KeyEvents> StateMachine::events_of_one(const std::string& key,
-                                                     Revision from,
-                                                     bool with_before) const {
-  const auto changes = history_.changes_of(key, values_.find(key), from);
+std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& key,
+                                                             Revision from,
+                                                             bool prev_kv) const {
+  const auto changes = history_.changes_of(key, keys_.find(key), from);
   if (!changes) {
     return std::nullopt;
   }
-  KeyEvents told{.events = {}, .next = std::max(from, revision_.next())};
+  WatchBatch result{.events = {}, .next_revision = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
-  for (const std::size_t place : *changes) {
-    const Revision at = history_.changes()[place].at;
-    if (bytes >= events_bytes_max && at != told.events.back().at) {
-      told.next = at;
+  for (const std::size_t index : *changes) {
+    const Revision revision = history_.changes()[index].revision;
+    if (bytes >= events_bytes_max && revision != result.events.back().revision) {
+      result.next_revision = revision;
       break;
     }
-    told.events.push_back(event_of(place, with_before));
-    bytes += weight_of(told.events.back());
+    result.events.push_back(make_watch_event(index, prev_kv));
+    bytes += approximate_bytes(result.events.back());
   }
-  return told;
+  return result;
 }
 
-KeyEvents StateMachine::events_of(const KeyRange& keys, Revision from, bool with_before) const {
-  constexpr std::size_t looked_at_max = 20'000;  // a millisecond or two
-  if (keys == only(keys.from)) {
-    if (std::optional<KeyEvents> told = events_of_one(keys.from, from, with_before)) {
-      return *std::move(told);
+WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool prev_kv) const {
+  constexpr std::size_t scanned_max = 20'000;  // a millisecond or two
+  if (range == single_key_range(range.from)) {
+    if (std::optional<WatchBatch> result = watch_events_for_key(range.from, from, prev_kv)) {
+      return *std::move(result);
     }
   }
   const std::deque<KeyChange>& changes = history_.changes();
-  const std::size_t begin = history_.place_of(from);
-  KeyEvents result{.events = {}, .next = std::max(from, revision_.next())};
+  const std::size_t begin = history_.index_of(from);
+  WatchBatch result{.events = {}, .next_revision = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
   std::vector<std::size_t> matches;  // within one revision
-  for (std::size_t place = begin; place < changes.size();) {
-    const Revision at = changes[place].at;
-    if (bytes >= events_bytes_max || place - begin >= looked_at_max) {
-      result.next = at;
+  for (std::size_t index = begin; index < changes.size();) {
+    const Revision revision = changes[index].revision;
+    if (bytes >= events_bytes_max || index - begin >= scanned_max) {
+      result.next_revision = revision;
       break;
     }
     matches.clear();
-    for (; place < changes.size() && changes[place].at == at; ++place) {
-      if (keys.holds(changes[place].key)) {
-        matches.push_back(place);
+    for (; index < changes.size() && changes[index].revision == revision; ++index) {
+      if (range.contains(changes[index].key)) {
+        matches.push_back(index);
       }
     }
     std::ranges::sort(matches, {}, [&](std::size_t match) { return changes[match].order; });
     for (const std::size_t match : matches) {
-      result.events.push_back(event_of(match, with_before));
-      bytes += weight_of(result.events.back());
+      result.events.push_back(make_watch_event(match, prev_kv));
+      bytes += approximate_bytes(result.events.back());
     }
   }
   return result;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -4,7 +4,7 @@
 #include "core/kv/command.hpp"
 #include "core/overloaded.hpp"
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
@@ -18,48 +18,48 @@ enum class RequestKind : std::uint8_t {
   members = 7,
   in_session = 8,
   promote = 9,
-  list = 10,
-  transaction = 11,
-  renew = 12,
+  range = 10,
+  txn = 11,
+  keep_alive = 12,
   leases = 13,
   compact = 14,
 };
 
-void put_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
+void write_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
 
 PutRequest read_put_request(ByteReader& in) {
   PutRequest put;
-  put.pairs.resize(in.count(2));
-  for (KeyValue& pair : put.pairs) {
+  put.pairs.resize(in.list_size(2));
+  for (PutOp& pair : put.pairs) {
     pair.key = in.text();
     pair.value = in.text();
   }
   return put;
 }
 
-void write_session(ByteWriter& out, const std::optional<SessionKey>& session) {
+void write_session_key(ByteWriter& out, const std::optional<SessionKey>& session) {
   if (session) {
-    put_kind(out, RequestKind::in_session);
+    write_kind(out, RequestKind::in_session);
     out.text(session->client);
-    out.number(session->sequence);
+    out.varint(session->sequence);
   }
 }
 
-void write_put(ByteWriter& out, const PutRequest& it) {
-  write_session(out, it.session);
-  put_kind(out, RequestKind::put);
-  out.number(it.pairs.size());
-  for (const KeyValue& pair : it.pairs) {
+void write_put_request(ByteWriter& out, const PutRequest& put) {
+  write_session_key(out, put.session);
+  write_kind(out, RequestKind::put);
+  out.varint(put.pairs.size());
+  for (const PutOp& pair : put.pairs) {
     out.text(pair.key);
     out.text(pair.value);
   }
 }
 
 // A session key comes before the write that it names.
-Request read_in_session(ByteReader& in) {
+Request read_request_in_session(ByteReader& in) {
   SessionKey key;
   key.client = in.text();
-  key.sequence = in.number();
+  key.sequence = in.varint();
   switch (static_cast<RequestKind>(in.byte())) {
     case RequestKind::put: {
       PutRequest put = read_put_request(in);
@@ -68,8 +68,8 @@ Request read_in_session(ByteReader& in) {
     }
     case RequestKind::del:
       return DeleteRequest{std::string(in.text()), std::move(key)};
-    case RequestKind::transaction:
-      return TransactionRequest{read_transaction(in), std::move(key)};
+    case RequestKind::txn:
+      return TxnRequest{read_txn(in), std::move(key)};
     case RequestKind::get:
     case RequestKind::join:
     case RequestKind::remove:
@@ -77,8 +77,8 @@ Request read_in_session(ByteReader& in) {
     case RequestKind::members:
     case RequestKind::in_session:
     case RequestKind::promote:
-    case RequestKind::list:
-    case RequestKind::renew:
+    case RequestKind::range:
+    case RequestKind::keep_alive:
     case RequestKind::leases:
     case RequestKind::compact:
       break;
@@ -92,9 +92,9 @@ JoinRequest read_join(ByteReader& in) {
   join.id.text = in.text();
   join.raft_address = in.text();
   join.http_address = in.text();
-  join.directory = {in.number()};
+  join.storage_id = {in.varint()};
   join.stay_learner = in.boolean();
-  join.enlist_only = in.boolean();
+  join.add_only = in.boolean();
   return join;
 }
 
@@ -110,68 +110,68 @@ TransferRequest read_transfer(ByteReader& in) {
 
 void write_request(ByteWriter& out, const Request& request) {
   std::visit(overloaded{
-                 [&](const GetRequest& it) {
-                   put_kind(out, RequestKind::get);
-                   out.text(it.key);
+                 [&](const GetRequest& get) {
+                   write_kind(out, RequestKind::get);
+                   out.text(get.key);
                  },
-                 [&](const PutRequest& it) { write_put(out, it); },
-                 [&](const DeleteRequest& it) {
-                   write_session(out, it.session);
-                   put_kind(out, RequestKind::del);
-                   out.text(it.key);
+                 [&](const PutRequest& put) { write_put_request(out, put); },
+                 [&](const DeleteRequest& del) {
+                   write_session_key(out, del.session);
+                   write_kind(out, RequestKind::del);
+                   out.text(del.key);
                  },
-                 [&](const JoinRequest& it) {
-                   put_kind(out, RequestKind::join);
-                   out.text(it.id.text);
-                   out.text(it.raft_address);
-                   out.text(it.http_address);
-                   out.number(it.directory.value);
-                   out.boolean(it.stay_learner);
-                   out.boolean(it.enlist_only);
+                 [&](const JoinRequest& join) {
+                   write_kind(out, RequestKind::join);
+                   out.text(join.id.text);
+                   out.text(join.raft_address);
+                   out.text(join.http_address);
+                   out.varint(join.storage_id.value);
+                   out.boolean(join.stay_learner);
+                   out.boolean(join.add_only);
                  },
-                 [&](const RemoveRequest& it) {
-                   put_kind(out, RequestKind::remove);
-                   out.text(it.id.text);
+                 [&](const RemoveRequest& remove) {
+                   write_kind(out, RequestKind::remove);
+                   out.text(remove.id.text);
                  },
-                 [&](const PromoteRequest& it) {
-                   put_kind(out, RequestKind::promote);
-                   out.text(it.id.text);
+                 [&](const PromoteRequest& promote) {
+                   write_kind(out, RequestKind::promote);
+                   out.text(promote.id.text);
                  },
-                 [&](const TransferRequest& it) {
-                   put_kind(out, RequestKind::transfer);
-                   out.boolean(it.to.has_value());
-                   if (it.to) {
-                     out.text(it.to->text);
+                 [&](const TransferRequest& transfer) {
+                   write_kind(out, RequestKind::transfer);
+                   out.boolean(transfer.to.has_value());
+                   if (transfer.to) {
+                     out.text(transfer.to->text);
                    }
                  },
-                 [&](const MembersRequest&) { put_kind(out, RequestKind::members); },
+                 [&](const MembersRequest&) { write_kind(out, RequestKind::members); },
                  [&](const StatusRequest&) {
                    ensure(false, "a status is asked of the server itself, never forwarded");
                  },
                  [&](const WatchRequest&) {
                    ensure(false, "the server that is asked answers a watch, and forwards none");
                  },
-                 [&](const ListRequest& it) {
-                   put_kind(out, RequestKind::list);
-                   write_read(out, {it.keys, it.keys_max, it.at, it.extent});
+                 [&](const RangeRequest& range) {
+                   write_kind(out, RequestKind::range);
+                   write_range_op(out, {range.range, range.limit, range.revision, range.mode});
                  },
-                 [&](const TransactionRequest& it) {
-                   write_session(out, it.session);
-                   put_kind(out, RequestKind::transaction);
-                   write_transaction(out, it.transaction);
+                 [&](const TxnRequest& txn) {
+                   write_session_key(out, txn.session);
+                   write_kind(out, RequestKind::txn);
+                   write_txn(out, txn.txn);
                  },
-                 [&](const RenewRequest& it) {
-                   put_kind(out, RequestKind::renew);
-                   out.number(it.lease.value);
+                 [&](const KeepAliveRequest& keep_alive) {
+                   write_kind(out, RequestKind::keep_alive);
+                   out.varint(keep_alive.lease.value);
                  },
-                 [&](const LeasesRequest& it) {
-                   put_kind(out, RequestKind::leases);
-                   out.number(it.lease.value);
+                 [&](const LeasesRequest& leases) {
+                   write_kind(out, RequestKind::leases);
+                   out.varint(leases.lease.value);
                  },
-                 [&](const CompactRequest& it) {
-                   put_kind(out, RequestKind::compact);
-                   out.boolean(it.to.has_value());
-                   out.number(it.to.value_or(Revision{}).value);
+                 [&](const CompactRequest& compact) {
+                   write_kind(out, RequestKind::compact);
+                   out.boolean(compact.revision.has_value());
+                   out.varint(compact.revision.value_or(Revision{}).value);
                  },
              },
              request);
@@ -180,7 +180,7 @@ void write_request(ByteWriter& out, const Request& request) {
 Request read_request(ByteReader& in) {
   switch (static_cast<RequestKind>(in.byte())) {
     case RequestKind::get:
-      return GetRequest{std::string(in.text()), ReadLevel::linearizable};
+      return GetRequest{std::string(in.text()), ReadConsistency::linearizable};
     case RequestKind::put:
       return read_put_request(in);
     case RequestKind::del:
@@ -194,26 +194,26 @@ Request read_request(ByteReader& in) {
     case RequestKind::members:
       return MembersRequest{};
     case RequestKind::in_session:
-      return read_in_session(in);
+      return read_request_in_session(in);
     case RequestKind::promote:
       return PromoteRequest{NodeId{std::string(in.text())}};
-    case RequestKind::list: {
-      ReadKeys read = read_read(in);
-      return ListRequest{.keys = std::move(read.keys),
-                         .keys_max = read.keys_max,
-                         .at = read.at,
-                         .extent = read.extent};
+    case RequestKind::range: {
+      RangeOp op = read_range_op(in);
+      return RangeRequest{.range = std::move(op.range),
+                          .limit = op.limit,
+                          .revision = op.revision,
+                          .mode = op.mode};
     }
-    case RequestKind::transaction:
-      return TransactionRequest{read_transaction(in)};
-    case RequestKind::renew:
-      return RenewRequest{{in.number()}};
+    case RequestKind::txn:
+      return TxnRequest{read_txn(in)};
+    case RequestKind::keep_alive:
+      return KeepAliveRequest{{in.varint()}};
     case RequestKind::leases:
-      return LeasesRequest{.lease = {in.number()}};
+      return LeasesRequest{.lease = {in.varint()}};
     case RequestKind::compact: {
       const bool has_revision = in.boolean();
-      const Revision to{in.number()};
-      return CompactRequest{has_revision ? std::optional(to) : std::nullopt};
+      const Revision revision{in.varint()};
+      return CompactRequest{has_revision ? std::optional(revision) : std::nullopt};
     }
   }
   in.fail();
@@ -222,26 +222,26 @@ Request read_request(ByteReader& in) {
 
 namespace {
 
-std::uint64_t weight_of(const KeyRange& keys) {
-  return keys.from.size() + (keys.to ? keys.to->size() : 0);
+std::uint64_t approximate_bytes(const KeyRange& range) {
+  return range.from.size() + (range.to ? range.to->size() : 0);
 }
 
-std::uint64_t weight_of(const KeyTransaction& it) {
-  const auto held_by = overloaded{
-      [](const KeyValue& put) { return put.key.size() + put.value.size(); },
-      [](const ChangeKey& put) { return put.key.size() + (put.value ? put.value->size() : 0); },
-      [](const EraseKeys& erase) { return weight_of(erase.keys); },
-      [](const ReadKeys& read) { return weight_of(read.keys); },
-      [](const InnerTransaction& inner) { return weight_of(inner.one.front()); },
-      [](const auto& /*of_a_lease*/) { return std::uint64_t{0}; },
+std::uint64_t approximate_bytes(const Txn& txn) {
+  const auto operation_bytes = overloaded{
+      [](const PutOp& put) { return put.key.size() + put.value.size(); },
+      [](const UpdateOp& put) { return put.key.size() + (put.value ? put.value->size() : 0); },
+      [](const DeleteRangeOp& del) { return approximate_bytes(del.range); },
+      [](const RangeOp& op) { return approximate_bytes(op.range); },
+      [](const NestedTxn& nested) { return approximate_bytes(nested.nested.front()); },
+      [](const auto& /*lease_operation*/) { return std::uint64_t{0}; },
   };
   std::uint64_t bytes = 0;
-  for (const Comparison& comparison : it.comparisons) {
-    bytes += sizeof comparison + weight_of(comparison.keys) + comparison.value.size();
+  for (const Comparison& comparison : txn.comparisons) {
+    bytes += sizeof comparison + approximate_bytes(comparison.range) + comparison.value.size();
   }
-  for (const std::vector<Operation>* operations : {&it.then, &it.otherwise}) {
+  for (const std::vector<Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
     for (const Operation& operation : *operations) {
-      bytes += sizeof operation + std::visit<std::uint64_t>(held_by, operation);
+      bytes += sizeof operation + std::visit<std::uint64_t>(operation_bytes, operation);
     }
   }
   return bytes;
@@ -249,23 +249,23 @@ std::uint64_t weight_of(const KeyTransaction& it) {
 
 }  // namespace
 
-std::uint64_t weight_of(const Request& request) {
-  constexpr std::uint64_t fixed = 256;
-  return fixed +
+std::uint64_t approximate_bytes(const Request& request) {
+  constexpr std::uint64_t overhead = 256;
+  return overhead +
          std::visit(overloaded{
-                        [](const GetRequest& it) -> std::uint64_t { return it.key.size(); },
-                        [](const PutRequest& it) -> std::uint64_t {
+                        [](const GetRequest& get) -> std::uint64_t { return get.key.size(); },
+                        [](const PutRequest& put) -> std::uint64_t {
                           std::uint64_t bytes = 0;
-                          for (const KeyValue& pair : it.pairs) {
+                          for (const PutOp& pair : put.pairs) {
                             bytes += pair.key.size() + pair.value.size();
                           }
                           return bytes;
                         },
-                        [](const DeleteRequest& it) -> std::uint64_t { return it.key.size(); },
-                        [](const TransactionRequest& it) { return weight_of(it.transaction); },
+                        [](const DeleteRequest& del) -> std::uint64_t { return del.key.size(); },
+                        [](const TxnRequest& txn) { return approximate_bytes(txn.txn); },
                         [](const auto&) -> std::uint64_t { return 0; },
                     },
                     request);
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

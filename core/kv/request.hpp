@@ -16,7 +16,7 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // Given by the server that took the request from a client; dense, per incarnation.
 struct RequestId {
@@ -26,16 +26,16 @@ struct RequestId {
 
 // ---- what a client can ask ----
 
-enum class ReadLevel : std::uint8_t { linearizable, local };
+enum class ReadConsistency : std::uint8_t { linearizable, local };
 
 struct GetRequest {
   std::string key;
-  ReadLevel level = ReadLevel::linearizable;
+  ReadConsistency consistency = ReadConsistency::linearizable;
 };
 
 // With a session key a write may be asked for again and again, and is carried out once.
 struct PutRequest {
-  std::vector<KeyValue> pairs;
+  std::vector<PutOp> pairs;
   std::optional<SessionKey> session = std::nullopt;
 };
 
@@ -45,47 +45,48 @@ struct DeleteRequest {
 };
 
 // Keys in a range, in order.
-struct ListRequest {
-  KeyRange keys;
-  std::uint64_t keys_max = 0;  // 0: as many as fit into an answer
-  Revision at{};               // as they were then; 0: as they are
-  ReadLevel level = ReadLevel::linearizable;
-  Extent extent = Extent::keys;
+struct RangeRequest {
+  KeyRange range;
+  std::uint64_t limit = 0;  // 0: as many as fit into an answer
+  Revision revision{};      // as they were then; 0: as they are
+  ReadConsistency consistency = ReadConsistency::linearizable;
+  RangeMode mode = RangeMode::keys;
 };
 
-struct TransactionRequest {
-  KeyTransaction transaction;
+struct TxnRequest {
+  Txn txn;
   std::optional<SessionKey> session = std::nullopt;
 };
 
 // What the keys were before a revision is to be forgotten.
 struct CompactRequest {
-  std::optional<Revision> to;  // nothing: the last one
+  std::optional<Revision> revision;  // nothing: the last one
 };
 
 // What happens to the keys in a range. It is answered by the server that is asked, whoever leads,
 // as soon as there is something to tell, or else at its deadline; and it goes on by asking for what
 // is next. So nothing is kept for those who watch: a slow one costs no memory, and misses nothing.
 struct WatchRequest {
-  KeyRange keys;
-  Revision from{};           // the first that is told; 0: the next one
-  bool with_before = false;  // also what the keys were
-  bool at_once = false;      // answered though there is nothing to tell yet
+  KeyRange range;
+  Revision start_revision{};         // the first that is told; 0: the next one
+  bool prev_kv = false;              // also what the keys were
+  bool respond_immediately = false;  // answered though there is nothing to tell yet
   // Continues a watch that this member has accepted. It is exempt from the overload limits, and may
   // read history that is compacted but still in memory.
-  bool continues = false;
+  bool is_continuation = false;
   bool require_leader = false;  // refused with no_quorum if the member has lost its leader
 };
 
 // A sign of life of a lease's holder.
-struct RenewRequest {
+struct KeepAliveRequest {
   LeaseId lease;
 };
 
 // All leases, or one with its keys.
 struct LeasesRequest {
-  LeaseId lease{};                            // 0: all
-  ReadLevel level = ReadLevel::linearizable;  // local: without the time that is left
+  LeaseId lease{};  // 0: all
+  ReadConsistency consistency =
+      ReadConsistency::linearizable;  // local: without the time that is left
 };
 
 // A server asks to become a member, or to stay one under a new address or directory.
@@ -93,9 +94,9 @@ struct JoinRequest {
   NodeId id;
   std::string raft_address;
   std::string http_address;
-  DirectoryId directory;      // 0: not told
+  StorageId storage_id;       // 0: not told
   bool stay_learner = false;  // a new member never votes, until somebody promotes it
-  bool enlist_only = false;   // done when it is a member; it may be started later
+  bool add_only = false;      // done when it is a member; it may be started later
 };
 
 // A learner is to become a voter. It has to be there, and almost level with the leader.
@@ -112,11 +113,12 @@ struct TransferRequest {
 };
 
 struct MembersRequest {
-  ReadLevel level = ReadLevel::linearizable;  // local: as the server that is asked knows them
+  ReadConsistency consistency =
+      ReadConsistency::linearizable;  // local: as the server that is asked knows them
 };
 
 struct StatusRequest {
-  Index entry{};  // to be told of, too; 0: none
+  Index entry_index{};  // to be told of, too; 0: none
 };
 
 using Request = std::variant<GetRequest,
@@ -128,122 +130,122 @@ using Request = std::variant<GetRequest,
                              TransferRequest,
                              MembersRequest,
                              StatusRequest,
-                             ListRequest,
-                             TransactionRequest,
+                             RangeRequest,
+                             TxnRequest,
                              WatchRequest,
-                             RenewRequest,
+                             KeepAliveRequest,
                              LeasesRequest,
                              CompactRequest>;
 
 // ---- what it is told ----
 
 // Committed and applied; for a membership change, in force and committed.
-struct Applied {
+struct AppliedResponse {
   Index index;
   Revision revision{};  // of the store after a write; 0 if the request was not a write
 };
 
-struct Found {
+struct GetResponse {
   std::string value;
-  Revision revision;
+  Revision mod_revision;
 };
 
-struct Listed {
-  Listing listing;
-  Revision revision;   // at which the keys were read
-  Revision current{};  // of the state that served the read, for the response header
+struct RangeResponse {
+  RangeResult result;
+  Revision revision;            // at which the keys were read
+  Revision current_revision{};  // of the state that served the read, for the response header
 };
 
-struct Decided {
+struct TxnResponse {
   Index index;
   Revision revision;  // of the store after it
-  Decision decision;
+  TxnResult result;
 };
 
 // Those that there are, if any.
-struct Watched {
-  KeyEvents told;
+struct WatchResponse {
+  WatchBatch batch;
 };
 
 // From the moment on at which it was asked for, a lease holds for so long.
-struct Renewed {
+struct KeepAliveResponse {
   LeaseId lease;
-  Duration time;
+  Duration ttl;
 };
 
-struct LeaseReport {
+struct LeaseStatus {
   LeaseId id;
-  Duration time;
-  Duration left;
-  std::uint64_t keys_tied = 0;
+  Duration ttl;
+  Duration remaining;
+  std::uint64_t key_count = 0;
   std::vector<std::string> keys;  // when one lease was asked for
 };
 
-struct LeasesReport {
-  std::vector<LeaseReport> leases;
+struct LeasesResponse {
+  std::vector<LeaseStatus> leases;
   Revision revision{};  // of the store that has them
 };
 
-struct Missing {};
+struct NotFound {};
 
-struct MemberReport {
+struct MemberStatus {
   NodeId id;
   Member member;
-  bool leader = false;
+  bool is_leader = false;
   bool reachable = false;  // heard within an election timeout
-  Index match;
+  Index match_index;
   std::uint64_t lag = 0;              // entries behind the leader's last
   std::int64_t last_contact_us = -1;  // -1: never
 };
 
-struct MembersReport {
-  std::vector<MemberReport> members;
+struct MembersResponse {
+  std::vector<MemberStatus> members;
 };
 
-struct StatusReport {
+struct StatusResponse {
   ClusterId cluster;
   NodeId id;
-  DirectoryId directory;
+  StorageId storage_id;
   Incarnation incarnation;
-  RoleName role = RoleName::follower;
-  bool member = false;
-  bool voter = false;
+  RaftRole role = RaftRole::follower;
+  bool is_member = false;
+  bool is_voter = false;
   Term term;
   std::optional<NodeId> leader;
   std::string leader_http_address;
   // Where this server itself is reached now.
   std::string raft_address;
   std::string http_address;
-  Index commit;
-  Index applied;
-  Index last;
-  Index persisted;
+  Index commit_index;
+  Index applied_index;
+  Index last_index;
+  Index persisted_index;
   Term last_term;
-  Digest chain;                     // of the last entry
+  Digest log_hash;                  // of the last entry
   std::optional<Position> entry{};  // that was asked for, if the log has it
-  Digest state;                     // of the applied state
-  Index snapshot;                   // the state on the disk goes up to here
-  Index log_first;                  // the entries before it are compacted
+  Digest state_hash;                // of the applied state
+  Index snapshot_index;             // the state on the disk goes up to here
+  Index first_index;                // the entries before it are compacted
   std::uint64_t log_bytes = 0;
   std::uint64_t keys = 0;
   Revisions revisions{};
-  std::uint64_t history_percent = 0;  // of the size at which it is forgotten, however young
-  std::uint64_t waiting = 0;          // client requests without an answer yet
-  std::uint64_t watches = 0;          // that wait for something to happen
+  std::uint64_t history_percent = 0;   // of the size at which it is forgotten, however young
+  std::uint64_t pending_requests = 0;  // client requests without an answer yet
+  std::uint64_t watches = 0;           // that wait for something to happen
   std::uint64_t leases = 0;
-  std::uint64_t waiting_bytes = 0;
+  std::uint64_t pending_bytes = 0;
   std::uint64_t uncommitted_bytes = 0;  // appended, and not known to be committed
   std::uint64_t leader_changes = 0;     // leaderships that this server has seen since its start
-  std::uint64_t refused_messages =
+  std::uint64_t rejected_messages =
       0;  // that no member sends (core/raft/validation.cpp), since then
   // Milliseconds since this server last heard from a leader; 0 in the leader; -1: never.
   std::int64_t leader_contact_ms = -1;
   // Has applied all that it knows to be committed, and what its leader had committed lately.
   bool caught_up = false;
   // The cluster went on without what was confirmed here (core/raft/incarnations.cpp).
-  bool overruled = false;
-  Index committed_lately;  // by the leader, as far as this server heard
-  std::string refuses;     // why it takes no requests for keys; empty: it does
+  bool diverged = false;
+  Index recent_leader_commit;      // by the leader, as far as this server heard
+  std::string unavailable_reason;  // why it takes no requests for keys; empty: it does
   DiskSpace disk_space = DiskSpace::enough;
 };
 
@@ -255,11 +257,11 @@ enum class ErrorCode : std::uint8_t {
   not_leader,
   no_quorum,
   unavailable,      // a joining server could not be reached
-  read_only_disk,   // the leader's disk is full, and nobody could take over from it
+  no_space,         // the leader's disk is full, and nobody could take over from it
   compacted,        // what was at that revision is forgotten
-  not_yet,          // that revision is yet to come
-  key_missing,      // that was to be changed
-  key_repeated,     // written twice by one transaction
+  future_revision,  // that revision is yet to come
+  key_not_found,    // that was to be changed
+  duplicate_key,    // written twice by one transaction
   forbidden,        // the caller lacks a permission
   auth_changed,     // the request's AuthGuard is stale; net/auth authorizes it again
   unauthenticated,  // the caller is unknown; never sent between members
@@ -267,37 +269,37 @@ enum class ErrorCode : std::uint8_t {
 
 // Surely not applied, and never will be. Of a write with a session key: this attempt; whether an
 // earlier one was applied, the message says.
-struct Refused {
+struct Error {
   ErrorCode code = ErrorCode::no_quorum;
   std::string message;
 };
 
 // It may have been applied, or may still be.
-struct Unknown {
+struct UnknownOutcome {
   std::string message;
 };
 
-using Outcome = std::variant<Applied,
-                             Found,
-                             Missing,
-                             MembersReport,
-                             StatusReport,
-                             Refused,
-                             Unknown,
-                             Listed,
-                             Decided,
-                             Watched,
-                             Renewed,
-                             LeasesReport>;
+using Response = std::variant<AppliedResponse,
+                              GetResponse,
+                              NotFound,
+                              MembersResponse,
+                              StatusResponse,
+                              Error,
+                              UnknownOutcome,
+                              RangeResponse,
+                              TxnResponse,
+                              WatchResponse,
+                              KeepAliveResponse,
+                              LeasesResponse>;
 
 // Bytes that a request holds while it waits, near enough for limits.
-std::uint64_t weight_of(const Request& request);
+std::uint64_t approximate_bytes(const Request& request);
 
 // Requests and outcomes as they travel between a follower and the leader. Only those that can be
 // forwarded have an encoding: StatusRequest and local reads are answered where they are asked.
 void write_request(ByteWriter& out, const Request& request);
 Request read_request(ByteReader& in);
-void write_outcome(ByteWriter& out, const Outcome& outcome);
-Outcome read_outcome(ByteReader& in);
+void write_response(ByteWriter& out, const Response& response);
+Response read_response(ByteReader& in);
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -7,32 +7,32 @@
 
 // Sessions as records: what a snapshot saves and sends of them.
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
 // The first byte of a name says what it is of.
 enum class RecordKind : char { clock = 'c', page = 'p', session = 's' };
 
-std::string name_begins(RecordKind kind) { return {static_cast<char>(kind)}; }
+std::string record_prefix(RecordKind kind) { return {static_cast<char>(kind)}; }
 
-std::string name_of_session(const std::string& client) {
-  return name_begins(RecordKind::session) + client;
+std::string session_record_name(const std::string& client) {
+  return record_prefix(RecordKind::session) + client;
 }
 
-std::string name_of_clock() { return name_begins(RecordKind::clock); }
+std::string clock_record_name() { return record_prefix(RecordKind::clock); }
 
-std::string name_of_page(NameFilter::PageKey page) {
-  std::string name = name_begins(RecordKind::page);
+std::string page_record_name(ExpiredSessionFilter::PageKey page) {
+  std::string name = record_prefix(RecordKind::page);
   ByteWriter out(name);
   out.fixed64(page.generation);
   out.fixed64(page.number);
   return name;
 }
 
-std::optional<NameFilter::PageKey> page_named(std::string_view name) {
+std::optional<ExpiredSessionFilter::PageKey> parse_page_name(std::string_view name) {
   ByteReader in(name);
-  NameFilter::PageKey page;
+  ExpiredSessionFilter::PageKey page;
   page.generation = in.fixed64();
   page.number = in.fixed64();
   return in.finished() ? std::optional(page) : std::nullopt;
@@ -40,50 +40,51 @@ std::optional<NameFilter::PageKey> page_named(std::string_view name) {
 
 }  // namespace
 
-RecordChanges Sessions::take_changes() {
-  RecordChanges changes;
-  for (const std::string& client : std::exchange(ended_since_, {})) {
-    changes.emplace(name_of_session(client), std::nullopt);
+StateRecordChanges Sessions::drain_changes() {
+  StateRecordChanges changes;
+  for (const std::string& client : std::exchange(expired_since_drain_, {})) {
+    changes.emplace(session_record_name(client), std::nullopt);
   }
-  for (auto used = by_use_.upper_bound(noted_); used != by_use_.end(); ++used) {
-    Session& session = sessions_.at(used->second);
-    changes.insert_or_assign(name_of_session(used->second), bytes_of(session));
+  for (auto entry = by_last_use_.upper_bound(drained_index_); entry != by_last_use_.end();
+       ++entry) {
+    Session& session = sessions_.at(entry->second);
+    changes.insert_or_assign(session_record_name(entry->second), encode_session(session));
     session.saved = true;
-    noted_ = used->first;
+    drained_index_ = entry->first;
   }
-  for (const NameFilter::PageKey& page : ended_.take_changes()) {
-    changes.emplace(name_of_page(page), ended_.page(page));
+  for (const ExpiredSessionFilter::PageKey& page : expired_.drain_changes()) {
+    changes.emplace(page_record_name(page), expired_.encode_page(page));
   }
-  if (const std::uint64_t clock = digest_of_clock(); clock != noted_clock_) {
-    changes.emplace(name_of_clock(), bytes_of_clock());
-    noted_clock_ = clock;
+  if (const std::uint64_t clock = digest_of_clock(); clock != drained_clock_digest_) {
+    changes.emplace(clock_record_name(), encode_clock());
+    drained_clock_digest_ = clock;
   }
   return changes;
 }
 
-void Sessions::go_on_from(const Sessions& saved) {
-  for (const auto& [client, was] : saved.sessions_) {
+void Sessions::rebase_on(const Sessions& saved) {
+  for (const auto& [client, saved_session] : saved.sessions_) {
     const auto found = sessions_.find(client);
     if (found == sessions_.end()) {
-      ended_since_.push_back(client);
+      expired_since_drain_.push_back(client);
     } else {
       found->second.saved = true;
     }
   }
 }
 
-std::vector<Record> Sessions::records() const {
-  const std::vector<NameFilter::PageKey> pages = ended_.pages();
-  std::vector<Record> records;
+std::vector<StateRecord> Sessions::records() const {
+  const std::vector<ExpiredSessionFilter::PageKey> pages = expired_.pages();
+  std::vector<StateRecord> records;
   records.reserve(sessions_.size() + pages.size() + 1);
   for (const auto& [client, session] : sessions_) {
-    records.push_back({name_of_session(client), bytes_of(session)});
+    records.push_back({session_record_name(client), encode_session(session)});
   }
-  for (const NameFilter::PageKey& page : pages) {
-    records.push_back({name_of_page(page), *ended_.page(page)});
+  for (const ExpiredSessionFilter::PageKey& page : pages) {
+    records.push_back({page_record_name(page), *expired_.encode_page(page)});
   }
   if (digest_of_clock() != 0) {
-    records.push_back({name_of_clock(), bytes_of_clock()});
+    records.push_back({clock_record_name(), encode_clock()});
   }
   return records;
 }
@@ -92,14 +93,14 @@ bool Sessions::load(std::string_view name, std::string_view bytes) {
   if (name.empty()) {
     return false;
   }
-  const std::string_view rest = name.substr(1);
+  const std::string_view suffix = name.substr(1);
   switch (static_cast<RecordKind>(name.front())) {
     case RecordKind::clock:
-      return rest.empty() && load_clock(bytes);
+      return suffix.empty() && load_clock(bytes);
     case RecordKind::page:
-      return load_page(rest, bytes);
+      return load_page(suffix, bytes);
     case RecordKind::session:
-      return load_session(std::string(rest), bytes);
+      return load_session(std::string(suffix), bytes);
   }
   return false;
 }
@@ -111,93 +112,93 @@ std::optional<Digest> Sessions::digest_of_record(std::string_view name, std::str
     return in.finished() ? std::optional(digest_of_session(name.substr(1), session)) : std::nullopt;
   }
   if (name.starts_with(static_cast<char>(RecordKind::page))) {
-    const std::optional<NameFilter::PageKey> page = page_named(name.substr(1));
-    return page ? NameFilter::digest_of_page(*page, bytes) : std::nullopt;
+    const std::optional<ExpiredSessionFilter::PageKey> page = parse_page_name(name.substr(1));
+    return page ? ExpiredSessionFilter::digest_of_page(*page, bytes) : std::nullopt;
   }
-  Sessions alone;
-  return alone.load(name, bytes) ? std::optional(alone.digest()) : std::nullopt;
+  Sessions scratch;
+  return scratch.load(name, bytes) ? std::optional(scratch.digest()) : std::nullopt;
 }
 
 // ---- a session ----
 
 // The record holds the session's writes, followed by the result of each write.
-std::string Sessions::bytes_of(const Session& session) {
-  char bytes[4 * number_bytes_max +
-             sequences_kept * (5 * number_bytes_max + sizeof(std::uint64_t) + 1)];
-  char* at = bytes;
-  at = put_number(at, session.used.value);
-  at = put_fixed64(at, static_cast<std::uint64_t>(session.used_us));
-  at = put_number(at, session.highest);
-  at = put_number(at, session.done.size());
-  for (const Done& done : session.done) {
-    at = put_number(at, done.sequence);
-    at = put_fixed64(at, done.write.value);
-    at = put_number(at, done.index.value);
+std::string Sessions::encode_session(const Session& session) {
+  char bytes[4 * varint_bytes_max +
+             sequence_window * (5 * varint_bytes_max + sizeof(std::uint64_t) + 1)];
+  char* out = bytes;
+  out = put_varint(out, session.last_used_index.value);
+  out = put_fixed64(out, static_cast<std::uint64_t>(session.last_used_us));
+  out = put_varint(out, session.highest_sequence);
+  out = put_varint(out, session.writes.size());
+  for (const AppliedWrite& write : session.writes) {
+    out = put_varint(out, write.sequence);
+    out = put_fixed64(out, write.digest.value);
+    out = put_varint(out, write.index.value);
   }
-  for (std::size_t i = 0; i < session.done.size(); ++i) {
-    if (const std::optional<FirstDecision>& first = session.done[i].first) {
-      at = put_number(at, i);
-      at = put_number(at, first->revision.value);
-      at = put_number(at, first->granted.value);
-      *at++ = static_cast<char>(flags_of(*first));
+  for (std::size_t i = 0; i < session.writes.size(); ++i) {
+    if (const std::optional<CachedResult>& result = session.writes[i].result) {
+      out = put_varint(out, i);
+      out = put_varint(out, result->revision.value);
+      out = put_varint(out, result->granted_lease.value);
+      *out++ = static_cast<char>(encode_flags(*result));
     }
   }
-  return {bytes, at};
+  return {bytes, out};
 }
 
 // Into `done`, as bytes_of() writes them.
-void Sessions::read_decisions(ByteReader& in, std::vector<Done>& done) {
+void Sessions::read_cached_results(ByteReader& in, std::vector<AppliedWrite>& writes) {
   while (in.ok() && !in.finished()) {
-    const std::uint64_t at = in.number();
-    FirstDecision first{.revision = {in.number()}, .granted = {in.number()}};
+    const std::uint64_t index = in.varint();
+    CachedResult result{.revision = {in.varint()}, .granted_lease = {in.varint()}};
     const std::uint8_t flags = in.byte();
-    if (at >= done.size() || done[at].first || !take_flags(flags, first)) {
+    if (index >= writes.size() || writes[index].result || !decode_flags(flags, result)) {
       in.fail();
     } else {
-      done[at].first = first;
+      writes[index].result = result;
     }
   }
 }
 
 Sessions::Session Sessions::read_session(ByteReader& in) {
   Session session;
-  session.used = {in.number()};
-  session.used_us = static_cast<std::int64_t>(in.fixed64());
-  const std::uint64_t highest = in.number();
-  const std::uint64_t count = in.count(10);
-  if (count > sequences_kept) {
+  session.last_used_index = {in.varint()};
+  session.last_used_us = static_cast<std::int64_t>(in.fixed64());
+  const std::uint64_t highest_sequence = in.varint();
+  const std::uint64_t count = in.list_size(10);
+  if (count > sequence_window) {
     in.fail();
     return session;
   }
-  std::vector<Done> done(count);
-  for (Done& one : done) {
-    one.sequence = in.number();
-    one.write = {in.fixed64()};
-    one.index = {in.number()};
+  std::vector<AppliedWrite> writes(count);
+  for (AppliedWrite& write : writes) {
+    write.sequence = in.varint();
+    write.digest = {in.fixed64()};
+    write.index = {in.varint()};
   }
-  read_decisions(in, done);
-  session.done.reserve(count);
-  for (const Done& one : done) {
-    if (!session.done.empty() && one.sequence <= session.highest) {
+  read_cached_results(in, writes);
+  session.writes.reserve(count);
+  for (const AppliedWrite& write : writes) {
+    if (!session.writes.empty() && write.sequence <= session.highest_sequence) {
       in.fail();
     }
-    session.add(session.done.end(), one);
+    session.add(session.writes.end(), write);
   }
-  if (count > 0 && session.highest != highest) {
+  if (count > 0 && session.highest_sequence != highest_sequence) {
     in.fail();
   }
-  session.highest = highest;
+  session.highest_sequence = highest_sequence;
   return session;
 }
 
 bool Sessions::load_session(std::string client, std::string_view bytes) {
   ByteReader in(bytes);
   Session session = read_session(in);
-  if (!in.finished() || !by_use_.emplace(session.used, client).second) {
+  if (!in.finished() || !by_last_use_.emplace(session.last_used_index, client).second) {
     return false;
   }
   session.saved = true;
-  noted_ = std::max(noted_, session.used);
+  drained_index_ = std::max(drained_index_, session.last_used_index);
   const std::uint64_t digest = digest_of_session(client, session).value;
   const bool inserted = sessions_.emplace(std::move(client), std::move(session)).second;
   digest_ += inserted ? digest : 0;
@@ -207,31 +208,31 @@ bool Sessions::load_session(std::string client, std::string_view bytes) {
 // ---- what has ended, and the time ----
 
 bool Sessions::load_page(std::string_view name, std::string_view bytes) {
-  const std::optional<NameFilter::PageKey> page = page_named(name);
-  return page && ended_.load(*page, bytes);
+  const std::optional<ExpiredSessionFilter::PageKey> page = parse_page_name(name);
+  return page && expired_.load(*page, bytes);
 }
 
-std::string Sessions::bytes_of_clock() const {
-  const NameFilter::Counters& counters = ended_.counters();
+std::string Sessions::encode_clock() const {
+  const ExpiredSessionFilter::Counters& counters = expired_.counters();
   std::string bytes;
   ByteWriter out(bytes);
-  out.signed_number(time_us_);
-  out.number(counters.generation);
-  out.number(counters.names);
-  out.signed_number(counters.since_us);
+  out.signed_varint(time_us_);
+  out.varint(counters.generation);
+  out.varint(counters.name_count);
+  out.signed_varint(counters.started_us);
   return bytes;
 }
 
 bool Sessions::load_clock(std::string_view bytes) {
   ByteReader in(bytes);
-  time_us_ = in.signed_number();
-  NameFilter::Counters counters;
-  counters.generation = in.number();
-  counters.names = in.number();
-  counters.since_us = in.signed_number();
-  ended_.load(counters);
-  noted_clock_ = digest_of_clock();
+  time_us_ = in.signed_varint();
+  ExpiredSessionFilter::Counters counters;
+  counters.generation = in.varint();
+  counters.name_count = in.varint();
+  counters.started_us = in.signed_varint();
+  expired_.load(counters);
+  drained_clock_digest_ = digest_of_clock();
   return in.finished();
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

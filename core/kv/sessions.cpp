@@ -7,154 +7,164 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
 // Odd factors keep apart what only differs in where it stands.
-constexpr std::uint64_t odd[] = {
+constexpr std::uint64_t multipliers[] = {
     0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U, 0x94d049bb133111ebU};
 
-std::uint64_t word_of(std::int64_t number) { return static_cast<std::uint64_t>(number); }
+std::uint64_t to_unsigned(std::int64_t number) { return static_cast<std::uint64_t>(number); }
 
-std::string named(const SessionKey& key) { return key.client + ":" + std::to_string(key.sequence); }
+std::string format_session_key(const SessionKey& key) {
+  return key.client + ":" + std::to_string(key.sequence);
+}
 
-Sessions::Denied ended(const SessionKey& key) {
+Sessions::Rejected expired_error(const SessionKey& key) {
   return {"the session of client " + key.client +
-          " has expired or was evicted, so it is unknown whether " + named(key) +
+          " has expired or was evicted, so it is unknown whether " + format_session_key(key) +
           " was applied earlier; read the keys to check, then use a new client name"};
 }
 
-Sessions::Denied too_old(const SessionKey& key, std::uint64_t highest) {
+Sessions::Rejected too_old_error(const SessionKey& key, std::uint64_t highest_sequence) {
   return {
       "sequence number " + std::to_string(key.sequence) + " of client " + key.client +
-      " is too old: the latest is " + std::to_string(highest) + " and only the last " +
-      std::to_string(Sessions::sequences_kept) +
+      " is too old: the latest is " + std::to_string(highest_sequence) + " and only the last " +
+      std::to_string(Sessions::sequence_window) +
       " are kept, so it is unknown whether it was applied earlier; this attempt was not applied"};
 }
 
-Sessions::Denied other_write(const SessionKey& key) {
-  return {named(key) +
+Sessions::Rejected sequence_reused_error(const SessionKey& key) {
+  return {format_session_key(key) +
           " was already used for a different write; this write was not applied: use a new sequence "
           "number for each write"};
 }
 
 }  // namespace
 
-Sessions::Verdict Sessions::take(Index index, const InSession& command) {
+Sessions::CheckResult Sessions::register_write(Index index, const SessionWrite& command) {
   time_us_ = std::max(time_us_, command.stamp.time_us);
-  end_idle(command.stamp);
+  expire_idle(command.stamp);
   const std::string& client = command.key.client;
   auto found = sessions_.find(client);
   if (found == sessions_.end()) {
-    if (ended_.may_hold(digest_of(client))) {
-      return ended(command.key);
+    if (expired_.may_contain(digest_of(client))) {
+      return expired_error(command.key);
     }
     while (!sessions_.empty() && sessions_.size() >= command.stamp.sessions_max) {
-      end_oldest(command.stamp);
+      expire_oldest(command.stamp);
     }
     found = sessions_.try_emplace(client).first;
   } else {
     digest_ -= digest_of_session(client, found->second).value;
-    by_use_.erase(found->second.used);
+    by_last_use_.erase(found->second.last_used_index);
   }
   Session& session = found->second;
-  session.used = index;
-  session.used_us = time_us_;
-  ensure(by_use_.emplace(index, client).second, "an entry is taken once");
-  Verdict verdict = take_from(session, index, command);
+  session.last_used_index = index;
+  session.last_used_us = time_us_;
+  ensure(by_last_use_.emplace(index, client).second, "an entry is taken once");
+  CheckResult result = register_in_session(session, index, command);
   digest_ += digest_of_session(client, session).value;
-  return verdict;
+  return result;
 }
 
-Sessions::Verdict Sessions::take_from(Session& session, Index index, const InSession& command) {
+Sessions::CheckResult Sessions::register_in_session(Session& session,
+                                                    Index index,
+                                                    const SessionWrite& command) {
   const std::uint64_t sequence = command.key.sequence;
-  const Digest write = digest_of_write(command);
-  const auto place = session.find(sequence);
-  if (place != session.done.end() && place->sequence == sequence) {
-    if (place->write != write) {
-      return other_write(command.key);
+  const Digest write_digest = digest_of_write(command);
+  const auto pos = session.find(sequence);
+  if (pos != session.writes.end() && pos->sequence == sequence) {
+    if (pos->digest != write_digest) {
+      return sequence_reused_error(command.key);
     }
-    return Repeated{place->index, place->first};
+    return Duplicate{pos->index, pos->result};
   }
-  if (session.highest >= sequences_kept && sequence <= session.highest - sequences_kept) {
-    return too_old(command.key, session.highest);
+  if (session.highest_sequence >= sequence_window &&
+      sequence <= session.highest_sequence - sequence_window) {
+    return too_old_error(command.key, session.highest_sequence);
   }
-  session.add(place, {.sequence = sequence, .write = write, .index = index});
-  session.forget_below_window();
-  return Fresh{};
+  session.add(pos, {.sequence = sequence, .digest = write_digest, .index = index});
+  session.trim_to_window();
+  return NewWrite{};
 }
 
-void Sessions::remember(const SessionKey& key, const FirstDecision& first) {
+void Sessions::cache_result(const SessionKey& key, const CachedResult& result) {
   Session& session = sessions_.at(key.client);
-  const auto place = session.find(key.sequence);
-  ensure(place != session.done.end() && place->sequence == key.sequence, "it was just taken");
+  const auto pos = session.find(key.sequence);
+  ensure(pos != session.writes.end() && pos->sequence == key.sequence, "it was just taken");
   digest_ -= digest_of_session(key.client, session).value;
-  session.done_digest -= digest_of_done(*place).value;
-  place->first = first;
-  session.done_digest += digest_of_done(*place).value;
+  session.writes_digest -= digest_of_applied(*pos).value;
+  pos->result = result;
+  session.writes_digest += digest_of_applied(*pos).value;
   digest_ += digest_of_session(key.client, session).value;
 }
 
-std::vector<Sessions::Done>::iterator Sessions::Session::find(std::uint64_t sequence) {
-  return std::ranges::lower_bound(done, sequence, {}, &Done::sequence);
+std::vector<Sessions::AppliedWrite>::iterator Sessions::Session::find(std::uint64_t sequence) {
+  return std::ranges::lower_bound(writes, sequence, {}, &AppliedWrite::sequence);
 }
 
-void Sessions::Session::add(std::vector<Done>::iterator place, const Done& write) {
-  highest = std::max(highest, write.sequence);
-  done_digest += digest_of_done(write).value;
-  done.insert(place, write);
+void Sessions::Session::add(std::vector<AppliedWrite>::iterator pos, const AppliedWrite& write) {
+  highest_sequence = std::max(highest_sequence, write.sequence);
+  writes_digest += digest_of_applied(write).value;
+  writes.insert(pos, write);
 }
 
-void Sessions::Session::forget_below_window() {
-  const auto kept = find(highest >= sequences_kept ? highest - sequences_kept + 1 : 0);
-  for (auto it = done.begin(); it != kept; ++it) {
-    done_digest -= digest_of_done(*it).value;
+void Sessions::Session::trim_to_window() {
+  const auto first_kept =
+      find(highest_sequence >= sequence_window ? highest_sequence - sequence_window + 1 : 0);
+  for (auto it = writes.begin(); it != first_kept; ++it) {
+    writes_digest -= digest_of_applied(*it).value;
   }
-  done.erase(done.begin(), kept);
+  writes.erase(writes.begin(), first_kept);
 }
 
-void Sessions::end_idle(const SessionStamp& stamp) {
-  while (!by_use_.empty() &&
-         time_us_ - sessions_.at(by_use_.begin()->second).used_us > stamp.life_us) {
-    end_oldest(stamp);
+void Sessions::expire_idle(const SessionStamp& stamp) {
+  while (!by_last_use_.empty() &&
+         time_us_ - sessions_.at(by_last_use_.begin()->second).last_used_us > stamp.ttl_us) {
+    expire_oldest(stamp);
   }
 }
 
-void Sessions::end_oldest(const SessionStamp& stamp) {
-  const auto oldest = by_use_.begin();
+void Sessions::expire_oldest(const SessionStamp& stamp) {
+  const auto oldest = by_last_use_.begin();
   const auto session = sessions_.find(oldest->second);
   digest_ -= digest_of_session(session->first, session->second).value;
-  ended_.add(digest_of(session->first), time_us_, stamp.life_us);
+  expired_.add(digest_of(session->first), time_us_, stamp.ttl_us);
   if (session->second.saved) {
-    ended_since_.push_back(session->first);
+    expired_since_drain_.push_back(session->first);
   }
   sessions_.erase(session);
-  by_use_.erase(oldest);
+  by_last_use_.erase(oldest);
 }
 
-Digest Sessions::digest_of_done(const Done& done) {
-  const Digest digest =
-      digest_of({}, {done.write.value + done.sequence * odd[0] + done.index.value * odd[1]});
-  return done.first
-             ? digest_of({},
-                         {digest.value + done.first->revision.value * odd[0] +
-                          done.first->granted.value * odd[1] + flags_of(*done.first) * odd[2]})
-             : digest;
+Digest Sessions::digest_of_applied(const AppliedWrite& write) {
+  const Digest digest = digest_of(
+      {},
+      {write.digest.value + write.sequence * multipliers[0] + write.index.value * multipliers[1]});
+  return write.result ? digest_of({},
+                                  {digest.value + write.result->revision.value * multipliers[0] +
+                                   write.result->granted_lease.value * multipliers[1] +
+                                   encode_flags(*write.result) * multipliers[2]})
+                      : digest;
 }
 
 // Of all that bytes_of() writes, but in a time that does not grow with it.
 Digest Sessions::digest_of_session(std::string_view client, const Session& session) {
-  return digest_of(client,
-                   {session.used.value * odd[0] + word_of(session.used_us) * odd[1] +
-                    session.highest * odd[2] + session.done_digest * odd[3]});
+  return digest_of(
+      client,
+      {session.last_used_index.value * multipliers[0] +
+       to_unsigned(session.last_used_us) * multipliers[1] +
+       session.highest_sequence * multipliers[2] + session.writes_digest * multipliers[3]});
 }
 
 std::uint64_t Sessions::digest_of_clock() const {
-  const NameFilter::Counters& counters = ended_.counters();
-  const std::uint64_t sum = word_of(time_us_) * odd[0] + counters.generation * odd[1] +
-                            counters.names * odd[2] + word_of(counters.since_us) * odd[3];
+  const ExpiredSessionFilter::Counters& counters = expired_.counters();
+  const std::uint64_t sum =
+      to_unsigned(time_us_) * multipliers[0] + counters.generation * multipliers[1] +
+      counters.name_count * multipliers[2] + to_unsigned(counters.started_us) * multipliers[3];
   return sum == 0 ? 0 : digest_of("clock", {sum}).value;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

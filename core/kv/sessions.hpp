@@ -14,21 +14,21 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::kv {
 
 // What the state machine has besides keys, as bytes with a name. Only Sessions knows what they
 // mean; whoever stores or sends them does not.
-struct Record {
+struct StateRecord {
   std::string name;
   std::string bytes;
-  bool operator==(const Record&) const = default;
+  bool operator==(const StateRecord&) const = default;
 };
 
 // What became of records; nothing: erased.
-using RecordChanges = std::map<std::string, std::optional<std::string>, std::less<>>;
+using StateRecordChanges = std::map<std::string, std::optional<std::string>, std::less<>>;
 
 // Bytes a record takes in memory and in a message, near enough for limits.
-inline std::size_t weight_of_record(std::string_view name, std::string_view bytes) {
+inline std::size_t approximate_record_bytes(std::string_view name, std::string_view bytes) {
   return name.size() + bytes.size() + 64;
 }
 
@@ -38,24 +38,25 @@ inline std::size_t weight_of_record(std::string_view name, std::string_view byte
 class SessionClock {
  public:
   // The log, or the state, says that it was so late.
-  void see(std::int64_t time_us, Instant now) {
-    if (time_us > 0 && (!known_ || time_us > known_->time_us + (now - known_->seen).count())) {
-      known_ = {time_us, now};
+  void observe(std::int64_t time_us, Instant now) {
+    if (time_us > 0 &&
+        (!sample_ || time_us > sample_->time_us + (now - sample_->observed_at).count())) {
+      sample_ = {time_us, now};
     }
   }
 
-  std::int64_t time_us(const Moment& now) const {
-    return known_ ? known_->time_us + (now.mono - known_->seen).count()
-                  : now.wall.time_since_epoch().count();
+  std::int64_t time_us(const Timestamps& now) const {
+    return sample_ ? sample_->time_us + (now.mono - sample_->observed_at).count()
+                   : now.wall.time_since_epoch().count();
   }
 
  private:
-  struct Known {
+  struct Sample {
     std::int64_t time_us = 0;
-    Instant seen;
+    Instant observed_at;
   };
 
-  std::optional<Known> known_;
+  std::optional<Sample> sample_;
 };
 
 // What clients have had carried out, so that a write that comes again is not carried out again
@@ -77,25 +78,25 @@ class SessionClock {
 class Sessions {
  public:
   // Part of the format: all servers have to use the same.
-  static constexpr std::uint64_t sequences_kept = 64;
+  static constexpr std::uint64_t sequence_window = 64;
 
-  struct Fresh {};  // to be carried out, now
+  struct NewWrite {};  // to be carried out, now
 
-  struct Repeated {
+  struct Duplicate {
     Index index;                           // where it was carried out
-    std::optional<FirstDecision> first{};  // set by remember()
+    std::optional<CachedResult> result{};  // set by remember()
   };
 
-  struct Denied {
+  struct Rejected {
     std::string message;
   };
 
-  using Verdict = std::variant<Fresh, Repeated, Denied>;
+  using CheckResult = std::variant<NewWrite, Duplicate, Rejected>;
 
   // Entries come in the order of the log, each once.
-  Verdict take(Index index, const InSession& command);
+  CheckResult register_write(Index index, const SessionWrite& command);
   // Stores the result of the write for which take() has just returned Fresh.
-  void remember(const SessionKey& key, const FirstDecision& first);
+  void cache_result(const SessionKey& key, const CachedResult& result);
 
   std::uint64_t size() const { return sessions_.size(); }
 
@@ -104,7 +105,7 @@ class Sessions {
 
   // Of all there is: the sum over its records, so that a write costs what it changes. 0 as long as
   // there was no session.
-  Digest digest() const { return {digest_ + ended_.digest().value + digest_of_clock()}; }
+  Digest digest() const { return {digest_ + expired_.digest().value + digest_of_clock()}; }
 
   // ---- for snapshots (core/kv/sessions.cpp) ----
   //
@@ -113,13 +114,13 @@ class Sessions {
 
   // What take() has changed since the last call, for the state on the disk: in a time that goes
   // with it, however many sessions there are.
-  RecordChanges take_changes();
+  StateRecordChanges drain_changes();
 
   // The state on the disk was replaced by an earlier one, which has these sessions: what changed
   // since the last call changed since that, but others than we have saved may have to be erased.
-  void go_on_from(const Sessions& saved);
+  void rebase_on(const Sessions& saved);
 
-  std::vector<Record> records() const;
+  std::vector<StateRecord> records() const;
 
   // A record of sessions that are put together again; no change. False: records() has not made it,
   // or it is there already. That none is missing, left over or too old, digest() tells.
@@ -130,64 +131,64 @@ class Sessions {
 
   // Whatever was noted as changed.
   bool operator==(const Sessions& other) const {
-    return sessions_ == other.sessions_ && by_use_ == other.by_use_ && ended_ == other.ended_ &&
-           time_us_ == other.time_us_ && digest() == other.digest();
+    return sessions_ == other.sessions_ && by_last_use_ == other.by_last_use_ &&
+           expired_ == other.expired_ && time_us_ == other.time_us_ && digest() == other.digest();
   }
 
  private:
-  struct Done {
+  struct AppliedWrite {
     std::uint64_t sequence = 0;
-    Digest write;
+    Digest digest;
     Index index;
-    std::optional<FirstDecision> first{};  // set by remember()
-    bool operator==(const Done&) const = default;
+    std::optional<CachedResult> result{};  // set by remember()
+    bool operator==(const AppliedWrite&) const = default;
   };
 
   struct Session {
-    Index used;  // by this entry last
-    std::int64_t used_us = 0;
-    std::uint64_t highest = 0;
-    std::vector<Done> done;  // in the order of their sequence numbers
-    std::uint64_t done_digest = 0;
+    Index last_used_index;  // by this entry last
+    std::int64_t last_used_us = 0;
+    std::uint64_t highest_sequence = 0;
+    std::vector<AppliedWrite> writes;  // in the order of their sequence numbers
+    std::uint64_t writes_digest = 0;
     bool saved = false;  // there may be a record of it on the disk
 
     // Whether it is saved is no part of the state.
     bool operator==(const Session& other) const {
-      return used == other.used && used_us == other.used_us && highest == other.highest &&
-             done == other.done;
+      return last_used_index == other.last_used_index && last_used_us == other.last_used_us &&
+             highest_sequence == other.highest_sequence && writes == other.writes;
     }
 
-    std::vector<Done>::iterator find(std::uint64_t sequence);  // where it is, or belongs
-    void add(std::vector<Done>::iterator place, const Done& write);
-    void forget_below_window();
+    std::vector<AppliedWrite>::iterator find(std::uint64_t sequence);  // where it is, or belongs
+    void add(std::vector<AppliedWrite>::iterator pos, const AppliedWrite& write);
+    void trim_to_window();
   };
 
-  void end_idle(const SessionStamp& stamp);
-  void end_oldest(const SessionStamp& stamp);
-  Verdict take_from(Session& session, Index index, const InSession& command);
-  static Digest digest_of_done(const Done& done);
+  void expire_idle(const SessionStamp& stamp);
+  void expire_oldest(const SessionStamp& stamp);
+  CheckResult register_in_session(Session& session, Index index, const SessionWrite& command);
+  static Digest digest_of_applied(const AppliedWrite& write);
   static Digest digest_of_session(std::string_view client, const Session& session);
   std::uint64_t digest_of_clock() const;
 
-  static std::string bytes_of(const Session& session);
+  static std::string encode_session(const Session& session);
   static Session read_session(ByteReader& in);
-  static void read_decisions(ByteReader& in, std::vector<Done>& done);
-  std::string bytes_of_clock() const;
+  static void read_cached_results(ByteReader& in, std::vector<AppliedWrite>& writes);
+  std::string encode_clock() const;
   bool load_session(std::string client, std::string_view bytes);
   bool load_page(std::string_view name, std::string_view bytes);
   bool load_clock(std::string_view bytes);
 
   std::map<std::string, Session> sessions_;
-  std::map<Index, std::string> by_use_;  // which session was used by which entry last
-  NameFilter ended_;
+  std::map<Index, std::string> by_last_use_;  // which session was used by which entry last
+  ExpiredSessionFilter expired_;
   std::int64_t time_us_ = 0;
   std::uint64_t digest_ = 0;
 
   // For take_changes(): the sessions used after this entry have changed. Those that were saved and
   // have ended since are noted by name; all that come and go between two saves are not.
-  Index noted_;
-  std::uint64_t noted_clock_ = 0;
-  std::vector<std::string> ended_since_;
+  Index drained_index_;
+  std::uint64_t drained_clock_digest_ = 0;
+  std::vector<std::string> expired_since_drain_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::kv

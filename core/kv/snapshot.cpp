@@ -5,87 +5,89 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
-Digest state_digest(const StateMachine& keys, const Sessions& sessions) {
-  return {keys.digest().value + sessions.digest().value};
+Digest compute_state_hash(const StateMachine& state_machine, const Sessions& sessions) {
+  return {state_machine.digest().value + sessions.digest().value};
 }
 
 namespace {
 
 // Sessions begin the names of theirs with other letters.
-constexpr char page_letter = 'h';
-constexpr char lease_letter = 'l';
+constexpr char history_prefix = 'h';
+constexpr char lease_prefix = 'l';
 
-std::string name_of(char letter, std::uint64_t number) {
-  std::string name(1, letter);
+std::string numbered_record_name(char prefix, std::uint64_t number) {
+  std::string name(1, prefix);
   ByteWriter(name).fixed64(number);
   return name;
 }
 
 }  // namespace
 
-bool is_page_of_history(std::string_view name) { return name.starts_with(page_letter); }
+bool is_history_record(std::string_view name) { return name.starts_with(history_prefix); }
 
-Record record_of(History::Page page) {
-  return {name_of(page_letter, page.number), std::move(page.bytes)};
+StateRecord to_record(History::Page page) {
+  return {numbered_record_name(history_prefix, page.number), std::move(page.bytes)};
 }
 
-Record record_of(LeaseId id, Duration time) {
-  return {name_of(lease_letter, id.value), Leases::bytes_of({.time = time})};
+StateRecord to_record(LeaseId id, Duration ttl) {
+  return {numbered_record_name(lease_prefix, id.value), Leases::encode({.ttl = ttl})};
 }
 
-std::vector<Record> records_of(const StateMachine& keys, const Sessions& sessions) {
-  std::vector<Record> records = sessions.records();
-  for (Leases::Saved& lease : keys.leases().records()) {
-    records.push_back({name_of(lease_letter, lease.id.value), std::move(*lease.bytes)});
+std::vector<StateRecord> collect_records(const StateMachine& state_machine,
+                                         const Sessions& sessions) {
+  std::vector<StateRecord> records = sessions.records();
+  for (Leases::SavedRecord& lease : state_machine.leases().records()) {
+    records.push_back(
+        {numbered_record_name(lease_prefix, lease.id.value), std::move(*lease.bytes)});
   }
   return records;
 }
 
-bool load_record(const Loaded& into, std::string_view name, std::string_view bytes) {
-  const bool is_lease = name.starts_with(lease_letter);
-  if (!is_lease && !is_page_of_history(name)) {
-    return into.sessions.load(name, bytes);
+bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes) {
+  const bool is_lease = name.starts_with(lease_prefix);
+  if (!is_lease && !is_history_record(name)) {
+    return targets.sessions.load(name, bytes);
   }
   ByteReader in(name.substr(1));
   const std::uint64_t number = in.fixed64();
-  return in.finished() &&
-         (is_lease ? into.leases.load({number}, bytes) : into.pages.load(number, bytes));
+  return in.finished() && (is_lease ? targets.leases.load({number}, bytes)
+                                    : targets.history.load_page(number, bytes));
 }
 
-RecordChanges take_record_changes(StateMachine& keys, Sessions& sessions) {
-  RecordChanges changes = sessions.take_changes();
-  for (Leases::Saved& lease : keys.leases().take_changes()) {
-    changes.emplace(name_of(lease_letter, lease.id.value), std::move(lease.bytes));
+StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& sessions) {
+  StateRecordChanges changes = sessions.drain_changes();
+  for (Leases::SavedRecord& lease : state_machine.leases().drain_changes()) {
+    changes.emplace(numbered_record_name(lease_prefix, lease.id.value), std::move(lease.bytes));
   }
-  History::Unsaved unsaved = keys.history().take_unsaved();
+  History::Unsaved unsaved = state_machine.history().drain_unsaved();
   for (const std::uint64_t number : unsaved.compacted) {
-    changes.emplace(name_of(page_letter, number), std::nullopt);
+    changes.emplace(numbered_record_name(history_prefix, number), std::nullopt);
   }
   for (History::Page& page : unsaved.pages) {
-    changes.emplace(name_of(page_letter, page.number), std::move(page.bytes));
+    changes.emplace(numbered_record_name(history_prefix, page.number), std::move(page.bytes));
   }
   return changes;
 }
 
-void write_snapshot_head(ByteWriter& out, const SnapshotHead& head) {
-  write_position(out, head.position);
-  out.number(head.configuration_index.value);
-  write_configuration(out, head.configuration);
-  out.fixed64(head.digest.value);
-  out.number(head.revisions.revision.value);
-  out.number(head.revisions.compacted.value);
+void write_snapshot_metadata(ByteWriter& out, const SnapshotMetadata& metadata) {
+  write_position(out, metadata.position);
+  out.varint(metadata.configuration_index.value);
+  write_configuration(out, metadata.configuration);
+  out.fixed64(metadata.state_hash.value);
+  out.varint(metadata.revisions.current.value);
+  out.varint(metadata.revisions.compacted.value);
 }
 
-SnapshotHead read_snapshot_head(ByteReader& in) {
-  SnapshotHead head;
-  head.position = read_position(in);
-  head.configuration_index = {in.number()};
-  head.configuration = read_configuration(in);
-  head.digest = {in.fixed64()};
-  head.revisions = {.revision = {in.number()}, .compacted = {in.number()}};
-  return head;
+SnapshotMetadata read_snapshot_metadata(ByteReader& in) {
+  SnapshotMetadata metadata;
+  metadata.position = read_position(in);
+  metadata.configuration_index = {in.varint()};
+  metadata.configuration = read_configuration(in);
+  metadata.state_hash = {in.fixed64()};
+  metadata.revisions = {.current = {in.varint()}, .compacted = {in.varint()}};
+  return metadata;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -6,38 +6,38 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::kv {
 
 // Plain puts and deletes are applied straight from the payload, without a copy.
-StateMachine::Done StateMachine::apply(Index index, const Payload& payload) {
+StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payload) {
   if (needs_decoding(payload)) {
     return apply_decoded(index, payload);
   }
-  const Revision at = revision_.next();
+  const Revision revision = revision_.next();
   bool changed = false;
-  const bool whole = read_writes(
+  const bool valid = for_each_write(
       payload,
       [&](std::string_view key, std::string_view value) {
-        put(at, key, value);
+        put(revision, key, value);
         changed = true;
       },
-      [&](std::string_view key) { changed = erase(at, key) || changed; });
-  ensure(whole, "a committed entry can be read");
+      [&](std::string_view key) { changed = delete_key(revision, key) || changed; });
+  ensure(valid, "a committed entry can be read");
   if (changed) {
-    save_later(at, payload);
+    record_applied(revision, payload);
     history_.end_revision();
   }
   return {.revision = revision_};
 }
 
-StateMachine::Done StateMachine::apply_decoded(Index index, std::string_view payload) {
+StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_view payload) {
   const std::optional<Command> command = decode_command(payload);
   ensure(command.has_value(), "a committed entry can be read");
-  if (const KeyTransaction* transaction = transaction_in(*command)) {
-    return decide(index, *transaction, guard_of(payload).value_or(AuthGuard{}));
+  if (const Txn* txn = find_txn(*command)) {
+    return apply_txn(index, *txn, guard_of(payload).value_or(AuthGuard{}));
   }
   if (const auto* compaction = std::get_if<CompactHistory>(&*command)) {
-    return {.revision = revision_, .flaw = compact(*compaction)};
+    return {.revision = revision_, .error = compact(*compaction)};
   }
   if (const auto* bump = std::get_if<BumpRevision>(&*command)) {
     revision_ = bumped_revision(revision_, *bump);
@@ -48,192 +48,201 @@ StateMachine::Done StateMachine::apply_decoded(Index index, std::string_view pay
   return {.revision = revision_};
 }
 
-Flaw StateMachine::compact(const CompactHistory& compaction) {
+TxnError StateMachine::compact(const CompactHistory& compaction) {
   const Revision to = compaction.to.value_or(revision_);
   if (to > revision_) {
-    return Flaw::not_yet;
+    return TxnError::future_revision;
   }
   if (compaction.to && history_.compacted() != Revision{} && to <= history_.compacted()) {
-    return Flaw::compacted;
+    return TxnError::compacted;
   }
   history_.compact(to);
-  return Flaw::none;
+  return TxnError::none;
 }
 
 bool StateMachine::is_stale(const AuthGuard& guard) const {
-  const Versioned* roster = values_.find(roster_key);
-  return roster != nullptr && roster->revision > guard.auth_revision;
+  const VersionedValue* auth_state = keys_.find(auth_state_key);
+  return auth_state != nullptr && auth_state->mod_revision > guard.auth_revision;
 }
 
-void StateMachine::save_later(Revision at, const Payload& payload) {
-  revision_ = at;
-  unsaved_.commands.push_back({.revision = at, .payload = payload});
+void StateMachine::record_applied(Revision revision, const Payload& payload) {
+  revision_ = revision;
+  unsaved_.commands.push_back({.revision = revision, .payload = payload});
 }
 
-Digest StateMachine::digest_of_key(std::string_view key, const Versioned& version) {
-  constexpr std::uint64_t odd[] = {0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U};
+Digest StateMachine::digest_of_key(std::string_view key, const VersionedValue& versioned) {
+  constexpr std::uint64_t multipliers[] = {
+      0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U};
   return graftd::digest_of(
-      version.value,
+      versioned.value,
       graftd::digest_of(key,
-                        {version.revision.value + version.counts.created.value * odd[0] +
-                         version.counts.version * odd[1] + version.counts.lease.value * odd[2]}));
+                        {versioned.mod_revision.value +
+                         versioned.metadata.create_revision.value * multipliers[0] +
+                         versioned.metadata.version * multipliers[1] +
+                         versioned.metadata.lease.value * multipliers[2]}));
 }
 
 // A new store has the digest 0, like a default SnapshotHead.
 Digest StateMachine::digest_of(const Revisions& revisions) {
-  return revisions.revision == Revision{1}
+  return revisions.current == Revision{1}
              ? Digest{}
-             : graftd::digest_of("revision", {revisions.revision.value});
+             : graftd::digest_of("revision", {revisions.current.value});
 }
 
 // The value that is overwritten moves into the history.
-void StateMachine::put(Revision at, std::string_view key, std::string_view value, LeaseId lease) {
-  const auto [version, added] = values_.find_or_add(key);
-  keep_for_views(key, added ? nullptr : &version);
-  KeyChange change{.key = std::string(key), .at = at};
-  Counts counts{.created = at, .version = 1, .lease = lease};
-  if (!added) {
-    digest_ -= digest_of_key(key, version).value;
-    counts.created = version.counts.created;
-    counts.version = version.counts.version + 1;
-    leases_.untie(version.counts.lease, key);
-    change.before = std::move(version);
+void StateMachine::put(Revision revision,
+                       std::string_view key,
+                       std::string_view value,
+                       LeaseId lease) {
+  const auto [stored, inserted] = keys_.find_or_insert(key);
+  preserve_for_views(key, inserted ? nullptr : &stored);
+  KeyChange change{.key = std::string(key), .revision = revision};
+  KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
+  if (!inserted) {
+    digest_ -= digest_of_key(key, stored).value;
+    metadata.create_revision = stored.metadata.create_revision;
+    metadata.version = stored.metadata.version + 1;
+    leases_.detach(stored.metadata.lease, key);
+    change.old_value = std::move(stored);
   }
   history_.add(std::move(change));
-  leases_.tie(lease, key);
-  unsaved_.counts.push_back(counts);
-  version = {.value = std::string(value), .revision = at, .counts = counts};
-  digest_ += digest_of_key(key, version).value;
+  leases_.attach(lease, key);
+  unsaved_.put_metadata.push_back(metadata);
+  stored = {.value = std::string(value), .mod_revision = revision, .metadata = metadata};
+  digest_ += digest_of_key(key, stored).value;
 }
 
-bool StateMachine::erase(Revision at, std::string_view key) {
-  const Versioned* found = values_.find(key);
+bool StateMachine::delete_key(Revision revision, std::string_view key) {
+  const VersionedValue* found = keys_.find(key);
   if (found == nullptr) {
     return false;
   }
-  keep_for_views(key, found);
+  preserve_for_views(key, found);
   digest_ -= digest_of_key(key, *found).value;
-  std::optional<Versioned> before = values_.take(key);
-  leases_.untie(before->counts.lease, key);
-  KeyChange change{.key = std::string(key), .at = at};
-  change.before = std::move(before);
-  change.erased = true;
+  std::optional<VersionedValue> old_value = keys_.extract(key);
+  leases_.detach(old_value->metadata.lease, key);
+  KeyChange change{.key = std::string(key), .revision = revision};
+  change.old_value = std::move(old_value);
+  change.deleted = true;
   history_.add(std::move(change));
   return true;
 }
 
-void StateMachine::keep_for_views(std::string_view key, const Versioned* old) {
+void StateMachine::preserve_for_views(std::string_view key, const VersionedValue* old) {
   for (auto& [reader, view] : views_) {
-    if (view.wants(key)) {
-      view.note(key, old == nullptr ? std::nullopt : std::optional(*old));
+    if (view.needs(key)) {
+      view.preserve(key, old == nullptr ? std::nullopt : std::optional(*old));
     }
   }
 }
 
-void StateMachine::load(std::string_view key, Versioned versioned) {
-  const auto [version, added] = values_.find_or_add(key);
-  if (added) {
+void StateMachine::load(std::string_view key, VersionedValue versioned) {
+  const auto [stored, inserted] = keys_.find_or_insert(key);
+  if (inserted) {
     digest_ += digest_of_key(key, versioned).value;
-    version = std::move(versioned);
+    stored = std::move(versioned);
   }
 }
 
-void StateMachine::set(std::string_view key, Versioned versioned) {
-  const auto [version, added] = values_.find_or_add(key);
-  if (!added) {
-    digest_ -= digest_of_key(key, version).value;
+void StateMachine::set(std::string_view key, VersionedValue versioned) {
+  const auto [stored, inserted] = keys_.find_or_insert(key);
+  if (!inserted) {
+    digest_ -= digest_of_key(key, stored).value;
   }
   digest_ += digest_of_key(key, versioned).value;
-  version = std::move(versioned);
+  stored = std::move(versioned);
 }
 
 void StateMachine::update(const KeyWrite& write) {
-  if (write.value || write.counts.version > 0) {
-    set(write.key, {std::string(write.value.value_or("")), write.revision, write.counts});
-  } else if (const std::optional<Versioned> erased = values_.take(write.key)) {
-    digest_ -= digest_of_key(write.key, *erased).value;
+  if (write.value || write.metadata.version > 0) {
+    set(write.key, {std::string(write.value.value_or("")), write.revision, write.metadata});
+  } else if (const std::optional<VersionedValue> deleted = keys_.extract(write.key)) {
+    digest_ -= digest_of_key(write.key, *deleted).value;
   }
 }
 
 void StateMachine::update_value(std::string_view key, Revision revision, std::string_view value) {
-  const Versioned* known = values_.find(key);
-  set(key, {std::string(value), revision, known != nullptr ? known->counts : Counts{}});
+  const VersionedValue* existing = keys_.find(key);
+  set(key,
+      {std::string(value), revision, existing != nullptr ? existing->metadata : KeyMetadata{}});
 }
 
-bool StateMachine::continue_history(const Revisions& revisions, History history, Leases leases) {
-  revision_ = revisions.revision;
+bool StateMachine::finish_loading(const Revisions& revisions, History history, Leases leases) {
+  revision_ = revisions.current;
   leases_ = std::move(leases);
-  for (auto place = values_.first(); place.cell() != nullptr; place.advance()) {
-    const LeaseId lease = place.cell()->version.counts.lease;
+  for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
+    const LeaseId lease = cursor.item()->versioned.metadata.lease;
     if (lease != LeaseId{} && leases_.find(lease) == nullptr) {
       return false;
     }
-    leases_.tie(lease, place.cell()->key);
+    leases_.attach(lease, cursor.item()->key);
   }
   history_ = std::move(history);
-  return history_.complete(revisions.compacted, revisions.revision);
+  return history_.finish_loading(revisions.compacted, revisions.current);
 }
 
-Changes StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {
+KeyValueMap StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {
   const auto view = views_.find(reader);
   ensure(view != views_.end(), "only an open view is read");
-  return view->second.next(values_, bytes_max);
+  return view->second.next(keys_, bytes_max);
 }
 
-bool StateMachine::discard_some(std::uint64_t keys) {
-  if (!history_.discard_some(keys)) {
+bool StateMachine::discard_batch(std::uint64_t count) {
+  if (!history_.discard_batch(count)) {
     return false;
   }
-  for (; keys > 0 && values_.size() > 0; --keys) {
-    values_.erase_last();
+  for (; count > 0 && keys_.size() > 0; --count) {
+    keys_.erase_last();
   }
-  return values_.size() == 0;
+  return keys_.size() == 0;
 }
 
-bool StateView::wants(std::string_view key) const {
-  return !finished_ && !is_past(key) && !kept_.contains(key);
+bool SnapshotView::needs(std::string_view key) const {
+  return !finished_ && !is_already_read(key) && !preserved_.contains(key);
 }
 
-void StateView::note(std::string_view key, const std::optional<Versioned>& old) {
-  if (wants(key)) {
-    kept_bytes_ += weight_of(key, old);
-    kept_.emplace(std::string(key), old);
+void SnapshotView::preserve(std::string_view key, const std::optional<VersionedValue>& old) {
+  if (needs(key)) {
+    preserved_bytes_ += approximate_bytes(key, old);
+    preserved_.emplace(std::string(key), old);
   }
 }
 
 // Where a key was kept, that is what it was; and one that was kept as missing came later.
-Changes StateView::next(const KeyMap& values, std::uint64_t bytes_max) {
-  Changes part;
+KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
+  KeyValueMap chunk;
   std::uint64_t bytes = 0;
-  auto place = passed_ ? values.after(*passed_) : values.first();
-  const KeyMap::Cell* now = place.cell();
-  while (!kept_.empty() || now != nullptr) {
-    const bool from_kept = !kept_.empty() && (now == nullptr || kept_.begin()->first <= now->key);
-    const std::string& key = from_kept ? kept_.begin()->first : now->key;
-    const std::uint64_t weight =
-        from_kept ? weight_of(key, kept_.begin()->second) : weight_of(key, now->version);
-    if (bytes > 0 && bytes + weight > bytes_max) {
-      return part;
+  auto cursor = last_read_key_ ? keys.upper_bound(*last_read_key_) : keys.first();
+  const KeyMap::Item* item = cursor.item();
+  while (!preserved_.empty() || item != nullptr) {
+    const bool from_preserved =
+        !preserved_.empty() && (item == nullptr || preserved_.begin()->first <= item->key);
+    const std::string& key = from_preserved ? preserved_.begin()->first : item->key;
+    const std::uint64_t item_bytes = from_preserved
+                                         ? approximate_bytes(key, preserved_.begin()->second)
+                                         : approximate_bytes(key, item->versioned);
+    if (bytes > 0 && bytes + item_bytes > bytes_max) {
+      return chunk;
     }
-    bytes += weight;
-    passed_ = key;
-    if (now != nullptr && now->key == *passed_) {
-      if (!from_kept) {
-        part.emplace_hint(part.end(), now->key, now->version);
+    bytes += item_bytes;
+    last_read_key_ = key;
+    if (item != nullptr && item->key == *last_read_key_) {
+      if (!from_preserved) {
+        chunk.emplace_hint(chunk.end(), item->key, item->versioned);
       }
-      place.advance();
-      now = place.cell();
+      cursor.advance();
+      item = cursor.item();
     }
-    if (from_kept) {
-      kept_bytes_ -= weight;
-      auto kept = kept_.extract(kept_.begin());
-      if (kept.mapped()) {
-        part.insert(part.end(), std::move(kept));
+    if (from_preserved) {
+      preserved_bytes_ -= item_bytes;
+      auto node = preserved_.extract(preserved_.begin());
+      if (node.mapped()) {
+        chunk.insert(chunk.end(), std::move(node));
       }
     }
   }
   finished_ = true;
-  return part;
+  return chunk;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

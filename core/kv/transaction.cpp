@@ -3,295 +3,297 @@
 #include "core/kv/leases.hpp"
 #include "core/overloaded.hpp"
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
 enum class OperationKind : std::uint8_t {
   put = 1,
-  erase = 2,
-  read = 3,
-  put_tied = 4,  // to a lease
-  grant = 5,
-  end = 6,
-  change = 7,
-  inner = 8,
+  delete_range = 2,
+  range = 3,
+  put_with_lease = 4,  // to a lease
+  grant_lease = 5,
+  revoke_lease = 6,
+  update = 7,
+  nested = 8,
 };
 
-KeyTransaction read_transaction_body(ByteReader& in, int deep);
+Txn read_txn_body(ByteReader& in, int depth);
 
-template <class Choice>
-Choice read_choice(ByteReader& in, Choice last) {
+template <class Enum>
+Enum read_enum(ByteReader& in, Enum last) {
   const std::uint8_t number = in.byte();
   if (number > static_cast<std::uint8_t>(last)) {
     in.fail();
   }
-  return static_cast<Choice>(number);
+  return static_cast<Enum>(number);
 }
 
-void write_comparison(ByteWriter& out, const Comparison& it) {
-  write_range(out, it.keys);
-  out.byte(static_cast<std::uint8_t>(it.field));
-  out.byte(static_cast<std::uint8_t>(it.relation));
-  if (it.field == KeyField::value) {
-    out.text(it.value);
+void write_comparison(ByteWriter& out, const Comparison& comparison) {
+  write_key_range(out, comparison.range);
+  out.byte(static_cast<std::uint8_t>(comparison.target));
+  out.byte(static_cast<std::uint8_t>(comparison.relation));
+  if (comparison.target == CompareTarget::value) {
+    out.text(comparison.value);
   } else {
-    out.number(it.number);
+    out.varint(comparison.number);
   }
 }
 
 Comparison read_comparison(ByteReader& in) {
-  Comparison it;
-  it.keys = read_range(in);
-  it.field = read_choice(in, KeyField::lease);
-  it.relation = read_choice(in, Relation::less);
-  if (it.field == KeyField::value) {
-    it.value = in.text();
+  Comparison comparison;
+  comparison.range = read_key_range(in);
+  comparison.target = read_enum(in, CompareTarget::lease);
+  comparison.relation = read_enum(in, Relation::less);
+  if (comparison.target == CompareTarget::value) {
+    comparison.value = in.text();
   } else {
-    it.number = in.number();
+    comparison.number = in.varint();
   }
-  return it;
+  return comparison;
 }
 
 void write_operation(ByteWriter& out, const Operation& operation) {
-  const auto put_kind = [&](OperationKind kind) { out.byte(static_cast<std::uint8_t>(kind)); };
+  const auto write_kind = [&](OperationKind kind) { out.byte(static_cast<std::uint8_t>(kind)); };
   std::visit(overloaded{
-                 [&](const KeyValue& it) {
-                   const bool is_tied = it.lease != LeaseId{};
-                   put_kind(is_tied ? OperationKind::put_tied : OperationKind::put);
-                   out.text(it.key);
-                   out.text(it.value);
-                   if (is_tied) {
-                     out.number(it.lease.value);
+                 [&](const PutOp& op) {
+                   const bool has_lease = op.lease != LeaseId{};
+                   write_kind(has_lease ? OperationKind::put_with_lease : OperationKind::put);
+                   out.text(op.key);
+                   out.text(op.value);
+                   if (has_lease) {
+                     out.varint(op.lease.value);
                    }
                  },
-                 [&](const GrantLease& it) {
-                   put_kind(OperationKind::grant);
-                   out.number(it.id.value);
-                   out.signed_number(it.time.count());
+                 [&](const GrantLeaseOp& op) {
+                   write_kind(OperationKind::grant_lease);
+                   out.varint(op.id.value);
+                   out.signed_varint(op.ttl.count());
                  },
-                 [&](const EndLease& it) {
-                   put_kind(OperationKind::end);
-                   out.number(it.id.value);
-                   out.number(it.as_of.value);
+                 [&](const RevokeLeaseOp& op) {
+                   write_kind(OperationKind::revoke_lease);
+                   out.varint(op.id.value);
+                   out.varint(op.as_of.value);
                  },
-                 [&](const EraseKeys& it) {
-                   put_kind(OperationKind::erase);
-                   write_range(out, it.keys);
-                   out.number(it.keys_max);
+                 [&](const DeleteRangeOp& op) {
+                   write_kind(OperationKind::delete_range);
+                   write_key_range(out, op.range);
+                   out.varint(op.limit);
                  },
-                 [&](const ReadKeys& it) {
-                   put_kind(OperationKind::read);
-                   write_read(out, it);
+                 [&](const RangeOp& op) {
+                   write_kind(OperationKind::range);
+                   write_range_op(out, op);
                  },
-                 [&](const ChangeKey& it) {
-                   put_kind(OperationKind::change);
-                   out.text(it.key);
-                   out.boolean(it.value.has_value());
-                   if (it.value) {
-                     out.text(*it.value);
+                 [&](const UpdateOp& op) {
+                   write_kind(OperationKind::update);
+                   out.text(op.key);
+                   out.boolean(op.value.has_value());
+                   if (op.value) {
+                     out.text(*op.value);
                    }
-                   out.boolean(it.lease.has_value());
-                   if (it.lease) {
-                     out.number(it.lease->value);
+                   out.boolean(op.lease.has_value());
+                   if (op.lease) {
+                     out.varint(op.lease->value);
                    }
                  },
-                 [&](const InnerTransaction& it) {
-                   put_kind(OperationKind::inner);
-                   write_transaction_body(out, it.one.front());
+                 [&](const NestedTxn& op) {
+                   write_kind(OperationKind::nested);
+                   write_txn_body(out, op.nested.front());
                  },
              },
              operation);
 }
 
-ChangeKey read_change(ByteReader& in) {
-  ChangeKey change{.key = std::string(in.text()), .value = {}, .lease = {}};
+UpdateOp read_update_op(ByteReader& in) {
+  UpdateOp update{.key = std::string(in.text()), .value = {}, .lease = {}};
   if (in.boolean()) {
-    change.value = in.text();
+    update.value = in.text();
   }
   if (in.boolean()) {
-    change.lease = {in.number()};
+    update.lease = {in.varint()};
   }
-  return change;
+  return update;
 }
 
-Operation read_operation(ByteReader& in, int deep) {
+Operation read_operation(ByteReader& in, int depth) {
   const auto kind = static_cast<OperationKind>(in.byte());
   switch (kind) {
     case OperationKind::put:
-    case OperationKind::put_tied: {
-      KeyValue put;
+    case OperationKind::put_with_lease: {
+      PutOp put;
       put.key = in.text();
       put.value = in.text();
-      put.lease = {kind == OperationKind::put_tied ? in.number() : 0};
+      put.lease = {kind == OperationKind::put_with_lease ? in.varint() : 0};
       return put;
     }
-    case OperationKind::grant: {
-      GrantLease grant{.id = {in.number()}};
-      grant.time = read_lease_time(in);
-      if (grant.time <= Duration::zero()) {
+    case OperationKind::grant_lease: {
+      GrantLeaseOp grant{.id = {in.varint()}};
+      grant.ttl = read_lease_duration(in);
+      if (grant.ttl <= Duration::zero()) {
         in.fail();
       }
       return grant;
     }
-    case OperationKind::end:
-      return EndLease{.id = {in.number()}, .as_of = {in.number()}};
-    case OperationKind::erase: {
-      EraseKeys erase{.keys = read_range(in)};
-      erase.keys_max = in.number();
-      return erase;
+    case OperationKind::revoke_lease:
+      return RevokeLeaseOp{.id = {in.varint()}, .as_of = {in.varint()}};
+    case OperationKind::delete_range: {
+      DeleteRangeOp del{.range = read_key_range(in)};
+      del.limit = in.varint();
+      return del;
     }
-    case OperationKind::read:
-      return read_read(in);
-    case OperationKind::change:
-      return read_change(in);
-    case OperationKind::inner:
-      if (deep >= transactions_deep_max) {
+    case OperationKind::range:
+      return read_range_op(in);
+    case OperationKind::update:
+      return read_update_op(in);
+    case OperationKind::nested:
+      if (depth >= txn_depth_max) {
         break;
       }
-      return InnerTransaction{{read_transaction_body(in, deep + 1)}};
+      return NestedTxn{{read_txn_body(in, depth + 1)}};
   }
   in.fail();
-  return EraseKeys{};
+  return DeleteRangeOp{};
 }
 
 void write_operations(ByteWriter& out, const std::vector<Operation>& operations) {
-  out.number(operations.size());
+  out.varint(operations.size());
   for (const Operation& operation : operations) {
     write_operation(out, operation);
   }
 }
 
-std::vector<Operation> read_operations(ByteReader& in, int deep) {
-  std::vector<Operation> operations(in.count(2));
+std::vector<Operation> read_operations(ByteReader& in, int depth) {
+  std::vector<Operation> operations(in.list_size(2));
   for (Operation& operation : operations) {
-    operation = read_operation(in, deep);
+    operation = read_operation(in, depth);
   }
   return operations;
 }
 
-KeyTransaction read_transaction_body(ByteReader& in, int deep) {
-  KeyTransaction transaction;
-  transaction.comparisons.resize(in.count(5));
-  for (Comparison& comparison : transaction.comparisons) {
+Txn read_txn_body(ByteReader& in, int depth) {
+  Txn txn;
+  txn.comparisons.resize(in.list_size(5));
+  for (Comparison& comparison : txn.comparisons) {
     comparison = read_comparison(in);
   }
-  transaction.then = read_operations(in, deep);
-  transaction.otherwise = read_operations(in, deep);
-  return transaction;
+  txn.then_ops = read_operations(in, depth);
+  txn.else_ops = read_operations(in, depth);
+  return txn;
 }
 
-void write_results(ByteWriter& out, const Decision& decision) {
-  out.boolean(decision.held);
-  out.number(decision.results.size());
-  for (const OperationResult& result : decision.results) {
+void write_results(ByteWriter& out, const TxnResult& txn_result) {
+  out.boolean(txn_result.succeeded);
+  out.varint(txn_result.results.size());
+  for (const OperationResult& result : txn_result.results) {
     out.byte(static_cast<std::uint8_t>(result.index()));
-    if (const auto* erased = std::get_if<KeysErased>(&result)) {
-      out.number(erased->keys);
-    } else if (const auto* listing = std::get_if<Listing>(&result)) {
-      write_listing(out, *listing);
-    } else if (const auto* granted = std::get_if<LeaseGranted>(&result)) {
-      out.number(granted->id.value);
-      out.signed_number(granted->time.count());
-    } else if (const auto* inner = std::get_if<InnerDecision>(&result)) {
-      write_results(out, inner->one.front());
+    if (const auto* deleted = std::get_if<DeleteResult>(&result)) {
+      out.varint(deleted->deleted);
+    } else if (const auto* range = std::get_if<RangeResult>(&result)) {
+      write_range_result(out, *range);
+    } else if (const auto* granted = std::get_if<GrantLeaseResult>(&result)) {
+      out.varint(granted->id.value);
+      out.signed_varint(granted->ttl.count());
+    } else if (const auto* nested = std::get_if<NestedTxnResult>(&result)) {
+      write_results(out, nested->result.front());
     }
   }
 }
 
-Decision read_results(ByteReader& in, int deep) {
-  Decision decision;
-  decision.held = in.boolean();
-  decision.results.resize(in.count(1));
-  for (OperationResult& result : decision.results) {
+TxnResult read_results(ByteReader& in, int depth) {
+  TxnResult txn_result;
+  txn_result.succeeded = in.boolean();
+  txn_result.results.resize(in.list_size(1));
+  for (OperationResult& result : txn_result.results) {
     const std::uint8_t kind = in.byte();
     if (kind == 1) {
-      result = KeysErased{in.number()};
+      result = DeleteResult{in.varint()};
     } else if (kind == 2) {
-      result = read_listing(in);
+      result = read_range_result(in);
     } else if (kind == 3) {
-      LeaseGranted granted{.id = {in.number()}, .time = {}};
-      granted.time = Duration(in.signed_number());
+      GrantLeaseResult granted{.id = {in.varint()}, .ttl = {}};
+      granted.ttl = Duration(in.signed_varint());
       result = granted;
-    } else if (kind == 4 && deep < transactions_deep_max) {
-      result = InnerDecision{{read_results(in, deep + 1)}};
+    } else if (kind == 4 && depth < txn_depth_max) {
+      result = NestedTxnResult{{read_results(in, depth + 1)}};
     } else if (kind != 0) {
       in.fail();
     }
   }
-  return decision;
+  return txn_result;
 }
 
 }  // namespace
 
-void write_read(ByteWriter& out, const ReadKeys& read) {
-  write_range(out, read.keys);
-  out.number(read.keys_max);
-  out.number(read.at.value);
-  out.byte(static_cast<std::uint8_t>(read.extent));
+void write_range_op(ByteWriter& out, const RangeOp& op) {
+  write_key_range(out, op.range);
+  out.varint(op.limit);
+  out.varint(op.revision.value);
+  out.byte(static_cast<std::uint8_t>(op.mode));
 }
 
-ReadKeys read_read(ByteReader& in) {
-  ReadKeys read{.keys = read_range(in)};
-  read.keys_max = in.number();
-  read.at = {in.number()};
-  read.extent = read_choice(in, Extent::count);
-  return read;
+RangeOp read_range_op(ByteReader& in) {
+  RangeOp op{.range = read_key_range(in)};
+  op.limit = in.varint();
+  op.revision = {in.varint()};
+  op.mode = read_enum(in, RangeMode::count);
+  return op;
 }
 
-void write_cell(ByteWriter& out, const Cell& cell) {
-  out.text(cell.key);
-  out.text(cell.versioned.value);
-  out.number(cell.versioned.revision.value);
-  write_counts(out, cell.versioned.counts);
+void write_key_value(ByteWriter& out, const KeyValue& kv) {
+  out.text(kv.key);
+  out.text(kv.versioned.value);
+  out.varint(kv.versioned.mod_revision.value);
+  write_key_metadata(out, kv.versioned.metadata);
 }
 
-Cell read_cell(ByteReader& in) {
-  Cell cell;
-  cell.key = in.text();
-  cell.versioned.value = in.text();
-  cell.versioned.revision = {in.number()};
-  cell.versioned.counts = read_counts(in);
-  return cell;
+KeyValue read_key_value(ByteReader& in) {
+  KeyValue kv;
+  kv.key = in.text();
+  kv.versioned.value = in.text();
+  kv.versioned.mod_revision = {in.varint()};
+  kv.versioned.metadata = read_key_metadata(in);
+  return kv;
 }
 
-void write_listing(ByteWriter& out, const Listing& listing) {
-  out.boolean(listing.more);
-  out.number(listing.count);
-  out.number(listing.cells.size());
-  for (const Cell& cell : listing.cells) {
-    write_cell(out, cell);
+void write_range_result(ByteWriter& out, const RangeResult& result) {
+  out.boolean(result.more);
+  out.varint(result.count);
+  out.varint(result.kvs.size());
+  for (const KeyValue& kv : result.kvs) {
+    write_key_value(out, kv);
   }
 }
 
-Listing read_listing(ByteReader& in) {
-  Listing listing;
-  listing.more = in.boolean();
-  listing.count = in.number();
-  listing.cells.resize(in.count(6));
-  for (Cell& cell : listing.cells) {
-    cell = read_cell(in);
+RangeResult read_range_result(ByteReader& in) {
+  RangeResult result;
+  result.more = in.boolean();
+  result.count = in.varint();
+  result.kvs.resize(in.list_size(6));
+  for (KeyValue& kv : result.kvs) {
+    kv = read_key_value(in);
   }
-  return listing;
+  return result;
 }
 
-void write_decision(ByteWriter& out, const Decision& decision) { write_results(out, decision); }
-
-Decision read_decision(ByteReader& in) { return read_results(in, 0); }
-
-const std::string* key_put_by(const Operation& operation) {
-  const auto* pair = std::get_if<KeyValue>(&operation);
-  const auto* change = std::get_if<ChangeKey>(&operation);
-  return pair != nullptr ? &pair->key : change != nullptr ? &change->key : nullptr;
+void write_txn_result(ByteWriter& out, const TxnResult& txn_result) {
+  write_results(out, txn_result);
 }
 
-KeyRange only(std::string_view key) {
+TxnResult read_txn_result(ByteReader& in) { return read_results(in, 0); }
+
+const std::string* key_written_by(const Operation& operation) {
+  const auto* put = std::get_if<PutOp>(&operation);
+  const auto* update = std::get_if<UpdateOp>(&operation);
+  return put != nullptr ? &put->key : update != nullptr ? &update->key : nullptr;
+}
+
+KeyRange single_key_range(std::string_view key) {
   std::string next(key);
   next += '\0';
   return {std::string(key), std::move(next)};
 }
 
-KeyRange beginning_with(std::string_view prefix) {
+KeyRange prefix_range(std::string_view prefix) {
   std::string end(prefix);
   while (!end.empty() && end.back() == '\xff') {
     end.pop_back();
@@ -303,7 +305,7 @@ KeyRange beginning_with(std::string_view prefix) {
   return {std::string(prefix), std::move(end)};
 }
 
-void write_range(ByteWriter& out, const KeyRange& range) {
+void write_key_range(ByteWriter& out, const KeyRange& range) {
   out.text(range.from);
   out.boolean(range.to.has_value());
   if (range.to) {
@@ -311,7 +313,7 @@ void write_range(ByteWriter& out, const KeyRange& range) {
   }
 }
 
-KeyRange read_range(ByteReader& in) {
+KeyRange read_key_range(ByteReader& in) {
   KeyRange range;
   range.from = in.text();
   if (in.boolean()) {
@@ -320,36 +322,36 @@ KeyRange read_range(ByteReader& in) {
   return range;
 }
 
-void write_transaction_body(ByteWriter& out, const KeyTransaction& transaction) {
-  out.number(transaction.comparisons.size());
-  for (const Comparison& comparison : transaction.comparisons) {
+void write_txn_body(ByteWriter& out, const Txn& txn) {
+  out.varint(txn.comparisons.size());
+  for (const Comparison& comparison : txn.comparisons) {
     write_comparison(out, comparison);
   }
-  write_operations(out, transaction.then);
-  write_operations(out, transaction.otherwise);
+  write_operations(out, txn.then_ops);
+  write_operations(out, txn.else_ops);
 }
 
-void write_transaction(ByteWriter& out, const KeyTransaction& transaction) {
-  write_transaction_body(out, transaction);
-  out.number(transaction.new_lease_id.value);
+void write_txn(ByteWriter& out, const Txn& txn) {
+  write_txn_body(out, txn);
+  out.varint(txn.new_lease_id.value);
 }
 
-KeyTransaction read_transaction(ByteReader& in) {
-  KeyTransaction transaction = read_transaction_body(in, 0);
-  transaction.new_lease_id = {in.number()};
-  return transaction;
+Txn read_txn(ByteReader& in) {
+  Txn txn = read_txn_body(in, 0);
+  txn.new_lease_id = {in.varint()};
+  return txn;
 }
 
-std::uint8_t flags_of(const FirstDecision& first) {
-  return static_cast<std::uint8_t>((first.held ? 1U : 0U) | (first.changed ? 2U : 0U) |
-                                   static_cast<unsigned>(first.flaw) << 2U);
+std::uint8_t encode_flags(const CachedResult& cached) {
+  return static_cast<std::uint8_t>((cached.succeeded ? 1U : 0U) | (cached.changed ? 2U : 0U) |
+                                   static_cast<unsigned>(cached.error) << 2U);
 }
 
-bool take_flags(std::uint8_t flags, FirstDecision& first) {
-  first.held = (flags & 1U) != 0;
-  first.changed = (flags & 2U) != 0;
-  first.flaw = static_cast<Flaw>(flags >> 2U);
-  return first.flaw <= Flaw::forbidden;
+bool decode_flags(std::uint8_t flags, CachedResult& cached) {
+  cached.succeeded = (flags & 1U) != 0;
+  cached.changed = (flags & 2U) != 0;
+  cached.error = static_cast<TxnError>(flags >> 2U);
+  return cached.error <= TxnError::forbidden;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -9,71 +9,72 @@
 
 // How a store decides a transaction.
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
 template <class Value>
-bool compare(const Value& have, Relation relation, const Value& with) {
+bool compare(const Value& actual, Relation relation, const Value& expected) {
   switch (relation) {
     case Relation::equal:
-      return have == with;
-    case Relation::unequal:
-      return have != with;
+      return actual == expected;
+    case Relation::not_equal:
+      return actual != expected;
     case Relation::greater:
-      return have > with;
+      return actual > expected;
     case Relation::less:
-      return have < with;
+      return actual < expected;
   }
   return false;
 }
 
 // Null: there is no such key.
-bool compare(const Versioned* version, const Comparison& it) {
-  std::uint64_t have = 0;
-  switch (it.field) {
-    case KeyField::value:
-      return version != nullptr && compare(version->value, it.relation, it.value);
-    case KeyField::version:
-      have = version != nullptr ? version->counts.version : 0;
+bool compare(const VersionedValue* versioned, const Comparison& comparison) {
+  std::uint64_t actual = 0;
+  switch (comparison.target) {
+    case CompareTarget::value:
+      return versioned != nullptr &&
+             compare(versioned->value, comparison.relation, comparison.value);
+    case CompareTarget::version:
+      actual = versioned != nullptr ? versioned->metadata.version : 0;
       break;
-    case KeyField::created:
-      have = version != nullptr ? version->counts.created.value : 0;
+    case CompareTarget::create_revision:
+      actual = versioned != nullptr ? versioned->metadata.create_revision.value : 0;
       break;
-    case KeyField::revision:
-      have = version != nullptr ? version->revision.value : 0;
+    case CompareTarget::mod_revision:
+      actual = versioned != nullptr ? versioned->mod_revision.value : 0;
       break;
-    case KeyField::lease:
-      have = version != nullptr ? version->counts.lease.value : 0;
+    case CompareTarget::lease:
+      actual = versioned != nullptr ? versioned->metadata.lease.value : 0;
       break;
   }
-  return compare(have, it.relation, it.number);
+  return compare(actual, comparison.relation, comparison.number);
 }
 
 }  // namespace
 
-bool StateMachine::holds(const Comparison& comparison) const {
-  auto place = values_.from(comparison.keys.from);
-  if (place.cell() == nullptr || !comparison.keys.holds(place.cell()->key)) {
+bool StateMachine::evaluate(const Comparison& comparison) const {
+  auto cursor = keys_.lower_bound(comparison.range.from);
+  if (cursor.item() == nullptr || !comparison.range.contains(cursor.item()->key)) {
     return compare(nullptr, comparison);
   }
-  while (place.cell() != nullptr && comparison.keys.holds(place.cell()->key)) {
-    if (!compare(&place.cell()->version, comparison)) {
+  while (cursor.item() != nullptr && comparison.range.contains(cursor.item()->key)) {
+    if (!compare(&cursor.item()->versioned, comparison)) {
       return false;
     }
-    place.advance();
+    cursor.advance();
   }
   return true;
 }
 
 // As far as it matters.
-std::uint64_t StateMachine::count(const EraseKeys& erase) const {
-  const std::uint64_t most = erase.keys_max == 0 ? erased_max + 1 : erase.keys_max;
+std::uint64_t StateMachine::count(const DeleteRangeOp& op) const {
+  const std::uint64_t limit = op.limit == 0 ? txn_keys_max + 1 : op.limit;
   std::uint64_t keys = 0;
-  for (auto place = values_.from(erase.keys.from);
-       keys < most && keys <= erased_max && place.cell() != nullptr &&
-       erase.keys.holds(place.cell()->key);
-       place.advance()) {
+  for (auto cursor = keys_.lower_bound(op.range.from);
+       keys < limit && keys <= txn_keys_max && cursor.item() != nullptr &&
+       op.range.contains(cursor.item()->key);
+       cursor.advance()) {
     ++keys;
   }
   return keys;
@@ -82,217 +83,221 @@ std::uint64_t StateMachine::count(const EraseKeys& erase) const {
 namespace {
 
 bool may_use(const Lease& lease, const AuthGuard& guard) {
-  return !guard.lease_keys || has_only_keys_in(lease, *guard.lease_keys);
+  return !guard.lease_key_ranges || has_only_keys_in(lease, *guard.lease_key_ranges);
 }
 
 }  // namespace
 
-Flaw StateMachine::flaw_in(LeaseId tied_to,
-                           const GrantLease* granted,
-                           const AuthGuard& guard) const {
-  const Lease* lease = leases_.find(tied_to);
+TxnError StateMachine::validate(LeaseId lease_id,
+                                const GrantLeaseOp* grant,
+                                const AuthGuard& guard) const {
+  const Lease* lease = leases_.find(lease_id);
   if (lease == nullptr) {
     const bool is_new =
-        granted != nullptr && (tied_to == lease_granted_here || tied_to == granted->id);
-    return tied_to == LeaseId{} || is_new ? Flaw::none : Flaw::lease_missing;
+        grant != nullptr && (lease_id == lease_granted_in_txn || lease_id == grant->id);
+    return lease_id == LeaseId{} || is_new ? TxnError::none : TxnError::lease_not_found;
   }
   if (!may_use(*lease, guard)) {
-    return Flaw::forbidden;
+    return TxnError::forbidden;
   }
-  return lease->keys.size() >= erased_max ? Flaw::too_many_keys : Flaw::none;
+  return lease->keys.size() >= txn_keys_max ? TxnError::too_many_keys : TxnError::none;
 }
 
-Flaw StateMachine::flaw_in(const EndLease& end, const AuthGuard& guard) const {
-  const Lease* lease = leases_.find(end.id);
-  if (lease == nullptr || (end.as_of != Index{} && lease->granted > end.as_of)) {
-    return Flaw::lease_missing;
+TxnError StateMachine::validate(const RevokeLeaseOp& revoke, const AuthGuard& guard) const {
+  const Lease* lease = leases_.find(revoke.id);
+  if (lease == nullptr || (revoke.as_of != Index{} && lease->grant_index > revoke.as_of)) {
+    return TxnError::lease_not_found;
   }
-  return may_use(*lease, guard) ? Flaw::none : Flaw::forbidden;
+  return may_use(*lease, guard) ? TxnError::none : TxnError::forbidden;
 }
 
 // What cannot be carried out as a whole is not begun. A lease is granted before all else, and ended
 // alone, so that no list contradicts itself, whoever has written it.
-Flaw StateMachine::flaw_in(const std::vector<const Operation*>& operations,
-                           const AuthGuard& guard) const {
-  const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLease>(operations.front());
-  if (grant != nullptr && (grant->id == lease_granted_here || leases_.find(grant->id) != nullptr)) {
-    return Flaw::lease_taken;
+TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
+                                const AuthGuard& guard) const {
+  const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
+  if (grant != nullptr &&
+      (grant->id == lease_granted_in_txn || leases_.find(grant->id) != nullptr)) {
+    return TxnError::lease_exists;
   }
-  std::uint64_t erased = 0;
+  std::uint64_t deleted = 0;
   for (const Operation* operation : operations) {
-    const Flaw flaw = std::visit(
+    const TxnError error = std::visit(
         overloaded{
-            [&](const KeyValue& it) { return flaw_in(it.lease, grant, guard); },
-            [&](const ChangeKey& it) {
-              return values_.find(it.key) == nullptr
-                         ? Flaw::key_missing
-                         : flaw_in(it.lease.value_or(LeaseId{}), grant, guard);
+            [&](const PutOp& op) { return validate(op.lease, grant, guard); },
+            [&](const UpdateOp& op) {
+              return keys_.find(op.key) == nullptr
+                         ? TxnError::key_not_found
+                         : validate(op.lease.value_or(LeaseId{}), grant, guard);
             },
-            [&](const ReadKeys& it) {
-              const bool is_compacted = it.at != Revision{} && it.at < history_.compacted();
-              return it.at > revision_ ? Flaw::not_yet
-                     : is_compacted    ? Flaw::compacted
-                                       : Flaw::none;
+            [&](const RangeOp& op) {
+              const bool is_compacted =
+                  op.revision != Revision{} && op.revision < history_.compacted();
+              return op.revision > revision_ ? TxnError::future_revision
+                     : is_compacted          ? TxnError::compacted
+                                             : TxnError::none;
             },
-            [&](const EraseKeys& it) {
-              erased += count(it);
-              return erased > erased_max ? Flaw::too_many_keys : Flaw::none;
+            [&](const DeleteRangeOp& op) {
+              deleted += count(op);
+              return deleted > txn_keys_max ? TxnError::too_many_keys : TxnError::none;
             },
-            [&](const EndLease& it) {
-              return operations.size() > 1 ? Flaw::lease_missing : flaw_in(it, guard);
+            [&](const RevokeLeaseOp& op) {
+              return operations.size() > 1 ? TxnError::lease_not_found : validate(op, guard);
             },
-            [&](const GrantLease& it) { return &it == grant ? Flaw::none : Flaw::lease_taken; },
-            [](const InnerTransaction&) { return Flaw::none; },
+            [&](const GrantLeaseOp& op) {
+              return &op == grant ? TxnError::none : TxnError::lease_exists;
+            },
+            [](const NestedTxn&) { return TxnError::none; },
         },
         *operation);
-    if (flaw != Flaw::none) {
-      return flaw;
+    if (error != TxnError::none) {
+      return error;
     }
   }
-  return Flaw::none;
+  return TxnError::none;
 }
 
-void StateMachine::find_course(const KeyTransaction& transaction, Course& course) const {
-  for (const Comparison& comparison : transaction.comparisons) {
-    course.keys_compared += count(EraseKeys{.keys = comparison.keys});
+void StateMachine::resolve_path(const Txn& txn, TxnPath& path) const {
+  for (const Comparison& comparison : txn.comparisons) {
+    path.keys_compared += count(DeleteRangeOp{.range = comparison.range});
   }
-  const bool held = course.keys_compared <= erased_max &&
-                    std::ranges::all_of(transaction.comparisons,
-                                        [this](const Comparison& it) { return holds(it); });
-  course.held.push_back(held);
-  for (const Operation& operation : held ? transaction.then : transaction.otherwise) {
-    if (const auto* inner = std::get_if<InnerTransaction>(&operation)) {
-      find_course(inner->one.front(), course);
+  const bool succeeded = path.keys_compared <= txn_keys_max &&
+                         std::ranges::all_of(txn.comparisons, [this](const Comparison& comparison) {
+                           return evaluate(comparison);
+                         });
+  path.branches.push_back(succeeded);
+  for (const Operation& operation : succeeded ? txn.then_ops : txn.else_ops) {
+    if (const auto* nested = std::get_if<NestedTxn>(&operation)) {
+      resolve_path(nested->nested.front(), path);
     } else {
-      course.operations.push_back(&operation);
+      path.operations.push_back(&operation);
     }
   }
 }
 
-StateMachine::Done StateMachine::decide(Index index,
-                                        const KeyTransaction& transaction,
-                                        const AuthGuard& guard) {
-  Course course;
-  find_course(transaction, course);
-  const Flaw flaw =
-      course.keys_compared > erased_max ? Flaw::too_many_keys : flaw_in(course.operations, guard);
-  if (flaw != Flaw::none) {
-    const bool held = course.keys_compared <= erased_max && course.held.front();
+StateMachine::ApplyResult StateMachine::apply_txn(Index index,
+                                                  const Txn& txn,
+                                                  const AuthGuard& guard) {
+  TxnPath path;
+  resolve_path(txn, path);
+  const TxnError error = path.keys_compared > txn_keys_max ? TxnError::too_many_keys
+                                                           : validate(path.operations, guard);
+  if (error != TxnError::none) {
+    const bool succeeded = path.keys_compared <= txn_keys_max && path.branches.front();
     return {.revision = revision_,
-            .decision = Decision{.held = held, .results = {}, .flaw = flaw},
-            .flaw = flaw};
+            .txn_result = TxnResult{.succeeded = succeeded, .results = {}, .error = error},
+            .error = error};
   }
-  const LeaseId drawn = transaction.new_lease_id;
-  Doing doing{.index = index,
-              .at = revision_.next(),
-              .held = course.held.begin(),
-              .new_lease_id = drawn != LeaseId{} ? drawn : LeaseId{index.value}};
-  Decision decision = carry_out(transaction, doing);
+  const LeaseId proposed_id = txn.new_lease_id;
+  TxnContext ctx{.index = index,
+                 .revision = revision_.next(),
+                 .next_branch = path.branches.begin(),
+                 .new_lease_id = proposed_id != LeaseId{} ? proposed_id : LeaseId{index.value}};
+  TxnResult result = execute(txn, ctx);
   history_.end_revision();
   return {.revision = revision_,
-          .decision = std::move(decision),
-          .granted = doing.granted,
-          .ended = doing.ended};
+          .txn_result = std::move(result),
+          .granted_lease = ctx.granted_lease,
+          .revoked_lease = ctx.revoked_lease};
 }
 
-Decision StateMachine::carry_out(const KeyTransaction& transaction, Doing& doing) {
-  Decision decision{.held = *doing.held++, .results = {}};
-  for (const Operation& operation : decision.held ? transaction.then : transaction.otherwise) {
-    decision.results.push_back(carry_out(operation, doing));
+TxnResult StateMachine::execute(const Txn& txn, TxnContext& ctx) {
+  TxnResult result{.succeeded = *ctx.next_branch++, .results = {}};
+  for (const Operation& operation : result.succeeded ? txn.then_ops : txn.else_ops) {
+    result.results.push_back(execute(operation, ctx));
   }
-  return decision;
+  return result;
 }
 
-OperationResult StateMachine::carry_out(const Operation& operation, Doing& doing) {
-  return std::visit(overloaded{
-                        [&](const KeyValue& it) {
-                          put_decided(it.key,
-                                      it.value,
-                                      it.lease == lease_granted_here ? doing.granted : it.lease,
-                                      doing.at);
-                          return OperationResult{};
-                        },
-                        [&](const ChangeKey& it) {
-                          change(it, doing);
-                          return OperationResult{};
-                        },
-                        [&](const EraseKeys& it) -> OperationResult {
-                          return KeysErased{erase_all(doing.at, it)};
-                        },
-                        [&](const ReadKeys& it) -> OperationResult {
-                          if (it.at != Revision{}) {
-                            history_.end_revision();  // what was is found behind what this
-                                                      // transaction has done so far
-                          }
-                          return read(it, doing.bytes_listed);
-                        },
-                        [&](const GrantLease& it) -> OperationResult {
-                          doing.granted =
-                              it.id == LeaseId{} ? free_lease(doing.new_lease_id) : it.id;
-                          leases_.grant(doing.granted, it.time, doing.index);
-                          return LeaseGranted{doing.granted, it.time};
-                        },
-                        [&](const EndLease& it) -> OperationResult {
-                          doing.ended = it.id;
-                          return KeysErased{end_lease(doing.at, it.id)};
-                        },
-                        [&](const InnerTransaction& it) -> OperationResult {
-                          return InnerDecision{{carry_out(it.one.front(), doing)}};
-                        },
-                    },
-                    operation);
+OperationResult StateMachine::execute(const Operation& operation, TxnContext& ctx) {
+  return std::visit(
+      overloaded{
+          [&](const PutOp& op) {
+            put_in_txn(op.key,
+                       op.value,
+                       op.lease == lease_granted_in_txn ? ctx.granted_lease : op.lease,
+                       ctx.revision);
+            return OperationResult{};
+          },
+          [&](const UpdateOp& op) {
+            update_key(op, ctx);
+            return OperationResult{};
+          },
+          [&](const DeleteRangeOp& op) -> OperationResult {
+            return DeleteResult{delete_range(ctx.revision, op)};
+          },
+          [&](const RangeOp& op) -> OperationResult {
+            if (op.revision != Revision{}) {
+              history_.end_revision();  // what was is found behind what this
+                                        // transaction has done so far
+            }
+            return range(op, ctx.bytes_read);
+          },
+          [&](const GrantLeaseOp& op) -> OperationResult {
+            ctx.granted_lease = op.id == LeaseId{} ? unused_lease_id(ctx.new_lease_id) : op.id;
+            leases_.grant(ctx.granted_lease, op.ttl, ctx.index);
+            return GrantLeaseResult{ctx.granted_lease, op.ttl};
+          },
+          [&](const RevokeLeaseOp& op) -> OperationResult {
+            ctx.revoked_lease = op.id;
+            return DeleteResult{revoke_lease(ctx.revision, op.id)};
+          },
+          [&](const NestedTxn& op) -> OperationResult {
+            return NestedTxnResult{{execute(op.nested.front(), ctx)}};
+          },
+      },
+      operation);
 }
 
-void StateMachine::put_decided(std::string_view key,
-                               std::string value,
-                               LeaseId lease,
-                               Revision at) {
-  put(at, key, value, lease);
-  save_later(at, encode_command(Put{{{std::string(key), std::move(value)}}}));
+void StateMachine::put_in_txn(std::string_view key,
+                              std::string value,
+                              LeaseId lease,
+                              Revision revision) {
+  put(revision, key, value, lease);
+  record_applied(revision, encode_command(Put{{{std::string(key), std::move(value)}}}));
 }
 
-void StateMachine::change(const ChangeKey& it, const Doing& doing) {
-  const Versioned* old = values_.find(it.key);
-  const Versioned before = old != nullptr ? *old : Versioned{};
-  const LeaseId lease = it.lease.value_or(before.counts.lease);
-  put_decided(it.key,
-              it.value ? *it.value : before.value,
-              lease == lease_granted_here ? doing.granted : lease,
-              doing.at);
+void StateMachine::update_key(const UpdateOp& op, const TxnContext& ctx) {
+  const VersionedValue* old = keys_.find(op.key);
+  const VersionedValue old_value = old != nullptr ? *old : VersionedValue{};
+  const LeaseId lease = op.lease.value_or(old_value.metadata.lease);
+  put_in_txn(op.key,
+             op.value ? *op.value : old_value.value,
+             lease == lease_granted_in_txn ? ctx.granted_lease : lease,
+             ctx.revision);
 }
 
 // Returns the first unused ID from `wanted` on. IDs run from 1 to json_safe_limit - 1 and wrap
 // around.
-LeaseId StateMachine::free_lease(LeaseId wanted) const {
-  LeaseId id{wanted.value % json_safe_limit};
+LeaseId StateMachine::unused_lease_id(LeaseId preferred) const {
+  LeaseId id{preferred.value % json_safe_limit};
   while (id == LeaseId{} || leases_.find(id) != nullptr) {
     id.value = (id.value + 1) % json_safe_limit;
   }
   return id;
 }
 
-std::uint64_t StateMachine::end_lease(Revision at, LeaseId id) {
+std::uint64_t StateMachine::revoke_lease(Revision revision, LeaseId id) {
   const std::set<std::string, std::less<>> keys = leases_.find(id)->keys;
   for (const std::string& key : keys) {
-    erase(at, key);
-    save_later(at, encode_command(Delete{key}));
+    delete_key(revision, key);
+    record_applied(revision, encode_command(Delete{key}));
   }
-  leases_.end(id);
+  leases_.revoke(id);
   return keys.size();
 }
 
-std::uint64_t StateMachine::erase_all(Revision at, const EraseKeys& it) {
-  std::uint64_t erased = 0;
-  const KeyMap::Cell* cell = values_.from(it.keys.from).cell();
-  while (cell != nullptr && it.keys.holds(cell->key) &&
-         (it.keys_max == 0 || erased < it.keys_max)) {
-    const std::string key = cell->key;
-    erase(at, key);
-    save_later(at, encode_command(Delete{key}));
-    ++erased;
-    cell = values_.from(key).cell();
+std::uint64_t StateMachine::delete_range(Revision revision, const DeleteRangeOp& op) {
+  std::uint64_t deleted = 0;
+  const KeyMap::Item* item = keys_.lower_bound(op.range.from).item();
+  while (item != nullptr && op.range.contains(item->key) && (op.limit == 0 || deleted < op.limit)) {
+    const std::string key = item->key;
+    delete_key(revision, key);
+    record_applied(revision, encode_command(Delete{key}));
+    ++deleted;
+    item = keys_.lower_bound(key).item();
   }
-  return erased;
+  return deleted;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -8,92 +8,97 @@
 // reads nothing was kept, so they are done again in the store as it was before that revision, or
 // behind it, and never in a later one.
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
 using Operations = std::span<const Operation>;
 
-bool overlap(const KeyRange& a, const KeyRange& b) {
+bool overlaps(const KeyRange& a, const KeyRange& b) {
   return (!a.to || b.from < *a.to) && (!b.to || a.from < *b.to);
 }
 
-bool writes_into(const KeyRange& keys, Operations operations) {
+bool writes_to_range(const KeyRange& range, Operations operations) {
   return std::ranges::any_of(operations, [&](const Operation& operation) {
-    const std::string* key = key_put_by(operation);
-    const auto* erase = std::get_if<EraseKeys>(&operation);
-    return (key != nullptr && keys.holds(*key)) || (erase != nullptr && overlap(keys, erase->keys));
+    const std::string* key = key_written_by(operation);
+    const auto* del = std::get_if<DeleteRangeOp>(&operation);
+    return (key != nullptr && range.contains(*key)) ||
+           (del != nullptr && overlaps(range, del->range));
   });
 }
 
 // The revision that shows what one operation saw of these keys; nothing: none does, as it stood
 // between others that wrote there.
-std::optional<Revision> revision_for(const KeyRange& keys,
-                                     Operations operations,
-                                     std::size_t at,
-                                     const FirstDecision& first) {
-  if (!first.changed || !writes_into(keys, operations.subspan(at + 1))) {
-    return first.revision;
+std::optional<Revision> revision_seen_by(const KeyRange& range,
+                                         Operations operations,
+                                         std::size_t position,
+                                         const CachedResult& cached) {
+  if (!cached.changed || !writes_to_range(range, operations.subspan(position + 1))) {
+    return cached.revision;
   }
-  return writes_into(keys, operations.first(at)) ? std::nullopt
-                                                 : std::optional(first.revision.prev());
+  return writes_to_range(range, operations.first(position)) ? std::nullopt
+                                                            : std::optional(cached.revision.prev());
 }
 
-std::uint64_t erased_at(const History& history, Revision at, const KeyRange& keys) {
-  std::uint64_t erased = 0;
-  for (std::size_t i = history.place_of(at); i < history.size() && history.changes()[i].at == at;
+std::uint64_t count_deleted_at(const History& history, Revision revision, const KeyRange& range) {
+  std::uint64_t deleted = 0;
+  for (std::size_t i = history.index_of(revision);
+       i < history.size() && history.changes()[i].revision == revision;
        ++i) {
     const KeyChange& change = history.changes()[i];
-    erased += change.erased && keys.holds(change.key) ? 1U : 0U;
+    deleted += change.deleted && range.contains(change.key) ? 1U : 0U;
   }
-  return erased;
+  return deleted;
 }
 
 }  // namespace
 
-std::optional<Decision> StateMachine::decide_again(const KeyTransaction& transaction,
-                                                   const FirstDecision& first) const {
-  const std::vector<Operation>& operations = first.held ? transaction.then : transaction.otherwise;
-  Decision decision{.held = first.held, .results = {}, .flaw = first.flaw};
-  std::uint64_t bytes_listed = 0;
-  const auto read = [&](const ReadKeys& it, std::size_t at) -> std::optional<OperationResult> {
-    const std::optional<Revision> then =
-        it.at != Revision{} ? it.at : revision_for(it.keys, operations, at, first);
-    return then && *then >= history_.compacted()
+std::optional<TxnResult> StateMachine::replay_txn(const Txn& txn,
+                                                  const CachedResult& cached) const {
+  const std::vector<Operation>& operations = cached.succeeded ? txn.then_ops : txn.else_ops;
+  TxnResult txn_result{.succeeded = cached.succeeded, .results = {}, .error = cached.error};
+  std::uint64_t bytes_read = 0;
+  const auto replay_range = [&](const RangeOp& op,
+                                std::size_t position) -> std::optional<OperationResult> {
+    const std::optional<Revision> revision =
+        op.revision != Revision{} ? op.revision
+                                  : revision_seen_by(op.range, operations, position, cached);
+    return revision && *revision >= history_.compacted()
                ? std::optional<OperationResult>(
-                     this->read({it.keys, it.keys_max, *then, it.extent}, bytes_listed))
+                     this->range({op.range, op.limit, *revision, op.mode}, bytes_read))
                : std::nullopt;
   };
-  const auto erase = [&](const KeyRange& keys, std::size_t at) -> std::optional<OperationResult> {
+  const auto replay_delete = [&](const KeyRange& range,
+                                 std::size_t position) -> std::optional<OperationResult> {
     const Operations all = operations;
-    const bool is_alone =
-        !writes_into(keys, all.first(at)) && !writes_into(keys, all.subspan(at + 1));
-    if (first.changed && (!is_alone || first.revision < history_.compacted())) {
+    const bool is_only_writer = !writes_to_range(range, all.first(position)) &&
+                                !writes_to_range(range, all.subspan(position + 1));
+    if (cached.changed && (!is_only_writer || cached.revision < history_.compacted())) {
       return std::nullopt;
     }
-    return KeysErased{first.changed ? erased_at(history_, first.revision, keys) : 0};
+    return DeleteResult{cached.changed ? count_deleted_at(history_, cached.revision, range) : 0};
   };
-  for (std::size_t at = 0; at < operations.size(); ++at) {
+  for (std::size_t position = 0; position < operations.size(); ++position) {
     std::optional<OperationResult> result = std::visit(
         overloaded{
-            [&](const KeyValue&) { return std::optional(OperationResult{}); },
-            [&](const ChangeKey&) { return std::optional(OperationResult{}); },
+            [&](const PutOp&) { return std::optional(OperationResult{}); },
+            [&](const UpdateOp&) { return std::optional(OperationResult{}); },
             // Which way it went was not kept.
-            [](const InnerTransaction&) { return std::optional<OperationResult>(); },
-            [&](const GrantLease& it) {
-              return std::optional<OperationResult>(LeaseGranted{first.granted, it.time});
+            [](const NestedTxn&) { return std::optional<OperationResult>(); },
+            [&](const GrantLeaseOp& op) {
+              return std::optional<OperationResult>(GrantLeaseResult{cached.granted_lease, op.ttl});
             },
-            [&](const ReadKeys& it) { return read(it, at); },
-            [&](const EraseKeys& it) { return erase(it.keys, at); },
-            [&](const EndLease&) { return erase({}, at); },
+            [&](const RangeOp& op) { return replay_range(op, position); },
+            [&](const DeleteRangeOp& op) { return replay_delete(op.range, position); },
+            [&](const RevokeLeaseOp&) { return replay_delete({}, position); },
         },
-        operations[at]);
+        operations[position]);
     if (!result) {
       return std::nullopt;
     }
-    decision.results.push_back(std::move(*result));
+    txn_result.results.push_back(std::move(*result));
   }
-  return decision;
+  return txn_result;
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

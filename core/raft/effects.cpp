@@ -2,26 +2,26 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::raft {
 
-void Write::truncate(Index from) {
+void LogWrite::truncate(Index from) {
   while (!entries.empty() && entries.back().index >= from) {
     entries.pop_back();
   }
   truncate_from = truncate_from ? std::min(*truncate_from, from) : from;
 }
 
-void Write::reset_to(Position base) {
+void LogWrite::reset_to(Position base) {
   reset = base;
   truncate_from.reset();
   entries.clear();
   compact_to.reset();
 }
 
-Persisted persisted_by(const Write& write) {
+Persisted to_persisted(const LogWrite& write) {
   Persisted persisted;
   if (!write.entries.empty()) {
-    persisted.last = write.entries.back().index;
+    persisted.last_index = write.entries.back().index;
     persisted.last_term = write.entries.back().term;
   }
   if (write.hard_state) {
@@ -31,4 +31,4 @@ Persisted persisted_by(const Write& write) {
   return persisted;
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -12,43 +12,44 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::raft {
 
 // A message came from a peer whose cluster, name and directory the link has checked.
-struct Received {
+struct ReceivedMessage {
   Message message;
   // The one that sent it, whatever the configuration says of the name; 0 = not known.
-  DirectoryId directory = {};
+  StorageId storage_id = {};
 };
 
 // A Write is on the disk: its last entry, if it had any, and its term, if it had one. Entries are
 // reported by (index, term), so that a late report of an overwritten entry counts for nothing.
 struct Persisted {
-  Index last;
+  Index last_index;
   Term last_term;
   Term hard_state_term;
   bool without_vote = false;  // that term was written without a vote
 };
 
 // The stream from this peer was opened or has broken: a hint, no more.
-struct PeerLink {
+struct PeerLinkChange {
   NodeId peer;
   bool up = false;
 };
 
 // So many of its last starts a directory knows and tells: who remembers an older one asks nothing.
-constexpr std::size_t starts_told_max = 64;
+constexpr std::size_t incarnation_history_max = 64;
 
 // Whether a directory that tells of these starts, the newest first, is one that was started then.
-bool knows(const std::vector<Incarnation>& starts, Incarnation start);
+bool includes_incarnation(const std::vector<Incarnation>& incarnations, Incarnation incarnation);
 
 // A stream to this peer came about, in either direction, and its greeting told who that is.
-struct Introduction {
+struct PeerHandshake {
   NodeId id;
-  DirectoryId directory;
-  std::vector<Incarnation> starts;       // of its directory, the newest first: this one
-  std::optional<Incarnation> remembers;  // the last start of this server that it knows of
-  std::uint8_t speaks = wire_version;    // the newest version that it supports
+  StorageId storage_id;
+  std::vector<Incarnation> incarnations;  // of its directory, the newest first: this one
+  std::optional<Incarnation>
+      our_last_incarnation;                 // the last start of this server that it knows of
+  std::uint8_t max_version = wire_version;  // the newest version that it supports
 };
 
 // What a server must never forget (thesis figure 3.1).
@@ -59,28 +60,28 @@ struct HardState {
 };
 
 // Of another server, remembered on our disk.
-struct KnownStart {
-  DirectoryId directory;
-  Incarnation last;
-  std::uint8_t speaks = wire_version;  // the newest version that it knew then
-  bool operator==(const KnownStart&) const = default;
+struct PeerIncarnation {
+  StorageId storage_id;
+  Incarnation incarnation;
+  std::uint8_t max_version = wire_version;  // the newest version that it knew then
+  bool operator==(const PeerIncarnation&) const = default;
 };
 
-using KnownStarts = std::map<NodeId, KnownStart>;
+using PeerIncarnations = std::map<NodeId, PeerIncarnation>;
 
 // Names of which the last start is remembered: members first.
-constexpr std::size_t servers_remembered_max = 64;
+constexpr std::size_t tracked_peers_max = 64;
 
 // Why a server does not count: it does not know this start of its own.
-struct Forgotten {
-  DirectoryId directory{};
-  Incarnation start{};
-  bool denies = false;  // it knows its starts, and not what it has acknowledged since
-  Term admitted{};      // to us, the leader of this term: from then on it votes for nobody
+struct Rollback {
+  StorageId storage_id{};
+  Incarnation lost_incarnation{};
+  bool lost_entries = false;  // it knows its starts, and not what it has acknowledged since
+  Term reported_in_term{};    // to us, the leader of this term: from then on it votes for nobody
 };
 
 // One transaction: first reset or truncate, then append, then compact, then term and vote.
-struct Write {
+struct LogWrite {
   // All entries go; the log begins after this one, which is in the state on the disk.
   std::optional<Position> reset;
   std::optional<Index> truncate_from;  // this entry and all after it go
@@ -90,14 +91,14 @@ struct Write {
   std::optional<HardState> hard_state;
   // All that are remembered from now on; nothing: as before. They do not wait for other news: a
   // server may end before it has any, and has to know them when it comes back (catalogue M20).
-  std::optional<KnownStarts> starts{};
+  std::optional<PeerIncarnations> peer_incarnations{};
 
   // Anything for the log and its hard state.
-  bool concerns_log() const {
+  bool changes_log() const {
     return reset || truncate_from || !entries.empty() || compact_to || hard_state;
   }
 
-  bool empty() const { return !concerns_log() && !starts; }
+  bool empty() const { return !changes_log() && !peer_incarnations; }
 
   // Several steps make one batch: what a later one cuts off is not written at all.
   void truncate(Index from);
@@ -105,7 +106,7 @@ struct Write {
 };
 
 // What the replica is told when it is on the disk.
-Persisted persisted_by(const Write& write);
+Persisted to_persisted(const LogWrite& write);
 
 // The output of Raft for one batch of inputs. The caller keeps Raft safe by observing this order:
 //
@@ -115,30 +116,33 @@ Persisted persisted_by(const Write& write);
 // * `early` promises nothing about this server's disk and may be sent during the write. A leader
 //   replicates in parallel with its own write (thesis §10.2.1), and counts itself toward the quorum
 //   only when it receives Persisted.
-struct RaftEffects {
-  Write write;
-  std::vector<Message> early;
-  std::vector<Message> speak;
-  std::vector<Event> events;
+struct Effects {
+  LogWrite write;
+  std::vector<Message> messages;
+  std::vector<Message> messages_after_persist;
+  std::vector<event::Event> events;
 
-  bool empty() const { return write.empty() && early.empty() && speak.empty() && events.empty(); }
+  bool empty() const {
+    return write.empty() && messages.empty() && messages_after_persist.empty() && events.empty();
+  }
 };
 
 // The context of one call into Raft: the current time, and the batch that receives the output.
-struct RaftTurn : Occasion {
-  RaftTurn(Moment at, RaftEffects& effects) : Occasion{at, effects.events}, out(effects) {}
+struct StepContext : event::Context {
+  StepContext(Timestamps time, Effects& effects)
+      : event::Context{time, effects.events}, out(effects) {}
 
-  RaftEffects& out;
+  Effects& out;
 };
 
 // Who this server is; does not change while it runs.
 struct Identity {
   ClusterId cluster;
   NodeId node;
-  DirectoryId directory;
+  StorageId storage_id;
   Incarnation incarnation;  // of this start, already on the disk
   // Those of its directory, the newest first: this one. At most starts_told_max.
-  std::vector<Incarnation> starts{};
+  std::vector<Incarnation> incarnations{};
   // As the others reach it now, whatever the configuration says; may be empty.
   std::string raft_address{};
   std::string http_address{};
@@ -149,7 +153,7 @@ struct RecoveredLog {
   HardState hard_state;
   Position base;  // The position just before the first entry.
   std::vector<Entry> entries;
-  KnownStarts starts{};  // The last known incarnations of the other servers.
+  PeerIncarnations peer_incarnations{};  // The last known incarnations of the other servers.
 };
 
 // All that Raft knows about a snapshot (thesis §5.1). The contents belong to the state machine.
@@ -160,4 +164,4 @@ struct SnapshotMetadata {
   Configuration configuration;
 };
 
-}  // namespace graftd
+}  // namespace graftd::raft

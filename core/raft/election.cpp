@@ -4,12 +4,12 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::raft {
 
 namespace {
 
-VoteReply answer_to(const VoteRequest& request, bool granted) {
-  return {.pre = request.pre,
+VoteReply make_vote_reply(const VoteRequest& request, bool granted) {
+  return {.pre_vote = request.pre_vote,
           .granted = granted,
           .last_index = request.last_index,
           .last_term = request.last_term};
@@ -19,207 +19,210 @@ VoteReply answer_to(const VoteRequest& request, bool granted) {
 
 // §4.2.3. A leader is alive to itself: check_quorum() sees to it that this does not last.
 bool Raft::leader_is_alive(Instant now) const {
-  return leads() || (leader_ && leader_heard_ && now - *leader_heard_ < options_.election_timeout);
+  return is_leader() || (leader_ && last_leader_contact_ &&
+                         now - *last_leader_contact_ < options_.election_timeout);
 }
 
 // §4.2.2: a voter that a change not yet committed would remove may still be needed to commit it.
-bool Raft::may_campaign() const {
-  if (disk_space_ == DiskSpace::none || has_forgotten()) {
+bool Raft::can_campaign() const {
+  if (disk_space_ == DiskSpace::none || is_rolled_back()) {
     return false;  // its own vote could not be written, or may be the second of its term
   }
-  if (is_voter_here(configuration())) {
+  if (is_self_voter(configuration())) {
     return true;
   }
   return configurations_.size() > 1 && configuration_index() > commit_ &&
-         is_voter_here(configurations_[configurations_.size() - 2].configuration);
+         is_self_voter(configurations_[configurations_.size() - 2].configuration);
 }
 
 // A wiped server that is sent the old configurations again finds its name in them, but not itself
 // (catalogue M16).
-bool Raft::is_voter_here(const Configuration& configuration) const {
+bool Raft::is_self_voter(const Configuration& configuration) const {
   const Member* member = configuration.find(self_);
   return member != nullptr && member->role == MemberRole::voter &&
-         (member->directory.value == 0 || member->directory == directory_);
+         (member->storage_id.value == 0 || member->storage_id == storage_id_);
 }
 
 // A learner never asks for votes, so the time counts, too.
-bool Raft::has_leader(Instant now) const {
-  return leads() || (!std::holds_alternative<PreCandidate>(role_) && leader_heard_ &&
-                     now - *leader_heard_ <= 2 * options_.election_timeout);
+bool Raft::has_live_leader(Instant now) const {
+  return is_leader() || (!std::holds_alternative<PreCandidate>(role_) && last_leader_contact_ &&
+                         now - *last_leader_contact_ <= 2 * options_.election_timeout);
 }
 
-std::optional<NodeId> Raft::leader_in_sight(Instant now) const {
-  return has_leader(now) ? leader_ : std::nullopt;
+std::optional<NodeId> Raft::live_leader(Instant now) const {
+  return has_live_leader(now) ? leader_ : std::nullopt;
 }
 
 // §9.6: nothing is promised by either side, so nothing is written.
-void Raft::start_pre_vote(RaftTurn& turn, std::string_view why) {
-  const RoleName old = role_name();
-  role_ = PreCandidate{.granted = {self_}, .refused = {}};
-  set_campaign_timer(turn.now.mono);
-  if (old != RoleName::pre_candidate) {
-    record_role(turn, old == RoleName::candidate ? "candidate" : "follower", why);
+void Raft::start_pre_vote(StepContext& ctx, std::string_view reason) {
+  const RaftRole old_role = role();
+  role_ = PreCandidate{.granted = {self_}, .rejected = {}};
+  set_campaign_timer(ctx.now.mono);
+  if (old_role != RaftRole::pre_candidate) {
+    record_role_change(ctx, old_role == RaftRole::candidate ? "candidate" : "follower", reason);
   }
-  ask_for_votes(turn, true, false);
-  count_pre_votes(turn);
+  request_votes(ctx, true, false);
+  count_pre_votes(ctx);
 }
 
 // Split votes are tried again soon, at a time that differs between servers (§3.4).
 void Raft::set_campaign_timer(Instant now) {
-  timer_set_ = now;
+  election_timer_start_ = now;
   election_due_ =
       now + random_.between(options_.heartbeat_interval, 4 * options_.heartbeat_interval);
 }
 
 // A vote request or a vote leaves only now, so the wait for the response starts now. With a fast
 // disk the difference does not matter.
-void Raft::note_vote_written(RaftTurn& turn) {
-  const Duration took = turn.now.mono - *std::exchange(vote_since_, std::nullopt);
+void Raft::on_vote_persisted(StepContext& ctx) {
+  const Duration elapsed = ctx.now.mono - *std::exchange(vote_pending_since_, std::nullopt);
   vote_notice_due_.reset();
-  if (2 * took > options_.heartbeat_interval && !leads() && !leader_heard_) {
-    reset_election_timer(turn.now.mono);
+  if (2 * elapsed > options_.heartbeat_interval && !is_leader() && !last_leader_contact_) {
+    reset_election_timer(ctx.now.mono);
   }
 }
 
 // Keeps the candidate waiting while our vote is being written. If the disk seems to hang, the
 // candidate must be free to try again with other voters.
-void Raft::report_pending_vote(RaftTurn& turn) {
-  const Duration waited = turn.now.mono - *vote_since_;
-  if (leader_ || disk_space_ == DiskSpace::none || waited > 4 * options_.disk_stall_max) {
+void Raft::report_pending_vote(StepContext& ctx) {
+  const Duration waited = ctx.now.mono - *vote_pending_since_;
+  if (leader_ || disk_space_ == DiskSpace::none || waited > 4 * options_.disk_stall_timeout) {
     vote_notice_due_.reset();
     return;
   }
-  vote_notice_due_ = turn.now.mono + options_.heartbeat_interval;
-  send(turn, *hard_state_.vote, WriteInProgress{.waited = waited}, false);
+  vote_notice_due_ = ctx.now.mono + options_.heartbeat_interval;
+  send(ctx, *hard_state_.vote, WriteInProgress{.waited = waited}, false);
 }
 
 // §3.4. Our own vote counts once it is on the disk: persisted() adds it.
-void Raft::start_election(RaftTurn& turn, bool transfer, std::string_view why) {
-  const std::string_view old =
-      role_name() == RoleName::pre_candidate ? "pre-candidate" : "follower";
-  const Term before = term();
-  hard_state_ = {before.next(), self_};
+void Raft::start_election(StepContext& ctx, bool transfer, std::string_view reason) {
+  const std::string_view old_role =
+      role() == RaftRole::pre_candidate ? "pre-candidate" : "follower";
+  const Term old_term = term();
+  hard_state_ = {old_term.next(), self_};
   matched_ = {};
   vote_notice_due_.reset();
   leader_.reset();
-  leader_heard_.reset();
+  last_leader_contact_.reset();
   role_ = Candidate{};
   recorder_.set_term(term());
-  recorder_.record(turn, event::TermChange{.from = before, .to = term(), .why = why});
-  save_hard_state(turn);
-  record_role(turn, old, why);
-  recorder_.record(turn,
+  recorder_.record(ctx, event::TermChange{.from = old_term, .to = term(), .reason = reason});
+  save_hard_state(ctx);
+  record_role_change(ctx, old_role, reason);
+  recorder_.record(ctx,
                    event::Vote{.candidate = self_,
                                .term = term(),
                                .granted = true,
                                .candidate_last = log_.last_index(),
                                .candidate_last_term = log_.last_term()});
-  set_campaign_timer(turn.now.mono);
-  ask_for_votes(turn, false, transfer);
+  set_campaign_timer(ctx.now.mono);
+  request_votes(ctx, false, transfer);
 }
 
-void Raft::ask_for_votes(RaftTurn& turn, bool pre, bool transfer) {
-  const VoteRequest request{.pre = pre,
+void Raft::request_votes(StepContext& ctx, bool pre_vote, bool transfer) {
+  const VoteRequest request{.pre_vote = pre_vote,
                             .transfer = transfer,
                             .last_index = log_.last_index(),
                             .last_term = log_.last_term()};
   for (const NodeId& voter : configuration().voters()) {
     if (voter != self_) {
-      send(turn, voter, request, !pre);
+      send(ctx, voter, request, !pre_vote);
     }
   }
 }
 
-void Raft::count_pre_votes(RaftTurn& turn) {
-  const auto& role = std::get<PreCandidate>(role_);
-  switch (outcome_among_voters(role.granted, role.refused)) {
+void Raft::count_pre_votes(StepContext& ctx) {
+  const auto& state = std::get<PreCandidate>(role_);
+  switch (tally_among_voters(state.granted, state.rejected)) {
     case VoteOutcome::pending:
       return;
     case VoteOutcome::won:
-      start_election(turn, false, "pre-vote-won");
+      start_election(ctx, false, "pre-vote-won");
       return;
     case VoteOutcome::lost:
-      become_follower(turn, "pre-vote-lost");
+      become_follower(ctx, "pre-vote-lost");
       return;
   }
 }
 
-void Raft::count_votes(RaftTurn& turn) {
-  const auto& role = std::get<Candidate>(role_);
-  switch (outcome_among_voters(role.granted, role.refused)) {
+void Raft::count_votes(StepContext& ctx) {
+  const auto& state = std::get<Candidate>(role_);
+  switch (tally_among_voters(state.granted, state.rejected)) {
     case VoteOutcome::pending:
       return;
     case VoteOutcome::won:
-      become_leader(turn);
+      become_leader(ctx);
       return;
     case VoteOutcome::lost:
-      become_follower(turn, "election-lost");
+      become_follower(ctx, "election-lost");
       return;
   }
 }
 
 // Only voters of the configuration in force count, ourselves included (catalogue M8, V16).
-VoteOutcome Raft::outcome_among_voters(const std::set<NodeId>& granted,
-                                       const std::set<NodeId>& refused) const {
-  std::size_t yes = 0;
-  std::size_t no = 0;
+VoteOutcome Raft::tally_among_voters(const std::set<NodeId>& granted,
+                                     const std::set<NodeId>& rejected) const {
+  std::size_t granted_count = 0;
+  std::size_t rejected_count = 0;
   const std::vector<NodeId> voters = configuration().voters();
   for (const NodeId& voter : voters) {
-    yes += granted.contains(voter) ? 1U : 0U;
-    no += refused.contains(voter) ? 1U : 0U;
+    granted_count += granted.contains(voter) ? 1U : 0U;
+    rejected_count += rejected.contains(voter) ? 1U : 0U;
   }
-  return outcome_of(yes, no, voters.size());
+  return tally_votes(granted_count, rejected_count, voters.size());
 }
 
-void Raft::become_leader(RaftTurn& turn) {
+void Raft::become_leader(StepContext& ctx) {
   ensure(hard_state_.vote == self_, "a leader has voted for itself");
   const std::set<NodeId> votes = std::move(std::get<Candidate>(role_).granted);
   Leader leader;
-  leader.first = log_.last_index().next();
-  leader.since = turn.now.mono;
+  leader.noop_index = log_.last_index().next();
+  leader.elected_at = ctx.now.mono;
   // On a slow network, the first replies take as long as the votes took.
-  leader.patience = std::min(std::max(options_.election_timeout, 4 * (turn.now.mono - timer_set_)),
-                             std::max(options_.election_timeout, options_.disk_stall_max));
-  leader.quorum_check_due = turn.now.mono + leader.patience;
-  leader.successor_due = turn.now.mono + options_.election_timeout;
-  leader.last_at_check = leader.last_before = leader.first;
+  leader.quorum_timeout =
+      std::min(std::max(options_.election_timeout, 4 * (ctx.now.mono - election_timer_start_)),
+               std::max(options_.election_timeout, options_.disk_stall_timeout));
+  leader.quorum_check_due = ctx.now.mono + leader.quorum_timeout;
+  leader.successor_search_due = ctx.now.mono + options_.election_timeout;
+  leader.last_index_at_check = leader.last_index_at_previous_check = leader.noop_index;
   for (const auto& [id, member] : configuration().members) {
     if (id == self_) {
       continue;
     }
-    const auto peer = leader.peers.emplace(id, Progress(leader.first)).first;
-    if (is_forgetful(id)) {
-      peer->second.distrust();
+    const auto peer = leader.peers.emplace(id, Progress(leader.noop_index)).first;
+    if (is_fenced(id)) {
+      peer->second.fence();
     }
   }
   role_ = std::move(leader);
   leader_ = self_;
-  leader_heard_.reset();
-  record_role(turn, "candidate", "election-won", votes);
-  append_own(turn, encode_noop_entry(), "", "propose");
+  last_leader_contact_.reset();
+  record_role_change(ctx, "candidate", "election-won", votes);
+  append_as_leader(ctx, encode_noop_entry(), "", "propose");
   // Everybody is told at once, and who has nothing to be sent gets a heartbeat.
-  send_heartbeats(turn);
+  send_heartbeats(ctx);
 }
 
-std::string_view Raft::vote_refusal(const Message& message,
-                                    const VoteRequest& request,
-                                    Instant now) const {
+std::string_view Raft::vote_rejection_reason(const Message& message,
+                                             const VoteRequest& request,
+                                             Instant now) const {
   if (message.term < term()) {
     return "stale-term";
   }
-  if (leads()) {
+  if (is_leader()) {
     return "leader";
   }
-  if (request.pre && disk_space_ == DiskSpace::none) {
+  if (request.pre_vote && disk_space_ == DiskSpace::none) {
     return "disk-full";
   }
-  if (request.pre && vote_since_ && 2 * (now - *vote_since_) > options_.heartbeat_interval) {
+  if (request.pre_vote && vote_pending_since_ &&
+      2 * (now - *vote_pending_since_) > options_.heartbeat_interval) {
     return "disk-busy";  // terms must not advance faster than they can be persisted
   }
-  if (has_forgotten()) {
+  if (is_rolled_back()) {
     return "forgot";
   }
-  if (!request.pre && hard_state_.vote && hard_state_.vote != message.from) {
+  if (!request.pre_vote && hard_state_.vote && hard_state_.vote != message.from) {
     return "already-voted";
   }
   // §3.6.1: the later last term is more up to date; within a term, the longer log.
@@ -230,68 +233,69 @@ std::string_view Raft::vote_refusal(const Message& message,
   return "";
 }
 
-void Raft::on_vote_request(RaftTurn& turn, const Message& message, const VoteRequest& request) {
-  const std::string_view refusal = vote_refusal(message, request, turn.now.mono);
-  const bool granted = refusal.empty();
-  if (granted && !request.pre) {
+void Raft::on_vote_request(StepContext& ctx, const Message& message, const VoteRequest& request) {
+  const std::string_view rejection = vote_rejection_reason(message, request, ctx.now.mono);
+  const bool granted = rejection.empty();
+  if (granted && !request.pre_vote) {
     if (!hard_state_.vote) {
       hard_state_.vote = message.from;
-      save_hard_state(turn);
-      vote_notice_due_ = turn.now.mono + options_.heartbeat_interval / 2;
+      save_hard_state(ctx);
+      vote_notice_due_ = ctx.now.mono + options_.heartbeat_interval / 2;
     }
-    reset_election_timer(turn.now.mono);
+    reset_election_timer(ctx.now.mono);
   }
-  recorder_.record(turn,
+  recorder_.record(ctx,
                    event::Vote{.candidate = message.from,
-                               .term = request.pre ? message.term.next() : message.term,
+                               .term = request.pre_vote ? message.term.next() : message.term,
                                .granted = granted,
-                               .pre = request.pre,
-                               .why = refusal,
+                               .pre_vote = request.pre_vote,
+                               .reason = rejection,
                                .candidate_last = request.last_index,
                                .candidate_last_term = request.last_term});
-  send(turn, message.from, answer_to(request, granted), !request.pre);
+  send(ctx, message.from, make_vote_reply(request, granted), !request.pre_vote);
 }
 
 // §4.2.3: without taking up its term, so that a server that was removed, or was cut off, cannot
 // unseat a leader that works. The candidate learns our term, which is of no use to it.
-void Raft::refuse_while_leader_lives(RaftTurn& turn,
-                                     const Message& message,
-                                     const VoteRequest& request) {
-  recorder_.record(turn,
+void Raft::reject_vote_leader_alive(StepContext& ctx,
+                                    const Message& message,
+                                    const VoteRequest& request) {
+  recorder_.record(ctx,
                    event::Vote{.candidate = message.from,
-                               .term = request.pre ? message.term.next() : message.term,
+                               .term = request.pre_vote ? message.term.next() : message.term,
                                .granted = false,
-                               .pre = request.pre,
-                               .why = "leader-alive",
+                               .pre_vote = request.pre_vote,
+                               .reason = "leader-alive",
                                .candidate_last = request.last_index,
                                .candidate_last_term = request.last_term});
-  send(turn, message.from, answer_to(request, false), !request.pre);
+  send(ctx, message.from, make_vote_reply(request, false), !request.pre_vote);
 }
 
 // The term has been settled: this is an answer of the current one. Pre-votes and votes never mix
 // (catalogue V6).
-void Raft::on_vote_reply(RaftTurn& turn, const Message& message, const VoteReply& reply) {
+void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply) {
   const Position last = log_.last_position();
   if (reply.last_index != last.index || reply.last_term != last.term) {
     return;  // to a question that we did not ask
   }
-  const bool granted = reply.granted && !is_forgetful(message.from);
-  if (auto* role = std::get_if<PreCandidate>(&role_); role != nullptr && reply.pre) {
-    (granted ? role->granted : role->refused).insert(message.from);
-    count_pre_votes(turn);
-  } else if (auto* candidate = std::get_if<Candidate>(&role_); candidate != nullptr && !reply.pre) {
-    (granted ? candidate->granted : candidate->refused).insert(message.from);
-    count_votes(turn);
+  const bool granted = reply.granted && !is_fenced(message.from);
+  if (auto* state = std::get_if<PreCandidate>(&role_); state != nullptr && reply.pre_vote) {
+    (granted ? state->granted : state->rejected).insert(message.from);
+    count_pre_votes(ctx);
+  } else if (auto* candidate = std::get_if<Candidate>(&role_);
+             candidate != nullptr && !reply.pre_vote) {
+    (granted ? candidate->granted : candidate->rejected).insert(message.from);
+    count_votes(ctx);
   }
 }
 
 // §3.10: the leader itself asks, so there is no need to ask whether we would win.
-void Raft::on_timeout_now(RaftTurn& turn, const Message& message) {
-  if (leader_ != message.from || leads() || !is_voter_here(configuration()) ||
-      disk_space_ != DiskSpace::enough || has_forgotten()) {
+void Raft::on_timeout_now(StepContext& ctx, const Message& message) {
+  if (leader_ != message.from || is_leader() || !is_self_voter(configuration()) ||
+      disk_space_ != DiskSpace::enough || is_rolled_back()) {
     return;
   }
-  start_election(turn, true, "transfer");
+  start_election(ctx, true, "transfer");
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

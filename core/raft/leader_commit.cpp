@@ -1,6 +1,6 @@
 #include "core/raft/leader_commit.hpp"
 
-namespace graftd {
+namespace graftd::raft {
 
 namespace {
 
@@ -10,12 +10,12 @@ constexpr std::int64_t silent_periods_max = 4;
 
 }  // namespace
 
-void LeaderCommit::note(Instant now, Index commit, Duration period) {
-  if (!heard_ || now - heard_->at >= silent_periods_max * period) {
-    heard_ = {.before = commit, .last = commit, .at = now};
-  } else if (now - heard_->at >= period) {
-    heard_ = {.before = heard_->last, .last = commit, .at = now};
+void LeaderCommitTracker::observe(Instant now, Index commit, Duration period) {
+  if (!samples_ || now - samples_->latest_at >= silent_periods_max * period) {
+    samples_ = {.previous = commit, .latest = commit, .latest_at = now};
+  } else if (now - samples_->latest_at >= period) {
+    samples_ = {.previous = samples_->latest, .latest = commit, .latest_at = now};
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -4,28 +4,28 @@
 
 #include <optional>
 
-namespace graftd {
+namespace graftd::raft {
 
 // What a follower heard its leader to have committed lately: one that works has it by now. For
 // people and balancers only; the protocol never asks.
-class LeaderCommit {
+class LeaderCommitTracker {
  public:
   // With each request of the leader. `period`: what is older than that was heard "lately".
-  void note(Instant now, Index commit, Duration period);
+  void observe(Instant now, Index commit, Duration period);
 
   // Nothing: no leader was heard yet.
-  std::optional<Index> lately() const {
-    return heard_ ? std::optional(heard_->before) : std::nullopt;
+  std::optional<Index> recent_commit() const {
+    return samples_ ? std::optional(samples_->previous) : std::nullopt;
   }
 
  private:
-  struct Heard {
-    Index before;
-    Index last;
-    Instant at;  // of `last`
+  struct Samples {
+    Index previous;
+    Index latest;
+    Instant latest_at;  // of `last`
   };
 
-  std::optional<Heard> heard_;
+  std::optional<Samples> samples_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::raft

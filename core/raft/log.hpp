@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace graftd {
+namespace graftd::raft {
 
 // The replicated log as this server has it, from just after `base` on. Knows terms and chains, not
 // commands. Only Raft calls it.
@@ -24,7 +24,7 @@ class Log {
 
   Position base() const { return base_; }
 
-  bool holds(Index index) const { return index > base_.index && index <= last_index(); }
+  bool contains(Index index) const { return index > base_.index && index <= last_index(); }
 
   // Also for the base itself; nothing outside.
   std::optional<Position> position_at(Index index) const;
@@ -33,7 +33,7 @@ class Log {
 
   // The last entry at or before `index` whose term is at most `term`: where two logs may still
   // agree. Terms only grow along a log, so one look back decides (thesis §3.5, conflict hints).
-  Position last_agreeing(Index index, Term term) const;
+  Position last_possible_match(Index index, Term term) const;
 
   const Entry& append(Entry entry);
   // Removes this entry and all after it.
@@ -44,13 +44,13 @@ class Log {
   void reset(Position base);
 
   // From `first` on, as many as fit both limits, but at least one.
-  std::vector<Entry> copy(Index first, std::uint64_t entries_max, std::uint64_t bytes_max) const;
+  std::vector<Entry> slice(Index first, std::uint64_t entries_max, std::uint64_t bytes_max) const;
 
   // Of entries after this index.
   std::uint64_t bytes_after(Index index) const;
 
   // The entry that compaction may go up to if of those up to `index` it leaves at most this much.
-  Index compactable(Index index, std::uint64_t entries_max, std::uint64_t bytes_max) const;
+  Index compaction_limit(Index index, std::uint64_t entries_max, std::uint64_t bytes_max) const;
 
   std::uint64_t bytes() const { return bytes_; }
 
@@ -62,4 +62,4 @@ class Log {
   std::uint64_t bytes_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -5,19 +5,19 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::raft {
 
 namespace {
 
-bool is_heard(const Progress* peer, Instant now, Duration within) {
-  return peer != nullptr && peer->heard && now - *peer->heard < within;
+bool was_active_within(const Progress* peer, Instant now, Duration window) {
+  return peer != nullptr && peer->last_contact && now - *peer->last_contact < window;
 }
 
-bool is_responsive(const Progress* peer, Instant now, const RaftOptions& options) {
-  constexpr Duration long_ago = std::chrono::milliseconds(500);
-  const Duration within =
-      std::min(options.election_timeout, std::max(long_ago, 3 * options.heartbeat_interval));
-  return is_heard(peer, now, within) && !peer->link_broken;
+bool is_responsive(const Progress* peer, Instant now, const Options& options) {
+  constexpr Duration window_min = std::chrono::milliseconds(500);
+  const Duration window =
+      std::min(options.election_timeout, std::max(window_min, 3 * options.heartbeat_interval));
+  return was_active_within(peer, now, window) && !peer->link_broken;
 }
 
 }  // namespace
@@ -25,9 +25,9 @@ bool is_responsive(const Progress* peer, Instant now, const RaftOptions& options
 // One change at a time (§4.1), and none before the leader has committed in its own term: without
 // the second, two leaders could each remove another server and end with two majorities that do not
 // meet (Ongaro 2015, catalogue M1).
-std::optional<std::string> Raft::change_refusal() const {
-  ensure(leads(), "only a leader changes the membership");
-  if (!leads_for_sure()) {
+std::optional<std::string> Raft::check_membership_change() const {
+  ensure(is_leader(), "only a leader changes the membership");
+  if (!has_committed_in_term()) {
     return "the leader has not committed an entry of its own term yet";
   }
   if (configuration_index() > commit_) {
@@ -39,122 +39,126 @@ std::optional<std::string> Raft::change_refusal() const {
   return std::nullopt;
 }
 
-std::optional<std::string> Raft::quorum_refusal(const Configuration& wanted, Instant now) const {
-  const std::vector<NodeId> voters = wanted.voters();
+std::optional<std::string> Raft::check_live_quorum(const Configuration& proposed,
+                                                   Instant now) const {
+  const std::vector<NodeId> voters = proposed.voters();
   if (voters.empty()) {
     return "no voter would be left";
   }
-  const auto answering =
+  const auto responsive =
       static_cast<std::size_t>(std::ranges::count_if(voters, [&](const NodeId& id) {
-        return id == self_ || (answers(id, now) && !is_forgetful(id));
+        return id == self_ || (is_peer_responsive(id, now) && !is_fenced(id));
       }));
-  if (answering < majority_of(voters.size())) {
-    return "only " + std::to_string(answering) + " of the " + std::to_string(voters.size()) +
+  if (responsive < quorum_size(voters.size())) {
+    return "only " + std::to_string(responsive) + " of the " + std::to_string(voters.size()) +
            " remaining voters are reachable, which is not a quorum";
   }
   return std::nullopt;
 }
 
-std::uint64_t Raft::ask_all(RaftTurn& turn) {
-  const std::uint64_t round = ++leader_role().round;
-  send_heartbeats(turn);
+std::uint64_t Raft::start_heartbeat_round(StepContext& ctx) {
+  const std::uint64_t round = ++leader_state().round;
+  send_heartbeats(ctx);
   return round;
 }
 
-bool Raft::has_majority_since(std::uint64_t round, const Configuration& wanted) const {
-  const std::vector<NodeId> voters = wanted.voters();
-  const auto there = std::ranges::count_if(voters, [&](const NodeId& id) {
+bool Raft::has_quorum_acked(std::uint64_t round, const Configuration& proposed) const {
+  const std::vector<NodeId> voters = proposed.voters();
+  const auto acknowledged = std::ranges::count_if(voters, [&](const NodeId& id) {
     const Progress* progress = progress_of(id);
-    return id == self_ || (progress != nullptr && progress->confirmed_round() >= round);
+    return id == self_ || (progress != nullptr && progress->quorum_round() >= round);
   });
-  return static_cast<std::size_t>(there) >= majority_of(voters.size());
+  return static_cast<std::size_t>(acknowledged) >= quorum_size(voters.size());
 }
 
-Position Raft::propose_configuration(RaftTurn& turn, Configuration wanted, std::string_view kind) {
-  ensure(!change_refusal().has_value(), "one change of the membership at a time");
-  append_own(turn, encode_configuration_entry(wanted), "", "propose");
+Position Raft::propose_configuration(StepContext& ctx,
+                                     Configuration proposed,
+                                     std::string_view kind) {
+  ensure(!check_membership_change().has_value(), "one change of the membership at a time");
+  append_as_leader(ctx, encode_configuration_entry(proposed), "", "propose");
   const Position position = log_.last_position();
-  take_configuration(turn, log_.at(position.index), kind);
-  replicate(turn);
+  on_configuration_appended(ctx, log_.at(position.index), kind);
+  replicate(ctx);
   return position;
 }
 
 // In force from append on, committed or not (§4.1).
-void Raft::take_configuration(RaftTurn& turn, const Entry& entry, std::string_view kind) {
-  if (!holds_configuration(entry.payload)) {
+void Raft::on_configuration_appended(StepContext& ctx, const Entry& entry, std::string_view kind) {
+  if (!is_configuration_entry(entry.payload)) {
     return;
   }
   std::optional<Configuration> next = decode_configuration_entry(entry.payload);
   ensure(next.has_value(), "a configuration entry can be read");
   const Configuration old = configuration();
   configurations_.push_back({entry.index, *std::move(next), kind});
-  recorder_.record(turn,
+  recorder_.record(ctx,
                    event::ConfigurationChange{.index = entry.index,
                                               .kind = kind,
                                               .phase = "appended",
                                               .configuration = configuration(),
                                               .old_voters = old.voters()});
-  if (leads()) {
-    match_peers_to_configuration(turn, old);
+  if (is_leader()) {
+    update_peer_progress(ctx, old);
   }
-  vote_again(turn, old);
-  remember_members(turn);
+  spend_vote_on_readmission(ctx, old);
+  save_member_incarnations(ctx);
 }
 
 // A change that is cut off never happened (catalogue M11).
-void Raft::roll_back_configurations(RaftTurn& turn, Index from) {
+void Raft::roll_back_configurations(StepContext& ctx, Index from) {
   while (configurations_.size() > 1 && configurations_.back().index >= from) {
-    const ConfigurationAt undone = std::move(configurations_.back());
+    const ConfigurationEntry rolled_back = std::move(configurations_.back());
     configurations_.pop_back();
-    recorder_.record(turn,
-                     event::ConfigurationChange{.index = undone.index,
-                                                .kind = undone.kind,
+    recorder_.record(ctx,
+                     event::ConfigurationChange{.index = rolled_back.index,
+                                                .kind = rolled_back.kind,
                                                 .phase = "rolled-back",
                                                 .configuration = configuration(),
-                                                .old_voters = undone.configuration.voters()});
+                                                .old_voters = rolled_back.configuration.voters()});
   }
 }
 
-Configuration Raft::contacts() const {
+Configuration Raft::peers_to_connect() const {
   Configuration all = configuration();
   if (configuration_index() > commit_ && configurations_.size() > 1) {
-    Configuration before = configurations_[configurations_.size() - 2].configuration;
-    all.members.merge(before.members);  // who is in both is as the new one says
+    Configuration previous = configurations_[configurations_.size() - 2].configuration;
+    all.members.merge(previous.members);  // who is in both is as the new one says
   }
   return all;
 }
 
 // Configurations before the last committed one cannot come back.
-void Raft::settle_configurations(RaftTurn& turn, Index old_commit) {
-  const bool newly = configuration_index() > old_commit && configuration_index() <= commit_;
+void Raft::commit_configurations(StepContext& ctx, Index old_commit) {
+  const bool newly_committed =
+      configuration_index() > old_commit && configuration_index() <= commit_;
   while (configurations_.size() > 1 && configurations_[1].index <= commit_) {
     configurations_.erase(configurations_.begin());
   }
-  if (!newly) {
+  if (!newly_committed) {
     return;
   }
-  recorder_.record(turn,
+  recorder_.record(ctx,
                    event::ConfigurationChange{.index = configuration_index(),
                                               .kind = configurations_.back().kind,
                                               .phase = "committed",
                                               .configuration = configuration(),
                                               .old_voters = {}});
-  remember_members(turn);
-  if (leads() && !configuration().is_voter(self_)) {
+  save_member_incarnations(ctx);
+  if (is_leader() && !configuration().is_voter(self_)) {
     // §4.2.2: its own removal is committed. The others are told before it goes.
-    send_heartbeats(turn);
-    become_follower(turn, "removed");
+    send_heartbeats(ctx);
+    become_follower(ctx, "removed");
   }
 }
 
-void Raft::match_peers_to_configuration(RaftTurn&, const Configuration& old) {
-  Leader& leader = leader_role();
+void Raft::update_peer_progress(StepContext&, const Configuration& old) {
+  Leader& leader = leader_state();
   std::erase_if(leader.peers,
                 [&](const auto& peer) { return !configuration().contains(peer.first); });
   for (const auto& [id, member] : configuration().members) {
-    const Member* before = old.find(id);
-    if (before != nullptr &&
-        (before->directory != member.directory || before->since != member.since)) {
+    const Member* old_member = old.find(id);
+    if (old_member != nullptr && (old_member->storage_id != member.storage_id ||
+                                  old_member->min_incarnation != member.min_incarnation)) {
       leader.peers.erase(id);  // an empty or forgetful server: nothing of it is known
     }
     if (id != self_) {
@@ -163,31 +167,32 @@ void Raft::match_peers_to_configuration(RaftTurn&, const Configuration& old) {
   }
 }
 
-bool Raft::is_level(const NodeId& peer, Instant now) const {
+bool Raft::is_caught_up(const NodeId& peer, Instant now) const {
   const Progress* progress = progress_of(peer);
   return progress != nullptr && progress->state() == Progress::State::replicate &&
-         heard_lately(peer, now) &&
-         progress->match().value + options_.promote_lag_max >= leader_role().last_before.value;
+         is_recently_active(peer, now) &&
+         progress->match().value + options_.promote_lag_max >=
+             leader_state().last_index_at_previous_check.value;
 }
 
 // §4.2.1: a new server votes only when it has (almost) everything, so that it cannot hold up what
 // is committed.
-void Raft::promote_learners(RaftTurn& turn) {
-  if (change_refusal() || transferring()) {
+void Raft::promote_learners(StepContext& ctx) {
+  if (check_membership_change() || is_transferring()) {
     return;
   }
   for (const auto& [id, member] : configuration().members) {
-    if (member.role == MemberRole::voter || !member.promote || id == self_) {
+    if (member.role == MemberRole::voter || !member.auto_promote || id == self_) {
       continue;
     }
-    if (!is_level(id, turn.now.mono)) {
+    if (!is_caught_up(id, ctx.now.mono)) {
       continue;
     }
-    Configuration wanted = configuration();
-    wanted.members[id].role = MemberRole::voter;
-    wanted.members[id].promote = false;
-    if (!quorum_refusal(wanted, turn.now.mono)) {
-      propose_configuration(turn, std::move(wanted), "promote");
+    Configuration proposed = configuration();
+    proposed.members[id].role = MemberRole::voter;
+    proposed.members[id].auto_promote = false;
+    if (!check_live_quorum(proposed, ctx.now.mono)) {
+      propose_configuration(ctx, std::move(proposed), "promote");
       return;
     }
   }
@@ -195,33 +200,34 @@ void Raft::promote_learners(RaftTurn& turn) {
 
 // A voter that has died for good, or was replaced under another name, is still counted: one more
 // death, and there is no majority.
-void Raft::look_for_dead(RaftTurn& turn) {
-  constexpr Duration silent_for_long = std::chrono::minutes(10);
-  const bool drops = options_.drop_dead_after > Duration::zero();
-  const Duration patience = drops ? options_.drop_dead_after : silent_for_long;
-  for (auto& [id, progress] : leader_role().peers) {
-    const Instant heard = std::max(progress.heard.value_or(Instant{}), leader_role().since);
-    if (turn.now.mono - heard < patience || !configuration().is_voter(id)) {
+void Raft::check_unreachable_voters(StepContext& ctx) {
+  constexpr Duration warning_timeout = std::chrono::minutes(10);
+  const bool removal_enabled = options_.remove_unreachable_after > Duration::zero();
+  const Duration timeout = removal_enabled ? options_.remove_unreachable_after : warning_timeout;
+  for (auto& [id, progress] : leader_state().peers) {
+    const Instant last_contact =
+        std::max(progress.last_contact.value_or(Instant{}), leader_state().elected_at);
+    if (ctx.now.mono - last_contact < timeout || !configuration().is_voter(id)) {
       continue;
     }
-    if (!std::exchange(progress.silence_told, true)) {
+    if (!std::exchange(progress.silence_logged, true)) {
       recorder_.record(
-          turn,
+          ctx,
           event::LogLine{
               .level = "error",
               .module = "raft",
               .message = "unresponsive voter still counts toward the quorum",
-              .details = {
+              .fields = {
                   {"member", id.text},
                   {"hint", "start it, or run `graftd client members remove " + id.text + "`"}}});
     }
-    if (!drops || change_refusal() || transferring()) {
+    if (!removal_enabled || check_membership_change() || is_transferring()) {
       continue;
     }
-    Configuration wanted = configuration();
-    wanted.members.erase(id);
-    if (!quorum_refusal(wanted, turn.now.mono)) {
-      propose_configuration(turn, std::move(wanted), "remove");
+    Configuration proposed = configuration();
+    proposed.members.erase(id);
+    if (!check_live_quorum(proposed, ctx.now.mono)) {
+      propose_configuration(ctx, std::move(proposed), "remove");
       return;
     }
   }
@@ -229,70 +235,72 @@ void Raft::look_for_dead(RaftTurn& turn) {
 
 // Returns true if the other voters could form a quorum whose disks are at least twice as fast as
 // our current write.
-bool Raft::others_write_faster(Instant now) const {
+bool Raft::has_faster_quorum(Instant now) const {
   std::size_t voters = 0;
   std::size_t faster = 0;
   for_each_voter([&](const Progress* peer) {
     ++voters;
-    faster += is_heard(peer, now, leader_role().patience) &&
-                      peer->recent_slowest_write(now) < (now - *write_since_) / 2
+    faster += was_active_within(peer, now, leader_state().quorum_timeout) &&
+                      peer->recent_slowest_write(now) < (now - *write_pending_since_) / 2
                   ? 1U
                   : 0U;
   });
-  return faster >= majority_of(voters);
+  return faster >= quorum_size(voters);
 }
 
 // §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would keep its
 // quorum for ever, so it has to notice that by itself (catalogue V21). It stays if no faster quorum
 // exists, because an election would then only interrupt the service.
-void Raft::check_quorum(RaftTurn& turn) {
-  Leader& leader = leader_role();
-  if (write_since_ && turn.now.mono - *write_since_ > options_.disk_stall_max &&
-      others_write_faster(turn.now.mono)) {
-    become_follower(turn, "disk-stalled");
+void Raft::check_quorum(StepContext& ctx) {
+  Leader& leader = leader_state();
+  if (write_pending_since_ && ctx.now.mono - *write_pending_since_ > options_.disk_stall_timeout &&
+      has_faster_quorum(ctx.now.mono)) {
+    become_follower(ctx, "disk-stalled");
     return;
   }
-  if (turn.now.mono < leader.quorum_check_due) {
+  if (ctx.now.mono < leader.quorum_check_due) {
     return;
   }
-  leader.quorum_check_due = turn.now.mono + leader.patience;
-  leader.last_before = std::exchange(leader.last_at_check, log_.last_index());
+  leader.quorum_check_due = ctx.now.mono + leader.quorum_timeout;
+  leader.last_index_at_previous_check =
+      std::exchange(leader.last_index_at_check, log_.last_index());
   event::QuorumCheck check;
   const std::vector<NodeId> voters = configuration().voters();
   for (const NodeId& voter : voters) {
-    if (voter == self_ || is_heard(progress_of(voter), turn.now.mono, leader.patience)) {
-      check.heard.push_back(voter);
+    if (voter == self_ ||
+        was_active_within(progress_of(voter), ctx.now.mono, leader.quorum_timeout)) {
+      check.acks.push_back(voter);
     }
   }
-  check.ok = check.heard.size() >= majority_of(voters.size());
+  check.ok = check.acks.size() >= quorum_size(voters.size());
   const bool ok = check.ok;
-  recorder_.record(turn, std::move(check));
+  recorder_.record(ctx, std::move(check));
   if (!ok) {
-    become_follower(turn, "quorum-lost");
+    become_follower(ctx, "quorum-lost");
   }
 }
 
-bool Raft::transfer_to(RaftTurn& turn, std::optional<NodeId> to) {
-  ensure(leads(), "only a leader hands leadership over");
-  Leader& leader = leader_role();
+bool Raft::transfer_leadership(StepContext& ctx, std::optional<NodeId> to) {
+  ensure(is_leader(), "only a leader hands leadership over");
+  Leader& leader = leader_state();
   if (!to) {
-    to = best_successor(turn.now.mono, {});
+    to = best_successor(ctx.now.mono, {});
   }
   if (!to || *to == self_ || !configuration().is_voter(*to)) {
     return false;
   }
-  leader.transfer =
-      Transfer{.to = *to, .deadline = turn.now.mono + options_.election_timeout, .ordered = false};
-  recorder_.record(turn, event::Transfer{.to = *to, .phase = "started"});
-  pursue_transfer(turn);
+  leader.transfer = LeadershipTransfer{
+      .to = *to, .deadline = ctx.now.mono + options_.election_timeout, .timeout_now_sent = false};
+  recorder_.record(ctx, event::LeadershipTransfer{.to = *to, .phase = "started"});
+  advance_transfer(ctx);
   return true;
 }
 
 std::optional<NodeId> Raft::best_successor(Instant now, const std::set<NodeId>& except) const {
   std::optional<NodeId> best;
   for (const NodeId& voter : configuration().voters()) {
-    if (voter == self_ || !heard_lately(voter, now) || except.contains(voter) ||
-        is_forgetful(voter)) {
+    if (voter == self_ || !is_recently_active(voter, now) || except.contains(voter) ||
+        is_fenced(voter)) {
       continue;
     }
     if (!best || progress_of(voter)->match() > progress_of(*best)->match()) {
@@ -302,73 +310,73 @@ std::optional<NodeId> Raft::best_successor(Instant now, const std::set<NodeId>& 
   return best;
 }
 
-void Raft::take_disk_space(RaftTurn& turn, DiskSpace space) {
+void Raft::set_disk_space(StepContext& ctx, DiskSpace space) {
   disk_space_ = space;
   if (space == DiskSpace::none && std::holds_alternative<PreCandidate>(role_)) {
-    become_follower(turn, "disk-full");
+    become_follower(ctx, "disk-full");
   }
-  if (leads()) {
-    leader_role().successor_due = turn.now.mono;
-    leader_role().tried_successors.clear();
-    seek_successor(turn);
+  if (is_leader()) {
+    leader_state().successor_search_due = ctx.now.mono;
+    leader_state().tried_successors.clear();
+    maybe_transfer_for_disk_space(ctx);
   }
 }
 
 // Another server may have the room that we have not (catalogue D6). One that has none either does
 // not take over, so the next one is asked, then all again; between two attempts is time for reads.
-void Raft::seek_successor(RaftTurn& turn) {
-  if (!leads() || disk_space_ == DiskSpace::enough || transferring() ||
-      turn.now.mono < leader_role().successor_due) {
+void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
+  if (!is_leader() || disk_space_ == DiskSpace::enough || is_transferring() ||
+      ctx.now.mono < leader_state().successor_search_due) {
     return;
   }
-  Leader& leader = leader_role();
-  leader.successor_due = turn.now.mono + 10 * options_.election_timeout;
-  std::optional<NodeId> next = best_successor(turn.now.mono, leader.tried_successors);
+  Leader& leader = leader_state();
+  leader.successor_search_due = ctx.now.mono + 10 * options_.election_timeout;
+  std::optional<NodeId> next = best_successor(ctx.now.mono, leader.tried_successors);
   if (!next) {
     leader.tried_successors.clear();
-    next = best_successor(turn.now.mono, {});
+    next = best_successor(ctx.now.mono, {});
   }
   if (next) {
     leader.tried_successors.insert(*next);
-    transfer_to(turn, next);
+    transfer_leadership(ctx, next);
   }
 }
 
 // §3.10. Given up after an election timeout, so that a successor that does not answer stops the
 // writes no longer than an election would (catalogue R6).
-void Raft::pursue_transfer(RaftTurn& turn) {
-  if (!transferring()) {
+void Raft::advance_transfer(StepContext& ctx) {
+  if (!is_transferring()) {
     return;
   }
-  Transfer& transfer = *leader_role().transfer;
-  const auto peer = leader_role().peers.find(transfer.to);
-  if (peer == leader_role().peers.end() || turn.now.mono >= transfer.deadline) {
-    recorder_.record(turn, event::Transfer{.to = transfer.to, .phase = "aborted"});
-    leader_role().transfer.reset();
+  LeadershipTransfer& transfer = *leader_state().transfer;
+  const auto peer = leader_state().peers.find(transfer.to);
+  if (peer == leader_state().peers.end() || ctx.now.mono >= transfer.deadline) {
+    recorder_.record(ctx, event::LeadershipTransfer{.to = transfer.to, .phase = "aborted"});
+    leader_state().transfer.reset();
     return;
   }
-  if (!transfer.ordered && peer->second.match() == log_.last_index()) {
-    transfer.ordered = true;
-    recorder_.record(turn, event::Transfer{.to = transfer.to, .phase = "ordered"});
-    send(turn, transfer.to, TimeoutNow{}, false);
+  if (!transfer.timeout_now_sent && peer->second.match() == log_.last_index()) {
+    transfer.timeout_now_sent = true;
+    recorder_.record(ctx, event::LeadershipTransfer{.to = transfer.to, .phase = "ordered"});
+    send(ctx, transfer.to, TimeoutNow{}, false);
   }
 }
 
-bool Raft::transferring() const { return leads() && leader_role().transfer.has_value(); }
+bool Raft::is_transferring() const { return is_leader() && leader_state().transfer.has_value(); }
 
 const Progress* Raft::progress_of(const NodeId& peer) const {
-  if (!leads()) {
+  if (!is_leader()) {
     return nullptr;
   }
-  const auto found = leader_role().peers.find(peer);
-  return found == leader_role().peers.end() ? nullptr : &found->second;
+  const auto found = leader_state().peers.find(peer);
+  return found == leader_state().peers.end() ? nullptr : &found->second;
 }
 
-bool Raft::heard_lately(const NodeId& peer, Instant now) const {
-  return is_heard(progress_of(peer), now, options_.election_timeout);
+bool Raft::is_recently_active(const NodeId& peer, Instant now) const {
+  return was_active_within(progress_of(peer), now, options_.election_timeout);
 }
 
-bool Raft::answers(const NodeId& peer, Instant now) const {
+bool Raft::is_peer_responsive(const NodeId& peer, Instant now) const {
   return is_responsive(progress_of(peer), now, options_);
 }
 
@@ -379,7 +387,7 @@ bool Raft::has_quorum_contact(Instant now) const {
     ++voters;
     responsive += peer == nullptr || is_responsive(peer, now, options_) ? 1U : 0U;
   });
-  return responsive >= majority_of(voters);
+  return responsive >= quorum_size(voters);
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -6,20 +6,20 @@
 #include <algorithm>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::raft {
 
-std::string_view kind_of(const MessageBody& body) {
+std::string_view kind_name(const MessageBody& body) {
   return std::visit(
       overloaded{
           [](const AppendRequest&) -> std::string_view { return "AppendEntries"; },
           [](const AppendReply&) -> std::string_view { return "AppendEntriesReply"; },
-          [](const InstallRequest&) -> std::string_view { return "InstallSnapshot"; },
-          [](const InstallReply&) -> std::string_view { return "InstallSnapshotReply"; },
-          [](const VoteRequest& it) -> std::string_view {
-            return it.pre ? "PreVote" : "RequestVote";
+          [](const InstallSnapshotRequest&) -> std::string_view { return "InstallSnapshot"; },
+          [](const InstallSnapshotReply&) -> std::string_view { return "InstallSnapshotReply"; },
+          [](const VoteRequest& request) -> std::string_view {
+            return request.pre_vote ? "PreVote" : "RequestVote";
           },
-          [](const VoteReply& it) -> std::string_view {
-            return it.pre ? "PreVoteReply" : "RequestVoteReply";
+          [](const VoteReply& reply) -> std::string_view {
+            return reply.pre_vote ? "PreVoteReply" : "RequestVoteReply";
           },
           [](const WriteInProgress&) -> std::string_view { return "WriteInProgress"; },
           [](const TimeoutNow&) -> std::string_view { return "TimeoutNow"; },
@@ -44,166 +44,166 @@ enum class Kind : std::uint8_t {
   write_in_progress = 10,
 };
 
-void write_body(ByteWriter& out, const AppendRequest& it) {
-  out.number(it.prev_index.value);
-  out.number(it.prev_term.value);
-  out.number(it.commit.value);
-  out.number(it.round);
-  out.number(it.entries.size());
-  for (const Entry& entry : it.entries) {
-    out.number(entry.term.value);
-    out.fixed64(entry.chain.value);
+void write_body(ByteWriter& out, const AppendRequest& request) {
+  out.varint(request.prev_index.value);
+  out.varint(request.prev_term.value);
+  out.varint(request.commit.value);
+  out.varint(request.round);
+  out.varint(request.entries.size());
+  for (const Entry& entry : request.entries) {
+    out.varint(entry.term.value);
+    out.fixed64(entry.log_hash.value);
     out.text(entry.payload);
   }
 }
 
 // Entries follow prev_index without a hole, so their indexes need not travel.
 AppendRequest read_append_request(ByteReader& in) {
-  AppendRequest it;
-  it.prev_index = {in.number()};
-  it.prev_term = {in.number()};
-  it.commit = {in.number()};
-  it.round = in.number();
-  it.entries.resize(in.count(10));
-  Index index = it.prev_index;
-  for (Entry& entry : it.entries) {
+  AppendRequest request;
+  request.prev_index = {in.varint()};
+  request.prev_term = {in.varint()};
+  request.commit = {in.varint()};
+  request.round = in.varint();
+  request.entries.resize(in.list_size(10));
+  Index index = request.prev_index;
+  for (Entry& entry : request.entries) {
     index = index.next();
     entry.index = index;
-    entry.term = {in.number()};
-    entry.chain = {in.fixed64()};
+    entry.term = {in.varint()};
+    entry.log_hash = {in.fixed64()};
     entry.payload = Payload(in.text());
   }
-  return it;
+  return request;
 }
 
-void write_body(ByteWriter& out, const AppendReply& it) {
-  out.boolean(it.accepted);
-  out.number(it.match.value);
-  out.number(it.hint_index.value);
-  out.number(it.hint_term.value);
-  out.number(it.round);
-  out.number(it.forgot.value);
+void write_body(ByteWriter& out, const AppendReply& reply) {
+  out.boolean(reply.accepted);
+  out.varint(reply.match.value);
+  out.varint(reply.hint_index.value);
+  out.varint(reply.hint_term.value);
+  out.varint(reply.round);
+  out.varint(reply.lost_incarnation.value);
 }
 
 AppendReply read_append_reply(ByteReader& in) {
-  AppendReply it;
-  it.accepted = in.boolean();
-  it.match = {in.number()};
-  it.hint_index = {in.number()};
-  it.hint_term = {in.number()};
-  it.round = in.number();
-  it.forgot = {in.number()};
-  return it;
+  AppendReply reply;
+  reply.accepted = in.boolean();
+  reply.match = {in.varint()};
+  reply.hint_index = {in.varint()};
+  reply.hint_term = {in.varint()};
+  reply.round = in.varint();
+  reply.lost_incarnation = {in.varint()};
+  return reply;
 }
 
-void write_body(ByteWriter& out, const InstallRequest& it) {
-  out.number(it.transfer);
-  out.number(it.part);
-  write_position(out, it.position);
-  out.boolean(it.done);
-  out.number(it.items);
-  out.text(it.data);
+void write_body(ByteWriter& out, const InstallSnapshotRequest& request) {
+  out.varint(request.transfer_id);
+  out.varint(request.chunk);
+  write_position(out, request.position);
+  out.boolean(request.done);
+  out.varint(request.items);
+  out.text(request.data);
 }
 
-InstallRequest read_install_request(ByteReader& in) {
-  InstallRequest it;
-  it.transfer = in.number();
-  it.part = in.number();
-  it.position = read_position(in);
-  it.done = in.boolean();
-  it.items = in.number();
-  it.data = in.text();
-  return it;
+InstallSnapshotRequest read_install_request(ByteReader& in) {
+  InstallSnapshotRequest request;
+  request.transfer_id = in.varint();
+  request.chunk = in.varint();
+  request.position = read_position(in);
+  request.done = in.boolean();
+  request.items = in.varint();
+  request.data = in.text();
+  return request;
 }
 
-void write_body(ByteWriter& out, const InstallReply& it) {
-  out.number(it.transfer);
-  out.number(it.part);
-  out.number(it.match.value);
+void write_body(ByteWriter& out, const InstallSnapshotReply& reply) {
+  out.varint(reply.transfer_id);
+  out.varint(reply.next_chunk);
+  out.varint(reply.match.value);
 }
 
-InstallReply read_install_reply(ByteReader& in) {
-  InstallReply it;
-  it.transfer = in.number();
-  it.part = in.number();
-  it.match = {in.number()};
-  return it;
+InstallSnapshotReply read_install_reply(ByteReader& in) {
+  InstallSnapshotReply reply;
+  reply.transfer_id = in.varint();
+  reply.next_chunk = in.varint();
+  reply.match = {in.varint()};
+  return reply;
 }
 
-void write_body(ByteWriter& out, const VoteRequest& it) {
-  out.boolean(it.pre);
-  out.boolean(it.transfer);
-  out.number(it.last_index.value);
-  out.number(it.last_term.value);
+void write_body(ByteWriter& out, const VoteRequest& request) {
+  out.boolean(request.pre_vote);
+  out.boolean(request.transfer);
+  out.varint(request.last_index.value);
+  out.varint(request.last_term.value);
 }
 
 VoteRequest read_vote_request(ByteReader& in) {
-  VoteRequest it;
-  it.pre = in.boolean();
-  it.transfer = in.boolean();
-  it.last_index = {in.number()};
-  it.last_term = {in.number()};
-  return it;
+  VoteRequest request;
+  request.pre_vote = in.boolean();
+  request.transfer = in.boolean();
+  request.last_index = {in.varint()};
+  request.last_term = {in.varint()};
+  return request;
 }
 
-void write_body(ByteWriter& out, const VoteReply& it) {
-  out.boolean(it.pre);
-  out.boolean(it.granted);
-  out.number(it.last_index.value);
-  out.number(it.last_term.value);
+void write_body(ByteWriter& out, const VoteReply& reply) {
+  out.boolean(reply.pre_vote);
+  out.boolean(reply.granted);
+  out.varint(reply.last_index.value);
+  out.varint(reply.last_term.value);
 }
 
 VoteReply read_vote_reply(ByteReader& in) {
-  VoteReply it;
-  it.pre = in.boolean();
-  it.granted = in.boolean();
-  it.last_index = {in.number()};
-  it.last_term = {in.number()};
-  return it;
+  VoteReply reply;
+  reply.pre_vote = in.boolean();
+  reply.granted = in.boolean();
+  reply.last_index = {in.varint()};
+  reply.last_term = {in.varint()};
+  return reply;
 }
 
 void write_body(ByteWriter&, const TimeoutNow&) {}
 
-void write_body(ByteWriter& out, const WriteInProgress& it) {
-  out.signed_number(it.waited.count());
-  out.number(it.round);
+void write_body(ByteWriter& out, const WriteInProgress& notice) {
+  out.signed_varint(notice.waited.count());
+  out.varint(notice.round);
 }
 
-void write_body(ByteWriter& out, const ForwardRequest& it) {
-  out.signed_number(it.timeout.count());
-  out.text(it.data);
+void write_body(ByteWriter& out, const ForwardRequest& request) {
+  out.signed_varint(request.timeout.count());
+  out.text(request.data);
 }
 
 ForwardRequest read_forward_request(ByteReader& in) {
-  ForwardRequest it;
-  it.timeout = Duration(in.signed_number());
-  it.data = in.text();
-  return it;
+  ForwardRequest request;
+  request.timeout = Duration(in.signed_varint());
+  request.data = in.text();
+  return request;
 }
 
-void write_body(ByteWriter& out, const ForwardReply& it) {
-  out.number(it.request.incarnation.value);
-  out.number(it.request.number);
-  out.number(it.applied.value);
-  out.text(it.data);
+void write_body(ByteWriter& out, const ForwardReply& reply) {
+  out.varint(reply.request_id.incarnation.value);
+  out.varint(reply.request_id.number);
+  out.varint(reply.applied.value);
+  out.text(reply.data);
 }
 
 ForwardReply read_forward_reply(ByteReader& in) {
-  ForwardReply it;
-  it.request.incarnation = {in.number()};
-  it.request.number = in.number();
-  it.applied = {in.number()};
-  it.data = in.text();
-  return it;
+  ForwardReply reply;
+  reply.request_id.incarnation = {in.varint()};
+  reply.request_id.number = in.varint();
+  reply.applied = {in.varint()};
+  reply.data = in.text();
+  return reply;
 }
 
 Kind tag_of(const MessageBody& body) {
   return std::visit(overloaded{
                         [](const AppendRequest&) { return Kind::append_request; },
                         [](const AppendReply&) { return Kind::append_reply; },
-                        [](const InstallRequest&) { return Kind::install_request; },
+                        [](const InstallSnapshotRequest&) { return Kind::install_request; },
                         [](const WriteInProgress&) { return Kind::write_in_progress; },
-                        [](const InstallReply&) { return Kind::install_reply; },
+                        [](const InstallSnapshotReply&) { return Kind::install_reply; },
                         [](const VoteRequest&) { return Kind::vote_request; },
                         [](const VoteReply&) { return Kind::vote_reply; },
                         [](const TimeoutNow&) { return Kind::timeout_now; },
@@ -222,7 +222,7 @@ MessageBody read_body(ByteReader& in, Kind kind) {
     case Kind::install_request:
       return read_install_request(in);
     case Kind::write_in_progress:
-      return WriteInProgress{.waited = Duration(in.signed_number()), .round = in.number()};
+      return WriteInProgress{.waited = Duration(in.signed_varint()), .round = in.varint()};
     case Kind::install_reply:
       return read_install_reply(in);
     case Kind::vote_request:
@@ -245,11 +245,11 @@ MessageBody read_body(ByteReader& in, Kind kind) {
 void encode_message(const Message& message, std::string& out) {
   ByteWriter writer(out);
   writer.byte(static_cast<std::uint8_t>(tag_of(message.body)));
-  writer.number(message.id.incarnation.value);
-  writer.number(message.id.number);
-  writer.signed_number(message.hlc.us);
-  writer.number(message.hlc.counter);
-  writer.number(message.term.value);
+  writer.varint(message.id.incarnation.value);
+  writer.varint(message.id.number);
+  writer.signed_varint(message.hlc.us);
+  writer.varint(message.hlc.counter);
+  writer.varint(message.term.value);
   std::visit([&](const auto& body) { write_body(writer, body); }, message.body);
 }
 
@@ -258,11 +258,11 @@ std::optional<Message> decode_message(std::string_view bytes, NodeId from, NodeI
   Message message{
       .from = std::move(from), .to = std::move(to), .id = {}, .hlc = {}, .term = {}, .body = {}};
   const auto kind = static_cast<Kind>(in.byte());
-  message.id.incarnation = {in.number()};
-  message.id.number = in.number();
-  message.hlc.us = in.signed_number();
-  message.hlc.counter = static_cast<std::uint32_t>(in.number());
-  message.term = {in.number()};
+  message.id.incarnation = {in.varint()};
+  message.id.number = in.varint();
+  message.hlc.us = in.signed_varint();
+  message.hlc.counter = static_cast<std::uint32_t>(in.varint());
+  message.term = {in.varint()};
   message.body = read_body(in, kind);
   if (!in.finished()) {
     return std::nullopt;
@@ -270,4 +270,4 @@ std::optional<Message> decode_message(std::string_view bytes, NodeId from, NodeI
   return message;
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::raft {
 
 // Also the heartbeat, when it has no entries (thesis §3.5).
 struct AppendRequest {
@@ -31,38 +31,38 @@ struct AppendReply {
   Term hint_term;
   std::uint64_t round = 0;
   // A start of the sender that it has forgotten (core/raft/incarnations.cpp); 0: none.
-  Incarnation forgot{};
+  Incarnation lost_incarnation{};
 };
 
 // A part of the leader's state, for a follower that lacks entries which the leader has compacted
 // (thesis §5.3, figure 5.3). One is under way at a time: the answer asks for the next.
-struct InstallRequest {
-  std::uint64_t transfer = 0;  // which attempt of this term: another attempt is another state
-  std::uint64_t part = 0;      // counted from 0
-  Position position;           // the last entry in the state
-  bool done = false;           // True for the last chunk.
-  std::uint64_t items = 0;     // The number of items in `data`. Raft only reports it in events.
-  std::string data{};          // Opaque to Raft.
+struct InstallSnapshotRequest {
+  std::uint64_t transfer_id = 0;  // which attempt of this term: another attempt is another state
+  std::uint64_t chunk = 0;        // counted from 0
+  Position position;              // the last entry in the state
+  bool done = false;              // True for the last chunk.
+  std::uint64_t items = 0;        // The number of items in `data`. Raft only reports it in events.
+  std::string data{};             // Opaque to Raft.
 };
 
-struct InstallReply {
-  std::uint64_t transfer = 0;
+struct InstallSnapshotReply {
+  std::uint64_t transfer_id = 0;
   // The part to send next. 0 after others were sent: the receiver has lost them, or never had them.
-  std::uint64_t part = 0;
+  std::uint64_t next_chunk = 0;
   // The receiver has everything up to this entry of the leader's log; 0: not yet.
   Index match;
 };
 
 // Asks for a vote, or with `pre` whether one would be given (thesis §3.4, §9.6).
 struct VoteRequest {
-  bool pre = false;
+  bool pre_vote = false;
   bool transfer = false;  // sent on the leader's order: it may unseat a live leader (§3.10)
   Index last_index;
   Term last_term;
 };
 
 struct VoteReply {
-  bool pre = false;
+  bool pre_vote = false;
   bool granted = false;
   // Of the request. Somebody else may have asked in the candidate's name, with a longer log
   // (catalogue V22).
@@ -89,7 +89,7 @@ struct ForwardRequest {
 };
 
 struct ForwardReply {
-  MessageId request;  // the id of the ForwardRequest's message: it outlives restarts
+  MessageId request_id;  // the id of the ForwardRequest's message: it outlives restarts
   // The last entry that the leader had applied. The follower applies it before it answers its
   // client.
   Index applied{};
@@ -98,8 +98,8 @@ struct ForwardReply {
 
 using MessageBody = std::variant<AppendRequest,
                                  AppendReply,
-                                 InstallRequest,
-                                 InstallReply,
+                                 InstallSnapshotRequest,
+                                 InstallSnapshotReply,
                                  VoteRequest,
                                  VoteReply,
                                  TimeoutNow,
@@ -117,13 +117,13 @@ struct Message {
 };
 
 // "AppendEntries", "AppendEntriesReply", "RequestVote", ... as the event stream prints it.
-std::string_view kind_of(const MessageBody& body);
+std::string_view kind_name(const MessageBody& body);
 
 // The newest and the oldest version of the peer protocol and of the log entries that this build
 // understands. A link uses the newest version that both ends support (net/peers/handshake.hpp). A
 // later version may write a new kind of entry only when Raft::all_speak() is true for it.
 constexpr std::uint8_t wire_version = 7;
-constexpr std::uint8_t wire_version_oldest = 7;
+constexpr std::uint8_t wire_version_min = 7;
 
 // A message as bytes, without length or checksum: those belong to the stream
 // (net/peers/stream.hpp). Integers are LEB128 varints, so that a heartbeat stays small. `from` and
@@ -134,4 +134,4 @@ void encode_message(const Message& message, std::string& out);
 // trusted for an allocation. Opaque data is not validated: the receiver must do that.
 std::optional<Message> decode_message(std::string_view bytes, NodeId from, NodeId to);
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -4,11 +4,11 @@
 
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::raft {
 
 // The timeouts and limits of the Raft protocol. ReplicaOptions (core/replica/options.hpp) adds
 // those of the key-value store. The simulator draws both from its seed.
-struct RaftOptions {
+struct Options {
   // An election timer fires after a random time between this and twice this (thesis §3.4). Also
   // how long a leader may go unheard before votes against it are given, and how long a leader
   // goes on without a quorum.
@@ -20,7 +20,7 @@ struct RaftOptions {
   // four heartbeat intervals: a vote takes a round trip and a write, not an election timeout.
   // A candidate waits longer for voters that are still writing their votes.
   // A leader whose own write takes longer than this steps down if a quorum of the others is faster.
-  Duration disk_stall_max = std::chrono::milliseconds(1500);
+  Duration disk_stall_timeout = std::chrono::milliseconds(1500);
 
   // Entries and bytes of one AppendEntries; at least one entry is always sent.
   std::uint64_t append_entries_max = 512;
@@ -43,10 +43,10 @@ struct RaftOptions {
 
   // A voter that has not been heard for so long is removed, when the others are a quorum without
   // it. 0: never; then people are told of it.
-  Duration drop_dead_after{0};
+  Duration remove_unreachable_after{0};
 
   // Of this server's own chance: election timeouts.
   std::uint64_t seed = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <limits>
 
-namespace graftd {
+namespace graftd::raft {
 
-bool Progress::may_send(const RaftOptions& options) const {
+bool Progress::can_send(const Options& options) const {
   if (state_ == State::snapshot) {
     return false;
   }
@@ -18,7 +18,7 @@ bool Progress::may_send(const RaftOptions& options) const {
          inflight_bytes_ < options.inflight_bytes_max;
 }
 
-void Progress::sent(Index last, std::uint64_t bytes) {
+void Progress::on_sent(Index last, std::uint64_t bytes) {
   ensure(state_ != State::snapshot, "entries are not sent beside the state");
   if (state_ == State::probe) {
     probe_sent_ = true;
@@ -32,12 +32,12 @@ void Progress::sent(Index last, std::uint64_t bytes) {
 // Where messages overtake each other, each of a window may be refused or accepted in any order.
 // Were a window sent anew after each such pair, they would multiply. So the answers to what was
 // sent before a probe say what they say of the log, and nothing about the way.
-void Progress::accepted(Index match, MessageId message, std::uint64_t asked_in) {
+void Progress::on_accepted(Index match, MessageId message, std::uint64_t request_round) {
   // Answers may overtake each other: what was once known to match stays so (catalogue C7).
   match_ = std::max(match_, match);
-  accepted_in_ = std::max(accepted_in_, message);
-  const bool is_probing_on = state_ == State::probe && asked_in < probed_in_;
-  if (state_ != State::replicate && !is_probing_on) {
+  last_accept_id_ = std::max(last_accept_id_, message);
+  const bool is_stale_reply = state_ == State::probe && request_round < probe_round_;
+  if (state_ != State::replicate && !is_stale_reply) {
     state_ = State::replicate;
     next_ = match_.next();
   }
@@ -48,21 +48,22 @@ void Progress::accepted(Index match, MessageId message, std::uint64_t asked_in) 
   }
 }
 
-bool Progress::rejected(Index prev, Index agreeing, std::uint64_t asked_in) {
-  if (prev <= match_ || prev >= next_ || state_ == State::snapshot || asked_in < probed_in_) {
+bool Progress::on_rejected(Index prev, Index hint, std::uint64_t request_round) {
+  if (prev <= match_ || prev >= next_ || state_ == State::snapshot ||
+      request_round < probe_round_) {
     return false;
   }
   if (state_ == State::probe && prev != next_.prev()) {
     return false;
   }
-  probe_again();
-  next_ = std::max(match_, std::min(agreeing, prev.prev())).next();
+  become_probe();
+  next_ = std::max(match_, std::min(hint, prev.prev())).next();
   ensure(next_ > match_, "the leader never sends again what is known to match");
   return true;
 }
 
-void Progress::distrust() {
-  distrusted_ = true;
+void Progress::fence() {
+  fenced_ = true;
   match_ = {};
   if (state_ != State::snapshot) {
     state_ = State::probe;
@@ -72,11 +73,11 @@ void Progress::distrust() {
   }
 }
 
-bool Progress::is_denied_by(Index prev, MessageId message) const {
-  return state_ != State::snapshot && prev > Index{} && prev <= match_ && message > accepted_in_;
+bool Progress::is_ack_retracted(Index prev, MessageId message) const {
+  return state_ != State::snapshot && prev > Index{} && prev <= match_ && message > last_accept_id_;
 }
 
-void Progress::probe_again() {
+void Progress::become_probe() {
   if (state_ == State::snapshot) {
     return;
   }
@@ -89,8 +90,8 @@ void Progress::probe_again() {
   inflight_bytes_ = 0;
 }
 
-void Progress::await_snapshot() {
-  probe_again();
+void Progress::become_snapshot() {
+  become_probe();
   state_ = State::snapshot;
 }
 
@@ -99,31 +100,29 @@ namespace {
 constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
 
 template <class Number>
-Number reached_by_majority(std::vector<Number>& reached, Number of_nobody) {
-  if (reached.empty()) {
-    return of_nobody;
+Number majority_value(std::vector<Number>& values, Number if_empty) {
+  if (values.empty()) {
+    return if_empty;
   }
-  const auto at =
-      reached.begin() + static_cast<std::ptrdiff_t>((reached.size() - 1) - reached.size() / 2);
-  std::nth_element(reached.begin(), at, reached.end());
-  return *at;
+  const auto nth =
+      values.begin() + static_cast<std::ptrdiff_t>((values.size() - 1) - values.size() / 2);
+  std::nth_element(values.begin(), nth, values.end());
+  return *nth;
 }
 
 }  // namespace
 
-std::uint64_t majority_round(std::vector<std::uint64_t> reached) {
-  return reached_by_majority(reached, unlimited);
+std::uint64_t majority_round(std::vector<std::uint64_t> values) {
+  return majority_value(values, unlimited);
 }
 
-Index majority_index(std::vector<Index> reached) {
-  return reached_by_majority(reached, Index{unlimited});
-}
+Index majority_index(std::vector<Index> values) { return majority_value(values, Index{unlimited}); }
 
-VoteOutcome outcome_of(std::size_t granted, std::size_t refused, std::size_t voters) {
-  if (voters == 0 || granted >= majority_of(voters)) {
+VoteOutcome tally_votes(std::size_t granted, std::size_t rejected, std::size_t voters) {
+  if (voters == 0 || granted >= quorum_size(voters)) {
     return VoteOutcome::won;
   }
-  return voters - refused < majority_of(voters) ? VoteOutcome::lost : VoteOutcome::pending;
+  return voters - rejected < quorum_size(voters) ? VoteOutcome::lost : VoteOutcome::pending;
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -5,84 +5,85 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::raft {
 
 // §6.4. A read waits for a round of heartbeats that was sent after it was asked; all reads of a
 // batch share one round. While a round is under way, later ones gather for the next.
-std::uint64_t Raft::request_read(RaftTurn& turn, const std::string& op) {
-  ensure(leads(), "only a leader confirms reads");
-  const std::uint64_t id = ++reads_made_;
-  leader_role().reads.push_back(id);
-  leader_role().batch_cause = recorder_.cause();
-  if (recorder_.full()) {
-    recorder_.record(turn, event::ReadIndex{.op = op, .index = commit_, .heard = {}});
+std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
+  ensure(is_leader(), "only a leader confirms reads");
+  const std::uint64_t id = ++last_read_id_;
+  leader_state().queued_reads.push_back(id);
+  leader_state().batch_cause = recorder_.cause();
+  if (recorder_.is_full_trace()) {
+    recorder_.record(ctx, event::ReadIndex{.op = op_id, .index = commit_, .acks = {}});
   }
   return id;
 }
 
 // Before its no-op is committed, a leader does not know what is (catalogue R2).
-bool Raft::may_start_read_round() const {
-  return leads_for_sure() && !leader_role().confirming && !leader_role().reads.empty();
+bool Raft::can_start_read_round() const {
+  return has_committed_in_term() && !leader_state().active_read_round &&
+         !leader_state().queued_reads.empty();
 }
 
-void Raft::start_read_round(RaftTurn& turn) {
-  if (!may_start_read_round()) {
+void Raft::start_read_round(StepContext& ctx) {
+  if (!can_start_read_round()) {
     return;
   }
-  Leader& leader = leader_role();
-  leader.confirming =
-      ReadRound{.number = ++leader.round, .index = commit_, .reads = std::move(leader.reads)};
-  leader.reads.clear();
-  ask_nearest(turn);
-  confirm_reads(turn);
+  Leader& leader = leader_state();
+  leader.active_read_round = ReadRound{
+      .number = ++leader.round, .index = commit_, .reads = std::move(leader.queued_reads)};
+  leader.queued_reads.clear();
+  send_heartbeats_to_quorum(ctx);
+  confirm_reads(ctx);
 }
 
 // A majority is enough, so of the others only as many are asked as make one with us: those that
 // answered last. Whoever else is woken works for nothing, a fifth of what a read costs three
 // servers. Where one of them does not answer, the next heartbeat asks all.
-void Raft::ask_nearest(RaftTurn& turn) {
+void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
   std::vector<std::pair<const NodeId, Progress>*> others;
-  for (auto& peer : leader_role().peers) {
+  for (auto& peer : leader_state().peers) {
     if (configuration().is_voter(peer.first)) {
       others.push_back(&peer);
     }
   }
-  const std::size_t own = configuration().is_voter(self_) ? 1 : 0;
-  const std::size_t needed = majority_of(others.size() + own) - own;
+  const std::size_t self_votes = configuration().is_voter(self_) ? 1 : 0;
+  const std::size_t needed = quorum_size(others.size() + self_votes) - self_votes;
   std::stable_sort(others.begin(), others.end(), [](const auto* a, const auto* b) {
-    return a->second.heard > b->second.heard;
+    return a->second.last_contact > b->second.last_contact;
   });
   others.resize(std::min(needed, others.size()));
   for (auto* peer : others) {
-    send_heartbeat(turn, peer->first, peer->second);
+    send_heartbeat(ctx, peer->first, peer->second);
   }
 }
 
 // An answer counts for a round only when it echoes its number, and answers of earlier terms have
 // been dropped (catalogue R3).
-void Raft::confirm_reads(RaftTurn& turn) {
-  if (!leads() || !leader_role().confirming) {
+void Raft::confirm_reads(StepContext& ctx) {
+  if (!is_leader() || !leader_state().active_read_round) {
     return;
   }
-  Leader& leader = leader_role();
-  std::vector<std::uint64_t> reached;
-  reached.reserve(configuration().members.size());
+  Leader& leader = leader_state();
+  std::vector<std::uint64_t> rounds;
+  rounds.reserve(configuration().members.size());
   for_each_voter([&](const Progress* peer) {
-    reached.push_back(peer == nullptr ? leader.round : peer->confirmed_round());
+    rounds.push_back(peer == nullptr ? leader.round : peer->quorum_round());
   });
-  if (majority_round(std::move(reached)) < leader.confirming->number) {
+  if (majority_round(std::move(rounds)) < leader.active_read_round->number) {
     return;
   }
-  const ReadRound confirmed = std::move(*leader.confirming);
-  leader.confirming.reset();
+  const ReadRound confirmed = std::move(*leader.active_read_round);
+  leader.active_read_round.reset();
   for (const std::uint64_t id : confirmed.reads) {
     confirmed_reads_.push_back({id, confirmed.index});
   }
-  start_read_round(turn);
+  start_read_round(ctx);
 }
 
-std::vector<Raft::ConfirmedRead> Raft::take_confirmed_reads() {
+std::vector<Raft::ConfirmedRead> Raft::drain_confirmed_reads() {
   return std::exchange(confirmed_reads_, {});
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

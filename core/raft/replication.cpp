@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::raft {
 
 namespace {
 
-std::string_view name_of(Progress::State state) {
+std::string_view state_name(Progress::State state) {
   switch (state) {
     case Progress::State::probe:
       return "probe";
@@ -21,97 +21,100 @@ std::string_view name_of(Progress::State state) {
   return "";
 }
 
-std::uint64_t weight_of_all(const std::vector<Entry>& entries) {
+std::uint64_t total_bytes(const std::vector<Entry>& entries) {
   std::uint64_t bytes = 0;
   for (const Entry& entry : entries) {
-    bytes += weight_of(entry);
+    bytes += approximate_bytes(entry);
   }
   return bytes;
 }
 
 }  // namespace
 
-Position Raft::propose(RaftTurn& turn, Payload payload, const std::string& op) {
-  append_own(turn, std::move(payload), op, "propose");
-  leader_role().proposed = true;
-  leader_role().batch_cause = recorder_.cause();
+Position Raft::propose(StepContext& ctx, Payload payload, const std::string& op_id) {
+  append_as_leader(ctx, std::move(payload), op_id, "propose");
+  leader_state().has_unsent_proposals = true;
+  leader_state().batch_cause = recorder_.cause();
   return log_.last_position();
 }
 
 // §10.2.2. One message for a batch, not for an entry: a message costs both sides much more than an
 // entry in it.
-void Raft::end_batch(RaftTurn& turn) {
-  if (!leads()) {
+void Raft::end_batch(StepContext& ctx) {
+  if (!is_leader()) {
     return;
   }
-  recorder_.begin_turn(std::exchange(leader_role().batch_cause, 0));
-  start_read_round(turn);
-  if (leads() && std::exchange(leader_role().proposed, false)) {
-    replicate(turn);
+  recorder_.begin_step(std::exchange(leader_state().batch_cause, 0));
+  start_read_round(ctx);
+  if (is_leader() && std::exchange(leader_state().has_unsent_proposals, false)) {
+    replicate(ctx);
   }
 }
 
-bool Raft::awaits_batch_end() const {
-  return leads() && (leader_role().proposed || may_start_read_round());
+bool Raft::needs_batch_end() const {
+  return is_leader() && (leader_state().has_unsent_proposals || can_start_read_round());
 }
 
-void Raft::append_own(RaftTurn& turn,
-                      Payload payload,
-                      const std::string& op,
-                      std::string_view source) {
-  ensure(leads(), "only a leader appends of its own");
-  const Position before = log_.last_position();
-  Entry entry{.index = before.index.next(),
+void Raft::append_as_leader(StepContext& ctx,
+                            Payload payload,
+                            const std::string& op_id,
+                            std::string_view source) {
+  ensure(is_leader(), "only a leader appends of its own");
+  const Position prev = log_.last_position();
+  Entry entry{.index = prev.index.next(),
               .term = term(),
-              .chain = chain_after(before.chain, term(), payload),
+              .log_hash = next_log_hash(prev.log_hash, term(), payload),
               .payload = std::move(payload)};
-  store_entry(turn, std::move(entry));
-  record_append(turn, before, op, source);
+  store_entry(ctx, std::move(entry));
+  record_append(ctx, prev, op_id, source);
 }
 
-void Raft::store_entry(RaftTurn& turn, Entry entry) {
-  write_since_ = write_since_.value_or(turn.now.mono);
-  uncommitted_bytes_ += weight_of(entry);
-  turn.out.write.entries.push_back(entry);
+void Raft::store_entry(StepContext& ctx, Entry entry) {
+  write_pending_since_ = write_pending_since_.value_or(ctx.now.mono);
+  uncommitted_bytes_ += approximate_bytes(entry);
+  ctx.out.write.entries.push_back(entry);
   log_.append(std::move(entry));
 }
 
-void Raft::record_append(RaftTurn& turn,
-                         Position before,
-                         const std::string& op,
+void Raft::record_append(StepContext& ctx,
+                         Position prev,
+                         const std::string& op_id,
                          std::string_view source) {
-  if (!recorder_.full()) {
+  if (!recorder_.is_full_trace()) {
     return;
   }
   event::LogAppend appended{
-      .first = before.index.next(), .prev = before.chain, .entries = {}, .source = source};
+      .first = prev.index.next(), .prev_log_hash = prev.log_hash, .entries = {}, .source = source};
   std::uint64_t bytes = 0;
-  for (Index i = before.index.next(); log_.holds(i); i = i.next()) {
+  for (Index i = prev.index.next(); log_.contains(i); i = i.next()) {
     appended.entries.push_back(commands_.summarize(log_.at(i)));
-    appended.entries.back().op_id = op;
-    bytes += weight_of(log_.at(i));
+    appended.entries.back().op_id = op_id;
+    bytes += approximate_bytes(log_.at(i));
   }
-  recorder_.record(turn, std::move(appended));
-  recorder_.record(turn, event::LogPersist{.tip = log_.last_position(), .bytes = bytes});
+  recorder_.record(ctx, std::move(appended));
+  recorder_.record(ctx, event::LogPersist{.last = log_.last_position(), .bytes = bytes});
 }
 
-void Raft::replicate(RaftTurn& turn) {
-  for (auto& [peer, progress] : leader_role().peers) {
-    replicate_to(turn, peer, progress);
+void Raft::replicate(StepContext& ctx) {
+  for (auto& [peer, progress] : leader_state().peers) {
+    replicate_to(ctx, peer, progress);
   }
 }
 
-void Raft::replicate_to(RaftTurn& turn, const NodeId& peer, Progress& progress) {
-  while (progress.next() <= log_.last_index() && progress.may_send(options_)) {
-    send_append(turn, peer, progress, true);
+void Raft::replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress) {
+  while (progress.next() <= log_.last_index() && progress.can_send(options_)) {
+    send_append(ctx, peer, progress, true);
   }
 }
 
 // A probe asks where the logs agree and carries one entry at most: it may well be refused.
-void Raft::send_append(RaftTurn& turn, const NodeId& peer, Progress& progress, bool with_entries) {
+void Raft::send_append(StepContext& ctx,
+                       const NodeId& peer,
+                       Progress& progress,
+                       bool with_entries) {
   std::optional<Position> prev = log_.position_at(progress.next().prev());
   if (!prev) {
-    progress.await_snapshot();
+    progress.become_snapshot();
   }
   if (progress.state() == Progress::State::snapshot) {
     // A heartbeat; and if the base is there after all, the answer will say so (catalogue S2).
@@ -122,290 +125,299 @@ void Raft::send_append(RaftTurn& turn, const NodeId& peer, Progress& progress, b
   AppendRequest request{.prev_index = prev->index,
                         .prev_term = prev->term,
                         .commit = commit_,
-                        .round = leader_role().round,
+                        .round = leader_state().round,
                         .entries = {}};
   if (with_entries) {
-    request.entries = log_.copy(
+    request.entries = log_.slice(
         progress.next(), probing ? 1 : options_.append_entries_max, options_.append_bytes_max);
   }
   if (!request.entries.empty() || probing) {
     const Index last = request.entries.empty() ? prev->index : request.entries.back().index;
-    progress.sent(last, weight_of_all(request.entries));
+    progress.on_sent(last, total_bytes(request.entries));
   }
-  send(turn, peer, std::move(request), false);
+  send(ctx, peer, std::move(request), false);
 }
 
-void Raft::send_heartbeats(RaftTurn& turn) {
-  Leader& leader = leader_role();
-  leader.heartbeat_due = turn.now.mono + options_.heartbeat_interval;
+void Raft::send_heartbeats(StepContext& ctx) {
+  Leader& leader = leader_state();
+  leader.heartbeat_due = ctx.now.mono + options_.heartbeat_interval;
   for (auto& [peer, progress] : leader.peers) {
-    send_heartbeat(turn, peer, progress);
+    send_heartbeat(ctx, peer, progress);
   }
 }
 
-void Raft::send_heartbeat(RaftTurn& turn, const NodeId& peer, Progress& progress) {
+void Raft::send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progress) {
   progress.allow_probe();
-  if (progress.next() <= log_.last_index() && progress.may_send(options_)) {
-    replicate_to(turn, peer, progress);
+  if (progress.next() <= log_.last_index() && progress.can_send(options_)) {
+    replicate_to(ctx, peer, progress);
   } else {
-    send_append(turn, peer, progress, false);
+    send_append(ctx, peer, progress, false);
   }
 }
 
 // §3.5. Everything up to our commit index is the same in every leader's log to come, so it is
 // neither compared nor cut off, however late a message arrives (catalogue C3, C4).
-void Raft::on_append_request(RaftTurn& turn, const Message& message, const AppendRequest& request) {
-  see_leader(turn, message.from);
-  leader_commit_.note(turn.now.mono, request.commit, options_.election_timeout);
-  if (overrules(turn, message.from, request)) {
+void Raft::on_append_request(StepContext& ctx,
+                             const Message& message,
+                             const AppendRequest& request) {
+  on_leader_contact(ctx, message.from);
+  leader_commit_.observe(ctx.now.mono, request.commit, options_.election_timeout);
+  if (detect_divergence(ctx, message.from, request)) {
     return;
   }
   if (request.prev_index >= commit_ && log_.term_at(request.prev_index) != request.prev_term) {
-    const Position agreeing = log_.last_agreeing(request.prev_index.prev(), request.prev_term);
-    reply_to_append(turn,
-                    message.from,
-                    AppendReply{.accepted = false,
-                                .match = request.prev_index,
-                                .hint_index = agreeing.index,
-                                .hint_term = agreeing.term,
-                                .round = request.round,
-                                .forgot = has_forgotten() ? forgot_ : Incarnation{}});
+    const Position hint = log_.last_possible_match(request.prev_index.prev(), request.prev_term);
+    reply_to_append(
+        ctx,
+        message.from,
+        AppendReply{.accepted = false,
+                    .match = request.prev_index,
+                    .hint_index = hint.index,
+                    .hint_term = hint.term,
+                    .round = request.round,
+                    .lost_incarnation = is_rolled_back() ? lost_incarnation_ : Incarnation{}});
     return;
   }
-  if (!chain_is_whole(request)) {
+  if (!verify_log_hashes(request)) {
     recorder_.record(
-        turn,
+        ctx,
         event::LogLine{
             .level = "error",
             .module = "raft",
             .message = "dropped entries that do not continue the log",
-            .details = {
-                {"from", message.from.text},
-                {"hint", "if this persists, restart this node to fetch the leader's log"}}});
+            .fields = {{"from", message.from.text},
+                       {"hint", "if this persists, restart this node to fetch the leader's log"}}});
     return;
   }
   // What nobody can read would stop each server that has it at each start.
   if (!std::ranges::all_of(request.entries,
-                           [this](const Entry& entry) { return is_readable(entry); })) {
-    refuse(turn, message, "it brings an entry that this version cannot read");
+                           [this](const Entry& entry) { return is_decodable(entry); })) {
+    reject_message(ctx, message, "it brings an entry that this version cannot read");
     return;
   }
-  overruled_ = false;  // or it was a stranger's
-  accept_entries(turn, request);
+  diverged_ = false;  // or it was a stranger's
+  accept_entries(ctx, request);
   // Only what this request showed to match: our log may go on with entries of another leader
   // (catalogue C2, C6).
   const Index match{request.prev_index.value + request.entries.size()};
   matched_ = std::max(matched_, match);
-  advance_commit(turn, std::min(request.commit, match), "leader");
-  reply_to_append(turn,
-                  message.from,
-                  AppendReply{.accepted = true,
-                              .match = match,
-                              .round = request.round,
-                              .forgot = has_forgotten() ? forgot_ : Incarnation{}});
+  advance_commit(ctx, std::min(request.commit, match), "leader");
+  reply_to_append(
+      ctx,
+      message.from,
+      AppendReply{.accepted = true,
+                  .match = match,
+                  .round = request.round,
+                  .lost_incarnation = is_rolled_back() ? lost_incarnation_ : Incarnation{}});
 }
 
-void Raft::reply_to_append(RaftTurn& turn, const NodeId& leader, const AppendReply& reply) {
+void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, const AppendReply& reply) {
   const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
-  const Duration waited = turn.now.mono - write_since_.value_or(turn.now.mono);
+  const Duration waited = ctx.now.mono - write_pending_since_.value_or(ctx.now.mono);
   if (waits_for_disk && waited > options_.heartbeat_interval && disk_space_ != DiskSpace::none &&
-      !has_forgotten()) {
-    send(turn, leader, WriteInProgress{.waited = waited, .round = reply.round}, false);
+      !is_rolled_back()) {
+    send(ctx, leader, WriteInProgress{.waited = waited, .round = reply.round}, false);
   }
-  send(turn, leader, reply, waits_for_disk);
+  send(ctx, leader, reply, waits_for_disk);
 }
 
 // The notice may confirm a read (§6.4): the sender was in our term after the round began, and that
 // needs nothing on its disk.
-void Raft::on_write_in_progress(RaftTurn& turn,
+void Raft::on_write_in_progress(StepContext& ctx,
                                 const Message& message,
                                 const WriteInProgress& notice) {
   if (std::holds_alternative<Candidate>(role_) && configuration().is_voter(message.from)) {
-    reset_election_timer(turn.now.mono);
+    reset_election_timer(ctx.now.mono);
   }
-  Progress* progress = hear(turn, message.from);
+  Progress* progress = mark_contact(ctx, message.from);
   if (progress == nullptr) {
     return;
   }
-  if (notice.waited >= progress->recent_slowest_write(turn.now.mono)) {
+  if (notice.waited >= progress->recent_slowest_write(ctx.now.mono)) {
     progress->slowest_write = notice.waited;
-    progress->slowest_write_at = turn.now.mono;
+    progress->slowest_write_at = ctx.now.mono;
   }
-  progress->round = std::max(progress->round, notice.round);
-  confirm_reads(turn);
+  progress->acked_round = std::max(progress->acked_round, notice.round);
+  confirm_reads(ctx);
 }
 
-void Raft::learn_commit(RaftTurn& turn, Index committed) {
-  advance_commit(turn, std::min({committed, matched_, log_.last_index()}), "leader");
+void Raft::learn_commit(StepContext& ctx, Index committed) {
+  advance_commit(ctx, std::min({committed, matched_, log_.last_index()}), "leader");
 }
 
-bool Raft::is_readable(const Entry& entry) const {
-  return holds_configuration(entry.payload) ? decode_configuration_entry(entry.payload).has_value()
-                                            : commands_.is_readable(entry.payload);
+bool Raft::is_decodable(const Entry& entry) const {
+  return is_configuration_entry(entry.payload)
+             ? decode_configuration_entry(entry.payload).has_value()
+             : commands_.is_decodable(entry.payload);
 }
 
 // Whether our term and the log up to here are on the disk already. Then an answer need not wait for
 // the write under way: a leader would take us for dead where one takes a second (catalogue V18).
 // Without space we are silent as before, so that somebody else may lead.
 bool Raft::is_durable(Index match) const {
-  return match <= persisted_ && !vote_since_ && disk_space_ != DiskSpace::none;
+  return match <= persisted_ && !vote_pending_since_ && disk_space_ != DiskSpace::none;
 }
 
 // Of the entries that we will append, checked before anything is cut off.
-bool Raft::chain_is_whole(const AppendRequest& request) const {
-  std::optional<Position> before = log_.position_at(request.prev_index);
+bool Raft::verify_log_hashes(const AppendRequest& request) const {
+  std::optional<Position> prev = log_.position_at(request.prev_index);
   for (const Entry& entry : request.entries) {
-    const std::optional<Position> ours = log_.position_at(entry.index);
+    const std::optional<Position> local = log_.position_at(entry.index);
     if (entry.index < log_.base().index) {
       // In our snapshot, hence committed, hence the same.
-    } else if (ours && ours->term == entry.term) {
-      if (ours->chain != entry.chain) {
+    } else if (local && local->term == entry.term) {
+      if (local->log_hash != entry.log_hash) {
         return false;
       }
-    } else if (!before || chain_after(before->chain, entry.term, entry.payload) != entry.chain) {
+    } else if (!prev ||
+               next_log_hash(prev->log_hash, entry.term, entry.payload) != entry.log_hash) {
       return false;
     }
-    before = position_of(entry);
+    prev = position_of(entry);
   }
   return true;
 }
 
-void Raft::accept_entries(RaftTurn& turn, const AppendRequest& request) {
+void Raft::accept_entries(StepContext& ctx, const AppendRequest& request) {
   const auto first_new = std::ranges::find_if(request.entries, [&](const Entry& entry) {
     return log_.term_at(entry.index) != entry.term && entry.index > commit_;
   });
   if (first_new == request.entries.end()) {
     return;
   }
-  if (log_.holds(first_new->index)) {
-    cut_off(turn, first_new->index);
+  if (log_.contains(first_new->index)) {
+    truncate_log(ctx, first_new->index);
   }
-  const Position before = log_.last_position();
+  const Position prev = log_.last_position();
   for (auto entry = first_new; entry != request.entries.end(); ++entry) {
-    store_entry(turn, *entry);
+    store_entry(ctx, *entry);
   }
-  record_append(turn, before, "", "leader");
+  record_append(ctx, prev, "", "leader");
   for (auto entry = first_new; entry != request.entries.end(); ++entry) {
-    take_configuration(turn, *entry, "");
+    on_configuration_appended(ctx, *entry, "");
   }
 }
 
-void Raft::cut_off(RaftTurn& turn, Index from) {
-  ensure(!leads(), "a leader never removes entries of its own log");
+void Raft::truncate_log(StepContext& ctx, Index from) {
+  ensure(!is_leader(), "a leader never removes entries of its own log");
   ensure(from > commit_, "committed entries stay");
   const Index old_last = log_.last_index();
-  for (Index i = from; log_.holds(i); i = i.next()) {
-    uncommitted_bytes_ -= weight_of(log_.at(i));
+  for (Index i = from; log_.contains(i); i = i.next()) {
+    uncommitted_bytes_ -= approximate_bytes(log_.at(i));
   }
   log_.truncate(from);
   persisted_ = std::min(persisted_, log_.last_index());
-  turn.out.write.truncate(from);
+  ctx.out.write.truncate(from);
   recorder_.record(
-      turn,
-      event::LogTruncate{.from = from, .old_last = old_last, .new_tip = log_.last_position()});
-  roll_back_configurations(turn, from);
+      ctx,
+      event::LogTruncate{.from = from, .old_last = old_last, .new_last = log_.last_position()});
+  roll_back_configurations(ctx, from);
 }
 
 // Of a peer that has answered; nothing when that is no use to anybody any more.
-Progress* Raft::hear(const RaftTurn& turn, const NodeId& peer) {
-  if (!leads()) {
+Progress* Raft::mark_contact(const StepContext& ctx, const NodeId& peer) {
+  if (!is_leader()) {
     return nullptr;
   }
-  const auto found = leader_role().peers.find(peer);
-  if (found == leader_role().peers.end()) {
+  const auto found = leader_state().peers.find(peer);
+  if (found == leader_state().peers.end()) {
     return nullptr;
   }
-  found->second.heard = turn.now.mono;
+  found->second.last_contact = ctx.now.mono;
   found->second.link_broken = false;
-  found->second.silence_told = false;
+  found->second.silence_logged = false;
   return &found->second;
 }
 
-void Raft::on_append_reply(RaftTurn& turn, const Message& message, const AppendReply& reply) {
-  Progress* progress = hear(turn, message.from);
+void Raft::on_append_reply(StepContext& ctx, const Message& message, const AppendReply& reply) {
+  Progress* progress = mark_contact(ctx, message.from);
   if (progress == nullptr) {
     return;
   }
-  progress->round = std::max(progress->round, reply.round);
-  if (reply.forgot != Incarnation{}) {
-    distrust(turn,
-             message.from,
-             {.start = reply.forgot, .admitted = term()},
-             "a peer has seen a newer incarnation of this member");
+  progress->acked_round = std::max(progress->acked_round, reply.round);
+  if (reply.lost_incarnation != Incarnation{}) {
+    fence(ctx,
+          message.from,
+          {.lost_incarnation = reply.lost_incarnation, .reported_in_term = term()},
+          "a peer has seen a newer incarnation of this member");
   }
   if (reply.accepted) {
     ensure(reply.match <= log_.last_index(), "nobody has entries of this term that we lack");
-    progress->accepted(reply.match, message.id, reply.round);
-    record_progress(turn, message.from, *progress);
-    advance_commit_by_quorum(turn);
+    progress->on_accepted(reply.match, message.id, reply.round);
+    record_progress(ctx, message.from, *progress);
+    advance_commit_by_quorum(ctx);
   } else {
-    if (progress->is_denied_by(reply.match, message.id)) {
-      distrust(turn,
-               message.from,
-               {.start = {message.id.incarnation.value - 1}, .denies = true},
-               "acknowledged entries are missing");
+    if (progress->is_ack_retracted(reply.match, message.id)) {
+      fence(ctx,
+            message.from,
+            {.lost_incarnation = {message.id.incarnation.value - 1}, .lost_entries = true},
+            "acknowledged entries are missing");
     }
-    const Position agreeing = log_.last_agreeing(reply.hint_index, reply.hint_term);
-    if (progress->rejected(reply.match, agreeing.index, reply.round)) {
-      progress->probe_in(++leader_role().round);
-      record_progress(turn, message.from, *progress);
-      send_append(turn, message.from, *progress, true);
+    const Position hint = log_.last_possible_match(reply.hint_index, reply.hint_term);
+    if (progress->on_rejected(reply.match, hint.index, reply.round)) {
+      progress->set_probe_round(++leader_state().round);
+      record_progress(ctx, message.from, *progress);
+      send_append(ctx, message.from, *progress, true);
     }
   }
-  confirm_reads(turn);
-  if (leads()) {
-    pursue_transfer(turn);
-    take_back_forgetful(turn);
-    promote_learners(turn);
-    if (const auto peer = leader_role().peers.find(message.from);
-        peer != leader_role().peers.end()) {
-      replicate_to(turn, peer->first, peer->second);
+  confirm_reads(ctx);
+  if (is_leader()) {
+    advance_transfer(ctx);
+    readmit_fenced_members(ctx);
+    promote_learners(ctx);
+    if (const auto peer = leader_state().peers.find(message.from);
+        peer != leader_state().peers.end()) {
+      replicate_to(ctx, peer->first, peer->second);
     }
   }
 }
 
 // §3.6.2: only an entry of our own term is committed by counting (figure 3.7, catalogue C1).
-void Raft::advance_commit_by_quorum(RaftTurn& turn) {
-  std::vector<Index> reached;
-  reached.reserve(configuration().members.size());
+void Raft::advance_commit_by_quorum(StepContext& ctx) {
+  std::vector<Index> matches;
+  matches.reserve(configuration().members.size());
   for_each_voter([&](const Progress* peer) {
-    reached.push_back(peer == nullptr ? persisted_ : peer->promised());
+    matches.push_back(peer == nullptr ? persisted_ : peer->quorum_match());
   });
-  const Index majority = std::min(majority_index(std::move(reached)), log_.last_index());
+  const Index majority = std::min(majority_index(std::move(matches)), log_.last_index());
   if (majority > commit_ && log_.term_at(majority) == term()) {
-    advance_commit(turn, majority, "quorum");
+    advance_commit(ctx, majority, "quorum");
   }
 }
 
-void Raft::advance_commit(RaftTurn& turn, Index to, std::string_view by) {
+void Raft::advance_commit(StepContext& ctx, Index to, std::string_view source) {
   if (to <= commit_) {
     return;
   }
-  ensure(log_.holds(to), "only entries that the log holds are committed");
-  const Index old = commit_;
-  for (Index i = old.next(); i <= to; i = i.next()) {
-    uncommitted_bytes_ -= weight_of(log_.at(i));
+  ensure(log_.contains(to), "only entries that the log holds are committed");
+  const Index old_commit = commit_;
+  for (Index i = old_commit.next(); i <= to; i = i.next()) {
+    uncommitted_bytes_ -= approximate_bytes(log_.at(i));
   }
   commit_ = to;
-  const Position at = position_of(log_.at(to));
-  recorder_.record(
-      turn, event::Commit{.from = old, .to = to, .chain = at.chain, .term = at.term, .by = by});
-  settle_configurations(turn, old);
-  if (leads()) {
-    start_read_round(turn);
+  const Position position = position_of(log_.at(to));
+  recorder_.record(ctx,
+                   event::Commit{.from = old_commit,
+                                 .to = to,
+                                 .log_hash = position.log_hash,
+                                 .term = position.term,
+                                 .source = source});
+  commit_configurations(ctx, old_commit);
+  if (is_leader()) {
+    start_read_round(ctx);
   }
 }
 
-void Raft::record_progress(RaftTurn& turn, const NodeId& peer, const Progress& progress) {
-  if (!recorder_.full()) {
+void Raft::record_progress(StepContext& ctx, const NodeId& peer, const Progress& progress) {
+  if (!recorder_.is_full_trace()) {
     return;
   }
-  recorder_.record(turn,
+  recorder_.record(ctx,
                    event::Progress{.peer = peer,
                                    .match = progress.match(),
                                    .next = progress.next(),
-                                   .state = name_of(progress.state()),
+                                   .state = state_name(progress.state()),
                                    .inflight = progress.inflight()});
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -14,8 +14,10 @@ namespace {
 constexpr Duration lease_ttl_min = std::chrono::seconds(1);
 constexpr Duration lease_ttl_max = std::chrono::seconds(9'000'000'000);  // As in etcd.
 
-std::string limit_message(std::string_view what, std::uint64_t value, std::uint64_t limit) {
-  return std::string(what) + " is " + std::to_string(value) + ", the limit is " +
+std::string format_limit_error(std::string_view quantity,
+                               std::uint64_t value,
+                               std::uint64_t limit) {
+  return std::string(quantity) + " is " + std::to_string(value) + ", the limit is " +
          std::to_string(limit);
 }
 
@@ -24,22 +26,22 @@ std::string limit_message(std::string_view what, std::uint64_t value, std::uint6
 class WriteSet {
  public:
   // Adds the operations, including nested ones. Returns the first conflict, or nullopt.
-  std::optional<std::string> add(const std::vector<Operation>& operations) {
-    for (const Operation& operation : operations) {
-      if (const auto* erase = std::get_if<EraseKeys>(&operation)) {
-        erased_.push_back(&erase->keys);
+  std::optional<std::string> add(const std::vector<kv::Operation>& operations) {
+    for (const kv::Operation& operation : operations) {
+      if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation)) {
+        deleted_ranges_.push_back(&del->range);
       }
     }
     std::optional<std::string> error;
-    for (auto at = operations.begin(); at != operations.end() && !error; ++at) {
-      if (const auto* inner = std::get_if<InnerTransaction>(&*at)) {
-        error = add(inner->one.front());
+    for (auto it = operations.begin(); it != operations.end() && !error; ++it) {
+      if (const auto* nested = std::get_if<kv::NestedTxn>(&*it)) {
+        error = add(nested->nested.front());
       }
     }
-    for (auto at = operations.begin(); at != operations.end() && !error; ++at) {
-      if (const std::string* key = key_put_by(*at)) {
+    for (auto it = operations.begin(); it != operations.end() && !error; ++it) {
+      if (const std::string* key = kv::key_written_by(*it)) {
         error = check_put(*key);
-        put_.insert(*key);
+        put_keys_.insert(*key);
       }
     }
     return error;
@@ -47,127 +49,133 @@ class WriteSet {
 
  private:
   // Only one branch of a transaction runs, so both branches may write the same key.
-  std::optional<std::string> add(const KeyTransaction& inner) {
+  std::optional<std::string> add(const kv::Txn& nested) {
     std::array<WriteSet, 2> branches;
-    std::optional<std::string> error = branches[0].add(inner.then);
-    error = error ? error : branches[1].add(inner.otherwise);
+    std::optional<std::string> error = branches[0].add(nested.then_ops);
+    error = error ? error : branches[1].add(nested.else_ops);
     for (const WriteSet& branch : branches) {
-      for (auto key = branch.put_.begin(); key != branch.put_.end() && !error; ++key) {
+      for (auto key = branch.put_keys_.begin(); key != branch.put_keys_.end() && !error; ++key) {
         error = check_put(*key);
       }
     }
     for (const WriteSet& branch : branches) {
-      put_.insert(branch.put_.begin(), branch.put_.end());
-      erased_.insert(erased_.end(), branch.erased_.begin(), branch.erased_.end());
+      put_keys_.insert(branch.put_keys_.begin(), branch.put_keys_.end());
+      deleted_ranges_.insert(
+          deleted_ranges_.end(), branch.deleted_ranges_.begin(), branch.deleted_ranges_.end());
     }
     return error;
   }
 
   std::optional<std::string> check_put(std::string_view key) const {
-    if (put_.contains(key)) {
+    if (put_keys_.contains(key)) {
       return "the transaction puts \"" + std::string(key) + "\" twice";
     }
-    const auto holds = [key](const KeyRange* range) { return range->holds(key); };
-    return std::ranges::any_of(erased_, holds)
+    const auto contains_key = [key](const kv::KeyRange* range) { return range->contains(key); };
+    return std::ranges::any_of(deleted_ranges_, contains_key)
                ? std::optional("the transaction both puts and deletes \"" + std::string(key) + "\"")
                : std::nullopt;
   }
 
-  std::set<std::string_view> put_;
-  std::vector<const KeyRange*> erased_;
+  std::set<std::string_view> put_keys_;
+  std::vector<const kv::KeyRange*> deleted_ranges_;
 };
 
-std::size_t count_parts(const KeyTransaction& txn) {
-  std::size_t parts = txn.comparisons.size() + txn.then.size() + txn.otherwise.size();
-  for (const std::vector<Operation>* operations : {&txn.then, &txn.otherwise}) {
-    for (const Operation& operation : *operations) {
-      const auto* inner = std::get_if<InnerTransaction>(&operation);
-      parts += inner != nullptr ? count_parts(inner->one.front()) : 0;
+std::size_t count_operations(const kv::Txn& txn) {
+  std::size_t count = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
+  for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
+    for (const kv::Operation& operation : *operations) {
+      const auto* nested = std::get_if<kv::NestedTxn>(&operation);
+      count += nested != nullptr ? count_operations(nested->nested.front()) : 0;
     }
   }
-  return parts;
+  return count;
 }
 
 }  // namespace
 
-std::optional<Refused> AdmissionControl::check(const Request& request, const Load& load) const {
-  const auto* watch = std::get_if<WatchRequest>(&request);
-  if (watch != nullptr && watch->continues) {
+std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
+                                                 const Load& load) const {
+  const auto* watch = std::get_if<kv::WatchRequest>(&request);
+  if (watch != nullptr && watch->is_continuation) {
     return std::nullopt;
   }
   if (watch != nullptr && load.watches >= options_.watches_max) {
-    return Refused{ErrorCode::busy,
-                   "this server has " + std::to_string(load.watches) +
-                       " watches, which is the limit; use another member"};
+    return kv::Error{kv::ErrorCode::busy,
+                     "this server has " + std::to_string(load.watches) +
+                         " watches, which is the limit; use another member"};
   }
-  if (load.requests >= options_.requests_max ||
-      load.bytes + weight_of(request) > options_.request_bytes_max) {
-    return Refused{ErrorCode::busy, "too many pending requests on this server; try again later"};
+  if (load.requests >= options_.pending_requests_max ||
+      load.bytes + kv::approximate_bytes(request) > options_.pending_bytes_max) {
+    return kv::Error{kv::ErrorCode::busy,
+                     "too many pending requests on this server; try again later"};
   }
-  if (const auto* put = std::get_if<PutRequest>(&request)) {
-    if (put->pairs.size() > options_.pairs_max) {
-      return Refused{ErrorCode::bad_request,
-                     limit_message("the number of pairs", put->pairs.size(), options_.pairs_max)};
+  if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
+    if (put->pairs.size() > options_.txn_ops_max) {
+      return kv::Error{
+          kv::ErrorCode::bad_request,
+          format_limit_error("the number of pairs", put->pairs.size(), options_.txn_ops_max)};
     }
-    for (const KeyValue& pair : put->pairs) {
-      if (std::optional<Refused> error = check_pair(pair)) {
+    for (const kv::PutOp& op : put->pairs) {
+      if (std::optional<kv::Error> error = check_put_op(op)) {
         return error;
       }
     }
   }
-  if (const auto* txn = std::get_if<TransactionRequest>(&request)) {
-    return check_transaction(txn->transaction);
+  if (const auto* txn = std::get_if<kv::TxnRequest>(&request)) {
+    return check_txn(txn->txn);
   }
   return std::nullopt;
 }
 
-std::optional<Refused> AdmissionControl::check_pair(const KeyValue& pair) const {
-  if (pair.key.size() > options_.key_bytes_max) {
-    return Refused{ErrorCode::bad_request,
-                   limit_message("the key size in bytes", pair.key.size(), options_.key_bytes_max)};
+std::optional<kv::Error> AdmissionControl::check_put_op(const kv::PutOp& op) const {
+  if (op.key.size() > options_.key_bytes_max) {
+    return kv::Error{
+        kv::ErrorCode::bad_request,
+        format_limit_error("the key size in bytes", op.key.size(), options_.key_bytes_max)};
   }
-  if (pair.value.size() > options_.value_bytes_max) {
-    return Refused{
-        ErrorCode::bad_request,
-        limit_message("the value size in bytes", pair.value.size(), options_.value_bytes_max)};
+  if (op.value.size() > options_.value_bytes_max) {
+    return kv::Error{
+        kv::ErrorCode::bad_request,
+        format_limit_error("the value size in bytes", op.value.size(), options_.value_bytes_max)};
   }
   return std::nullopt;
 }
 
-std::optional<Refused> AdmissionControl::check_transaction(const KeyTransaction& txn) const {
-  if (const std::size_t parts = count_parts(txn); parts > options_.pairs_max) {
-    return Refused{
-        ErrorCode::bad_request,
-        limit_message("the number of comparisons and operations", parts, options_.pairs_max)};
+std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
+  if (const std::size_t count = count_operations(txn); count > options_.txn_ops_max) {
+    return kv::Error{kv::ErrorCode::bad_request,
+                     format_limit_error(
+                         "the number of comparisons and operations", count, options_.txn_ops_max)};
   }
-  for (const std::vector<Operation>* operations : {&txn.then, &txn.otherwise}) {
-    for (const Operation& operation : *operations) {
-      if (std::optional<Refused> error = check_operation(operation)) {
+  for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
+    for (const kv::Operation& operation : *operations) {
+      if (std::optional<kv::Error> error = check_operation(operation)) {
         return error;
       }
     }
     if (std::optional<std::string> error = WriteSet().add(*operations)) {
-      return Refused{ErrorCode::key_repeated, *std::move(error)};
+      return kv::Error{kv::ErrorCode::duplicate_key, *std::move(error)};
     }
   }
   return std::nullopt;
 }
 
-std::optional<Refused> AdmissionControl::check_operation(const Operation& operation) const {
-  if (const auto* pair = std::get_if<KeyValue>(&operation)) {
-    return check_pair(*pair);
+std::optional<kv::Error> AdmissionControl::check_operation(const kv::Operation& operation) const {
+  if (const auto* op = std::get_if<kv::PutOp>(&operation)) {
+    return check_put_op(*op);
   }
-  if (const auto* change = std::get_if<ChangeKey>(&operation)) {
-    return check_pair({.key = change->key, .value = change->value.value_or("")});
+  if (const auto* update = std::get_if<kv::UpdateOp>(&operation)) {
+    return check_put_op({.key = update->key, .value = update->value.value_or("")});
   }
-  if (const auto* inner = std::get_if<InnerTransaction>(&operation)) {
-    return check_transaction(inner->one.front());
+  if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
+    return check_txn(nested->nested.front());
   }
-  const auto* grant = std::get_if<GrantLease>(&operation);
-  if (grant != nullptr && (grant->time < lease_ttl_min || grant->time > lease_ttl_max)) {
-    return Refused{ErrorCode::bad_request, "the TTL of a lease must be from 1 s to 285 years"};
+  const auto* grant = std::get_if<kv::GrantLeaseOp>(&operation);
+  if (grant != nullptr && (grant->ttl < lease_ttl_min || grant->ttl > lease_ttl_max)) {
+    return kv::Error{kv::ErrorCode::bad_request,
+                     "the TTL of a lease must be from 1 s to 285 years"};
   }
   return std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Rejects a request before it enters the table of pending requests, if it is invalid or too large
 // or the member is overloaded. It checks local and forwarded requests alike.
@@ -19,19 +19,19 @@ class AdmissionControl {
     std::uint64_t bytes = 0;     // The weight of both.
   };
 
-  explicit AdmissionControl(const ReplicaOptions& options) : options_(options) {}
+  explicit AdmissionControl(const Options& options) : options_(options) {}
 
   // Returns nullopt if the request is admitted. Otherwise returns `busy` for overload,
   // `bad_request` for a size or TTL beyond its limit, or `key_repeated` for a transaction that
   // writes a key twice. The continuation of an accepted watch is always admitted.
-  std::optional<Refused> check(const Request& request, const Load& load) const;
+  std::optional<kv::Error> check(const kv::Request& request, const Load& load) const;
 
  private:
-  std::optional<Refused> check_pair(const KeyValue& pair) const;
-  std::optional<Refused> check_transaction(const KeyTransaction& txn) const;
-  std::optional<Refused> check_operation(const Operation& operation) const;
+  std::optional<kv::Error> check_put_op(const kv::PutOp& op) const;
+  std::optional<kv::Error> check_txn(const kv::Txn& txn) const;
+  std::optional<kv::Error> check_operation(const kv::Operation& operation) const;
 
-  const ReplicaOptions& options_;
+  const Options& options_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -7,28 +7,32 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
-FirstDecision first_decision_of(const Decision& decision, Revision revision, bool changed) {
-  FirstDecision first{
-      .revision = revision, .held = decision.held, .changed = changed, .flaw = decision.flaw};
-  for (const OperationResult& result : decision.results) {
-    if (const auto* granted = std::get_if<LeaseGranted>(&result)) {
-      first.granted = granted->id;  // A transaction grants at most one lease.
+kv::CachedResult make_cached_result(const kv::TxnResult& txn_result,
+                                    Revision revision,
+                                    bool changed) {
+  kv::CachedResult cached{.revision = revision,
+                          .succeeded = txn_result.succeeded,
+                          .changed = changed,
+                          .error = txn_result.error};
+  for (const kv::OperationResult& result : txn_result.results) {
+    if (const auto* grant = std::get_if<kv::GrantLeaseResult>(&result)) {
+      cached.granted_lease = grant->id;  // A transaction grants at most one lease.
     }
   }
-  return first;
+  return cached;
 }
 
 }  // namespace
 
-AppliedState::AppliedState(Snapshot& snapshot, Instant now)
-    : store_(std::move(snapshot.values)),
+AppliedState::AppliedState(kv::Snapshot& snapshot, Instant now)
+    : store_(std::move(snapshot.state_machine)),
       sessions_(std::move(snapshot.sessions)),
-      index_(snapshot.head.position.index) {
-  ensure(digest() == snapshot.head.digest, "a recovered snapshot matches its digest");
+      index_(snapshot.metadata.position.index) {
+  ensure(state_hash() == snapshot.metadata.state_hash, "a recovered snapshot matches its digest");
   sync_session_clock(now);
 }
 
@@ -36,88 +40,93 @@ AppliedState::Result AppliedState::apply(const Entry& entry) {
   index_ = entry.index;
   // A stale guard is rejected before the session sees the entry, so that the retry is not taken for
   // a duplicate.
-  if (const std::optional<AuthGuard> guard = guard_of(entry.payload);
+  if (const std::optional<kv::AuthGuard> guard = kv::guard_of(entry.payload);
       guard && store_.is_stale(*guard)) {
     return {stale_auth_error()};
   }
-  return holds_session(entry.payload) ? apply_in_session(entry) : execute(entry, nullptr);
+  return kv::is_session_write(entry.payload) ? apply_session_write(entry) : execute(entry, nullptr);
 }
 
-AppliedState::Result AppliedState::apply_in_session(const Entry& entry) {
-  const std::optional<Command> command = decode_command(entry.payload);
+AppliedState::Result AppliedState::apply_session_write(const Entry& entry) {
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
   ensure(command.has_value(), "a committed entry can be read");
-  const auto& in_session = std::get<InSession>(*command);
-  const Sessions::Verdict verdict = sessions_.take(entry.index, in_session);
-  if (const auto* repeated = std::get_if<Sessions::Repeated>(&verdict)) {
-    if (const KeyTransaction* transaction = transaction_in(*command)) {
-      return {replay(*transaction, *repeated)};
+  const auto& session_write = std::get<kv::SessionWrite>(*command);
+  const kv::Sessions::CheckResult check = sessions_.register_write(entry.index, session_write);
+  if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {
+    if (const kv::Txn* txn = kv::find_txn(*command)) {
+      return {replay(*txn, *duplicate)};
     }
-    return {Applied{repeated->index, repeated->first.value().revision}};
+    return {kv::AppliedResponse{duplicate->index, duplicate->result.value().revision}};
   }
-  if (const auto* denied = std::get_if<Sessions::Denied>(&verdict)) {
-    return {Refused{ErrorCode::conflict, denied->message}};
+  if (const auto* rejected = std::get_if<kv::Sessions::Rejected>(&check)) {
+    return {kv::Error{kv::ErrorCode::conflict, rejected->message}};
   }
-  return execute(entry, &in_session.key);
+  return execute(entry, &session_write.key);
 }
 
-AppliedState::Result AppliedState::execute(const Entry& entry, const SessionKey* session) {
-  const Revision before = store_.revisions().revision;
-  StateMachine::Done done = store_.apply(entry.index, entry.payload);
+AppliedState::Result AppliedState::execute(const Entry& entry, const kv::SessionKey* session) {
+  const Revision old_revision = store_.revisions().current;
+  kv::StateMachine::ApplyResult result = store_.apply(entry.index, entry.payload);
   if (session != nullptr) {
-    sessions_.remember(
+    sessions_.cache_result(
         *session,
-        done.decision ? first_decision_of(*done.decision, done.revision, done.revision > before)
-                      : FirstDecision{.revision = done.revision});
+        result.txn_result ? make_cached_result(
+                                *result.txn_result, result.revision, result.revision > old_revision)
+                          : kv::CachedResult{.revision = result.revision});
   }
-  if (done.flaw != Flaw::none) {
-    return {command_error(done.flaw, store_.revisions())};
+  if (result.error != kv::TxnError::none) {
+    return {command_error(result.error, store_.revisions())};
   }
-  if (done.decision) {
-    return {
-        Decided{entry.index, done.revision, std::move(*done.decision)}, done.granted, done.ended};
+  if (result.txn_result) {
+    return {kv::TxnResponse{entry.index, result.revision, std::move(*result.txn_result)},
+            result.granted_lease,
+            result.revoked_lease};
   }
-  return {Applied{entry.index, done.revision}, done.granted, done.ended};
+  return {kv::AppliedResponse{entry.index, result.revision},
+          result.granted_lease,
+          result.revoked_lease};
 }
 
-Outcome AppliedState::replay(const KeyTransaction& transaction,
-                             const Sessions::Repeated& repeated) const {
-  const FirstDecision& first = repeated.first.value();
-  if (first.flaw != Flaw::none) {
-    return command_error(first.flaw, store_.revisions());
+kv::Response AppliedState::replay(const kv::Txn& txn,
+                                  const kv::Sessions::Duplicate& duplicate) const {
+  const kv::CachedResult& cached = duplicate.result.value();
+  if (cached.error != kv::TxnError::none) {
+    return command_error(cached.error, store_.revisions());
   }
-  std::optional<Decision> decision = store_.decide_again(transaction, first);
-  if (!decision) {
-    return Refused{ErrorCode::compacted,
-                   "the transaction was already applied: its comparisons " +
-                       std::string(first.held ? "succeeded" : "failed") +
-                       ", and the store was at revision " + std::to_string(first.revision.value) +
-                       "; the results of its reads and deletes are no longer available"};
+  std::optional<kv::TxnResult> txn_result = store_.replay_txn(txn, cached);
+  if (!txn_result) {
+    return kv::Error{kv::ErrorCode::compacted,
+                     "the transaction was already applied: its comparisons " +
+                         std::string(cached.succeeded ? "succeeded" : "failed") +
+                         ", and the store was at revision " +
+                         std::to_string(cached.revision.value) +
+                         "; the results of its reads and deletes are no longer available"};
   }
-  return Decided{repeated.index, first.revision, *std::move(decision)};
+  return kv::TxnResponse{duplicate.index, cached.revision, *std::move(txn_result)};
 }
 
-StateMachine AppliedState::restore(Index index,
-                                   StateMachine store,
-                                   Sessions sessions,
-                                   Instant now) {
+kv::StateMachine AppliedState::restore(Index index,
+                                       kv::StateMachine store,
+                                       kv::Sessions sessions,
+                                       Instant now) {
   index_ = index;
   sessions_ = std::move(sessions);
   sync_session_clock(now);
   return std::exchange(store_, std::move(store));
 }
 
-void AppliedState::rebase_unsaved(const StateMachine& store, const Sessions& sessions) {
-  sessions_.go_on_from(sessions);
-  store_.leases().go_on_from(store.leases());
-  store_.history().go_on_from(store.history(), store.revisions().revision);
+void AppliedState::rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions) {
+  sessions_.rebase_on(sessions);
+  store_.leases().rebase_on(store.leases());
+  store_.history().rebase_on(store.history(), store.revisions().current);
 }
 
-SaveChanges AppliedState::take_unsaved(SnapshotHead head) {
-  StateMachine::Unsaved unsaved = store_.take_unsaved();
-  return {.head = std::move(head),
-          .writes = std::move(unsaved.commands),
-          .records = take_record_changes(store_, sessions_),
-          .counts = std::move(unsaved.counts)};
+kv::SnapshotDelta AppliedState::drain_unsaved(kv::SnapshotMetadata metadata) {
+  kv::StateMachine::Unsaved unsaved = store_.drain_unsaved();
+  return {.metadata = std::move(metadata),
+          .commands = std::move(unsaved.commands),
+          .records = kv::drain_record_changes(store_, sessions_),
+          .put_metadata = std::move(unsaved.put_metadata)};
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::replica {
 
 // The result of applying the log up to index(): the key-value store and the client sessions. It is
 // identical on all members at the same index.
@@ -16,14 +16,14 @@ class AppliedState {
  public:
   // What applying one entry did.
   struct Result {
-    Outcome outcome;    // For the client that proposed the entry.
-    LeaseId granted{};  // The lease that the entry granted, or 0.
-    LeaseId ended{};    // The lease that the entry revoked, or 0.
+    kv::Response response;    // For the client that proposed the entry.
+    LeaseId granted_lease{};  // The lease that the entry granted, or 0.
+    LeaseId revoked_lease{};  // The lease that the entry revoked, or 0.
   };
 
   // Moves the store and the sessions out of `snapshot`, which must match its digest. The head of
   // the snapshot is left unchanged.
-  AppliedState(Snapshot& snapshot, Instant now);
+  AppliedState(kv::Snapshot& snapshot, Instant now);
 
   // Applies the committed entry that follows index(). A write that its session has already executed
   // changes nothing and returns the first outcome (thesis §6.3; catalogue K1, K4).
@@ -31,47 +31,47 @@ class AppliedState {
 
   // Replaces the state with a snapshot at `index`. Returns the old store, which the caller should
   // free incrementally.
-  StateMachine restore(Index index, StateMachine store, Sessions sessions, Instant now);
+  kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
 
   // Makes the next save relative to an older snapshot that has replaced the one on disk. `store`
   // and `sessions` are the contents of that snapshot. The state itself is unchanged (catalogue S3,
   // S4).
-  void rebase_unsaved(const StateMachine& store, const Sessions& sessions);
+  void rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions);
 
   // Returns the changes since the previous call, as a disk write for the snapshot `head`.
-  SaveChanges take_unsaved(SnapshotHead head);
+  kv::SnapshotDelta drain_unsaved(kv::SnapshotMetadata metadata);
 
   // Advances the session clock to the latest timestamp in the applied entries. Call it after
   // applying a batch.
-  void sync_session_clock(Instant now) { session_clock_.see(sessions_.time_us(), now); }
+  void sync_session_clock(Instant now) { session_clock_.observe(sessions_.time_us(), now); }
 
   // Returns the timestamp for a new write in a session, in microseconds since 1970.
-  std::int64_t session_time_us(const Moment& now) const { return session_clock_.time_us(now); }
+  std::int64_t session_time_us(const Timestamps& now) const { return session_clock_.time_us(now); }
 
   // Returns the index of the last applied entry.
   Index index() const { return index_; }
 
   // Returns the hash of the store and the sessions, in constant time.
-  Digest digest() const { return state_digest(store_, sessions_); }
+  Digest state_hash() const { return kv::compute_state_hash(store_, sessions_); }
 
-  const StateMachine& store() const { return store_; }
+  const kv::StateMachine& store() const { return store_; }
 
   // For operations that are not replicated, such as opening a view or freeing compacted history.
-  StateMachine& store() { return store_; }
+  kv::StateMachine& store() { return store_; }
 
-  const Sessions& sessions() const { return sessions_; }
+  const kv::Sessions& sessions() const { return sessions_; }
 
  private:
-  Result apply_in_session(const Entry& entry);
+  Result apply_session_write(const Entry& entry);
   // `session` is null for an entry outside a session.
-  Result execute(const Entry& entry, const SessionKey* session);
+  Result execute(const Entry& entry, const kv::SessionKey* session);
   // Reconstructs the outcome of a transaction that was executed before.
-  Outcome replay(const KeyTransaction& transaction, const Sessions::Repeated& repeated) const;
+  kv::Response replay(const kv::Txn& txn, const kv::Sessions::Duplicate& duplicate) const;
 
-  StateMachine store_;
-  Sessions sessions_;
-  SessionClock session_clock_;
+  kv::StateMachine store_;
+  kv::Sessions sessions_;
+  kv::SessionClock session_clock_;
   Index index_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

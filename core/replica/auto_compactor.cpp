@@ -3,28 +3,28 @@
 #include <algorithm>
 #include <iterator>
 
-namespace graftd {
+namespace graftd::replica {
 
-void AutoCompactor::advance(Turn& turn, Revision keep_from) {
-  History& history = state_.store().history();
+void AutoCompactor::advance(StepContext& ctx, Revision keep_from) {
+  kv::History& history = state_.store().history();
   const bool is_freed = history.discard_compacted(keep_from);
-  if (!is_freed || !raft_.leads() || raft_.transferring() ||
+  if (!is_freed || !raft_.is_leader() || raft_.is_transferring() ||
       raft_.disk_space() != DiskSpace::enough) {
     return;
   }
-  const Revision current = state_.store().revisions().revision;
-  sample_revision(current, turn.now.mono);
-  const bool in_progress = proposed_ && *proposed_ > state_.index();
+  const Revision current = state_.store().revisions().current;
+  sample_revision(current, ctx.now.mono);
+  const bool in_progress = proposed_index_ && *proposed_index_ > state_.index();
   if (in_progress || history.bytes() <= options_.history_bytes_max) {
     return;
   }
-  const std::size_t changes = std::min(History::dropped_at_once_max, history.size() / 2);
-  Revision to = std::min(history.revision_behind(changes).next(), current);
+  const std::size_t changes = std::min(kv::History::discard_batch_max, history.size() / 2);
+  Revision target = std::min(history.revision_after(changes).next(), current);
   if (!exceeds_hard_limit()) {
-    to = std::min(to, older_than(options_.history_min, turn.now.mono));
+    target = std::min(target, revision_older_than(options_.history_retention, ctx.now.mono));
   }
-  if (to > history.compacted()) {
-    proposed_ = raft_.propose(turn, encode_command(CompactHistory{to}), "").index;
+  if (target > history.compacted()) {
+    proposed_index_ = raft_.propose(ctx, kv::encode_command(kv::CompactHistory{target}), "").index;
   }
 }
 
@@ -38,7 +38,7 @@ std::uint64_t AutoCompactor::usage_percent() const {
 }
 
 void AutoCompactor::sample_revision(Revision current, Instant now) {
-  if (!samples_.empty() && now - samples_.back().at < sample_interval) {
+  if (!samples_.empty() && now - samples_.back().time < sample_interval) {
     return;
   }
   if (samples_.size() >= samples_max) {
@@ -51,10 +51,10 @@ void AutoCompactor::sample_revision(Revision current, Instant now) {
   samples_.push_back({current, now});
 }
 
-Revision AutoCompactor::older_than(Duration age, Instant now) const {
+Revision AutoCompactor::revision_older_than(Duration age, Instant now) const {
   const auto younger = std::ranges::partition_point(
-      samples_, [&](const Sample& sample) { return now - sample.at >= age; });
+      samples_, [&](const Sample& sample) { return now - sample.time >= age; });
   return younger == samples_.begin() ? Revision{} : std::prev(younger)->revision;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

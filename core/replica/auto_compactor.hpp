@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Bounds the size of the MVCC history (core/kv/history.hpp).
 //
@@ -19,12 +19,12 @@ namespace graftd {
 // hard limit of ten times that size. Every member frees compacted history incrementally.
 class AutoCompactor {
  public:
-  AutoCompactor(const ReplicaOptions& options, Raft& raft, AppliedState& state)
+  AutoCompactor(const Options& options, raft::Raft& raft, AppliedState& state)
       : options_(options), raft_(raft), state_(state) {}
 
   // Frees some compacted history older than `keep_from`. Once all of it is freed, the leader
   // proposes the next compaction if one is due and the previous one has been applied.
-  void advance(Turn& turn, Revision keep_from);
+  void advance(StepContext& ctx, Revision keep_from);
 
   // Returns true if the history is larger than the hard limit.
   bool exceeds_hard_limit() const;
@@ -36,7 +36,7 @@ class AutoCompactor {
   // The store was at `revision` at the time `at`.
   struct Sample {
     Revision revision;
-    Instant at;
+    Instant time;
   };
 
   static constexpr std::uint64_t hard_limit_factor = 10;
@@ -45,13 +45,14 @@ class AutoCompactor {
 
   void sample_revision(Revision current, Instant now);
   // Returns the newest revision that is known to be at least `age` old, or 0.
-  Revision older_than(Duration age, Instant now) const;
+  Revision revision_older_than(Duration age, Instant now) const;
 
-  const ReplicaOptions& options_;
-  Raft& raft_;
+  const Options& options_;
+  raft::Raft& raft_;
   AppliedState& state_;
-  std::optional<Index> proposed_;  // The entry of the last compaction that this member proposed.
-  std::vector<Sample> samples_;    // Oldest first; taken only while this member is the leader.
+  std::optional<Index>
+      proposed_index_;           // The entry of the last compaction that this member proposed.
+  std::vector<Sample> samples_;  // Oldest first; taken only while this member is the leader.
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

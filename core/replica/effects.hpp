@@ -14,29 +14,29 @@
 // The inputs and outputs of Replica::step(). They extend Raft's (core/raft/effects.hpp) with client
 // requests and with the state machine's snapshots.
 
-namespace graftd {
+namespace graftd::replica {
 
 // Time has passed: no later than Replica::deadline().
 struct Tick {};
 
 // A client asks; exactly one Answer with this id will follow, by the deadline at the latest.
 struct ClientRequest {
-  RequestId id;
-  Request request;
+  kv::RequestId id;
+  kv::Request request;
   Instant deadline;
-  std::string trace;  // the client's own id of the operation, or empty
-  std::optional<AuthGuard> guard{};
+  std::string op_id;  // the client's own id of the operation, or empty
+  std::optional<kv::AuthGuard> guard{};
 };
 
 // The StateWrite under way is on the disk.
-struct StateWritten {
-  Duration took{};
+struct SnapshotWritten {
+  Duration elapsed{};
   std::uint64_t bytes = 0;
 };
 
 // How much room the disk has for writes has changed, as far as can be seen from outside. No promise
 // rests on it: what is durable is known from Persisted alone.
-struct SpaceLeft {
+struct DiskSpaceChange {
   DiskSpace space = DiskSpace::enough;
   std::uint64_t free_bytes = 0;
 };
@@ -45,33 +45,33 @@ struct SpaceLeft {
 struct BatchEnd {};
 
 // Something the outside world wants on record, in this server's order of events.
-struct Report {
-  EventBody body;
+struct ExternalEvent {
+  event::Body body;
 };
 
 // One thing that happened.
 using Input = std::variant<Tick,
-                           Received,
+                           raft::ReceivedMessage,
                            ClientRequest,
-                           Persisted,
-                           StateWritten,
-                           SpaceLeft,
-                           PeerLink,
-                           Introduction,
+                           raft::Persisted,
+                           SnapshotWritten,
+                           DiskSpaceChange,
+                           raft::PeerLinkChange,
+                           raft::PeerHandshake,
                            BatchEnd,
-                           Report>;
+                           ExternalEvent>;
 
-struct Answer {
-  RequestId id;
-  Outcome outcome;
+struct ClientResponse {
+  kv::RequestId id;
+  kv::Response body;
   // As this server knew them when it answered.
   Term term;
-  Index applied;
+  Index applied_index;
   std::optional<NodeId> leader;
   // Of this member's state. A forwarded request is answered after the member has applied the state
   // that produced the outcome, unless it has lost the leader or is receiving a snapshot.
   Revisions revisions{};
-  Digest cluster{};  // the hash of the cluster ID
+  Digest cluster_hash{};  // the hash of the cluster ID
 };
 
 // Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.
@@ -82,35 +82,35 @@ enum class LeaderContact : std::uint8_t {
 };
 
 // The output of the replica for one batch of inputs. RaftEffects specifies the order of its part.
-struct Effects : RaftEffects {
+struct Effects : raft::Effects {
   // Responses may be sent during the write, because they report only what a quorum has stored.
-  std::vector<Answer> answers;
+  std::vector<ClientResponse> responses;
   // Waits for the log writes of this batch and all earlier ones, so that the snapshot on disk is
   // never ahead of the log and the term. A snapshot from the leader is the exception, because it
   // replaces the log. At most one runs at a time, in the background; StateWritten reports its end.
-  std::optional<StateWrite> state;
+  std::optional<kv::SnapshotWrite> snapshot_write;
 
-  bool empty() const { return RaftEffects::empty() && answers.empty() && !state; }
+  bool empty() const { return raft::Effects::empty() && responses.empty() && !snapshot_write; }
 };
 
 // The context of one call of Replica::step().
-struct Turn : RaftTurn {
-  Turn(Moment at, Effects& effects) : RaftTurn(at, effects), out(effects) {}
+struct StepContext : raft::StepContext {
+  StepContext(Timestamps time, Effects& effects) : raft::StepContext(time, effects), out(effects) {}
 
   Effects& out;  // The same object as RaftTurn::out, with its full type.
 };
 
 // Everything that a replica reads from its disk at startup. The snapshot ends at `base` or at one
 // of the entries.
-struct Recovered : RecoveredLog {
-  Snapshot snapshot{};
+struct RecoveredState : raft::RecoveredLog {
+  kv::Snapshot snapshot{};
 };
 
 // Returns the part of a snapshot's head that concerns Raft.
-inline SnapshotMetadata metadata_of(const SnapshotHead& head) {
-  return {.position = head.position,
-          .configuration_index = head.configuration_index,
-          .configuration = head.configuration};
+inline raft::SnapshotMetadata to_raft_metadata(const kv::SnapshotMetadata& metadata) {
+  return {.position = metadata.position,
+          .configuration_index = metadata.configuration_index,
+          .configuration = metadata.configuration};
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -3,9 +3,9 @@
 #include "core/entry.hpp"
 #include "core/event/event.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
 // What the events tell of an entry: what it does, and to which key.
-event::EntrySummary summary_of(const Entry& entry);
+event::EntrySummary summarize_entry(const Entry& entry);
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -2,21 +2,21 @@
 
 #include "core/kv/request.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
 // The errors that both reads and applied commands can produce. `store` holds the current and the
 // compacted revision, which the messages quote.
 
 // Returns the error for a revision that has been compacted. A `requested` of 0 is not quoted.
-Refused compacted_error(Revision requested, const Revisions& store);
+kv::Error compacted_error(Revision requested, const Revisions& revisions);
 
 // Returns the error for a revision that does not exist yet. A `requested` of 0 is not quoted.
-Refused future_revision_error(Revision requested, const Revisions& store);
+kv::Error future_revision_error(Revision requested, const Revisions& revisions);
 
 // Returns the error for a command that the state machine rejected with `flaw`.
-Refused command_error(Flaw flaw, const Revisions& store);
+kv::Error command_error(kv::TxnError error, const Revisions& revisions);
 
 // Returns the error for a request that was authorized against outdated users or roles.
-Refused stale_auth_error();
+kv::Error stale_auth_error();
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -2,32 +2,32 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::replica {
 
-bool ForwardDeduplicator::accept(const NodeId& from, DirectoryId directory, MessageId message) {
-  Sender& known = sender(from, directory);
-  if (message.incarnation < known.incarnation) {
+bool ForwardDeduplicator::accept(const NodeId& from, StorageId storage_id, MessageId message) {
+  Sender& sender = find_or_add_sender(from, storage_id);
+  if (message.incarnation < sender.incarnation) {
     return false;
   }
-  if (message.incarnation > known.incarnation) {
-    known.incarnation = message.incarnation;
-    known.floor = 0;
-    known.accepted.clear();
+  if (message.incarnation > sender.incarnation) {
+    sender.incarnation = message.incarnation;
+    sender.floor = 0;
+    sender.accepted.clear();
   }
-  if (message.number <= known.floor || !known.accepted.insert(message.number).second) {
+  if (message.number <= sender.floor || !sender.accepted.insert(message.number).second) {
     return false;
   }
-  if (known.accepted.size() > remembered_max) {
-    known.floor = *known.accepted.begin();
-    known.accepted.erase(known.accepted.begin());
+  if (sender.accepted.size() > window_size) {
+    sender.floor = *sender.accepted.begin();
+    sender.accepted.erase(sender.accepted.begin());
   }
   return true;
 }
 
-ForwardDeduplicator::Sender& ForwardDeduplicator::sender(const NodeId& from,
-                                                         DirectoryId directory) {
-  const auto [found, added] = senders_.try_emplace({from, directory});
-  found->second.last_used = ++messages_;
+ForwardDeduplicator::Sender& ForwardDeduplicator::find_or_add_sender(const NodeId& from,
+                                                                     StorageId storage_id) {
+  const auto [found, inserted] = senders_.try_emplace({from, storage_id});
+  found->second.last_used = ++message_count_;
   if (senders_.size() > senders_max) {
     senders_.erase(std::ranges::min_element(
         senders_, {}, [](const auto& item) { return item.second.last_used; }));
@@ -35,4 +35,4 @@ ForwardDeduplicator::Sender& ForwardDeduplicator::sender(const NodeId& from,
   return found->second;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Remembers which forwarded requests this member has accepted, so that a message that the network
 // delivers twice is executed once (catalogue K1).
@@ -19,12 +19,12 @@ namespace graftd {
 class ForwardDeduplicator {
  public:
   // The message numbers kept per sender. Older numbers count as duplicates.
-  static constexpr std::size_t remembered_max = 16384;
+  static constexpr std::size_t window_size = 16384;
   // At this limit the least recently used sender is evicted. Its connections closed long ago.
   static constexpr std::size_t senders_max = 64;
 
   // Records the message and returns true, or returns false if it is or may be a duplicate.
-  bool accept(const NodeId& from, DirectoryId directory, MessageId message);
+  bool accept(const NodeId& from, StorageId storage_id, MessageId message);
 
  private:
   struct Sender {
@@ -34,10 +34,10 @@ class ForwardDeduplicator {
     std::uint64_t last_used = 0;  // The value of messages_ at this sender's last message.
   };
 
-  Sender& sender(const NodeId& from, DirectoryId directory);
+  Sender& find_or_add_sender(const NodeId& from, StorageId storage_id);
 
-  std::map<std::pair<NodeId, DirectoryId>, Sender> senders_;
-  std::uint64_t messages_ = 0;
+  std::map<std::pair<NodeId, StorageId>, Sender> senders_;
+  std::uint64_t message_count_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -6,85 +6,87 @@
 #include <memory>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
-void Forwarder::forward(Turn& turn, Ticket ticket, const NodeId& leader) {
-  const PendingRequest& request = pending_.at(ticket);
-  Message message =
-      raft_.make_message(turn,
+void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& leader) {
+  const PendingRequest& request = pending_.at(pending_id);
+  raft::Message message =
+      raft_.make_message(ctx,
                          leader,
-                         ForwardRequest{request.deadline - turn.now.mono,
-                                        encode_request(request.request, request.guard)});
-  raft_.record_send(turn, message);
-  pending_.set_phase(ticket, phase::Forwarded{leader, message.id});
-  turn.out.early.push_back(std::move(message));
+                         raft::ForwardRequest{request.deadline - ctx.now.mono,
+                                              encode_request(request.request, request.guard)});
+  raft_.record_send(ctx, message);
+  pending_.set_phase(pending_id, phase::Forwarded{leader, message.id});
+  ctx.out.messages.push_back(std::move(message));
 }
 
-std::optional<Ticket> Forwarder::on_reply(Turn& turn,
-                                          const Message& message,
-                                          const ForwardReply& reply,
-                                          Outcome&& outcome) {
-  const std::optional<Ticket> ticket = pending_.find_forwarded(reply.request);
-  if (!ticket) {
+std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
+                                             const raft::Message& message,
+                                             const raft::ForwardReply& reply,
+                                             kv::Response&& response) {
+  const std::optional<PendingId> pending_id = pending_.find_forwarded(reply.request_id);
+  if (!pending_id) {
     return std::nullopt;
   }
-  const auto* refused = std::get_if<Refused>(&outcome);
-  if (refused != nullptr && refused->code == ErrorCode::not_leader) {
+  const auto* error = std::get_if<kv::Error>(&response);
+  if (error != nullptr && error->code == kv::ErrorCode::not_leader) {
     // The request had no effect, so it can be sent again. If the sender is still the known leader,
     // the request waits for the next heartbeat or leader change.
-    pending_.set_phase(*ticket, phase::Queued{});
-    return raft_.leader() != message.from ? ticket : std::nullopt;
+    pending_.set_phase(*pending_id, phase::Queued{});
+    return raft_.leader() != message.from ? pending_id : std::nullopt;
   }
   if (message.term == raft_.term()) {
-    raft_.learn_commit(turn, reply.applied);
+    raft_.learn_commit(ctx, reply.applied);
   }
   // A member does not receive the entry that removes it.
-  const auto* removal = std::get_if<RemoveRequest>(&pending_.at(*ticket).request);
+  const auto* removal = std::get_if<kv::RemoveRequest>(&pending_.at(*pending_id).request);
   if (reply.applied <= state_.index() || (removal != nullptr && removal->id == self_)) {
-    responder_.respond(turn, *ticket, std::move(outcome));
+    responder_.respond(ctx, *pending_id, std::move(response));
   } else {
     pending_.set_phase(
-        *ticket, phase::Applying{reply.applied, std::make_shared<Outcome>(std::move(outcome))});
+        *pending_id,
+        phase::Applying{reply.applied, std::make_shared<kv::Response>(std::move(response))});
   }
   return std::nullopt;
 }
 
-void Forwarder::release_responses(Turn& turn, bool keeping_up) {
+void Forwarder::release_responses(StepContext& ctx, bool keeping_up) {
   const Index up_to = keeping_up ? state_.index() : Index{~std::uint64_t{0}};
-  while (const std::optional<Ticket> ticket = pending_.find_applying(up_to)) {
-    const auto& held = std::get<phase::Applying>(pending_.at(*ticket).phase);
-    responder_.respond(turn, *ticket, std::move(*held.outcome));
+  while (const std::optional<PendingId> pending_id = pending_.find_applying(up_to)) {
+    const auto& held = std::get<phase::Applying>(pending_.at(*pending_id).phase);
+    responder_.respond(ctx, *pending_id, std::move(*held.response));
   }
 }
 
-void Forwarder::on_disconnected(Turn& turn, const NodeId& peer) {
-  for (const Ticket ticket : pending_.in_phase<phase::Forwarded>()) {
-    if (std::get<phase::Forwarded>(pending_.at(ticket).phase).leader != peer) {
+void Forwarder::on_disconnected(StepContext& ctx, const NodeId& peer) {
+  for (const PendingId pending_id : pending_.in_phase<phase::Forwarded>()) {
+    if (std::get<phase::Forwarded>(pending_.at(pending_id).phase).leader != peer) {
       continue;
     }
-    if (is_retryable(pending_.at(ticket).request)) {
-      pending_.retry(ticket);
+    if (is_retryable(pending_.at(pending_id).request)) {
+      pending_.retry(pending_id);
     } else {
       responder_.respond(
-          turn,
-          ticket,
-          Unknown{"the connection to the leader was lost during the request; it may or may not "
-                  "have been applied"});
+          ctx,
+          pending_id,
+          kv::UnknownOutcome{
+              "the connection to the leader was lost during the request; it may or may not "
+              "have been applied"});
     }
   }
 }
 
 void Forwarder::on_leader_changed() {
-  for (const Ticket ticket : pending_.in_phase<phase::Forwarded>()) {
-    if (is_retryable(pending_.at(ticket).request)) {
-      pending_.retry(ticket);
+  for (const PendingId pending_id : pending_.in_phase<phase::Forwarded>()) {
+    if (is_retryable(pending_.at(pending_id).request)) {
+      pending_.retry(pending_id);
     }
   }
 }
 
-bool Forwarder::accept(const Message& message, DirectoryId directory) {
+bool Forwarder::accept(const raft::Message& message, StorageId storage_id) {
   const bool is_tracked = message.term > untracked_term_;
-  return is_tracked && deduplicator_.accept(message.from, directory, message.id);
+  return is_tracked && deduplicator_.accept(message.from, storage_id, message.id);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -9,7 +9,7 @@
 
 #include <optional>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Forwards requests from a follower to the leader, over at most one hop, and handles the replies.
 //
@@ -20,7 +20,7 @@ class Forwarder {
  public:
   // `raft` must not have taken a step yet.
   Forwarder(const NodeId& self,
-            Raft& raft,
+            raft::Raft& raft,
             const AppliedState& state,
             PendingRequests& pending,
             Responder& responder)
@@ -34,24 +34,24 @@ class Forwarder {
   // ---- On the member that the client contacted ----
 
   // Sends a pending request to `leader` and moves it to phase::Forwarded.
-  void forward(Turn& turn, Ticket ticket, const NodeId& leader);
+  void forward(StepContext& ctx, PendingId pending_id, const NodeId& leader);
 
   // Handles the leader's reply and its decoded `outcome`. The response is held until this member
   // has applied the leader's state, so that the client can read its own writes here. If the sender
   // no longer leads, the request is queued again, and its ticket is returned if it should be
   // dispatched right away.
-  std::optional<Ticket> on_reply(Turn& turn,
-                                 const Message& message,
-                                 const ForwardReply& reply,
-                                 Outcome&& outcome);
+  std::optional<PendingId> on_reply(StepContext& ctx,
+                                    const raft::Message& message,
+                                    const raft::ForwardReply& reply,
+                                    kv::Response&& response);
 
   // Sends the held responses whose entries have been applied. If `keeping_up` is false, sends all
   // of them: they are still correct, and catching up may take longer than the client waits.
-  void release_responses(Turn& turn, bool keeping_up);
+  void release_responses(StepContext& ctx, bool keeping_up);
 
   // Queues the retryable requests that were sent to `peer` again, and answers the others with
   // Unknown.
-  void on_disconnected(Turn& turn, const NodeId& peer);
+  void on_disconnected(StepContext& ctx, const NodeId& peer);
 
   // Queues all retryable forwarded requests again. The others wait for their reply or deadline.
   void on_leader_changed();
@@ -60,7 +60,7 @@ class Forwarder {
 
   // Returns true if the ForwardRequest in `message` is certainly new. Otherwise the caller must
   // drop it without a reply, because an error would claim that it had no effect (catalogue K1, K3).
-  bool accept(const Message& message, DirectoryId directory);
+  bool accept(const raft::Message& message, StorageId storage_id);
 
   // Makes accept() reject all requests up to the current term. Call it when the data directory
   // turns out to be an old copy, because this member may have executed any of them.
@@ -68,7 +68,7 @@ class Forwarder {
 
  private:
   const NodeId self_;
-  Raft& raft_;
+  raft::Raft& raft_;
   const AppliedState& state_;
   PendingRequests& pending_;
   Responder& responder_;
@@ -76,4 +76,4 @@ class Forwarder {
   Term untracked_term_;  // Requests up to this term may have been accepted before a restart.
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

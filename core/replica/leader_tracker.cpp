@@ -2,17 +2,17 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
-LeaderTracker::LeaderTracker(const ReplicaOptions& options, const Raft& raft, Instant now)
+LeaderTracker::LeaderTracker(const Options& options, const raft::Raft& raft, Instant now)
     : raft_(raft), lost_after_(3 * options.election_timeout), lost_at_(now + lost_after_) {}
 
 LeaderView LeaderTracker::current_view() const {
-  LeaderView view{.is_leader = raft_.leads(),
-                  .transferring = raft_.transferring(),
+  LeaderView view{.is_leader = raft_.is_leader(),
+                  .is_transferring = raft_.is_transferring(),
                   .term = raft_.term(),
                   .leader = std::nullopt};
-  if (!view.is_leader && raft_.leader_heard()) {
+  if (!view.is_leader && raft_.last_leader_contact()) {
     view.leader = raft_.leader();
   }
   return view;
@@ -31,7 +31,7 @@ std::optional<LeaderView> LeaderTracker::update_view(Instant now) {
 }
 
 bool LeaderTracker::update_contact(Instant now) {
-  if (raft_.has_leader(now)) {
+  if (raft_.has_live_leader(now)) {
     contact_ = LeaderContact::present;
   } else if (contact_ == LeaderContact::present) {
     contact_ = LeaderContact::absent;
@@ -43,9 +43,9 @@ bool LeaderTracker::update_contact(Instant now) {
   return false;
 }
 
-void LeaderTracker::update_last_heard() {
-  if (raft_.leader_heard()) {
-    last_heard_ = raft_.leader_heard();
+void LeaderTracker::update_last_contact() {
+  if (raft_.last_leader_contact()) {
+    last_contact_ = raft_.last_leader_contact();
   }
 }
 
@@ -53,4 +53,4 @@ std::optional<Instant> LeaderTracker::next_deadline() const {
   return contact_ == LeaderContact::absent ? std::optional(lost_at_) : std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

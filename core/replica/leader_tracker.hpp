@@ -7,12 +7,12 @@
 #include <cstdint>
 #include <optional>
 
-namespace graftd {
+namespace graftd::replica {
 
 // The part of the Raft state that determines where a request goes.
 struct LeaderView {
   bool is_leader = false;
-  bool transferring = false;  // This member is transferring its leadership.
+  bool is_transferring = false;  // This member is transferring its leadership.
   Term term;
   std::optional<NodeId> leader;  // Another member that leads and is believed to be alive.
   bool operator==(const LeaderView&) const = default;
@@ -23,7 +23,7 @@ struct LeaderView {
 // Detects leader changes and the loss of the leader, and keeps the statistics on both.
 class LeaderTracker {
  public:
-  LeaderTracker(const ReplicaOptions& options, const Raft& raft, Instant now);
+  LeaderTracker(const Options& options, const raft::Raft& raft, Instant now);
 
   // Returns the view according to Raft's present state, which may be newer than view().
   LeaderView current_view() const;
@@ -38,7 +38,7 @@ class LeaderTracker {
   bool update_contact(Instant now);
 
   // Refreshes last_heard().
-  void update_last_heard();
+  void update_last_contact();
 
   LeaderContact contact() const { return contact_; }
 
@@ -48,7 +48,7 @@ class LeaderTracker {
   std::optional<Instant> next_deadline() const;
 
   // Returns when this member last received a message from any leader, or nullopt if it never has.
-  std::optional<Instant> last_heard() const { return last_heard_; }
+  std::optional<Instant> last_contact() const { return last_contact_; }
 
   // Returns the number of terms in which this member has known a leader since it started.
   std::uint64_t leader_changes() const { return leader_changes_; }
@@ -57,15 +57,15 @@ class LeaderTracker {
   Instant leader_since() const { return leader_since_; }
 
  private:
-  const Raft& raft_;
+  const raft::Raft& raft_;
   const Duration lost_after_;
   LeaderView view_;
   LeaderContact contact_ = LeaderContact::absent;
   Instant lost_at_;
-  std::optional<Instant> last_heard_;
+  std::optional<Instant> last_contact_;
   Term leader_term_;  // The last term in which a leader was known.
   Instant leader_since_;
   std::uint64_t leader_changes_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

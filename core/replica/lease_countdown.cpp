@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::replica {
 
-void LeaseCountdown::start(const Leases& leases, Instant now) {
+void LeaseCountdown::start(const kv::Leases& leases, Instant now) {
   stop();
   is_started_ = true;
   advanced_at_ = now;
@@ -15,7 +15,7 @@ void LeaseCountdown::start(const Leases& leases, Instant now) {
   const Duration grace = 2 * options_.election_timeout;
   for (const auto& [id, lease] : leases.all()) {
     if (lease.deadline == Duration{}) {
-      set_timer(id, {.expiry = clock_ + lease.time, .checkpoint_due = clock_});
+      set_timer(id, {.expiry = clock_ + lease.ttl, .checkpoint_due = clock_});
     } else {
       set_timer(id, {.expiry = std::clamp(clock_ + grace, lease.deadline, lease.deadline + grace)});
     }
@@ -96,14 +96,14 @@ void LeaseCountdown::restart(LeaseId id, Duration ttl) {
   timers_.at(id).checkpoint_index = checkpoint_index;
 }
 
-std::optional<LeaseCheckpoint> LeaseCountdown::renew(LeaseId id,
-                                                     const Lease& lease,
-                                                     Index applied) {
-  restart(id, lease.time);
+std::optional<kv::LeaseCheckpoint> LeaseCountdown::renew(LeaseId id,
+                                                         const kv::Lease& lease,
+                                                         Index applied) {
+  restart(id, lease.ttl);
   if (lease.deadline == Duration{} && timers_.at(id).checkpoint_index <= applied) {
     return std::nullopt;
   }
-  return LeaseCheckpoint{.clock = clock_, .as_of = applied, .deadlines = {{id, Duration{}}}};
+  return kv::LeaseCheckpoint{.clock = clock_, .as_of = applied, .deadlines = {{id, Duration{}}}};
 }
 
 void LeaseCountdown::suspend(LeaseId id, Index renewal) {
@@ -115,17 +115,17 @@ void LeaseCountdown::suspend(LeaseId id, Index renewal) {
   renewals_.emplace_back(renewal, id);
 }
 
-void LeaseCountdown::resume(const Leases& leases, Index applied) {
+void LeaseCountdown::resume(const kv::Leases& leases, Index applied) {
   for (; !renewals_.empty() && renewals_.front().first <= applied; renewals_.pop_front()) {
     const auto [renewal, id] = renewals_.front();
     if (const auto timer = timers_.find(id);
         timer != timers_.end() && timer->second.renewal == renewal) {
-      restart(id, leases.find(id)->time);
+      restart(id, leases.find(id)->ttl);
     }
   }
 }
 
-std::vector<LeaseId> LeaseCountdown::take_expired(std::size_t limit) {
+std::vector<LeaseId> LeaseCountdown::drain_expired(std::size_t limit) {
   std::vector<LeaseId> expired;
   while (expired.size() < limit && !by_expiry_.empty() && by_expiry_.begin()->first <= clock_) {
     expired.push_back(by_expiry_.begin()->second);
@@ -135,7 +135,7 @@ std::vector<LeaseId> LeaseCountdown::take_expired(std::size_t limit) {
 }
 
 // Checkpoints are frequent early in a term and shortly before an expiry, and rare otherwise.
-std::optional<LeaseCheckpoint> LeaseCountdown::take_checkpoint(Index applied, Index index) {
+std::optional<kv::LeaseCheckpoint> LeaseCountdown::poll_checkpoint(Index applied, Index index) {
   constexpr std::size_t deadlines_max = 10'000;
   if (clock_ < next_check_ || by_expiry_.empty()) {
     return std::nullopt;
@@ -143,7 +143,7 @@ std::optional<LeaseCheckpoint> LeaseCountdown::take_checkpoint(Index applied, In
   const Duration age = clock_ - started_at_;
   next_check_ = clock_ + check_interval();
 
-  LeaseCheckpoint checkpoint{.clock = clock_, .as_of = applied};
+  kv::LeaseCheckpoint checkpoint{.clock = clock_, .as_of = applied};
   while (checkpoint.deadlines.size() < deadlines_max && !by_checkpoint_due_.empty() &&
          by_checkpoint_due_.begin()->first <= clock_) {
     const LeaseId id = by_checkpoint_due_.extract(by_checkpoint_due_.begin()).value().second;
@@ -162,4 +162,4 @@ std::optional<LeaseCheckpoint> LeaseCountdown::take_checkpoint(Index applied, In
   return checkpoint;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

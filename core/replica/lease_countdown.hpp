@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::replica {
 
 // The leader's countdown for every lease.
 //
@@ -28,10 +28,10 @@ namespace graftd {
 // no log writes, apart from one after each election.
 class LeaseCountdown {
  public:
-  explicit LeaseCountdown(const ReplicaOptions& options) : options_(options) {}
+  explicit LeaseCountdown(const Options& options) : options_(options) {}
 
   // Starts the countdown. The caller leads and has applied all entries of earlier terms.
-  void start(const Leases& leases, Instant now);
+  void start(const kv::Leases& leases, Instant now);
   // Drops all timers.
   void stop();
 
@@ -55,18 +55,18 @@ class LeaseCountdown {
 
   // Restarts the countdown of a lease for which time_left() has a value. If this returns a
   // checkpoint, the keep-alive may be acknowledged only after that checkpoint was committed.
-  std::optional<LeaseCheckpoint> renew(LeaseId id, const Lease& lease, Index applied);
+  std::optional<kv::LeaseCheckpoint> renew(LeaseId id, const kv::Lease& lease, Index applied);
 
   // Stops the countdown until the entry `renewal` is applied. The holder is waiting for that entry,
   // so a slow commit must not use up its TTL.
   void suspend(LeaseId id, Index renewal);
   // Restarts the countdown of each suspended lease whose renewal is applied.
-  void resume(const Leases& leases, Index applied);
+  void resume(const kv::Leases& leases, Index applied);
 
   // Removes and returns up to `limit` expired leases. The caller must propose their end.
-  std::vector<LeaseId> take_expired(std::size_t limit);
+  std::vector<LeaseId> drain_expired(std::size_t limit);
   // Returns a checkpoint if one is due. The caller must propose it as the entry `index`.
-  std::optional<LeaseCheckpoint> take_checkpoint(Index applied, Index index);
+  std::optional<kv::LeaseCheckpoint> poll_checkpoint(Index applied, Index index);
 
  private:
   // All times are on the lease clock.
@@ -83,7 +83,7 @@ class LeaseCountdown {
   void restart(LeaseId id, Duration ttl);
   Duration check_interval() const;
 
-  const ReplicaOptions& options_;
+  const Options& options_;
   bool is_started_ = false;
   bool is_running_ = false;
   Instant advanced_at_;
@@ -97,4 +97,4 @@ class LeaseCountdown {
   std::deque<std::pair<Index, LeaseId>> renewals_;  // in log order
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

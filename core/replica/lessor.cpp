@@ -2,66 +2,67 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 void Lessor::advance_clock(Instant now) {
-  if (countdown_.is_started() && raft_.leads()) {
+  if (countdown_.is_started() && raft_.is_leader()) {
     countdown_.advance(now, countdown_.empty() || raft_.has_quorum_contact(now));
   }
 }
 
 void Lessor::on_applied(const AppliedState::Result& result) {
-  if (result.ended != LeaseId{}) {
-    countdown_.remove(result.ended);
+  if (result.revoked_lease != LeaseId{}) {
+    countdown_.remove(result.revoked_lease);
   }
-  if (result.granted != LeaseId{} && countdown_.is_started()) {
-    countdown_.grant(result.granted, state_.store().leases().find(result.granted)->time);
+  if (result.granted_lease != LeaseId{} && countdown_.is_started()) {
+    countdown_.grant(result.granted_lease, state_.store().leases().find(result.granted_lease)->ttl);
   }
 }
 
-void Lessor::advance(Turn& turn) {
-  constexpr std::size_t expired_at_once_max = 100;
-  if (!raft_.leads_for_sure()) {
+void Lessor::advance(StepContext& ctx) {
+  constexpr std::size_t revoke_batch_max = 100;
+  if (!raft_.has_committed_in_term()) {
     countdown_.stop();
     return;
   }
   if (!countdown_.is_started()) {
-    countdown_.start(state_.store().leases(), turn.now.mono);
+    countdown_.start(state_.store().leases(), ctx.now.mono);
   }
   countdown_.resume(state_.store().leases(), state_.index());
-  if (countdown_.empty() || raft_.transferring() || raft_.disk_space() != DiskSpace::enough) {
+  if (countdown_.empty() || raft_.is_transferring() || raft_.disk_space() != DiskSpace::enough) {
     return;
   }
-  for (const LeaseId id : countdown_.take_expired(expired_at_once_max)) {
-    KeyTransaction end;
-    end.then.push_back(EndLease{.id = id, .as_of = state_.index()});
-    raft_.propose(turn, encode_command(end), "");
+  for (const LeaseId id : countdown_.drain_expired(revoke_batch_max)) {
+    kv::Txn revoke;
+    revoke.then_ops.push_back(kv::RevokeLeaseOp{.id = id, .as_of = state_.index()});
+    raft_.propose(ctx, kv::encode_command(revoke), "");
   }
   if (auto checkpoint =
-          countdown_.take_checkpoint(state_.index(), raft_.log().last_index().next())) {
-    raft_.propose(turn, encode_command(*std::move(checkpoint)), "");
+          countdown_.poll_checkpoint(state_.index(), raft_.log().last_index().next())) {
+    raft_.propose(ctx, kv::encode_command(*std::move(checkpoint)), "");
   }
 }
 
-std::variant<Outcome, LeaseCheckpoint> Lessor::renew(LeaseId id) {
-  const Lease* lease = state_.store().leases().find(id);
+std::variant<kv::Response, kv::LeaseCheckpoint> Lessor::renew(LeaseId id) {
+  const kv::Lease* lease = state_.store().leases().find(id);
   if (lease == nullptr || !countdown_.time_left(id)) {
-    return Outcome(Missing{});
+    return kv::Response(kv::NotFound{});
   }
-  if (std::optional<LeaseCheckpoint> checkpoint = countdown_.renew(id, *lease, state_.index())) {
+  if (std::optional<kv::LeaseCheckpoint> checkpoint =
+          countdown_.renew(id, *lease, state_.index())) {
     return *std::move(checkpoint);
   }
-  return Outcome(Renewed{id, lease->time});
+  return kv::Response(kv::KeepAliveResponse{id, lease->ttl});
 }
 
-Outcome Lessor::report(LeaseId id) const {
-  LeasesReport result;
-  result.revision = state_.store().revisions().revision;
-  const auto add = [&](LeaseId lease_id, const Lease& lease) {
+kv::Response Lessor::lease_status(LeaseId id) const {
+  kv::LeasesResponse result;
+  result.revision = state_.store().revisions().current;
+  const auto add = [&](LeaseId lease_id, const kv::Lease& lease) {
     result.leases.push_back({.id = lease_id,
-                             .time = lease.time,
-                             .left = countdown_.time_left(lease_id).value_or(Duration{}),
-                             .keys_tied = lease.keys.size(),
+                             .ttl = lease.ttl,
+                             .remaining = countdown_.time_left(lease_id).value_or(Duration{}),
+                             .key_count = lease.keys.size(),
                              .keys = {}});
   };
   if (id == LeaseId{}) {
@@ -70,19 +71,20 @@ Outcome Lessor::report(LeaseId id) const {
     }
     return result;
   }
-  const Lease* lease = state_.store().leases().find(id);
+  const kv::Lease* lease = state_.store().leases().find(id);
   if (lease == nullptr) {
-    return Missing{};
+    return kv::NotFound{};
   }
   add(id, *lease);
   result.leases.back().keys.assign(lease->keys.begin(), lease->keys.end());
   return result;
 }
 
-Outcome renewal_outcome(const Leases& leases, LeaseId id) {
-  const Lease* lease = leases.find(id);
-  return lease == nullptr || lease->deadline != Duration{} ? Outcome(Missing{})
-                                                           : Outcome(Renewed{id, lease->time});
+kv::Response keep_alive_response(const kv::Leases& leases, LeaseId id) {
+  const kv::Lease* lease = leases.find(id);
+  return lease == nullptr || lease->deadline != Duration{}
+             ? kv::Response(kv::NotFound{})
+             : kv::Response(kv::KeepAliveResponse{id, lease->ttl});
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

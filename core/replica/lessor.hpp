@@ -9,14 +9,14 @@
 #include <optional>
 #include <variant>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Expires and renews leases on the leader. The leases themselves are replicated state
 // (core/kv/leases.hpp); their remaining time is known only to the leader's LeaseCountdown. A lease
 // expires when the lessor proposes its revocation and that entry is applied.
 class Lessor {
  public:
-  Lessor(const ReplicaOptions& options, Raft& raft, const AppliedState& state)
+  Lessor(const Options& options, raft::Raft& raft, const AppliedState& state)
       : raft_(raft), state_(state), countdown_(options) {}
 
   // Advances the lease clock. Call it at the start of each step, before any other function.
@@ -27,7 +27,7 @@ class Lessor {
 
   // Starts or stops the countdown according to this member's role. On the leader, proposes the
   // revocation of up to 100 expired leases, and a checkpoint if one is due.
-  void advance(Turn& turn);
+  void advance(StepContext& ctx);
 
   // Returns when advance() must run next, or nullopt if no timer is running.
   std::optional<Instant> next_deadline() const { return countdown_.next_deadline(); }
@@ -38,22 +38,22 @@ class Lessor {
   // Returns Renewed, Missing if the lease is unknown or has expired, or a checkpoint that must be
   // committed first. In that case the caller proposes the checkpoint, calls suspend(), and responds
   // with renewal_outcome() once the entry is applied.
-  std::variant<Outcome, LeaseCheckpoint> renew(LeaseId id);
+  std::variant<kv::Response, kv::LeaseCheckpoint> renew(LeaseId id);
 
   // Stops the timer of a lease until the entry that is now last in the log is applied.
   void suspend(LeaseId id) { countdown_.suspend(id, raft_.log().last_index()); }
 
   // Returns a LeasesReport on one lease and its keys, or on all leases without keys if `id` is 0.
   // Returns Missing for an unknown lease. Only the leader reports a remaining time other than 0.
-  Outcome report(LeaseId id) const;
+  kv::Response lease_status(LeaseId id) const;
 
  private:
-  Raft& raft_;
+  raft::Raft& raft_;
   const AppliedState& state_;
   LeaseCountdown countdown_;
 };
 
 // Returns Renewed or Missing for a keep-alive whose checkpoint has just been applied to `leases`.
-Outcome renewal_outcome(const Leases& leases, LeaseId id);
+kv::Response keep_alive_response(const kv::Leases& leases, LeaseId id);
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Executes join, remove, promote and leadership transfer requests on the leader.
 //
@@ -18,9 +18,9 @@ namespace graftd {
 // until it can be proposed or answered. All progress is kept in the request's phase.
 class MembershipController {
  public:
-  MembershipController(const Identity& identity,
-                       const ReplicaOptions& options,
-                       Raft& raft,
+  MembershipController(const raft::Identity& identity,
+                       const Options& options,
+                       raft::Raft& raft,
                        PendingRequests& pending,
                        Responder& responder)
       : identity_(identity),
@@ -30,40 +30,44 @@ class MembershipController {
         responder_(responder) {}
 
   // Accepts a join, remove or promote request, which advance() then executes. Leader only.
-  void start_change(Ticket ticket) { pending_.set_phase(ticket, phase::Reconfiguring{}); }
+  void start_change(PendingId pending_id) {
+    pending_.set_phase(pending_id, phase::Reconfiguring{});
+  }
 
   // Starts a leadership transfer (thesis §3.10). Responds at once if the target is this member, or
   // with `conflict` if no voter can take over. Leader only.
-  void start_transfer(Turn& turn, Ticket ticket, const TransferRequest& transfer);
+  void start_transfer(StepContext& ctx, PendingId pending_id, const kv::TransferRequest& transfer);
 
   // Proposes or answers each waiting request that is ready. A change that would leave the cluster
   // without a responsive quorum is rejected.
-  void advance(Turn& turn);
+  void advance(StepContext& ctx);
 
   // Returns the current members. Only the leader knows the reachability and lag of the others.
-  MembersReport report(Instant now) const;
+  kv::MembersResponse member_list(Instant now) const;
 
  private:
-  void advance_changes(Turn& turn);
-  void advance_join(Turn& turn, Ticket ticket, const JoinRequest& join);
-  void advance_removal(Turn& turn, Ticket ticket, const RemoveRequest& remove);
-  void advance_promotion(Turn& turn, Ticket ticket, const PromoteRequest& promotion);
-  void advance_transfers(Turn& turn);
-  void reject_duplicate(Turn& turn, Ticket ticket, const JoinRequest& join);
+  void advance_changes(StepContext& ctx);
+  void advance_join(StepContext& ctx, PendingId pending_id, const kv::JoinRequest& join);
+  void advance_removal(StepContext& ctx, PendingId pending_id, const kv::RemoveRequest& remove);
+  void advance_promotion(StepContext& ctx,
+                         PendingId pending_id,
+                         const kv::PromoteRequest& promotion);
+  void advance_transfers(StepContext& ctx);
+  void reject_duplicate(StepContext& ctx, PendingId pending_id, const kv::JoinRequest& join);
   // Returns true once a majority of `next` has responded to a probe sent for this request.
-  bool probe_quorum(Turn& turn, Ticket ticket, const Configuration& next);
+  bool probe_quorum(StepContext& ctx, PendingId pending_id, const Configuration& next);
   // Proposes `next` once its quorum has responded, or fails the request with `error_prefix`.
-  void propose_if_safe(Turn& turn,
-                       Ticket ticket,
+  void propose_if_safe(StepContext& ctx,
+                       PendingId pending_id,
                        Configuration next,
                        std::string_view kind,
                        const std::string& error_prefix);
 
-  const Identity& identity_;
-  const ReplicaOptions& options_;
-  Raft& raft_;
+  const raft::Identity& identity_;
+  const Options& options_;
+  raft::Raft& raft_;
   PendingRequests& pending_;
   Responder& responder_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

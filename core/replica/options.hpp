@@ -6,10 +6,10 @@
 
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::replica {
 
 // All settings of a replica: Raft's own, and the limits on requests, snapshots and the store.
-struct ReplicaOptions : RaftOptions {
+struct Options : raft::Options {
   // The leader rejects writes with `busy` while this many bytes are appended but not committed.
   std::uint64_t uncommitted_bytes_max = 64 << 20;
   // The leader rejects writes with `busy` while the log, in memory and on disk, has this size. That
@@ -21,8 +21,8 @@ struct ReplicaOptions : RaftOptions {
   std::uint64_t disk_reserve = 64 << 20;
 
   // Limits on pending requests, local and forwarded. Further requests are rejected with `busy`.
-  std::uint64_t requests_max = 8192;
-  std::uint64_t request_bytes_max = 64 << 20;
+  std::uint64_t pending_requests_max = 8192;
+  std::uint64_t pending_bytes_max = 64 << 20;
   // Further watches are rejected with `busy`.
   std::uint64_t watches_max = 16384;
 
@@ -31,25 +31,25 @@ struct ReplicaOptions : RaftOptions {
   Duration snapshot_interval = std::chrono::seconds(120);
   std::uint64_t snapshot_threshold = 8192;
   // The size of a snapshot chunk that is sent to a follower. A single larger key is sent anyway.
-  std::uint64_t snapshot_part_bytes_max = 512 << 10;
+  std::uint64_t snapshot_chunk_bytes_max = 512 << 10;
 
   // Limits on client sessions (core/kv/sessions.hpp). The leader's values are stored in each entry,
   // so they apply on all members. At the limit, the session that has been idle longest expires.
   std::uint64_t sessions_max = 4096;
-  Duration session_life = std::chrono::hours(1);
+  Duration session_ttl = std::chrono::hours(1);
 
   // The oldest revisions are compacted when the history (core/kv/history.hpp) exceeds this size.
   // Revisions younger than `history_min` are retained until it reaches ten times this size.
   std::uint64_t history_bytes_max = 64 << 20;
-  Duration history_min = std::chrono::minutes(5);
+  Duration history_retention = std::chrono::minutes(5);
 
   // A request that exceeds one of these limits is rejected with `bad_request`.
   std::uint64_t key_bytes_max = 1024;
   std::uint64_t value_bytes_max = 1 << 20;
-  std::uint64_t pairs_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
+  std::uint64_t txn_ops_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
 
   // Selects the events that the replica emits.
-  Trace trace = Trace::core;
+  event::TraceLevel trace = event::TraceLevel::core;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,31 +4,31 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 GuardedRequest read_guarded_request(ByteReader& in) {
-  GuardedRequest guarded{.request = read_request(in)};
+  GuardedRequest guarded{.request = kv::read_request(in)};
   if (in.boolean()) {
-    guarded.guard = read_guard(in);
+    guarded.guard = kv::read_guard(in);
   }
   return guarded;
 }
 
-SnapshotChunk read_chunk(ByteReader& in) {
-  SnapshotChunk chunk;
-  chunk.records.resize(in.count(2));
-  for (Record& record : chunk.records) {
+ChunkPayload read_chunk(ByteReader& in) {
+  ChunkPayload chunk;
+  chunk.records.resize(in.list_size(2));
+  for (kv::StateRecord& record : chunk.records) {
     record.name = in.text();
     record.bytes = in.text();
   }
-  chunk.cells.resize(in.count(3));
-  for (Cell& cell : chunk.cells) {
-    cell = read_cell(in);
+  chunk.kvs.resize(in.list_size(3));
+  for (kv::KeyValue& kv : chunk.kvs) {
+    kv = kv::read_key_value(in);
   }
   if (in.boolean()) {
-    chunk.head = read_snapshot_head(in);
+    chunk.metadata = kv::read_snapshot_metadata(in);
   }
   return chunk;
 }
@@ -46,56 +46,56 @@ std::optional<MessagePayload> decode_exactly(std::string_view data, Read read) {
 
 }  // namespace
 
-std::string encode_request(const Request& request, const std::optional<AuthGuard>& guard) {
+std::string encode_request(const kv::Request& request, const std::optional<kv::AuthGuard>& guard) {
   std::string data;
-  data.reserve(weight_of(request));
+  data.reserve(kv::approximate_bytes(request));
   ByteWriter out(data);
-  write_request(out, request);
+  kv::write_request(out, request);
   out.boolean(guard.has_value());
   if (guard) {
-    write_guard(out, *guard);
+    kv::write_guard(out, *guard);
   }
   return data;
 }
 
-std::string encode_outcome(const Outcome& outcome) {
+std::string encode_response(const kv::Response& response) {
   std::string data;
   ByteWriter out(data);
-  write_outcome(out, outcome);
+  kv::write_response(out, response);
   return data;
 }
 
-void set_chunk(InstallRequest& request, const SnapshotChunk& chunk) {
-  request.done = chunk.head.has_value();
-  request.items = chunk.cells.size();
+void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk) {
+  request.done = chunk.metadata.has_value();
+  request.items = chunk.kvs.size();
   request.data.clear();
   ByteWriter out(request.data);
-  out.number(chunk.records.size());
-  for (const Record& record : chunk.records) {
+  out.varint(chunk.records.size());
+  for (const kv::StateRecord& record : chunk.records) {
     out.text(record.name);
     out.text(record.bytes);
   }
-  out.number(chunk.cells.size());
-  for (const Cell& cell : chunk.cells) {
-    write_cell(out, cell);
+  out.varint(chunk.kvs.size());
+  for (const kv::KeyValue& kv : chunk.kvs) {
+    kv::write_key_value(out, kv);
   }
-  out.boolean(chunk.head.has_value());
-  if (chunk.head) {
-    write_snapshot_head(out, *chunk.head);
+  out.boolean(chunk.metadata.has_value());
+  if (chunk.metadata) {
+    kv::write_snapshot_metadata(out, *chunk.metadata);
   }
 }
 
-std::optional<MessagePayload> decode_payload(const MessageBody& body) {
-  if (const auto* forward = std::get_if<ForwardRequest>(&body)) {
+std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
+  if (const auto* forward = std::get_if<raft::ForwardRequest>(&body)) {
     return decode_exactly(forward->data, read_guarded_request);
   }
-  if (const auto* reply = std::get_if<ForwardReply>(&body)) {
-    return decode_exactly(reply->data, read_outcome);
+  if (const auto* reply = std::get_if<raft::ForwardReply>(&body)) {
+    return decode_exactly(reply->data, kv::read_response);
   }
-  if (const auto* install = std::get_if<InstallRequest>(&body)) {
+  if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&body)) {
     return decode_exactly(install->data, [install](ByteReader& in) {
-      SnapshotChunk chunk = read_chunk(in);
-      if (install->done != chunk.head.has_value() || install->items != chunk.cells.size()) {
+      ChunkPayload chunk = read_chunk(in);
+      if (install->done != chunk.metadata.has_value() || install->items != chunk.kvs.size()) {
         in.fail();
       }
       return chunk;
@@ -104,4 +104,4 @@ std::optional<MessagePayload> decode_payload(const MessageBody& body) {
   return std::optional<MessagePayload>(std::in_place);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -14,35 +14,36 @@
 // transport: forwarded requests, their responses, and snapshot chunks. It is part of the wire
 // format (wire_version in core/raft/message.hpp).
 
-namespace graftd {
+namespace graftd::replica {
 
 // The payload of a ForwardRequest.
 struct GuardedRequest {
-  Request request;
-  std::optional<AuthGuard> guard{};
+  kv::Request request;
+  std::optional<kv::AuthGuard> guard{};
 };
 
 // The payload of an InstallRequest.
-struct SnapshotChunk {
-  std::vector<Record> records{};
-  std::vector<Cell> cells{};           // Sorted by key.
-  std::optional<SnapshotHead> head{};  // Present in the last chunk only.
+struct ChunkPayload {
+  std::vector<kv::StateRecord> records{};
+  std::vector<kv::KeyValue> kvs{};                 // Sorted by key.
+  std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
 };
 
 // Returns the data of a ForwardRequest. Status requests and watches must not be forwarded.
-std::string encode_request(const Request& request, const std::optional<AuthGuard>& guard = {});
+std::string encode_request(const kv::Request& request,
+                           const std::optional<kv::AuthGuard>& guard = {});
 
 // Returns the data of a ForwardReply. `outcome` must be that of a request that can be forwarded.
-std::string encode_outcome(const Outcome& outcome);
+std::string encode_response(const kv::Response& response);
 
 // Encodes `chunk` into `request.data` and sets the fields that describe it, `done` and `items`.
-void set_chunk(InstallRequest& request, const SnapshotChunk& chunk);
+void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk);
 
 // The decoded data of a message; monostate for the kinds of messages that have none.
-using MessagePayload = std::variant<std::monostate, GuardedRequest, Outcome, SnapshotChunk>;
+using MessagePayload = std::variant<std::monostate, GuardedRequest, kv::Response, ChunkPayload>;
 
 // Decodes the data of a message, which is untrusted. Returns nullopt if the data is malformed or
 // contradicts the fields that describe it.
-std::optional<MessagePayload> decode_payload(const MessageBody& body);
+std::optional<MessagePayload> decode_payload(const raft::MessageBody& body);
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -5,143 +5,144 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::replica {
 
-Ticket PendingRequests::add(PendingRequest request) {
-  const Ticket ticket = ++last_ticket_;
-  request.weight = weight_of(request.request);
-  bytes_ += request.weight;
-  by_deadline_.emplace(request.deadline, ticket);
-  add_to_index(ticket, request.phase);
-  requests_.emplace(ticket, std::move(request));
-  return ticket;
+PendingId PendingRequests::add(PendingRequest request) {
+  const PendingId pending_id = ++last_id_;
+  request.bytes = kv::approximate_bytes(request.request);
+  bytes_ += request.bytes;
+  by_deadline_.emplace(request.deadline, pending_id);
+  add_to_index(pending_id, request.phase);
+  requests_.emplace(pending_id, std::move(request));
+  return pending_id;
 }
 
-PendingRequest PendingRequests::remove(Ticket ticket) {
-  const auto found = requests_.find(ticket);
+PendingRequest PendingRequests::remove(PendingId pending_id) {
+  const auto found = requests_.find(pending_id);
   ensure(found != requests_.end(), "a request is answered once");
   PendingRequest request = std::move(found->second);
   requests_.erase(found);
-  bytes_ -= request.weight;
-  by_deadline_.erase({request.deadline, ticket});
-  remove_from_index(ticket, request.phase);
+  bytes_ -= request.bytes;
+  by_deadline_.erase({request.deadline, pending_id});
+  remove_from_index(pending_id, request.phase);
   return request;
 }
 
-std::variant<Put, Delete> PendingRequests::take_write(Ticket ticket) {
-  Request& request = requests_.at(ticket).request;
-  const bool keep = session_of(request).has_value();
-  if (auto* put = std::get_if<PutRequest>(&request)) {
-    return keep ? Put{put->pairs} : Put{std::move(put->pairs)};
+std::variant<kv::Put, kv::Delete> PendingRequests::extract_write(PendingId pending_id) {
+  kv::Request& request = requests_.at(pending_id).request;
+  const bool keep = find_session_key(request).has_value();
+  if (auto* put = std::get_if<kv::PutRequest>(&request)) {
+    return keep ? kv::Put{put->pairs} : kv::Put{std::move(put->pairs)};
   }
-  auto* del = std::get_if<DeleteRequest>(&request);
+  auto* del = std::get_if<kv::DeleteRequest>(&request);
   ensure(del != nullptr, "only a write is proposed as one");
-  return keep ? Delete{del->key} : Delete{std::move(del->key)};
+  return keep ? kv::Delete{del->key} : kv::Delete{std::move(del->key)};
 }
 
-void PendingRequests::set_phase(Ticket ticket, Phase phase) {
-  PendingRequest& request = requests_.at(ticket);
-  remove_from_index(ticket, request.phase);
+void PendingRequests::set_phase(PendingId pending_id, Phase phase) {
+  PendingRequest& request = requests_.at(pending_id);
+  remove_from_index(pending_id, request.phase);
   request.phase = std::move(phase);
-  add_to_index(ticket, request.phase);
+  add_to_index(pending_id, request.phase);
 }
 
-void PendingRequests::retry(Ticket ticket) {
-  PendingRequest& request = requests_.at(ticket);
-  request.maybe_applied = request.maybe_applied || !changes_nothing(request.request);
-  set_phase(ticket, phase::Queued{});
+void PendingRequests::retry(PendingId pending_id) {
+  PendingRequest& request = requests_.at(pending_id);
+  request.maybe_applied = request.maybe_applied || !is_read_only(request.request);
+  set_phase(pending_id, phase::Queued{});
 }
 
-void PendingRequests::add_to_index(Ticket ticket, const Phase& phase) {
+void PendingRequests::add_to_index(PendingId pending_id, const Phase& phase) {
   if (const auto* proposed = std::get_if<phase::Proposed>(&phase)) {
-    by_index_.emplace(proposed->index, ticket);
+    by_index_.emplace(proposed->index, pending_id);
     return;
   }
   if (const auto* reading = std::get_if<phase::Reading>(&phase)) {
-    by_read_.emplace(reading->read, ticket);
+    by_read_.emplace(reading->read_id, pending_id);
     return;
   }
   if (const auto* applying = std::get_if<phase::Applying>(&phase)) {
-    by_applying_.emplace(applying->index, ticket);
+    by_applying_.emplace(applying->index, pending_id);
     return;
   }
-  by_phase_[phase.index()].insert(ticket);
+  by_phase_[phase.index()].insert(pending_id);
   if (const auto* forwarded = std::get_if<phase::Forwarded>(&phase)) {
-    by_message_.emplace(forwarded->message, ticket);
+    by_message_.emplace(forwarded->message, pending_id);
   }
 }
 
-void PendingRequests::remove_from_index(Ticket ticket, const Phase& phase) {
+void PendingRequests::remove_from_index(PendingId pending_id, const Phase& phase) {
   if (const auto* proposed = std::get_if<phase::Proposed>(&phase)) {
     const auto [from, to] = by_index_.equal_range(proposed->index);
-    const auto own = std::find_if(from, to, [&](const auto& at) { return at.second == ticket; });
-    ensure(own != to, "what is proposed is listed by its index");
-    by_index_.erase(own);
+    const auto found =
+        std::find_if(from, to, [&](const auto& item) { return item.second == pending_id; });
+    ensure(found != to, "what is proposed is listed by its index");
+    by_index_.erase(found);
     return;
   }
   if (const auto* reading = std::get_if<phase::Reading>(&phase)) {
-    by_read_.erase(reading->read);
+    by_read_.erase(reading->read_id);
     return;
   }
   if (const auto* applying = std::get_if<phase::Applying>(&phase)) {
-    by_applying_.erase({applying->index, ticket});
+    by_applying_.erase({applying->index, pending_id});
     return;
   }
-  by_phase_[phase.index()].erase(ticket);
+  by_phase_[phase.index()].erase(pending_id);
   if (const auto* forwarded = std::get_if<phase::Forwarded>(&phase)) {
     by_message_.erase(forwarded->message);
   }
 }
 
-std::optional<Ticket> PendingRequests::find_forwarded(MessageId message) const {
+std::optional<PendingId> PendingRequests::find_forwarded(MessageId message) const {
   const auto found = by_message_.find(message);
   return found == by_message_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<Ticket> PendingRequests::find_read(std::uint64_t read) const {
-  const auto found = by_read_.find(read);
+std::optional<PendingId> PendingRequests::find_read(std::uint64_t read_id) const {
+  const auto found = by_read_.find(read_id);
   return found == by_read_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::vector<Ticket> PendingRequests::reads() const {
-  std::vector<Ticket> tickets;
-  for (const auto& [read, ticket] : by_read_) {
-    tickets.push_back(ticket);
+std::vector<PendingId> PendingRequests::reads() const {
+  std::vector<PendingId> pending_ids;
+  for (const auto& [read_id, pending_id] : by_read_) {
+    pending_ids.push_back(pending_id);
   }
-  return tickets;
+  return pending_ids;
 }
 
-std::optional<Ticket> PendingRequests::find_proposed(Index index) const {
+std::optional<PendingId> PendingRequests::find_proposed(Index index) const {
   const auto [from, to] = by_index_.equal_range(index);
   return from == to ? std::nullopt : std::optional(from->second);
 }
 
-std::vector<Ticket> PendingRequests::proposed_up_to(Index index) const {
-  std::vector<Ticket> tickets;
-  for (auto at = by_index_.begin(); at != by_index_.upper_bound(index); ++at) {
-    tickets.push_back(at->second);
+std::vector<PendingId> PendingRequests::proposed_up_to(Index index) const {
+  std::vector<PendingId> pending_ids;
+  for (auto it = by_index_.begin(); it != by_index_.upper_bound(index); ++it) {
+    pending_ids.push_back(it->second);
   }
-  return tickets;
+  return pending_ids;
 }
 
-std::optional<Ticket> PendingRequests::find_applying(Index index) const {
+std::optional<PendingId> PendingRequests::find_applying(Index index) const {
   const bool is_due = !by_applying_.empty() && by_applying_.begin()->first <= index;
   return is_due ? std::optional(by_applying_.begin()->second) : std::nullopt;
 }
 
-std::vector<Ticket> PendingRequests::expired(Instant now) const {
-  std::vector<Ticket> tickets;
-  for (const auto& [deadline, ticket] : by_deadline_) {
+std::vector<PendingId> PendingRequests::expired(Instant now) const {
+  std::vector<PendingId> pending_ids;
+  for (const auto& [deadline, pending_id] : by_deadline_) {
     if (deadline > now) {
       break;
     }
-    tickets.push_back(ticket);
+    pending_ids.push_back(pending_id);
   }
-  return tickets;
+  return pending_ids;
 }
 
 std::optional<Instant> PendingRequests::next_deadline() const {
   return by_deadline_.empty() ? std::nullopt : std::optional(by_deadline_.begin()->first);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -6,91 +6,94 @@
 #include <optional>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
-void Proposer::propose(Turn& turn, Ticket ticket, const Command& command) {
+void Proposer::propose(StepContext& ctx, PendingId pending_id, const kv::Command& command) {
   if (raft_.log().bytes() >= options_.log_bytes_max) {
     responder_.respond(
-        turn,
-        ticket,
-        Refused{ErrorCode::busy,
-                "the Raft log has reached its size limit because snapshots do not keep up; "
-                "check the disk latency"});
+        ctx,
+        pending_id,
+        kv::Error{kv::ErrorCode::busy,
+                  "the Raft log has reached its size limit because snapshots do not keep up; "
+                  "check the disk latency"});
     return;
   }
   if (raft_.uncommitted_bytes() >= options_.uncommitted_bytes_max) {
     responder_.respond(
-        turn,
-        ticket,
-        Refused{ErrorCode::busy,
-                "too many uncommitted writes; check that a majority of the voters is running"});
+        ctx,
+        pending_id,
+        kv::Error{kv::ErrorCode::busy,
+                  "too many uncommitted writes; check that a majority of the voters is running"});
     return;
   }
-  const PendingRequest& request = pending_.at(ticket);
+  const PendingRequest& request = pending_.at(pending_id);
   const Position position =
-      raft_.propose(turn, encode_command(command, request.guard), request.trace_id);
-  pending_.set_phase(ticket, phase::Proposed{position.index, position.term});
+      raft_.propose(ctx, kv::encode_command(command, request.guard), request.op_id);
+  pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
 }
 
-void Proposer::propose_write(Turn& turn, Ticket ticket) {
-  std::optional<SessionKey> session = session_of(pending_.at(ticket).request);
-  if (const auto* txn = std::get_if<TransactionRequest>(&pending_.at(ticket).request)) {
+void Proposer::propose_write(StepContext& ctx, PendingId pending_id) {
+  std::optional<kv::SessionKey> session = find_session_key(pending_.at(pending_id).request);
+  if (const auto* txn = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request)) {
     if (session) {
       propose(
-          turn, ticket, InSession{*std::move(session), session_stamp(turn.now), txn->transaction});
+          ctx, pending_id, kv::SessionWrite{*std::move(session), session_stamp(ctx.now), txn->txn});
     } else {
-      propose(turn, ticket, txn->transaction);
+      propose(ctx, pending_id, txn->txn);
     }
     return;
   }
-  std::variant<Put, Delete> write = pending_.take_write(ticket);
+  std::variant<kv::Put, kv::Delete> write = pending_.extract_write(pending_id);
   if (!session) {
-    std::visit([&](auto& it) { propose(turn, ticket, std::move(it)); }, write);
+    std::visit([&](auto& command) { propose(ctx, pending_id, std::move(command)); }, write);
     return;
   }
-  InSession in_session{.key = *std::move(session), .stamp = session_stamp(turn.now), .write = {}};
-  std::visit([&](auto& it) { in_session.write = std::move(it); }, write);
-  propose(turn, ticket, std::move(in_session));
+  kv::SessionWrite session_write{
+      .key = *std::move(session), .stamp = session_stamp(ctx.now), .write = {}};
+  std::visit([&](auto& command) { session_write.write = std::move(command); }, write);
+  propose(ctx, pending_id, std::move(session_write));
 }
 
-SessionStamp Proposer::session_stamp(const Moment& now) const {
+kv::SessionStamp Proposer::session_stamp(const Timestamps& now) const {
   return {.time_us = state_.session_time_us(now),
-          .life_us = options_.session_life.count(),
+          .ttl_us = options_.session_ttl.count(),
           .sessions_max = options_.sessions_max};
 }
 
-void Proposer::on_applied(Turn& turn, const Entry& entry, const Outcome& outcome) {
-  while (const std::optional<Ticket> ticket = pending_.find_proposed(entry.index)) {
-    const PendingRequest& request = pending_.at(*ticket);
-    const auto* renewal = std::get_if<RenewRequest>(&request.request);
+void Proposer::on_applied(StepContext& ctx, const Entry& entry, const kv::Response& response) {
+  while (const std::optional<PendingId> pending_id = pending_.find_proposed(entry.index)) {
+    const PendingRequest& request = pending_.at(*pending_id);
+    const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request);
     // Only another committed entry at this index proves that a proposal is lost (catalogue C11).
     if (std::get<phase::Proposed>(request.phase).term != entry.term) {
       responder_.respond(
-          turn,
-          *ticket,
-          Refused{ErrorCode::not_leader,
-                  "this server lost leadership before the write was replicated; the write was "
-                  "not applied"});
-    } else if (renewal != nullptr && std::holds_alternative<Applied>(outcome)) {
-      responder_.respond(turn, *ticket, renewal_outcome(state_.store().leases(), renewal->lease));
+          ctx,
+          *pending_id,
+          kv::Error{kv::ErrorCode::not_leader,
+                    "this server lost leadership before the write was replicated; the write was "
+                    "not applied"});
+    } else if (keep_alive != nullptr && std::holds_alternative<kv::AppliedResponse>(response)) {
+      responder_.respond(
+          ctx, *pending_id, keep_alive_response(state_.store().leases(), keep_alive->lease));
     } else {
-      responder_.respond(turn, *ticket, outcome);
+      responder_.respond(ctx, *pending_id, response);
     }
   }
 }
 
-bool Proposer::abandon(Turn& turn, Ticket ticket) {
-  const PendingRequest& request = pending_.at(ticket);
+bool Proposer::abandon(StepContext& ctx, PendingId pending_id) {
+  const PendingRequest& request = pending_.at(pending_id);
   if (!request.origin && is_retryable(request.request)) {
-    pending_.retry(ticket);
+    pending_.retry(pending_id);
     return true;
   }
   responder_.respond(
-      turn,
-      ticket,
-      Unknown{"this server installed a snapshot while the request was pending; it may or "
-              "may not have been applied"});
+      ctx,
+      pending_id,
+      kv::UnknownOutcome{
+          "this server installed a snapshot while the request was pending; it may or "
+          "may not have been applied"});
   return false;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -7,14 +7,14 @@
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/responder.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
 // The write path. Appends the command of a pending request to the leader's log, and responds when
 // the entry at that index is applied.
 class Proposer {
  public:
-  Proposer(const ReplicaOptions& options,
-           Raft& raft,
+  Proposer(const Options& options,
+           raft::Raft& raft,
            const AppliedState& state,
            PendingRequests& pending,
            Responder& responder)
@@ -22,29 +22,29 @@ class Proposer {
 
   // Appends `command`, with the request's auth guard, and moves the request to phase::Proposed.
   // Responds with `busy` instead if the log or its uncommitted part is at its limit. Leader only.
-  void propose(Turn& turn, Ticket ticket, const Command& command);
+  void propose(StepContext& ctx, PendingId pending_id, const kv::Command& command);
 
   // Like propose(), for a put, delete or transaction request. A write in a session is stamped with
   // the leader's session clock and limits, so that all members expire sessions alike.
-  void propose_write(Turn& turn, Ticket ticket);
+  void propose_write(StepContext& ctx, PendingId pending_id);
 
   // Responds to the requests that were proposed at the index of `entry`, which has just been
   // applied with `outcome`. A request that was proposed in another term fails with `not_leader`.
-  void on_applied(Turn& turn, const Entry& entry, const Outcome& outcome);
+  void on_applied(StepContext& ctx, const Entry& entry, const kv::Response& response);
 
   // Handles a proposal whose index was covered by an installed snapshot, so that its outcome is
   // unknown. Returns true if the request was queued for a retry, which the caller must dispatch.
   // Otherwise responds with Unknown.
-  bool abandon(Turn& turn, Ticket ticket);
+  bool abandon(StepContext& ctx, PendingId pending_id);
 
  private:
-  SessionStamp session_stamp(const Moment& now) const;
+  kv::SessionStamp session_stamp(const Timestamps& now) const;
 
-  const ReplicaOptions& options_;
-  Raft& raft_;
+  const Options& options_;
+  raft::Raft& raft_;
   const AppliedState& state_;
   PendingRequests& pending_;
   Responder& responder_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -6,85 +6,88 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::replica {
 
-void ReadService::serve(Turn& turn, Ticket ticket) {
-  const PendingRequest& pending = pending_.at(ticket);
-  if (std::optional<Refused> error = check_guard(pending)) {
-    responder_.respond(turn, ticket, *std::move(error));
-  } else if (const auto* renew = std::get_if<RenewRequest>(&pending.request)) {
-    renew_lease(turn, ticket, renew->lease);
-  } else if (const auto* leases = std::get_if<LeasesRequest>(&pending.request)) {
-    responder_.respond(turn, ticket, lessor_.report(leases->lease));
-  } else if (const auto* list = std::get_if<ListRequest>(&pending.request)) {
-    responder_.respond(turn, ticket, read_range(*list));
+void ReadService::serve(StepContext& ctx, PendingId pending_id) {
+  const PendingRequest& pending = pending_.at(pending_id);
+  if (std::optional<kv::Error> error = check_guard(pending)) {
+    responder_.respond(ctx, pending_id, *std::move(error));
+  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&pending.request)) {
+    renew_lease(ctx, pending_id, keep_alive->lease);
+  } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request)) {
+    responder_.respond(ctx, pending_id, lessor_.lease_status(leases->lease));
+  } else if (const auto* range = std::get_if<kv::RangeRequest>(&pending.request)) {
+    responder_.respond(ctx, pending_id, read_range(*range));
   } else {
-    responder_.respond(turn, ticket, read_key(std::get<GetRequest>(pending.request)));
+    responder_.respond(ctx, pending_id, read_key(std::get<kv::GetRequest>(pending.request)));
   }
 }
 
-void ReadService::start_linearizable(Turn& turn, Ticket ticket) {
-  pending_.set_phase(ticket,
-                     phase::Reading{raft_.request_read(turn, pending_.at(ticket).trace_id)});
-  serve_confirmed(turn);
+void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
+  pending_.set_phase(pending_id,
+                     phase::Reading{raft_.request_read(ctx, pending_.at(pending_id).op_id)});
+  serve_confirmed(ctx);
 }
 
-void ReadService::serve_confirmed(Turn& turn) {
-  for (const Raft::ConfirmedRead& read : raft_.take_confirmed_reads()) {
+void ReadService::serve_confirmed(StepContext& ctx) {
+  for (const raft::Raft::ConfirmedRead& read : raft_.drain_confirmed_reads()) {
     ensure(state_.index() >= read.index, "a leader has applied what it has committed");
-    if (const std::optional<Ticket> ticket = pending_.find_read(read.id)) {
-      serve(turn, *ticket);
+    if (const std::optional<PendingId> pending_id = pending_.find_read(read.id)) {
+      serve(ctx, *pending_id);
     }
   }
 }
 
-std::optional<Refused> ReadService::check_guard(const PendingRequest& request) const {
+std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request) const {
   if (!request.guard) {
     return std::nullopt;
   }
   if (state_.store().is_stale(*request.guard)) {
     return stale_auth_error();
   }
-  const auto* renew = std::get_if<RenewRequest>(&request.request);
-  const auto* report = std::get_if<LeasesRequest>(&request.request);
-  const Lease* lease = state_.store().leases().find(renew != nullptr    ? renew->lease
-                                                    : report != nullptr ? report->lease
-                                                                        : LeaseId{});
-  if (lease != nullptr && request.guard->lease_keys &&
-      !has_only_keys_in(*lease, *request.guard->lease_keys)) {
-    return command_error(Flaw::forbidden, state_.store().revisions());
+  const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request);
+  const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);
+  const kv::Lease* lease = state_.store().leases().find(keep_alive != nullptr ? keep_alive->lease
+                                                        : leases != nullptr   ? leases->lease
+                                                                              : LeaseId{});
+  if (lease != nullptr && request.guard->lease_key_ranges &&
+      !kv::has_only_keys_in(*lease, *request.guard->lease_key_ranges)) {
+    return command_error(kv::TxnError::forbidden, state_.store().revisions());
   }
   return std::nullopt;
 }
 
-Outcome ReadService::read_range(const ListRequest& list) const {
-  const Revisions now = state_.store().revisions();
-  if (list.at > now.revision) {
-    return future_revision_error(list.at, now);
+kv::Response ReadService::read_range(const kv::RangeRequest& request) const {
+  const Revisions revisions = state_.store().revisions();
+  if (request.revision > revisions.current) {
+    return future_revision_error(request.revision, revisions);
   }
-  if (list.at != Revision{} && list.at < now.compacted) {
-    return compacted_error(list.at, now);
+  if (request.revision != Revision{} && request.revision < revisions.compacted) {
+    return compacted_error(request.revision, revisions);
   }
-  return Listed{.listing = state_.store().read({list.keys, list.keys_max, list.at, list.extent}),
-                .revision = list.at == Revision{} ? now.revision : list.at,
-                .current = now.revision};
+  return kv::RangeResponse{
+      .result =
+          state_.store().range({request.range, request.limit, request.revision, request.mode}),
+      .revision = request.revision == Revision{} ? revisions.current : request.revision,
+      .current_revision = revisions.current};
 }
 
-Outcome ReadService::read_key(const GetRequest& get) const {
-  const Versioned* found = state_.store().find(get.key);
-  return found == nullptr ? Outcome(Missing{}) : Outcome(Found{found->value, found->revision});
+kv::Response ReadService::read_key(const kv::GetRequest& get) const {
+  const kv::VersionedValue* found = state_.store().find(get.key);
+  return found == nullptr ? kv::Response(kv::NotFound{})
+                          : kv::Response(kv::GetResponse{found->value, found->mod_revision});
 }
 
-void ReadService::renew_lease(Turn& turn, Ticket ticket, LeaseId id) {
-  std::variant<Outcome, LeaseCheckpoint> result = lessor_.renew(id);
-  if (auto* outcome = std::get_if<Outcome>(&result)) {
-    responder_.respond(turn, ticket, std::move(*outcome));
-  } else if (raft_.transferring()) {
-    pending_.set_phase(ticket, phase::Queued{});
+void ReadService::renew_lease(StepContext& ctx, PendingId pending_id, LeaseId id) {
+  std::variant<kv::Response, kv::LeaseCheckpoint> result = lessor_.renew(id);
+  if (auto* response = std::get_if<kv::Response>(&result)) {
+    responder_.respond(ctx, pending_id, std::move(*response));
+  } else if (raft_.is_transferring()) {
+    pending_.set_phase(pending_id, phase::Queued{});
   } else {
-    proposer_.propose(turn, ticket, std::get<LeaseCheckpoint>(std::move(result)));
+    proposer_.propose(ctx, pending_id, std::get<kv::LeaseCheckpoint>(std::move(result)));
     lessor_.suspend(id);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -10,7 +10,7 @@
 
 #include <optional>
 
-namespace graftd {
+namespace graftd::replica {
 
 // The read path: get, list and lease queries. Keep-alives take this path too, because they need a
 // confirmed leader but usually no log entry.
@@ -19,7 +19,7 @@ namespace graftd {
 // leader after a quorum has confirmed its leadership (ReadIndex, thesis §6.4).
 class ReadService {
  public:
-  ReadService(Raft& raft,
+  ReadService(raft::Raft& raft,
               const AppliedState& state,
               PendingRequests& pending,
               Responder& responder,
@@ -34,21 +34,21 @@ class ReadService {
 
   // Serves a request from the applied state, without confirming the leader. Fails with
   // `auth_changed` or `forbidden` if the request's auth guard no longer allows it.
-  void serve(Turn& turn, Ticket ticket);
+  void serve(StepContext& ctx, PendingId pending_id);
 
   // Starts a linearizable read. A sole voter serves it before this call returns. Leader only.
-  void start_linearizable(Turn& turn, Ticket ticket);
+  void start_linearizable(StepContext& ctx, PendingId pending_id);
 
   // Serves the reads that Raft has confirmed. All committed entries must have been applied.
-  void serve_confirmed(Turn& turn);
+  void serve_confirmed(StepContext& ctx);
 
  private:
-  std::optional<Refused> check_guard(const PendingRequest& request) const;
-  Outcome read_key(const GetRequest& get) const;
-  Outcome read_range(const ListRequest& list) const;
-  void renew_lease(Turn& turn, Ticket ticket, LeaseId id);
+  std::optional<kv::Error> check_guard(const PendingRequest& request) const;
+  kv::Response read_key(const kv::GetRequest& get) const;
+  kv::Response read_range(const kv::RangeRequest& request) const;
+  void renew_lease(StepContext& ctx, PendingId pending_id, LeaseId id);
 
-  Raft& raft_;
+  raft::Raft& raft_;
   const AppliedState& state_;
   PendingRequests& pending_;
   Responder& responder_;
@@ -56,4 +56,4 @@ class ReadService {
   Proposer& proposer_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -27,7 +27,7 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -37,66 +37,66 @@ constexpr std::size_t entries_per_apply_event_max = 256;
 constexpr std::size_t clock_warnings_max = 64;
 
 // Returns true if the request makes the leader write to its disk.
-bool needs_disk_space(const Request& request) {
-  return !changes_nothing(request) && !std::holds_alternative<TransferRequest>(request);
+bool needs_disk_space(const kv::Request& request) {
+  return !is_read_only(request) && !std::holds_alternative<kv::TransferRequest>(request);
 }
 
 }  // namespace
 
 // The coordinator. It owns the components, routes each input and request to one of them, and fixes
 // the order in which they run.
-class Replica::State {
+class Replica::Impl {
  public:
-  State(Identity identity, ReplicaOptions options, Recovered recovered, Moment now);
+  Impl(raft::Identity identity, Options options, RecoveredState recovered, Timestamps now);
 
-  void step(Turn& turn, Input& input);
+  void step(StepContext& ctx, Input& input);
   Instant deadline() const;
-  StatusReport status(Instant now) const;
+  kv::StatusResponse status(Instant now) const;
 
-  const Raft& raft() const { return raft_; }
+  const raft::Raft& raft() const { return raft_; }
 
-  const StateMachine& store() const { return state_.store(); }
+  const kv::StateMachine& store() const { return state_.store(); }
 
   LeaderContact leader_contact() const { return leader_.contact(); }
 
-  MembersReport members(Instant now) const { return membership_.report(now); }
+  kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
 
  private:
   // Inputs.
-  void on_message(Turn& turn, Received& received);
-  void on_peer_link(Turn& turn, const PeerLink& link);
-  void on_state_written(Turn& turn, const StateWritten& written);
-  void on_space_left(Turn& turn, const SpaceLeft& left);
-  void on_report(Turn& turn, EventBody body);
-  void warn_clock_skew(Turn& turn, const Message& message);
+  void on_message(StepContext& ctx, raft::ReceivedMessage& received);
+  void on_peer_link_change(StepContext& ctx, const raft::PeerLinkChange& link);
+  void on_snapshot_written(StepContext& ctx, const SnapshotWritten& written);
+  void on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change);
+  void on_external_event(StepContext& ctx, event::Body body);
+  void warn_clock_skew(StepContext& ctx, const raft::Message& message);
 
   // The route of a request.
-  void on_client_request(Turn& turn, ClientRequest client);
-  void on_forward_request(Turn& turn,
-                          const Message& message,
+  void on_client_request(StepContext& ctx, ClientRequest client_request);
+  void on_forward_request(StepContext& ctx,
+                          const raft::Message& message,
                           Duration timeout,
-                          GuardedRequest&& forward);
-  std::optional<Refused> admit(const Request& request) const;
-  void dispatch(Turn& turn, Ticket ticket);
-  void dispatch_queued(Turn& turn);
-  void execute_as_leader(Turn& turn, Ticket ticket);
-  void start_watch(Turn& turn, Ticket ticket);
-  void respond_to_watches(Turn& turn, std::vector<WatchHub::Response> responses);
+                          GuardedRequest&& guarded);
+  std::optional<kv::Error> check_admission(const kv::Request& request) const;
+  void dispatch(StepContext& ctx, PendingId pending_id);
+  void dispatch_queued(StepContext& ctx);
+  void execute_as_leader(StepContext& ctx, PendingId pending_id);
+  void start_watch(StepContext& ctx, PendingId pending_id);
+  void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
 
   // The work that follows every input.
-  void advance(Turn& turn);
-  void apply_committed(Turn& turn);
-  void apply_entry(Turn& turn, const Entry& entry);
+  void advance(StepContext& ctx);
+  void apply_committed(StepContext& ctx);
+  void apply_entry(StepContext& ctx, const Entry& entry);
   Revision oldest_pinned_revision(Instant now);
-  void on_leader_view_changed(Turn& turn, const LeaderView& before);
-  void expire_requests(Turn& turn);
+  void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
+  void expire_requests(StepContext& ctx);
 
   // A component refers only to members that are declared before it.
-  const Identity identity_;
-  const ReplicaOptions options_;
-  EventRecorder recorder_;
+  const raft::Identity identity_;
+  const Options options_;
+  event::Recorder recorder_;
   AppliedState state_;
-  Raft raft_;
+  raft::Raft raft_;
   PendingRequests pending_;
   AdmissionControl admission_{options_};
   RequestTracer tracer_{recorder_};
@@ -114,41 +114,45 @@ class Replica::State {
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 };
 
-Replica::State::State(Identity identity, ReplicaOptions options, Recovered recovered, Moment now)
+Replica::Impl::Impl(raft::Identity identity,
+                    Options options,
+                    RecoveredState recovered,
+                    Timestamps now)
     : identity_(std::move(identity)),
       options_(options),
       recorder_(identity_.node, identity_.incarnation, options_.trace),
       state_(recovered.snapshot, now.mono),
       raft_(identity_,
             options_,
-            {.is_readable = is_readable, .summarize = summary_of},
-            std::move(static_cast<RecoveredLog&>(recovered)),
-            metadata_of(recovered.snapshot.head),
+            {.is_decodable = kv::is_decodable, .summarize = summarize_entry},
+            std::move(static_cast<raft::RecoveredLog&>(recovered)),
+            to_raft_metadata(recovered.snapshot.metadata),
             now,
             recorder_),
       snapshots_(identity_.node, options_, raft_, state_, recorder_, now),
       leader_(options_, raft_, now.mono) {}
 
-void Replica::State::step(Turn& turn, Input& input) {
-  recorder_.begin_turn();
-  lessor_.advance_clock(turn.now.mono);
-  std::visit(overloaded{
-                 [&](Tick) { raft_.tick(turn); },
-                 [&](Received& it) { on_message(turn, it); },
-                 [&](ClientRequest& it) { on_client_request(turn, std::move(it)); },
-                 [&](const Persisted& it) { raft_.persisted(turn, it); },
-                 [&](const StateWritten& it) { on_state_written(turn, it); },
-                 [&](const SpaceLeft& it) { on_space_left(turn, it); },
-                 [&](const PeerLink& it) { on_peer_link(turn, it); },
-                 [&](const Introduction& it) { raft_.meet(turn, it); },
-                 [&](BatchEnd) { raft_.end_batch(turn); },
-                 [&](Report& it) { on_report(turn, std::move(it.body)); },
-             },
-             input);
-  advance(turn);
+void Replica::Impl::step(StepContext& ctx, Input& input) {
+  recorder_.begin_step();
+  lessor_.advance_clock(ctx.now.mono);
+  std::visit(
+      overloaded{
+          [&](Tick) { raft_.tick(ctx); },
+          [&](raft::ReceivedMessage& message) { on_message(ctx, message); },
+          [&](ClientRequest& request) { on_client_request(ctx, std::move(request)); },
+          [&](const raft::Persisted& persisted) { raft_.on_persisted(ctx, persisted); },
+          [&](const SnapshotWritten& written) { on_snapshot_written(ctx, written); },
+          [&](const DiskSpaceChange& change) { on_disk_space_change(ctx, change); },
+          [&](const raft::PeerLinkChange& change) { on_peer_link_change(ctx, change); },
+          [&](const raft::PeerHandshake& handshake) { raft_.on_peer_handshake(ctx, handshake); },
+          [&](BatchEnd) { raft_.end_batch(ctx); },
+          [&](ExternalEvent& external) { on_external_event(ctx, std::move(external.body)); },
+      },
+      input);
+  advance(ctx);
 }
 
-Instant Replica::State::deadline() const {
+Instant Replica::Impl::deadline() const {
   const Instant due = std::min(raft_.deadline(), snapshots_.next_deadline());
   return std::min({due,
                    pending_.next_deadline().value_or(due),
@@ -156,182 +160,182 @@ Instant Replica::State::deadline() const {
                    leader_.next_deadline().value_or(due)});
 }
 
-StatusReport Replica::State::status(Instant now) const {
+kv::StatusResponse Replica::Impl::status(Instant now) const {
   // A member with this name but another data directory is a different server.
   const Member* self = raft_.configuration().find(identity_.node);
   const bool is_member =
-      self != nullptr && (self->directory.value == 0 || self->directory == identity_.directory);
-  StatusReport report{.cluster = identity_.cluster,
-                      .id = identity_.node,
-                      .directory = identity_.directory,
-                      .incarnation = identity_.incarnation,
-                      .role = raft_.role_name(),
-                      .member = is_member,
-                      .voter = raft_.configuration().is_voter(identity_.node),
-                      .term = raft_.term(),
-                      .leader = raft_.leader_in_sight(now),
-                      .raft_address = identity_.raft_address,
-                      .http_address = identity_.http_address};
-  if (report.leader) {
-    if (const Member* leader = raft_.configuration().find(*report.leader)) {
-      report.leader_http_address = leader->http_address;
+      self != nullptr && (self->storage_id.value == 0 || self->storage_id == identity_.storage_id);
+  kv::StatusResponse response{.cluster = identity_.cluster,
+                              .id = identity_.node,
+                              .storage_id = identity_.storage_id,
+                              .incarnation = identity_.incarnation,
+                              .role = raft_.role(),
+                              .is_member = is_member,
+                              .is_voter = raft_.configuration().is_voter(identity_.node),
+                              .term = raft_.term(),
+                              .leader = raft_.live_leader(now),
+                              .raft_address = identity_.raft_address,
+                              .http_address = identity_.http_address};
+  if (response.leader) {
+    if (const Member* leader = raft_.configuration().find(*response.leader)) {
+      response.leader_http_address = leader->http_address;
     }
   }
   const Position last = raft_.log().last_position();
-  report.commit = raft_.commit();
-  report.applied = state_.index();
-  report.last = last.index;
-  report.persisted = raft_.persisted_index();
-  report.last_term = last.term;
-  report.chain = last.chain;
-  report.state = state_.digest();
-  report.log_bytes = raft_.log().bytes();
-  report.log_first = raft_.log().base().index.next();
-  report.snapshot = raft_.snapshot().index;
-  report.keys = state_.store().size();
-  report.waiting = pending_.size() - watches_.size();
-  report.watches = watches_.size();
-  report.leases = state_.store().leases().all().size();
-  report.revisions = state_.store().revisions();
-  report.waiting_bytes = pending_.bytes();
-  report.uncommitted_bytes = raft_.uncommitted_bytes();
-  report.leader_changes = leader_.leader_changes();
-  report.refused_messages = raft_.refused_messages();
-  report.overruled = raft_.is_overruled();
-  if (raft_.leads()) {
-    report.leader_contact_ms = 0;
-  } else if (const std::optional<Instant> heard = leader_.last_heard()) {
-    report.leader_contact_ms = (now - *heard).count() / 1000;
+  response.commit_index = raft_.commit_index();
+  response.applied_index = state_.index();
+  response.last_index = last.index;
+  response.persisted_index = raft_.persisted_index();
+  response.last_term = last.term;
+  response.log_hash = last.log_hash;
+  response.state_hash = state_.state_hash();
+  response.log_bytes = raft_.log().bytes();
+  response.first_index = raft_.log().base().index.next();
+  response.snapshot_index = raft_.snapshot_position().index;
+  response.keys = state_.store().size();
+  response.pending_requests = pending_.size() - watches_.size();
+  response.watches = watches_.size();
+  response.leases = state_.store().leases().all().size();
+  response.revisions = state_.store().revisions();
+  response.pending_bytes = pending_.bytes();
+  response.uncommitted_bytes = raft_.uncommitted_bytes();
+  response.leader_changes = leader_.leader_changes();
+  response.rejected_messages = raft_.rejected_messages();
+  response.diverged = raft_.has_diverged();
+  if (raft_.is_leader()) {
+    response.leader_contact_ms = 0;
+  } else if (const std::optional<Instant> last_contact = leader_.last_contact()) {
+    response.leader_contact_ms = (now - *last_contact).count() / 1000;
   }
-  report.history_percent = compactor_.usage_percent();
-  report.disk_space = raft_.disk_space();
-  const std::optional<Index> lately =
-      raft_.leads() ? raft_.commit() : raft_.leader_committed_lately();
-  report.committed_lately = lately.value_or(Index{});
-  report.caught_up = state_.index() == raft_.commit() && state_.index().value > 0 && lately &&
-                     state_.index() >= *lately &&
-                     (raft_.leads() ? raft_.leads_for_sure() : raft_.leader_heard().has_value());
-  return report;
+  response.history_percent = compactor_.usage_percent();
+  response.disk_space = raft_.disk_space();
+  const std::optional<Index> leader_commit =
+      raft_.is_leader() ? raft_.commit_index() : raft_.recent_leader_commit();
+  response.recent_leader_commit = leader_commit.value_or(Index{});
+  response.caught_up =
+      state_.index() == raft_.commit_index() && state_.index().value > 0 && leader_commit &&
+      state_.index() >= *leader_commit &&
+      (raft_.is_leader() ? raft_.has_committed_in_term() : raft_.last_leader_contact().has_value());
+  return response;
 }
 
 // ---- Inputs ----
 
-void Replica::State::on_message(Turn& turn, Received& received) {
-  const Message& message = received.message;
+void Replica::Impl::on_message(StepContext& ctx, raft::ReceivedMessage& received) {
+  const raft::Message& message = received.message;
   // A malformed message must have no effect, not even on the term, so it is decoded first.
   std::optional<MessagePayload> payload = decode_payload(message.body);
   if (!payload) {
-    return raft_.refuse(turn, message, "malformed payload");
+    return raft_.reject_message(ctx, message, "malformed payload");
   }
-  if (!recorder_.merge(message.hlc, turn.now.wall)) {
-    warn_clock_skew(turn, message);
+  if (!recorder_.merge_clock(message.hlc, ctx.now.wall)) {
+    warn_clock_skew(ctx, message);
   }
-  if (!raft_.receive(turn, received)) {
+  if (!raft_.receive(ctx, received)) {
     return;
   }
-  if (raft_.has_forgotten()) {
+  if (raft_.is_rolled_back()) {
     forwarder_.on_state_lost();
   }
-  if (const auto* forward = std::get_if<ForwardRequest>(&message.body)) {
-    if (forwarder_.accept(message, received.directory)) {
+  if (const auto* forward = std::get_if<raft::ForwardRequest>(&message.body)) {
+    if (forwarder_.accept(message, received.storage_id)) {
       on_forward_request(
-          turn, message, forward->timeout, std::get<GuardedRequest>(std::move(*payload)));
+          ctx, message, forward->timeout, std::get<GuardedRequest>(std::move(*payload)));
     }
-  } else if (const auto* reply = std::get_if<ForwardReply>(&message.body)) {
-    auto& outcome = std::get<Outcome>(*payload);
-    if (const auto rejected = forwarder_.on_reply(turn, message, *reply, std::move(outcome))) {
-      dispatch(turn, *rejected);
+  } else if (const auto* reply = std::get_if<raft::ForwardReply>(&message.body)) {
+    auto& response = std::get<kv::Response>(*payload);
+    if (const auto rejected = forwarder_.on_reply(ctx, message, *reply, std::move(response))) {
+      dispatch(ctx, *rejected);
     }
-  } else if (const auto* install = std::get_if<InstallRequest>(&message.body)) {
-    snapshots_.on_install_request(
-        turn, message, *install, std::get<SnapshotChunk>(std::move(*payload)));
-  } else if (const auto* installed = std::get_if<InstallReply>(&message.body)) {
-    snapshot_sender_.on_install_reply(turn, message, *installed);
-  } else if (std::holds_alternative<AppendRequest>(message.body) &&
+  } else if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&message.body)) {
+    snapshots_.on_snapshot_request(
+        ctx, message, *install, std::get<ChunkPayload>(std::move(*payload)));
+  } else if (const auto* install_reply = std::get_if<raft::InstallSnapshotReply>(&message.body)) {
+    snapshot_sender_.on_snapshot_reply(ctx, message, *install_reply);
+  } else if (std::holds_alternative<raft::AppendRequest>(message.body) &&
              leader_.view().leader == message.from) {
     // The sender still leads, so requests that it rejected with `not_leader` get another attempt.
-    dispatch_queued(turn);
+    dispatch_queued(ctx);
   }
 }
 
-void Replica::State::on_peer_link(Turn& turn, const PeerLink& link) {
-  recorder_.record_cause(
-      turn,
-      event::PeerConnection{.peer = link.peer, .state = link.up ? "up" : "down", .error = ""});
-  raft_.peer_link(turn, link);
+void Replica::Impl::on_peer_link_change(StepContext& ctx, const raft::PeerLinkChange& link) {
+  recorder_.record_as_cause(
+      ctx, event::PeerConnection{.peer = link.peer, .state = link.up ? "up" : "down", .error = ""});
+  raft_.on_peer_link_change(ctx, link);
   if (!link.up) {
-    forwarder_.on_disconnected(turn, link.peer);
+    forwarder_.on_disconnected(ctx, link.peer);
     return;
   }
   if (leader_.view().leader == link.peer) {
-    dispatch_queued(turn);
+    dispatch_queued(ctx);
   }
-  snapshot_sender_.on_connected(turn, link.peer);
+  snapshot_sender_.on_connected(ctx, link.peer);
 }
 
-void Replica::State::on_state_written(Turn& turn, const StateWritten& written) {
-  snapshots_.on_state_written(turn, written, [&] {
-    for (const Ticket ticket : pending_.proposed_up_to(state_.index())) {
-      if (proposer_.abandon(turn, ticket)) {
-        dispatch(turn, ticket);
+void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten& written) {
+  snapshots_.on_snapshot_written(ctx, written, [&] {
+    for (const PendingId pending_id : pending_.proposed_up_to(state_.index())) {
+      if (proposer_.abandon(ctx, pending_id)) {
+        dispatch(ctx, pending_id);
       }
     }
   });
 }
 
-void Replica::State::on_space_left(Turn& turn, const SpaceLeft& left) {
+void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change) {
   const std::string id = "disk-space of " + identity_.node.text;
   const std::string kind = "disk-full";
-  if (raft_.disk_space() == left.space) {
+  if (raft_.disk_space() == change.space) {
     return;
   }
   if (raft_.disk_space() != DiskSpace::enough) {
-    recorder_.record_cause(turn, event::FaultEnd{.id = id, .kind = kind});
+    recorder_.record_as_cause(ctx, event::FaultEnd{.id = id, .kind = kind});
   }
-  if (left.space != DiskSpace::enough) {
-    recorder_.record_cause(
-        turn,
+  if (change.space != DiskSpace::enough) {
+    recorder_.record_as_cause(
+        ctx,
         event::FaultBegin{.id = id,
                           .kind = kind,
-                          .params = {{"space", std::string(name_of(left.space))},
-                                     {"free", std::to_string(left.free_bytes)}}});
+                          .params = {{"space", std::string(name_of(change.space))},
+                                     {"free", std::to_string(change.free_bytes)}}});
   }
-  raft_.take_disk_space(turn, left.space);
+  raft_.set_disk_space(ctx, change.space);
 }
 
 // Completes the events that describe the replica's state, and records the event.
-void Replica::State::on_report(Turn& turn, EventBody body) {
+void Replica::Impl::on_external_event(StepContext& ctx, event::Body body) {
   if (auto* start = std::get_if<event::NodeStart>(&body)) {
     start->trace = options_.trace;
-    start->directory = identity_.directory;
+    start->storage_id = identity_.storage_id;
     start->configuration = raft_.configuration();
     start->configuration_index = raft_.configuration_index();
     start->restored_term = raft_.term();
     start->restored_vote = raft_.vote();
-    start->restored_tip = raft_.log().last_position();
-    start->restored_snapshot = raft_.snapshot();
+    start->restored_last = raft_.log().last_position();
+    start->restored_snapshot = raft_.snapshot_position();
     // A consumer that has seen a later start can tell that the directory is an old copy.
-    if (identity_.starts.size() > 1) {
+    if (identity_.incarnations.size() > 1) {
       start->params.push_back(
-          {"previous_start", static_cast<std::int64_t>(identity_.starts[1].value)});
+          {"previous_start", static_cast<std::int64_t>(identity_.incarnations[1].value)});
     }
   } else if (auto* stat = std::get_if<event::NodeStat>(&body)) {
-    stat->commit = raft_.commit();
+    stat->commit = raft_.commit_index();
     stat->last = raft_.log().last_index();
     stat->applied = state_.index();
-    stat->tip = raft_.log().last_position().chain;
-    stat->state = state_.digest();
+    stat->log_hash = raft_.log().last_position().log_hash;
+    stat->state_hash = state_.state_hash();
     stat->log_bytes = raft_.log().bytes();
     stat->keys = state_.store().size();
-    stat->leader = raft_.leader_in_sight(turn.now.mono);
-    stat->leader_us = (turn.now.mono - leader_.leader_since()).count();
+    stat->leader = raft_.live_leader(ctx.now.mono);
+    stat->leader_us = (ctx.now.mono - leader_.leader_since()).count();
     stat->voters = raft_.configuration().voters();
   }
-  recorder_.record_cause(turn, std::move(body));
+  recorder_.record_as_cause(ctx, std::move(body));
 }
 
 // Logs once per incarnation of the sender.
-void Replica::State::warn_clock_skew(Turn& turn, const Message& message) {
+void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& message) {
   if (clock_warnings_.size() >= clock_warnings_max) {
     return;
   }
@@ -339,75 +343,78 @@ void Replica::State::warn_clock_skew(Turn& turn, const Message& message) {
       message.id.incarnation) {
     return;
   }
-  const std::int64_t ahead = message.hlc.us - turn.now.wall.time_since_epoch().count();
-  on_report(turn,
-            event::LogLine{.level = "error",
-                           .module = "raft",
-                           .message = "peer clock is ahead; events may be misordered",
-                           .details = {{"peer", message.from.text},
-                                       {"ahead", std::to_string(ahead / 1'000'000) + "s"},
-                                       {"hint", "synchronize both clocks with NTP"}}});
+  const std::int64_t ahead_us = message.hlc.us - ctx.now.wall.time_since_epoch().count();
+  on_external_event(ctx,
+                    event::LogLine{.level = "error",
+                                   .module = "raft",
+                                   .message = "peer clock is ahead; events may be misordered",
+                                   .fields = {{"peer", message.from.text},
+                                              {"ahead", std::to_string(ahead_us / 1'000'000) + "s"},
+                                              {"hint", "synchronize both clocks with NTP"}}});
 }
 
 // ---- The route of a request ----
 
-void Replica::State::on_client_request(Turn& turn, ClientRequest client) {
-  if (const auto* query = std::get_if<StatusRequest>(&client.request)) {
-    StatusReport report = status(turn.now.mono);
-    report.entry = raft_.log().position_at(query->entry);
-    return responder_.respond_to_client(turn, client.id, std::move(report));
+void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_request) {
+  if (const auto* query = std::get_if<kv::StatusRequest>(&client_request.request)) {
+    kv::StatusResponse response = status(ctx.now.mono);
+    response.entry = raft_.log().position_at(query->entry_index);
+    return responder_.respond_to_client(ctx, client_request.id, std::move(response));
   }
-  if (const auto* query = std::get_if<MembersRequest>(&client.request);
-      query != nullptr && query->level == ReadLevel::local) {
-    return responder_.respond_to_client(turn, client.id, members(turn.now.mono));
+  if (const auto* query = std::get_if<kv::MembersRequest>(&client_request.request);
+      query != nullptr && query->consistency == kv::ReadConsistency::local) {
+    return responder_.respond_to_client(ctx, client_request.id, members(ctx.now.mono));
   }
-  if (std::optional<Refused> error = admit(client.request)) {
-    return responder_.respond_to_client(turn, client.id, *std::move(error));
+  if (std::optional<kv::Error> error = check_admission(client_request.request)) {
+    return responder_.respond_to_client(ctx, client_request.id, *std::move(error));
   }
-  PendingRequest request{.id = client.id,
-                         .request = std::move(client.request),
-                         .received_at = turn.now.mono,
-                         .deadline = client.deadline,
-                         .trace_id = std::move(client.trace),
-                         .guard = std::move(client.guard)};
-  if (recorder_.full() && request.trace_id.empty()) {
-    request.trace_id =
-        recorder_.mid_of(identity_.node, {identity_.incarnation, client.id.value}).insert(0, "op.");
+  PendingRequest request{.id = client_request.id,
+                         .request = std::move(client_request.request),
+                         .received_at = ctx.now.mono,
+                         .deadline = client_request.deadline,
+                         .op_id = std::move(client_request.op_id),
+                         .guard = std::move(client_request.guard)};
+  if (recorder_.is_full_trace() && request.op_id.empty()) {
+    request.op_id =
+        recorder_
+            .format_message_id(identity_.node, {identity_.incarnation, client_request.id.value})
+            .insert(0, "op.");
   }
-  tracer_.trace_request(turn, request);
+  tracer_.trace_request(ctx, request);
   const bool is_local = is_local_read(request.request);
-  const bool is_watch = std::holds_alternative<WatchRequest>(request.request);
-  const Ticket ticket = pending_.add(std::move(request));
+  const bool is_watch = std::holds_alternative<kv::WatchRequest>(request.request);
+  const PendingId pending_id = pending_.add(std::move(request));
   if (is_watch) {
-    start_watch(turn, ticket);
+    start_watch(ctx, pending_id);
   } else if (is_local) {
-    reads_.serve(turn, ticket);
+    reads_.serve(ctx, pending_id);
   } else {
-    dispatch(turn, ticket);
+    dispatch(ctx, pending_id);
   }
 }
 
-void Replica::State::on_forward_request(Turn& turn,
-                                        const Message& message,
-                                        Duration timeout,
-                                        GuardedRequest&& forward) {
-  PendingRequest request{
-      .origin = Origin{message.from, message.id},
-      .request = std::move(forward.request),
-      .received_at = turn.now.mono,
-      .deadline = turn.now.mono + timeout,
-      .trace_id = recorder_.full() ? recorder_.mid_of(message.from, message.id) : "",
-      .guard = std::move(forward.guard)};
-  std::optional<Refused> error = admit(request.request);
-  const Ticket ticket = pending_.add(std::move(request));
+void Replica::Impl::on_forward_request(StepContext& ctx,
+                                       const raft::Message& message,
+                                       Duration timeout,
+                                       GuardedRequest&& guarded) {
+  PendingRequest request{.origin = Origin{message.from, message.id},
+                         .request = std::move(guarded.request),
+                         .received_at = ctx.now.mono,
+                         .deadline = ctx.now.mono + timeout,
+                         .op_id = recorder_.is_full_trace()
+                                      ? recorder_.format_message_id(message.from, message.id)
+                                      : "",
+                         .guard = std::move(guarded.guard)};
+  std::optional<kv::Error> error = check_admission(request.request);
+  const PendingId pending_id = pending_.add(std::move(request));
   if (error) {
-    responder_.respond(turn, ticket, *std::move(error));
+    responder_.respond(ctx, pending_id, *std::move(error));
   } else {
-    dispatch(turn, ticket);
+    dispatch(ctx, pending_id);
   }
 }
 
-std::optional<Refused> Replica::State::admit(const Request& request) const {
+std::optional<kv::Error> Replica::Impl::check_admission(const kv::Request& request) const {
   return admission_.check(request,
                           {.requests = pending_.size() - watches_.size(),
                            .watches = watches_.size(),
@@ -416,74 +423,81 @@ std::optional<Refused> Replica::State::admit(const Request& request) const {
 
 // Executes or forwards a queued request. It stays queued while no leader is known, and while this
 // member is transferring its leadership.
-void Replica::State::dispatch(Turn& turn, Ticket ticket) {
+void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   const LeaderView view = leader_.current_view();
   if (view.is_leader) {
-    if (!view.transferring) {
-      execute_as_leader(turn, ticket);
+    if (!view.is_transferring) {
+      execute_as_leader(ctx, pending_id);
     }
-  } else if (pending_.at(ticket).origin) {
+  } else if (pending_.at(pending_id).origin) {
     responder_.respond(
-        turn, ticket, Refused{ErrorCode::not_leader, "this server is not the leader"});
+        ctx, pending_id, kv::Error{kv::ErrorCode::not_leader, "this server is not the leader"});
   } else if (view.leader) {
-    forwarder_.forward(turn, ticket, *view.leader);
+    forwarder_.forward(ctx, pending_id, *view.leader);
   }
 }
 
-void Replica::State::dispatch_queued(Turn& turn) {
-  for (const Ticket ticket : pending_.in_phase<phase::Queued>()) {
-    dispatch(turn, ticket);
+void Replica::Impl::dispatch_queued(StepContext& ctx) {
+  for (const PendingId pending_id : pending_.in_phase<phase::Queued>()) {
+    dispatch(ctx, pending_id);
   }
 }
 
-void Replica::State::execute_as_leader(Turn& turn, Ticket ticket) {
-  const PendingRequest& pending = pending_.at(ticket);
+void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
+  const PendingRequest& pending = pending_.at(pending_id);
   if (raft_.disk_space() != DiskSpace::enough && needs_disk_space(pending.request)) {
     return responder_.respond(
-        turn,
-        ticket,
-        Refused{ErrorCode::read_only_disk,
-                "the disk of the leader " + identity_.node.text +
-                    " is full, and no other server could take over; free some space there"});
+        ctx,
+        pending_id,
+        kv::Error{kv::ErrorCode::no_space,
+                  "the disk of the leader " + identity_.node.text +
+                      " is full, and no other server could take over; free some space there"});
   }
   // Membership changes have no other check. Reads and writes are checked again when they take
   // effect.
   if (pending.guard && state_.store().is_stale(*pending.guard)) {
-    return responder_.respond(turn, ticket, stale_auth_error());
+    return responder_.respond(ctx, pending_id, stale_auth_error());
   }
-  std::visit(
-      overloaded{
-          [&](const GetRequest&) { reads_.start_linearizable(turn, ticket); },
-          [&](const ListRequest&) { reads_.start_linearizable(turn, ticket); },
-          [&](const RenewRequest&) { reads_.start_linearizable(turn, ticket); },
-          [&](const LeasesRequest&) { reads_.start_linearizable(turn, ticket); },
-          [&](const WatchRequest&) { start_watch(turn, ticket); },
-          [&](const PutRequest&) { proposer_.propose_write(turn, ticket); },
-          [&](const DeleteRequest&) { proposer_.propose_write(turn, ticket); },
-          [&](const TransactionRequest&) { proposer_.propose_write(turn, ticket); },
-          [&](const CompactRequest& it) { proposer_.propose(turn, ticket, CompactHistory{it.to}); },
-          [&](const JoinRequest&) { membership_.start_change(ticket); },
-          [&](const RemoveRequest&) { membership_.start_change(ticket); },
-          [&](const PromoteRequest&) { membership_.start_change(ticket); },
-          [&](const TransferRequest& it) { membership_.start_transfer(turn, ticket, it); },
-          [&](const MembersRequest&) { responder_.respond(turn, ticket, members(turn.now.mono)); },
-          [&](const StatusRequest&) { responder_.respond(turn, ticket, status(turn.now.mono)); },
-      },
-      pending.request);
+  std::visit(overloaded{
+                 [&](const kv::GetRequest&) { reads_.start_linearizable(ctx, pending_id); },
+                 [&](const kv::RangeRequest&) { reads_.start_linearizable(ctx, pending_id); },
+                 [&](const kv::KeepAliveRequest&) { reads_.start_linearizable(ctx, pending_id); },
+                 [&](const kv::LeasesRequest&) { reads_.start_linearizable(ctx, pending_id); },
+                 [&](const kv::WatchRequest&) { start_watch(ctx, pending_id); },
+                 [&](const kv::PutRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::TxnRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::CompactRequest& compact) {
+                   proposer_.propose(ctx, pending_id, kv::CompactHistory{compact.revision});
+                 },
+                 [&](const kv::JoinRequest&) { membership_.start_change(pending_id); },
+                 [&](const kv::RemoveRequest&) { membership_.start_change(pending_id); },
+                 [&](const kv::PromoteRequest&) { membership_.start_change(pending_id); },
+                 [&](const kv::TransferRequest& transfer) {
+                   membership_.start_transfer(ctx, pending_id, transfer);
+                 },
+                 [&](const kv::MembersRequest&) {
+                   responder_.respond(ctx, pending_id, members(ctx.now.mono));
+                 },
+                 [&](const kv::StatusRequest&) {
+                   responder_.respond(ctx, pending_id, status(ctx.now.mono));
+                 },
+             },
+             pending.request);
 }
 
-void Replica::State::start_watch(Turn& turn, Ticket ticket) {
-  const auto& request = std::get<WatchRequest>(pending_.at(ticket).request);
-  if (auto outcome = watches_.watch(ticket, request, turn.now.mono, leader_.is_lost())) {
-    responder_.respond(turn, ticket, *std::move(outcome));
+void Replica::Impl::start_watch(StepContext& ctx, PendingId pending_id) {
+  const auto& request = std::get<kv::WatchRequest>(pending_.at(pending_id).request);
+  if (auto response = watches_.watch(pending_id, request, ctx.now.mono, leader_.is_lost())) {
+    responder_.respond(ctx, pending_id, *std::move(response));
   } else {
-    pending_.set_phase(ticket, phase::Watching{});
+    pending_.set_phase(pending_id, phase::Watching{});
   }
 }
 
-void Replica::State::respond_to_watches(Turn& turn, std::vector<WatchHub::Response> responses) {
-  for (WatchHub::Response& response : responses) {
-    responder_.respond(turn, response.ticket, std::move(response.outcome));
+void Replica::Impl::respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results) {
+  for (WatchHub::Result& result : results) {
+    responder_.respond(ctx, result.pending_id, std::move(result.response));
   }
 }
 
@@ -491,65 +505,69 @@ void Replica::State::respond_to_watches(Turn& turn, std::vector<WatchHub::Respon
 
 // The order matters. Everything runs after committed entries are applied, watches read the history
 // before the compactor frees it, and requests time out only after their last chance to complete.
-void Replica::State::advance(Turn& turn) {
-  const Instant now = turn.now.mono;
-  leader_.update_last_heard();
-  apply_committed(turn);
-  respond_to_watches(turn, watches_.notify(now, leader_.is_lost()));
-  lessor_.advance(turn);
-  compactor_.advance(turn, oldest_pinned_revision(now));
-  snapshots_.advance(turn, snapshot_sender_.log_needed_after(now));
-  snapshot_sender_.advance(turn);
-  reads_.serve_confirmed(turn);
-  if (const std::optional<LeaderView> before = leader_.update_view(now)) {
-    on_leader_view_changed(turn, *before);
+void Replica::Impl::advance(StepContext& ctx) {
+  const Instant now = ctx.now.mono;
+  leader_.update_last_contact();
+  apply_committed(ctx);
+  respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
+  lessor_.advance(ctx);
+  compactor_.advance(ctx, oldest_pinned_revision(now));
+  snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
+  snapshot_sender_.advance(ctx);
+  reads_.serve_confirmed(ctx);
+  if (const std::optional<LeaderView> previous = leader_.update_view(now)) {
+    on_leader_view_changed(ctx, *previous);
   }
   if (leader_.update_contact(now)) {
-    respond_to_watches(turn, watches_.on_leader_lost());
+    respond_to_watches(ctx, watches_.on_leader_lost());
   }
   forwarder_.release_responses(
-      turn, leader_.contact() == LeaderContact::present && !snapshots_.is_receiving());
-  membership_.advance(turn);
-  expire_requests(turn);
+      ctx, leader_.contact() == LeaderContact::present && !snapshots_.is_receiving());
+  membership_.advance(ctx);
+  expire_requests(ctx);
 }
 
-void Replica::State::apply_committed(Turn& turn) {
-  if (state_.index() >= raft_.commit()) {
+void Replica::Impl::apply_committed(StepContext& ctx) {
+  if (state_.index() >= raft_.commit_index()) {
     return;
   }
-  while (state_.index() < raft_.commit()) {
-    event::Apply event{
-        .first = state_.index().next(), .last = {}, .chains = {}, .revisions = {}, .state = {}};
-    while (state_.index() < raft_.commit() && event.chains.size() < entries_per_apply_event_max) {
+  while (state_.index() < raft_.commit_index()) {
+    event::Apply event{.first = state_.index().next(),
+                       .last = {},
+                       .log_hashes = {},
+                       .revisions = {},
+                       .state_hash = {}};
+    while (state_.index() < raft_.commit_index() &&
+           event.log_hashes.size() < entries_per_apply_event_max) {
       const Entry& entry = raft_.log().at(state_.index().next());
-      apply_entry(turn, entry);
-      event.chains.push_back(entry.chain);
-      if (recorder_.full()) {
-        event.revisions.push_back(state_.store().revisions().revision);
+      apply_entry(ctx, entry);
+      event.log_hashes.push_back(entry.log_hash);
+      if (recorder_.is_full_trace()) {
+        event.revisions.push_back(state_.store().revisions().current);
       }
     }
     event.last = state_.index();
-    event.state = state_.digest();
-    recorder_.record(turn, std::move(event));
+    event.state_hash = state_.state_hash();
+    recorder_.record(ctx, std::move(event));
   }
-  state_.sync_session_clock(turn.now.mono);
+  state_.sync_session_clock(ctx.now.mono);
 }
 
-void Replica::State::apply_entry(Turn& turn, const Entry& entry) {
-  const Revision before = state_.store().revisions().revision;
+void Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry) {
+  const Revision old_revision = state_.store().revisions().current;
   const AppliedState::Result result = state_.apply(entry);
   lessor_.on_applied(result);
   snapshots_.on_applied(entry);
   // A duplicate in a session carries the index of its first execution, which was traced then.
-  const auto* decided = std::get_if<Decided>(&result.outcome);
-  if (decided != nullptr && decided->index == entry.index) {
-    tracer_.trace_transaction(turn, entry, before, *decided, state_.store());
+  const auto* txn_response = std::get_if<kv::TxnResponse>(&result.response);
+  if (txn_response != nullptr && txn_response->index == entry.index) {
+    tracer_.trace_txn(ctx, entry, old_revision, *txn_response, state_.store());
   }
-  proposer_.on_applied(turn, entry, result.outcome);
+  proposer_.on_applied(ctx, entry, result.response);
 }
 
 // Watches pin compacted history only while it is within its hard limit.
-Revision Replica::State::oldest_pinned_revision(Instant now) {
+Revision Replica::Impl::oldest_pinned_revision(Instant now) {
   const Revision for_snapshots = snapshot_sender_.oldest_pinned(now);
   return compactor_.exceeds_hard_limit() ? for_snapshots
                                          : std::min(for_snapshots, watches_.oldest_pinned(now));
@@ -558,91 +576,95 @@ Revision Replica::State::oldest_pinned_revision(Instant now) {
 // Requests that only a leader can finish are sent to the new one. That is safe for reads, for
 // membership changes, which are idempotent, and for writes in a session. Other writes stay where
 // they are, because the log decides their outcome.
-void Replica::State::on_leader_view_changed(Turn& turn, const LeaderView& before) {
+void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& previous) {
   const LeaderView& view = leader_.view();
-  if (before.is_leader && (!view.is_leader || before.term != view.term)) {
-    for (const Ticket ticket : pending_.reads()) {
-      pending_.set_phase(ticket, phase::Queued{});
+  if (previous.is_leader && (!view.is_leader || previous.term != view.term)) {
+    for (const PendingId pending_id : pending_.reads()) {
+      pending_.set_phase(pending_id, phase::Queued{});
     }
-    for (const Ticket ticket : pending_.in_phase<phase::Reconfiguring>()) {
-      pending_.retry(ticket);
+    for (const PendingId pending_id : pending_.in_phase<phase::Reconfiguring>()) {
+      pending_.retry(pending_id);
     }
-    for (const Ticket ticket : pending_.proposed_up_to(raft_.log().last_index())) {
-      if (std::holds_alternative<RenewRequest>(pending_.at(ticket).request)) {
-        pending_.retry(ticket);
+    for (const PendingId pending_id : pending_.proposed_up_to(raft_.log().last_index())) {
+      if (std::holds_alternative<kv::KeepAliveRequest>(pending_.at(pending_id).request)) {
+        pending_.retry(pending_id);
       }
     }
   }
-  if (before.leader != view.leader) {
+  if (previous.leader != view.leader) {
     forwarder_.on_leader_changed();
   }
-  dispatch_queued(turn);
+  dispatch_queued(ctx);
 }
 
-void Replica::State::expire_requests(Turn& turn) {
-  for (const Ticket ticket : pending_.expired(turn.now.mono)) {
-    if (std::holds_alternative<phase::Watching>(pending_.at(ticket).phase)) {
-      responder_.respond(turn, ticket, watches_.expire(ticket, turn.now.mono));
+void Replica::Impl::expire_requests(StepContext& ctx) {
+  for (const PendingId pending_id : pending_.expired(ctx.now.mono)) {
+    if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
+      responder_.respond(ctx, pending_id, watches_.expire(pending_id, ctx.now.mono));
     } else {
-      responder_.respond_timed_out(turn, ticket, leader_.view().has_leader());
+      responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());
     }
   }
 }
 
 // ---- Replica ----
 
-Replica::Replica(Identity identity, ReplicaOptions options, Recovered recovered, Moment now)
-    : state_(std::make_unique<State>(std::move(identity), options, std::move(recovered), now)) {}
+Replica::Replica(raft::Identity identity, Options options, RecoveredState recovered, Timestamps now)
+    : impl_(std::make_unique<Impl>(std::move(identity), options, std::move(recovered), now)) {}
 
 Replica::~Replica() = default;
 
-void Replica::step(Moment now, Input&& input, Effects& out) {
-  Turn turn{now, out};
-  state_->step(turn, input);
+void Replica::step(Timestamps now, Input&& input, Effects& out) {
+  StepContext ctx{now, out};
+  impl_->step(ctx, input);
 }
 
-bool Replica::awaits_batch_end() const { return state_->raft().awaits_batch_end(); }
+bool Replica::needs_batch_end() const { return impl_->raft().needs_batch_end(); }
 
-Instant Replica::deadline() const { return state_->deadline(); }
+Instant Replica::deadline() const { return impl_->deadline(); }
 
-LeaderContact Replica::leader_contact() const { return state_->leader_contact(); }
+LeaderContact Replica::leader_contact() const { return impl_->leader_contact(); }
 
-const Configuration& Replica::configuration() const { return state_->raft().configuration(); }
+const Configuration& Replica::configuration() const { return impl_->raft().configuration(); }
 
 bool Replica::configuration_is_committed() const {
-  return configuration_index() <= state_->raft().commit();
+  return configuration_index() <= impl_->raft().commit_index();
 }
 
-Configuration Replica::contacts() const { return state_->raft().contacts(); }
+Configuration Replica::peers_to_connect() const { return impl_->raft().peers_to_connect(); }
 
-StatusReport Replica::status(Instant now) const { return state_->status(now); }
+kv::StatusResponse Replica::status(Instant now) const { return impl_->status(now); }
 
-const Versioned* Replica::find(std::string_view key) const { return state_->store().find(key); }
-
-std::optional<Position> Replica::entry_at(Index index) const {
-  return state_->raft().log().position_at(index);
+const kv::VersionedValue* Replica::find(std::string_view key) const {
+  return impl_->store().find(key);
 }
 
-MembersReport Replica::members(Instant now) const { return state_->members(now); }
-
-std::optional<Incarnation> Replica::last_start_of(const NodeId& peer, DirectoryId directory) const {
-  const KnownStart* known = state_->raft().known_start(peer, directory);
-  return known != nullptr ? std::optional(known->last) : std::nullopt;
+std::optional<Position> Replica::position_at(Index index) const {
+  return impl_->raft().log().position_at(index);
 }
 
-Index Replica::configuration_index() const { return state_->raft().configuration_index(); }
+kv::MembersResponse Replica::members(Instant now) const { return impl_->members(now); }
 
-Recovered bootstrap(const NodeId& node, const Member& member) {
+std::optional<Incarnation> Replica::last_incarnation_of(const NodeId& peer,
+                                                        StorageId storage_id) const {
+  const raft::PeerIncarnation* peer_incarnation =
+      impl_->raft().find_peer_incarnation(peer, storage_id);
+  return peer_incarnation != nullptr ? std::optional(peer_incarnation->incarnation) : std::nullopt;
+}
+
+Index Replica::configuration_index() const { return impl_->raft().configuration_index(); }
+
+RecoveredState bootstrap(const NodeId& node, const Member& member) {
   Configuration configuration;
   configuration.members[node] = member;
-  const Term first{1};
+  const Term first_term{1};
   Entry entry{.index = {1},
-              .term = first,
-              .chain = {},
-              .payload = encode_command(ChangeConfiguration{std::move(configuration)})};
-  entry.chain = chain_after({}, first, entry.payload);
-  return {
-      RecoveredLog{.hard_state = {first, std::nullopt}, .base = {}, .entries = {std::move(entry)}}};
+              .term = first_term,
+              .log_hash = {},
+              .payload = kv::encode_command(kv::ChangeConfiguration{std::move(configuration)})};
+  entry.log_hash = next_log_hash({}, first_term, entry.payload);
+  return {raft::RecoveredLog{
+      .hard_state = {first_term, std::nullopt}, .base = {}, .entries = {std::move(entry)}}};
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

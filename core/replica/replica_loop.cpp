@@ -4,133 +4,133 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 // Events that wait for the write under way; those beyond are dropped, and the stream has a gap. A
 // disk may be full for days.
-constexpr std::size_t events_waiting_max = 65'536;
+constexpr std::size_t pending_events_max = 65'536;
 // Of a list that was handed out, for the next one.
-constexpr std::size_t places_kept_max = 256;
+constexpr std::size_t spare_capacity_max = 256;
 
 // All in `list`; meanwhile more may come into it.
 template <class Item>
-void hand_out(std::vector<Item>& list,
+void drain_to(std::vector<Item>& queue,
               std::vector<Item>& spare,
-              const std::function<void(Item)>& outlet) {
-  if (list.empty()) {
+              const std::function<void(Item)>& callback) {
+  if (queue.empty()) {
     return;
   }
-  std::vector<Item> items = std::exchange(list, std::exchange(spare, {}));
+  std::vector<Item> items = std::exchange(queue, std::exchange(spare, {}));
   for (Item& item : items) {
-    outlet(std::move(item));
+    callback(std::move(item));
   }
-  if (items.capacity() <= places_kept_max) {
+  if (items.capacity() <= spare_capacity_max) {
     items.clear();
     spare = std::move(items);
   }
 }
 
 // Known only when the write is done, which is also when the events are told.
-void note_duration(std::vector<Event>& events, Duration took) {
-  for (Event& event : events) {
-    if (auto* entries = std::get_if<event::LogPersist>(&event.body)) {
-      entries->us = took.count();
-    } else if (auto* state = std::get_if<event::HardStatePersist>(&event.body)) {
-      state->us = took.count();
+void set_persist_duration(std::vector<event::Event>& events, Duration elapsed) {
+  for (event::Event& event : events) {
+    if (auto* log_persist = std::get_if<event::LogPersist>(&event.body)) {
+      log_persist->us = elapsed.count();
+    } else if (auto* hard_state_persist = std::get_if<event::HardStatePersist>(&event.body)) {
+      hard_state_persist->us = elapsed.count();
     }
   }
 }
 
 }  // namespace
 
-ReplicaLoop::ReplicaLoop(Replica& replica, ReplicaOutlets outlets)
-    : replica_(replica), outlets_(std::move(outlets)) {
-  tick_set_for_ = replica_.deadline();
-  outlets_.tick_at(tick_set_for_);
+Loop::Loop(Replica& replica, Callbacks callbacks)
+    : replica_(replica), callbacks_(std::move(callbacks)) {
+  scheduled_tick_ = replica_.deadline();
+  callbacks_.schedule_tick(scheduled_tick_);
 }
 
-void ReplicaLoop::take(Input&& input) {
+void Loop::step(Input&& input) {
   const LeaderContact contact = replica_.leader_contact();
-  replica_.step(outlets_.now(), std::move(input), next_);
+  replica_.step(callbacks_.now(), std::move(input), next_);
   limit_events();
-  if (const Instant deadline = replica_.deadline(); deadline != tick_set_for_) {
-    tick_set_for_ = deadline;
-    outlets_.tick_at(deadline);
+  if (const Instant deadline = replica_.deadline(); deadline != scheduled_tick_) {
+    scheduled_tick_ = deadline;
+    callbacks_.schedule_tick(deadline);
   }
   if (!flush_due_ &&
-      (!next_.empty() || replica_.awaits_batch_end() || replica_.leader_contact() != contact)) {
+      (!next_.empty() || replica_.needs_batch_end() || replica_.leader_contact() != contact)) {
     flush_due_ = true;
-    outlets_.flush_soon();
+    callbacks_.schedule_flush();
   }
 }
 
-void ReplicaLoop::limit_events() {
-  if (next_.events.size() <= events_waiting_max) {
+void Loop::limit_events() {
+  if (next_.events.size() <= pending_events_max) {
     return;
   }
-  const auto first = next_.events.begin() + events_waiting_max;
-  gap_ = {.from = gap_ ? gap_->from : first->seq, .to = next_.events.back().seq, .why = "disk"};
+  const auto first = next_.events.begin() + pending_events_max;
+  gap_ = {.from = gap_ ? gap_->from : first->seq, .to = next_.events.back().seq, .reason = "disk"};
   next_.events.erase(first, next_.events.end());
 }
 
-void ReplicaLoop::tick() {
-  tick_set_for_ = {};
-  take(Tick{});
+void Loop::tick() {
+  scheduled_tick_ = {};
+  step(Tick{});
 }
 
 // What promises nothing about our disk leaves now, whatever is being written.
-void ReplicaLoop::flush() {
-  if (replica_.awaits_batch_end()) {
-    take(BatchEnd{});
+void Loop::flush() {
+  if (replica_.needs_batch_end()) {
+    step(BatchEnd{});
   }
   flush_due_ = false;
-  hand_out(next_.early, spare_messages_, outlets_.send);
-  outlets_.look();
-  hand_out(next_.answers, spare_answers_, outlets_.answer);
+  drain_to(next_.messages, spare_messages_, callbacks_.send);
+  callbacks_.on_applied();
+  drain_to(next_.responses, spare_responses_, callbacks_.respond);
   if (!writing_) {
     start_batch();
   }
 }
 
-void ReplicaLoop::start_batch() {
+void Loop::start_batch() {
   // Only what waits for the disk. An answer that was just given may have made the client ask again,
   // so that there are new messages and answers to leave at the next flush.
-  Write write = std::exchange(next_.write, {});
-  std::swap(batch_.speak, next_.speak);
+  raft::LogWrite write = std::exchange(next_.write, {});
+  std::swap(batch_.messages_after_persist, next_.messages_after_persist);
   batch_.events = std::exchange(next_.events, {});
-  batch_.state = std::exchange(next_.state, std::nullopt);
+  batch_.snapshot_write = std::exchange(next_.snapshot_write, std::nullopt);
   if (gap_) {
-    take(Report{*std::exchange(gap_, std::nullopt)});
+    step(ExternalEvent{*std::exchange(gap_, std::nullopt)});
   }
   if (write.empty()) {
     finish_batch({});
     return;
   }
   writing_ = true;
-  persisted_ = persisted_by(write);
-  outlets_.write(std::move(write));
+  persisted_ = raft::to_persisted(write);
+  callbacks_.write_log(std::move(write));
 }
 
-void ReplicaLoop::written(Duration took) {
+void Loop::on_log_written(Duration elapsed) {
   ensure(writing_, "only a write under way can end");
   writing_ = false;
-  finish_batch(took);
-  take(persisted_);
+  finish_batch(elapsed);
+  step(persisted_);
   flush();
 }
 
-void ReplicaLoop::finish_batch(Duration took) {
-  hand_out(batch_.speak, spare_messages_, outlets_.send);
-  std::vector<Event> events = std::exchange(batch_.events, {});
-  note_duration(events, took);
+void Loop::finish_batch(Duration elapsed) {
+  drain_to(batch_.messages_after_persist, spare_messages_, callbacks_.send);
+  std::vector<event::Event> events = std::exchange(batch_.events, {});
+  set_persist_duration(events, elapsed);
   if (!events.empty()) {
-    outlets_.tell(std::move(events));
+    callbacks_.emit(std::move(events));
   }
-  if (batch_.state) {
-    outlets_.write_state(*std::exchange(batch_.state, std::nullopt));
+  if (batch_.snapshot_write) {
+    callbacks_.write_snapshot(*std::exchange(batch_.snapshot_write, std::nullopt));
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -8,161 +8,164 @@
 #include <span>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 constexpr std::size_t traced_keys_max = 16;
 constexpr std::size_t traced_value_bytes_max = 128;
 
-std::string_view kind_of_request(const Request& request) {
+std::string_view request_kind_name(const kv::Request& request) {
   return std::visit(overloaded{
-                        [](const GetRequest&) -> std::string_view { return "get"; },
-                        [](const PutRequest&) -> std::string_view { return "put"; },
-                        [](const DeleteRequest&) -> std::string_view { return "del"; },
-                        [](const JoinRequest&) -> std::string_view { return "join"; },
-                        [](const RemoveRequest&) -> std::string_view { return "remove"; },
-                        [](const PromoteRequest&) -> std::string_view { return "promote"; },
-                        [](const TransferRequest&) -> std::string_view { return "transfer"; },
-                        [](const MembersRequest&) -> std::string_view { return "members"; },
-                        [](const StatusRequest&) -> std::string_view { return "status"; },
-                        [](const ListRequest&) -> std::string_view { return "list"; },
-                        [](const TransactionRequest&) -> std::string_view { return "txn"; },
-                        [](const WatchRequest&) -> std::string_view { return "watch"; },
-                        [](const RenewRequest&) -> std::string_view { return "keepalive"; },
-                        [](const LeasesRequest&) -> std::string_view { return "leases"; },
-                        [](const CompactRequest&) -> std::string_view { return "compact"; },
+                        [](const kv::GetRequest&) -> std::string_view { return "get"; },
+                        [](const kv::PutRequest&) -> std::string_view { return "put"; },
+                        [](const kv::DeleteRequest&) -> std::string_view { return "del"; },
+                        [](const kv::JoinRequest&) -> std::string_view { return "join"; },
+                        [](const kv::RemoveRequest&) -> std::string_view { return "remove"; },
+                        [](const kv::PromoteRequest&) -> std::string_view { return "promote"; },
+                        [](const kv::TransferRequest&) -> std::string_view { return "transfer"; },
+                        [](const kv::MembersRequest&) -> std::string_view { return "members"; },
+                        [](const kv::StatusRequest&) -> std::string_view { return "status"; },
+                        [](const kv::RangeRequest&) -> std::string_view { return "list"; },
+                        [](const kv::TxnRequest&) -> std::string_view { return "txn"; },
+                        [](const kv::WatchRequest&) -> std::string_view { return "watch"; },
+                        [](const kv::KeepAliveRequest&) -> std::string_view { return "keepalive"; },
+                        [](const kv::LeasesRequest&) -> std::string_view { return "leases"; },
+                        [](const kv::CompactRequest&) -> std::string_view { return "compact"; },
                     },
                     request);
 }
 
-std::span<const KeyEvent> traced_events(const std::vector<KeyEvent>& events) {
+std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>& events) {
   return {events.data(), std::min(events.size(), traced_keys_max)};
 }
 
 // The value of the key that stores users and roles is secret.
 std::string traced_value(std::string_view key, const std::string& value) {
-  return key == roster_key ? "" : value.substr(0, traced_value_bytes_max);
+  return key == kv::auth_state_key ? "" : value.substr(0, traced_value_bytes_max);
 }
 
-event::KeyWritten key_written(const KeyEvent& event) {
-  event::KeyWritten key{.key = event.key};
-  if (event.now) {
-    key.value = traced_value(event.key, event.now->value);
-    key.value_bytes = event.now->value.size();
-    key.lease = event.now->counts.lease;
+event::WrittenKey to_written_key(const kv::WatchEvent& event) {
+  event::WrittenKey key{.key = event.key};
+  if (event.current) {
+    key.value = traced_value(event.key, event.current->value);
+    key.value_bytes = event.current->value.size();
+    key.lease = event.current->metadata.lease;
   } else {
-    key.is_gone = true;
+    key.deleted = true;
   }
   return key;
 }
 
 // Adds the leases that the transaction granted and revoked to the event.
-void add_leases(event::Decide& traced, const Entry& entry, const Decision& decision) {
-  const std::optional<Command> command = decode_command(entry.payload);
-  const KeyTransaction* transaction = command ? transaction_in(*command) : nullptr;
-  if (transaction == nullptr) {
+void add_lease_changes(event::TxnApply& traced,
+                       const Entry& entry,
+                       const kv::TxnResult& txn_result) {
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+  const kv::Txn* txn = command ? kv::find_txn(*command) : nullptr;
+  if (txn == nullptr) {
     return;
   }
-  for (const Operation& operation : decision.held ? transaction->then : transaction->otherwise) {
-    if (const auto* end = std::get_if<EndLease>(&operation)) {
-      traced.ended.push_back(end->id);
+  for (const kv::Operation& operation : txn_result.succeeded ? txn->then_ops : txn->else_ops) {
+    if (const auto* revoke = std::get_if<kv::RevokeLeaseOp>(&operation)) {
+      traced.revoked_leases.push_back(revoke->id);
     }
   }
-  for (const OperationResult& result : decision.results) {
-    if (const auto* granted = std::get_if<LeaseGranted>(&result)) {
-      traced.granted.emplace_back(granted->id, granted->time);
+  for (const kv::OperationResult& result : txn_result.results) {
+    if (const auto* grant = std::get_if<kv::GrantLeaseResult>(&result)) {
+      traced.granted_leases.emplace_back(grant->id, grant->ttl);
     }
   }
 }
 
 }  // namespace
 
-void RequestTracer::trace_transaction(Occasion& turn,
-                                      const Entry& entry,
-                                      Revision before,
-                                      const Decided& decided,
-                                      const StateMachine& store) {
-  if (!recorder_.full()) {
+void RequestTracer::trace_txn(event::Context& ctx,
+                              const Entry& entry,
+                              Revision old_revision,
+                              const kv::TxnResponse& response,
+                              const kv::StateMachine& store) {
+  if (!recorder_.is_full_trace()) {
     return;
   }
-  event::Decide traced{.index = entry.index,
-                       .chain = entry.chain,
-                       .revision = decided.revision,
-                       .held = decided.decision.held};
-  add_leases(traced, entry, decided.decision);
-  if (decided.revision > before) {
-    const KeyEvents changes = store.events_of(beginning_with(""), decided.revision, false);
+  event::TxnApply traced{.index = entry.index,
+                         .log_hash = entry.log_hash,
+                         .revision = response.revision,
+                         .succeeded = response.result.succeeded};
+  add_lease_changes(traced, entry, response.result);
+  if (response.revision > old_revision) {
+    const kv::WatchBatch changes =
+        store.watch_events(kv::prefix_range(""), response.revision, false);
     traced.keys_changed = changes.events.size();
-    for (const KeyEvent& event : traced_events(changes.events)) {
-      traced.keys.push_back(key_written(event));
+    for (const kv::WatchEvent& event : traced_events(changes.events)) {
+      traced.keys.push_back(to_written_key(event));
     }
   }
-  recorder_.record(turn, std::move(traced));
+  recorder_.record(ctx, std::move(traced));
 }
 
-void RequestTracer::trace_request(Occasion& turn, const PendingRequest& request) {
-  if (!recorder_.full()) {
+void RequestTracer::trace_request(event::Context& ctx, const PendingRequest& request) {
+  if (!recorder_.is_full_trace()) {
     return;
   }
-  event::ClientAsk traced{.op = request.trace_id, .kind = kind_of_request(request.request)};
-  if (const auto* get = std::get_if<GetRequest>(&request.request)) {
+  event::ClientRequest traced{.op = request.op_id, .kind = request_kind_name(request.request)};
+  if (const auto* get = std::get_if<kv::GetRequest>(&request.request)) {
     traced.key = get->key;
-    traced.consistency = get->level == ReadLevel::local ? "local" : "linearizable";
-  } else if (const auto* put = std::get_if<PutRequest>(&request.request);
+    traced.consistency = get->consistency == kv::ReadConsistency::local ? "local" : "linearizable";
+  } else if (const auto* put = std::get_if<kv::PutRequest>(&request.request);
              put != nullptr && !put->pairs.empty()) {
     traced.key = put->pairs.front().key;
     traced.value = put->pairs.front().value.substr(0, traced_value_bytes_max);
     traced.value_bytes = put->pairs.front().value.size();
-  } else if (const auto* del = std::get_if<DeleteRequest>(&request.request)) {
+  } else if (const auto* del = std::get_if<kv::DeleteRequest>(&request.request)) {
     traced.key = del->key;
-  } else if (const auto* watch = std::get_if<WatchRequest>(&request.request)) {
-    traced.key = watch->keys.from;
-  } else if (const auto* renew = std::get_if<RenewRequest>(&request.request)) {
-    traced.lease = renew->lease;
+  } else if (const auto* watch = std::get_if<kv::WatchRequest>(&request.request)) {
+    traced.key = watch->range.from;
+  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request)) {
+    traced.lease = keep_alive->lease;
   }
-  recorder_.record_cause(turn, std::move(traced));
+  recorder_.record_as_cause(ctx, std::move(traced));
 }
 
-void RequestTracer::trace_response(Occasion& turn,
+void RequestTracer::trace_response(event::Context& ctx,
                                    const PendingRequest& request,
-                                   const Outcome& outcome) {
-  if (!recorder_.full()) {
+                                   const kv::Response& response) {
+  if (!recorder_.is_full_trace()) {
     return;
   }
-  event::ClientAnswer traced{.op = request.trace_id,
-                             .us = (turn.now.mono - request.received_at).count()};
+  event::ClientResponse traced{.op = request.op_id,
+                               .us = (ctx.now.mono - request.received_at).count()};
   // Consumers count writes by their index, so other responses carry none. Membership changes are
   // reported by event::ConfigurationChange.
-  const bool writes = is_write(request.request);
+  const bool is_write_request = is_write(request.request);
   std::visit(overloaded{
-                 [&](const Applied& it) {
+                 [&](const kv::AppliedResponse& applied) {
                    traced.status = "ok";
-                   traced.index = writes ? it.index : Index{};
+                   traced.index = is_write_request ? applied.index : Index{};
                  },
-                 [&](const Found& it) {
+                 [&](const kv::GetResponse& get_response) {
                    traced.status = "ok";
-                   traced.index = {it.revision.value};
-                   const auto* get = std::get_if<GetRequest>(&request.request);
-                   traced.value = get != nullptr ? traced_value(get->key, it.value) : "";
+                   traced.index = {get_response.mod_revision.value};
+                   const auto* get = std::get_if<kv::GetRequest>(&request.request);
+                   traced.value = get != nullptr ? traced_value(get->key, get_response.value) : "";
                  },
-                 [&](const Decided& it) {
-                   traced.status = it.decision.held ? "ok" : "else";
-                   traced.index = it.index;
+                 [&](const kv::TxnResponse& txn) {
+                   traced.status = txn.result.succeeded ? "ok" : "else";
+                   traced.index = txn.index;
                  },
-                 [&](const Watched& it) {
+                 [&](const kv::WatchResponse& watch) {
                    traced.status = "ok";
-                   for (const KeyEvent& event : traced_events(it.told.events)) {
-                     traced.watched.push_back({event.key, event.at});
+                   for (const kv::WatchEvent& event : traced_events(watch.batch.events)) {
+                     traced.watch_events.push_back({event.key, event.revision});
                    }
                  },
-                 [&](const Missing&) { traced.status = "missing"; },
-                 [&](const Refused&) { traced.status = "refused"; },
-                 [&](const Unknown&) { traced.status = "unknown"; },
+                 [&](const kv::NotFound&) { traced.status = "missing"; },
+                 [&](const kv::Error&) { traced.status = "refused"; },
+                 [&](const kv::UnknownOutcome&) { traced.status = "unknown"; },
                  [&](const auto&) { traced.status = "ok"; },
              },
-             outcome);
-  recorder_.record(turn, std::move(traced));
+             response);
+  recorder_.record(ctx, std::move(traced));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -5,30 +5,32 @@
 #include "core/kv/state_machine.hpp"
 #include "core/replica/pending_requests.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
 // Records the events that describe client requests and their results. All functions do nothing
 // unless the trace level is Trace::full. Long values and lists of keys are truncated.
 class RequestTracer {
  public:
-  explicit RequestTracer(EventRecorder& recorder) : recorder_(recorder) {}
+  explicit RequestTracer(event::Recorder& recorder) : recorder_(recorder) {}
 
   // Records event::ClientAsk, as the cause of the later events of this step.
-  void trace_request(Occasion& turn, const PendingRequest& request);
+  void trace_request(event::Context& ctx, const PendingRequest& request);
 
   // Records event::ClientAnswer.
-  void trace_response(Occasion& turn, const PendingRequest& request, const Outcome& outcome);
+  void trace_response(event::Context& ctx,
+                      const PendingRequest& request,
+                      const kv::Response& response);
 
   // Records event::Decide for the transaction in `entry`, which has just been applied to `store`.
   // `before` is the revision that the store had before.
-  void trace_transaction(Occasion& turn,
-                         const Entry& entry,
-                         Revision before,
-                         const Decided& decided,
-                         const StateMachine& store);
+  void trace_txn(event::Context& ctx,
+                 const Entry& entry,
+                 Revision old_revision,
+                 const kv::TxnResponse& response,
+                 const kv::StateMachine& store);
 
  private:
-  EventRecorder& recorder_;
+  event::Recorder& recorder_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

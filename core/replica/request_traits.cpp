@@ -2,48 +2,48 @@
 
 #include "core/overloaded.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
-std::optional<SessionKey> session_of(const Request& request) {
+std::optional<kv::SessionKey> find_session_key(const kv::Request& request) {
   return std::visit(overloaded{
-                        [](const PutRequest& it) { return it.session; },
-                        [](const DeleteRequest& it) { return it.session; },
-                        [](const TransactionRequest& it) { return it.session; },
-                        [](const auto&) { return std::optional<SessionKey>(); },
+                        [](const kv::PutRequest& put) { return put.session; },
+                        [](const kv::DeleteRequest& del) { return del.session; },
+                        [](const kv::TxnRequest& txn) { return txn.session; },
+                        [](const auto&) { return std::optional<kv::SessionKey>(); },
                     },
                     request);
 }
 
-bool is_retryable(const Request& request) {
-  return changes_nothing(request) || session_of(request).has_value() ||
-         std::holds_alternative<RemoveRequest>(request) ||
-         std::holds_alternative<PromoteRequest>(request) ||
-         std::holds_alternative<JoinRequest>(request);
+bool is_retryable(const kv::Request& request) {
+  return is_read_only(request) || find_session_key(request).has_value() ||
+         std::holds_alternative<kv::RemoveRequest>(request) ||
+         std::holds_alternative<kv::PromoteRequest>(request) ||
+         std::holds_alternative<kv::JoinRequest>(request);
 }
 
-bool is_write(const Request& request) {
-  return std::holds_alternative<PutRequest>(request) ||
-         std::holds_alternative<DeleteRequest>(request) ||
-         std::holds_alternative<TransactionRequest>(request);
+bool is_write(const kv::Request& request) {
+  return std::holds_alternative<kv::PutRequest>(request) ||
+         std::holds_alternative<kv::DeleteRequest>(request) ||
+         std::holds_alternative<kv::TxnRequest>(request);
 }
 
-bool changes_nothing(const Request& request) {
-  return std::holds_alternative<GetRequest>(request) ||
-         std::holds_alternative<ListRequest>(request) ||
-         std::holds_alternative<WatchRequest>(request) ||
-         std::holds_alternative<RenewRequest>(request) ||
-         std::holds_alternative<LeasesRequest>(request) ||
-         std::holds_alternative<MembersRequest>(request) ||
-         std::holds_alternative<StatusRequest>(request);
+bool is_read_only(const kv::Request& request) {
+  return std::holds_alternative<kv::GetRequest>(request) ||
+         std::holds_alternative<kv::RangeRequest>(request) ||
+         std::holds_alternative<kv::WatchRequest>(request) ||
+         std::holds_alternative<kv::KeepAliveRequest>(request) ||
+         std::holds_alternative<kv::LeasesRequest>(request) ||
+         std::holds_alternative<kv::MembersRequest>(request) ||
+         std::holds_alternative<kv::StatusRequest>(request);
 }
 
-bool is_local_read(const Request& request) {
-  const auto* get = std::get_if<GetRequest>(&request);
-  const auto* list = std::get_if<ListRequest>(&request);
-  const auto* leases = std::get_if<LeasesRequest>(&request);
-  return (get != nullptr && get->level == ReadLevel::local) ||
-         (list != nullptr && list->level == ReadLevel::local) ||
-         (leases != nullptr && leases->level == ReadLevel::local);
+bool is_local_read(const kv::Request& request) {
+  const auto* get = std::get_if<kv::GetRequest>(&request);
+  const auto* range = std::get_if<kv::RangeRequest>(&request);
+  const auto* leases = std::get_if<kv::LeasesRequest>(&request);
+  return (get != nullptr && get->consistency == kv::ReadConsistency::local) ||
+         (range != nullptr && range->consistency == kv::ReadConsistency::local) ||
+         (leases != nullptr && leases->consistency == kv::ReadConsistency::local);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,22 +4,22 @@
 
 #include <optional>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Returns true for a put, a delete or a transaction.
-bool is_write(const Request& request);
+bool is_write(const kv::Request& request);
 
 // Returns true for reads, watches, keep-alives and queries about the cluster.
-bool changes_nothing(const Request& request);
+bool is_read_only(const kv::Request& request);
 
 // Returns true for a read of keys or leases that any member serves from its own state.
-bool is_local_read(const Request& request);
+bool is_local_read(const kv::Request& request);
 
 // Returns the session key of a write, or nullopt if the request is not a write in a session.
-std::optional<SessionKey> session_of(const Request& request);
+std::optional<kv::SessionKey> find_session_key(const kv::Request& request);
 
 // Returns true if executing the request twice does no harm: it changes nothing, is an idempotent
 // membership change, or belongs to a session.
-bool is_retryable(const Request& request);
+bool is_retryable(const kv::Request& request);
 
-}  // namespace graftd
+}  // namespace graftd::replica

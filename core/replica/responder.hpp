@@ -6,14 +6,14 @@
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/request_tracer.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
 // Completes requests. It removes a request from the table and sends the outcome to the local
 // client, or to the follower that forwarded the request. All responses pass through this class.
 class Responder {
  public:
   Responder(const ClusterId& cluster,
-            Raft& raft,
+            raft::Raft& raft,
             const AppliedState& state,
             PendingRequests& pending,
             RequestTracer& tracer);
@@ -21,23 +21,23 @@ class Responder {
   // Completes a pending request, which invalidates the ticket and all references to the request.
   // Refused promises that the request had no effect, so it becomes Unknown if an earlier attempt
   // may have been applied (catalogue K3).
-  void respond(Turn& turn, Ticket ticket, Outcome outcome);
+  void respond(StepContext& ctx, PendingId pending_id, kv::Response response);
 
   // Responds to a local request that is not in the table. Records no event.
-  void respond_to_client(Turn& turn, RequestId id, Outcome outcome);
+  void respond_to_client(StepContext& ctx, kv::RequestId id, kv::Response response);
 
   // Completes a request whose deadline has passed, other than a parked watch. The outcome is
   // Unknown if the request may still take effect. `has_leader` selects the error message.
-  void respond_timed_out(Turn& turn, Ticket ticket, bool has_leader);
+  void respond_timed_out(StepContext& ctx, PendingId pending_id, bool has_leader);
 
  private:
-  Outcome timeout_outcome(const PendingRequest& request, bool has_leader) const;
+  kv::Response timeout_response(const PendingRequest& request, bool has_leader) const;
 
   const Digest cluster_hash_;
-  Raft& raft_;
+  raft::Raft& raft_;
   const AppliedState& state_;
   PendingRequests& pending_;
   RequestTracer& tracer_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -8,7 +8,7 @@
 #include <map>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -17,21 +17,21 @@ constexpr std::uint64_t keys_freed_per_step = 500;
 
 }  // namespace
 
-SnapshotHead make_snapshot_head(const Raft& raft, const AppliedState& state) {
-  SnapshotMetadata metadata = raft.snapshot_metadata_at(state.index());
-  return {.position = metadata.position,
-          .configuration_index = metadata.configuration_index,
-          .configuration = std::move(metadata.configuration),
-          .digest = state.digest(),
+kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state) {
+  raft::SnapshotMetadata raft_metadata = raft.snapshot_metadata_at(state.index());
+  return {.position = raft_metadata.position,
+          .configuration_index = raft_metadata.configuration_index,
+          .configuration = std::move(raft_metadata.configuration),
+          .state_hash = state.state_hash(),
           .revisions = state.store().revisions()};
 }
 
 SnapshotManager::SnapshotManager(const NodeId& self,
-                                 const ReplicaOptions& options,
-                                 Raft& raft,
+                                 const Options& options,
+                                 raft::Raft& raft,
                                  AppliedState& state,
-                                 EventRecorder& recorder,
-                                 Moment now)
+                                 event::Recorder& recorder,
+                                 Timestamps now)
     : self_(self),
       options_(options),
       raft_(raft),
@@ -39,32 +39,32 @@ SnapshotManager::SnapshotManager(const NodeId& self,
       recorder_(recorder),
       next_check_(next_check_after(now)) {}
 
-void SnapshotManager::advance(Turn& turn, std::optional<Index> keep_log_after) {
+void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_after) {
   // A transfer ends with its leader's term, unless only the last disk write remains.
-  if (incoming_ && incoming_->term < raft_.term() && !incoming_->head) {
+  if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
     incoming_.reset();
   }
-  if (check_save_due(turn.now) && !in_flight_) {
-    save(turn);
+  if (check_save_due(ctx.now) && !in_flight_) {
+    save(ctx);
   }
-  raft_.compact(turn, keep_log_after);
-  if (!replaced_stores_.empty() && replaced_stores_.back().discard_some(keys_freed_per_step)) {
+  raft_.compact(ctx, keep_log_after);
+  if (!replaced_stores_.empty() && replaced_stores_.back().discard_batch(keys_freed_per_step)) {
     replaced_stores_.pop_back();
   }
 }
 
-void SnapshotManager::on_state_written(Turn& turn,
-                                       const StateWritten& written,
-                                       const std::function<void()>& on_restored) {
+void SnapshotManager::on_snapshot_written(StepContext& ctx,
+                                          const SnapshotWritten& written,
+                                          const std::function<void()>& on_restored) {
   ensure(in_flight_.has_value(), "only a write under way can end");
   const DiskWrite completed = *std::exchange(in_flight_, std::nullopt);
-  if (const auto* saved = std::get_if<SaveWrite>(&completed)) {
-    on_saved(turn, *saved, written);
+  if (const auto* delta = std::get_if<DeltaWrite>(&completed)) {
+    on_delta_written(ctx, *delta, written);
   } else {
-    on_chunk_written(turn, std::get<ChunkWrite>(completed), on_restored);
+    on_chunk_written(ctx, std::get<ChunkWrite>(completed), on_restored);
   }
-  if (incoming_ && incoming_->queued) {
-    write_chunk(turn, std::move(*std::exchange(incoming_->queued, std::nullopt)));
+  if (incoming_ && incoming_->queued_chunk) {
+    write_chunk(ctx, std::move(*std::exchange(incoming_->queued_chunk, std::nullopt)));
   }
 }
 
@@ -72,18 +72,18 @@ void SnapshotManager::on_state_written(Turn& turn,
 
 // The members check once per interval, staggered by wall clock. A write waits for a majority of the
 // disks and would be slow if all members saved at once. Clock skew only spoils the staggering.
-Instant SnapshotManager::next_check_after(const Moment& now) const {
+Instant SnapshotManager::next_check_after(const Timestamps& now) const {
   const std::map<NodeId, Member>& members = raft_.configuration().members;
-  const auto before = std::distance(members.begin(), members.lower_bound(self_));
+  const auto rank = std::distance(members.begin(), members.lower_bound(self_));
   const Duration interval = options_.snapshot_interval;
-  const Duration offset = interval * before / std::max<std::ptrdiff_t>(std::ssize(members), 1);
-  const Duration since = (now.wall.time_since_epoch() - offset) % interval;
-  return now.mono + (since < Duration::zero() ? -since : interval - since);
+  const Duration offset = interval * rank / std::max<std::ptrdiff_t>(std::ssize(members), 1);
+  const Duration into_interval = (now.wall.time_since_epoch() - offset) % interval;
+  return now.mono + (into_interval < Duration::zero() ? -into_interval : interval - into_interval);
 }
 
 // The entry threshold is checked once per interval, the byte limit in every step (catalogue S16).
-bool SnapshotManager::check_save_due(const Moment& now) {
-  const std::uint64_t entries = state_.index().value - raft_.snapshot().index.value;
+bool SnapshotManager::check_save_due(const Timestamps& now) {
+  const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
   const bool is_check_time = now.mono >= next_check_;
   if (is_check_time) {
     next_check_ = next_check_after(now);
@@ -92,161 +92,173 @@ bool SnapshotManager::check_save_due(const Moment& now) {
                          unsaved_bytes_ >= options_.snapshot_bytes_max);
 }
 
-void SnapshotManager::save(Turn& turn) {
-  SnapshotHead head = make_snapshot_head(raft_, state_);
+void SnapshotManager::save(StepContext& ctx) {
+  kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_, state_);
   unsaved_bytes_ = 0;
-  recorder_.record(turn, event::SnapshotBegin{.position = head.position, .state = head.digest});
-  in_flight_ = SaveWrite{head.position, head.digest};
-  turn.out.state = state_.take_unsaved(std::move(head));
+  recorder_.record(
+      ctx, event::SnapshotBegin{.position = metadata.position, .state_hash = metadata.state_hash});
+  in_flight_ = DeltaWrite{metadata.position, metadata.state_hash};
+  ctx.out.snapshot_write = state_.drain_unsaved(std::move(metadata));
 }
 
-void SnapshotManager::on_saved(Turn& turn, const SaveWrite& saved, const StateWritten& written) {
-  raft_.snapshot_written(saved.position);
-  recorder_.record(turn,
-                   event::SnapshotEnd{.position = saved.position,
-                                      .state = saved.digest,
+void SnapshotManager::on_delta_written(StepContext& ctx,
+                                       const DeltaWrite& delta,
+                                       const SnapshotWritten& written) {
+  raft_.on_snapshot_written(delta.position);
+  recorder_.record(ctx,
+                   event::SnapshotEnd{.position = delta.position,
+                                      .state_hash = delta.state_hash,
                                       .bytes = written.bytes,
-                                      .us = written.took.count()});
+                                      .us = written.elapsed.count()});
 }
 
 // ---- Installing a snapshot from the leader ----
 
-void SnapshotManager::on_install_request(Turn& turn,
-                                         const Message& message,
-                                         const InstallRequest& request,
-                                         SnapshotChunk&& chunk) {
+void SnapshotManager::on_snapshot_request(StepContext& ctx,
+                                          const raft::Message& message,
+                                          const raft::InstallSnapshotRequest& request,
+                                          ChunkPayload&& chunk) {
   if (message.term != raft_.term()) {
     return;  // Raft has already replied.
   }
-  if (raft_.contradicts(request.position)) {
-    raft_.refuse(turn, message, "its state ends with another entry than is committed there");
+  if (raft_.conflicts_with_committed(request.position)) {
+    raft_.reject_message(ctx, message, "its state ends with another entry than is committed there");
     return;
   }
-  if (incoming_ && incoming_->head) {
+  if (incoming_ && incoming_->metadata) {
     return;  // A complete snapshot is being written and must not be interrupted (catalogue S14).
   }
-  if (raft_.makes_superfluous(turn, request.position)) {
+  if (raft_.try_skip_snapshot(ctx, request.position)) {
     incoming_.reset();
-    raft_.answer_install(
-        turn, message.from, {.transfer = request.transfer, .match = request.position.index});
+    raft_.send_snapshot_reply(
+        ctx, message.from, {.transfer_id = request.transfer_id, .match = request.position.index});
     return;
   }
-  if (incoming_ && incoming_->term == message.term && incoming_->transfer > request.transfer &&
-      turn.now.mono - incoming_->last_message < options_.election_timeout) {
+  if (incoming_ && incoming_->term == message.term &&
+      incoming_->transfer_id > request.transfer_id &&
+      ctx.now.mono - incoming_->last_message_at < options_.election_timeout) {
     // A late chunk of an earlier transfer. The timeout covers a later transfer that was forged.
     return;
   }
-  if (!incoming_ || incoming_->term != message.term || incoming_->transfer != request.transfer) {
-    if (request.part > 0) {
-      raft_.answer_install(turn, message.from, {.transfer = request.transfer, .part = 0});
+  if (!incoming_ || incoming_->term != message.term ||
+      incoming_->transfer_id != request.transfer_id) {
+    if (request.chunk > 0) {
+      raft_.send_snapshot_reply(
+          ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
       return;
     }
-    incoming_ = Incoming{.id = ++last_incoming_id_,
-                         .from = message.from,
-                         .term = message.term,
-                         .transfer = request.transfer,
-                         .position = request.position};
+    incoming_ = IncomingSnapshot{.id = ++last_incoming_id_,
+                                 .from = message.from,
+                                 .term = message.term,
+                                 .transfer_id = request.transfer_id,
+                                 .position = request.position};
   }
-  incoming_->last_message = turn.now.mono;
-  if (request.part > incoming_->durable_chunks) {
+  incoming_->last_message_at = ctx.now.mono;
+  if (request.chunk > incoming_->durable_chunks) {
     // This member restarted, and then received a late copy of the first chunk (catalogue S10).
     incoming_.reset();
-    raft_.answer_install(turn, message.from, {.transfer = request.transfer, .part = 0});
-  } else if (request.part < incoming_->durable_chunks) {
-    raft_.answer_install(
-        turn, message.from, {.transfer = request.transfer, .part = incoming_->durable_chunks});
+    raft_.send_snapshot_reply(
+        ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
+  } else if (request.chunk < incoming_->durable_chunks) {
+    raft_.send_snapshot_reply(
+        ctx,
+        message.from,
+        {.transfer_id = request.transfer_id, .next_chunk = incoming_->durable_chunks});
   } else if (!incoming_->has_unwritten_chunk) {
-    accept_chunk(turn, std::move(chunk));
+    accept_chunk(ctx, std::move(chunk));
   }
 }
 
-bool SnapshotManager::load_chunk(const SnapshotChunk& chunk) {
-  Incoming& snapshot = *incoming_;
+bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
+  IncomingSnapshot& snapshot = *incoming_;
   bool valid = true;
-  for (const Record& record : chunk.records) {
+  for (const kv::StateRecord& record : chunk.records) {
     valid =
-        load_record(
+        kv::load_record(
             {snapshot.sessions, snapshot.history, snapshot.leases}, record.name, record.bytes) &&
         valid;
   }
-  for (const Cell& cell : chunk.cells) {
-    snapshot.store.load(cell.key, cell.versioned);
+  for (const kv::KeyValue& kv : chunk.kvs) {
+    snapshot.store.load(kv.key, kv.versioned);
   }
-  if (!valid || !chunk.head) {
+  if (!valid || !chunk.metadata) {
     return valid;
   }
-  return snapshot.store.continue_history(
-             chunk.head->revisions, std::move(snapshot.history), std::move(snapshot.leases)) &&
-         state_digest(snapshot.store, snapshot.sessions) == chunk.head->digest;
+  return snapshot.store.finish_loading(
+             chunk.metadata->revisions, std::move(snapshot.history), std::move(snapshot.leases)) &&
+         kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash;
 }
 
-void SnapshotManager::accept_chunk(Turn& turn, SnapshotChunk&& chunk) {
+void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
   if (!load_chunk(chunk)) {
     recorder_.record(
-        turn,
+        ctx,
         event::LogLine{.level = "error",
                        .module = "snap",
                        .message = "received snapshot failed verification; requesting it again",
-                       .details = {{"from", incoming_->from.text}}});
-    raft_.answer_install(turn, incoming_->from, {.transfer = incoming_->transfer, .part = 0});
+                       .fields = {{"from", incoming_->from.text}}});
+    raft_.send_snapshot_reply(
+        ctx, incoming_->from, {.transfer_id = incoming_->transfer_id, .next_chunk = 0});
     incoming_.reset();
     return;
   }
-  incoming_->head = chunk.head;
+  incoming_->metadata = chunk.metadata;
   incoming_->has_unwritten_chunk = true;
-  SavePart part{.first = incoming_->durable_chunks == 0,
-                .records = std::move(chunk.records),
-                .cells = std::move(chunk.cells),
-                .head = std::move(chunk.head)};
+  kv::SnapshotChunk snapshot_chunk{.first = incoming_->durable_chunks == 0,
+                                   .records = std::move(chunk.records),
+                                   .kvs = std::move(chunk.kvs),
+                                   .metadata = std::move(chunk.metadata)};
   if (in_flight_) {
-    incoming_->queued = std::move(part);
+    incoming_->queued_chunk = std::move(snapshot_chunk);
   } else {
-    write_chunk(turn, std::move(part));
+    write_chunk(ctx, std::move(snapshot_chunk));
   }
 }
 
-void SnapshotManager::write_chunk(Turn& turn, SavePart part) {
+void SnapshotManager::write_chunk(StepContext& ctx, kv::SnapshotChunk chunk) {
   in_flight_ = ChunkWrite{incoming_->id};
-  turn.out.state = std::move(part);
+  ctx.out.snapshot_write = std::move(chunk);
 }
 
-void SnapshotManager::on_chunk_written(Turn& turn,
-                                       const ChunkWrite& chunk,
+void SnapshotManager::on_chunk_written(StepContext& ctx,
+                                       const ChunkWrite& write,
                                        const std::function<void()>& on_restored) {
-  if (!incoming_ || incoming_->id != chunk.incoming_id) {
+  if (!incoming_ || incoming_->id != write.incoming_id) {
     return;  // The chunk belongs to an abandoned transfer.
   }
   incoming_->has_unwritten_chunk = false;
   ++incoming_->durable_chunks;
-  if (incoming_->head) {
-    install(turn, std::move(*std::exchange(incoming_, std::nullopt)), on_restored);
+  if (incoming_->metadata) {
+    install(ctx, std::move(*std::exchange(incoming_, std::nullopt)), on_restored);
   } else {
-    raft_.answer_install(turn,
-                         incoming_->from,
-                         {.transfer = incoming_->transfer, .part = incoming_->durable_chunks});
+    raft_.send_snapshot_reply(
+        ctx,
+        incoming_->from,
+        {.transfer_id = incoming_->transfer_id, .next_chunk = incoming_->durable_chunks});
   }
 }
 
 // The snapshot is durable. If the log has caught up with it in the meantime, the applied state
 // stays: its unsaved changes include everything after this snapshot (catalogue S3, S4).
-void SnapshotManager::install(Turn& turn,
-                              Incoming snapshot,
+void SnapshotManager::install(StepContext& ctx,
+                              IncomingSnapshot snapshot,
                               const std::function<void()>& on_restored) {
-  const SnapshotHead& head = *snapshot.head;
-  if (raft_.makes_superfluous(turn, head.position)) {
-    raft_.snapshot_written(head.position);
+  const kv::SnapshotMetadata& metadata = *snapshot.metadata;
+  if (raft_.try_skip_snapshot(ctx, metadata.position)) {
+    raft_.on_snapshot_written(metadata.position);
     state_.rebase_unsaved(snapshot.store, snapshot.sessions);
   } else {
-    raft_.take_installed(turn, metadata_of(head), head.digest, snapshot.from);
-    replaced_stores_.push_back(state_.restore(head.position.index,
+    raft_.on_snapshot_installed(
+        ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
+    replaced_stores_.push_back(state_.restore(metadata.position.index,
                                               std::move(snapshot.store),
                                               std::move(snapshot.sessions),
-                                              turn.now.mono));
+                                              ctx.now.mono));
     unsaved_bytes_ = 0;
     on_restored();
   }
-  raft_.answer_install(
-      turn, snapshot.from, {.transfer = snapshot.transfer, .match = head.position.index});
+  raft_.send_snapshot_reply(
+      ctx, snapshot.from, {.transfer_id = snapshot.transfer_id, .match = metadata.position.index});
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

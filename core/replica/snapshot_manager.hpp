@@ -12,10 +12,10 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Returns the head of a snapshot of `state` as it is now.
-SnapshotHead make_snapshot_head(const Raft& raft, const AppliedState& state);
+kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state);
 
 // Maintains the snapshot on this member's disk (thesis §5). It saves the applied state
 // incrementally, compacts the log behind it, and installs snapshots that a leader sends.
@@ -26,97 +26,100 @@ SnapshotHead make_snapshot_head(const Raft& raft, const AppliedState& state);
 class SnapshotManager {
  public:
   SnapshotManager(const NodeId& self,
-                  const ReplicaOptions& options,
-                  Raft& raft,
+                  const Options& options,
+                  raft::Raft& raft,
                   AppliedState& state,
-                  EventRecorder& recorder,
-                  Moment now);
+                  event::Recorder& recorder,
+                  Timestamps now);
 
   // Counts an applied entry toward ReplicaOptions::snapshot_bytes_max.
-  void on_applied(const Entry& entry) { unsaved_bytes_ += weight_of(entry); }
+  void on_applied(const Entry& entry) { unsaved_bytes_ += approximate_bytes(entry); }
 
   // Starts a save if one is due, compacts the log, and frees part of a replaced store. Entries
   // after `keep_log_after` are kept for followers unless the log grows too large.
-  void advance(Turn& turn, std::optional<Index> keep_log_after);
+  void advance(StepContext& ctx, std::optional<Index> keep_log_after);
 
   // Returns when advance() must run next.
   Instant next_deadline() const { return next_check_; }
 
   // Handles a chunk of the leader's snapshot. A chunk that is out of order or corrupt is answered
   // with the number of the chunk to send next (catalogue S13).
-  void on_install_request(Turn& turn,
-                          const Message& message,
-                          const InstallRequest& request,
-                          SnapshotChunk&& chunk);
+  void on_snapshot_request(StepContext& ctx,
+                           const raft::Message& message,
+                           const raft::InstallSnapshotRequest& request,
+                           ChunkPayload&& chunk);
 
   // Handles the completion of the write in flight. If that write completes a snapshot which
   // replaces the applied state, `on_restored` runs after the replacement and before the
   // acknowledgment.
-  void on_state_written(Turn& turn,
-                        const StateWritten& written,
-                        const std::function<void()>& on_restored);
+  void on_snapshot_written(StepContext& ctx,
+                           const SnapshotWritten& written,
+                           const std::function<void()>& on_restored);
 
   // Returns true while a snapshot is being received.
   bool is_receiving() const { return incoming_.has_value(); }
 
  private:
   // A snapshot that is being received. It is built in memory while its chunks are written to disk.
-  struct Incoming {
+  struct IncomingSnapshot {
     std::uint64_t id = 0;  // Local, because a transfer may restart while a chunk is being written.
     NodeId from;
     Term term;
-    std::uint64_t transfer = 0;
+    std::uint64_t transfer_id = 0;
     Position position;
-    Instant last_message{};
+    Instant last_message_at{};
     std::uint64_t durable_chunks = 0;
-    StateMachine store{};
-    Sessions sessions{};
-    History history{};                   // Moved into `store` with the last chunk.
-    Leases leases{};                     // Moved into `store` with the last chunk.
-    bool has_unwritten_chunk = false;    // The next chunk is loaded but not durable yet.
-    std::optional<SavePart> queued{};    // That chunk, while another write is in flight.
-    std::optional<SnapshotHead> head{};  // Set once the last chunk is loaded.
+    kv::StateMachine store{};
+    kv::Sessions sessions{};
+    kv::History history{};             // Moved into `store` with the last chunk.
+    kv::Leases leases{};               // Moved into `store` with the last chunk.
+    bool has_unwritten_chunk = false;  // The next chunk is loaded but not durable yet.
+    std::optional<kv::SnapshotChunk>
+        queued_chunk{};  // That chunk, while another write is in flight.
+    std::optional<kv::SnapshotMetadata> metadata{};  // Set once the last chunk is loaded.
   };
 
   // The two kinds of write that can be in flight.
-  struct SaveWrite {
+  struct DeltaWrite {
     Position position;
-    Digest digest;
+    Digest state_hash;
   };
 
   struct ChunkWrite {
     std::uint64_t incoming_id = 0;
   };
 
-  using DiskWrite = std::variant<SaveWrite, ChunkWrite>;
+  using DiskWrite = std::variant<DeltaWrite, ChunkWrite>;
 
-  Instant next_check_after(const Moment& now) const;
+  Instant next_check_after(const Timestamps& now) const;
   // Also schedules the next periodic check.
-  bool check_save_due(const Moment& now);
-  void save(Turn& turn);
-  void on_saved(Turn& turn, const SaveWrite& saved, const StateWritten& written);
+  bool check_save_due(const Timestamps& now);
+  void save(StepContext& ctx);
+  void on_delta_written(StepContext& ctx, const DeltaWrite& delta, const SnapshotWritten& written);
 
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
-  bool load_chunk(const SnapshotChunk& chunk);
-  void accept_chunk(Turn& turn, SnapshotChunk&& chunk);
-  void write_chunk(Turn& turn, SavePart part);
-  void on_chunk_written(Turn& turn,
-                        const ChunkWrite& chunk,
+  bool load_chunk(const ChunkPayload& chunk);
+  void accept_chunk(StepContext& ctx, ChunkPayload&& chunk);
+  void write_chunk(StepContext& ctx, kv::SnapshotChunk chunk);
+  void on_chunk_written(StepContext& ctx,
+                        const ChunkWrite& write,
                         const std::function<void()>& on_restored);
-  void install(Turn& turn, Incoming snapshot, const std::function<void()>& on_restored);
+  void install(StepContext& ctx,
+               IncomingSnapshot snapshot,
+               const std::function<void()>& on_restored);
 
   const NodeId self_;
-  const ReplicaOptions& options_;
-  Raft& raft_;
+  const Options& options_;
+  raft::Raft& raft_;
   AppliedState& state_;
-  EventRecorder& recorder_;
+  event::Recorder& recorder_;
 
   Instant next_check_;
   std::uint64_t unsaved_bytes_ = 0;
   std::optional<DiskWrite> in_flight_;
-  std::optional<Incoming> incoming_;
+  std::optional<IncomingSnapshot> incoming_;
   std::uint64_t last_incoming_id_ = 0;
-  std::vector<StateMachine> replaced_stores_;  // Freed a few keys per step.
+  std::vector<kv::StateMachine> replaced_stores_;  // Freed a few keys per step.
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -6,27 +6,27 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 // Records are at most 2 KiB, so this many go into a chunk whatever its size limit is.
 constexpr std::size_t records_per_chunk_min = 32;
 // A follower that has been silent for this long no longer pins the log or the history.
-constexpr Duration silence_max = std::chrono::seconds(10);
+constexpr Duration follower_silence_timeout = std::chrono::seconds(10);
 
 }  // namespace
 
-void SnapshotSender::advance(Turn& turn) {
+void SnapshotSender::advance(StepContext& ctx) {
   const std::vector<NodeId> awaiting = raft_.peers_awaiting_snapshot();
   if (awaiting.empty() && transfers_.empty()) {
     return;
   }
   for (auto transfer = transfers_.begin(); transfer != transfers_.end();) {
     const NodeId& peer = transfer->first;
-    const std::optional<History::Reader>& reader = transfer->second.history;
+    const std::optional<kv::History::Reader>& reader = transfer->second.history;
     const bool lost_history =
-        reader && !state_.store().history().needed_by(*reader);  // Restarted below.
+        reader && !state_.store().history().revision_needed_by(*reader);  // Restarted below.
     if (lost_history || std::ranges::find(awaiting, peer) == awaiting.end()) {
       // The follower may have caught up or been removed (catalogue S12), or the leader has changed.
       state_.store().close_view(peer);
@@ -38,37 +38,38 @@ void SnapshotSender::advance(Turn& turn) {
   for (const NodeId& peer : awaiting) {
     Transfer& transfer = transfers_[peer];
     if (transfer.id == 0) {
-      start(turn, peer, transfer);
-    } else if (turn.now.mono - transfer.sent_at >= options_.election_timeout) {
-      send_chunk(turn, peer, transfer);
+      start(ctx, peer, transfer);
+    } else if (ctx.now.mono - transfer.sent_at >= options_.election_timeout) {
+      send_chunk(ctx, peer, transfer);
     }
   }
 }
 
-void SnapshotSender::start(Turn& turn, const NodeId& peer, Transfer& transfer) {
+void SnapshotSender::start(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
   transfer.id = ++last_transfer_id_;
-  transfer.head = make_snapshot_head(raft_, state_);
-  transfer.records = records_of(state_.store(), state_.sessions());
-  transfer.history = state_.store().history().read_from_here(transfer.head.revisions.revision);
+  transfer.metadata = make_snapshot_metadata(raft_, state_);
+  transfer.records = kv::collect_records(state_.store(), state_.sessions());
+  transfer.history = state_.store().history().open_reader(transfer.metadata.revisions.current);
   state_.store().open_view(peer);
-  transfer.in_flight = {.transfer = transfer.id, .part = 0, .position = transfer.head.position};
+  transfer.in_flight = {
+      .transfer_id = transfer.id, .chunk = 0, .position = transfer.metadata.position};
   set_chunk(transfer.in_flight, next_chunk(peer, transfer));
-  send_chunk(turn, peer, transfer);
+  send_chunk(ctx, peer, transfer);
 }
 
 // The records go first, because they take memory until they are sent. Then comes the history, which
 // is pinned until it has been read, and then the keys.
-SnapshotChunk SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer) {
-  const std::uint64_t bytes_max = options_.snapshot_part_bytes_max;
-  SnapshotChunk chunk;
+ChunkPayload SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer) {
+  const std::uint64_t bytes_max = options_.snapshot_chunk_bytes_max;
+  ChunkPayload chunk;
   std::uint64_t bytes = 0;
   for (; transfer.records_sent < transfer.records.size(); ++transfer.records_sent) {
-    Record& record = transfer.records[transfer.records_sent];
-    const std::uint64_t weight = weight_of_record(record.name, record.bytes);
-    if (chunk.records.size() >= records_per_chunk_min && bytes + weight > bytes_max) {
+    kv::StateRecord& record = transfer.records[transfer.records_sent];
+    const std::uint64_t record_bytes = kv::approximate_record_bytes(record.name, record.bytes);
+    if (chunk.records.size() >= records_per_chunk_min && bytes + record_bytes > bytes_max) {
       return chunk;
     }
-    bytes += weight;
+    bytes += record_bytes;
     chunk.records.push_back(std::move(record));
   }
   transfer.records = {};
@@ -79,36 +80,36 @@ SnapshotChunk SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer)
   // The end of the history shares a part with the first keys, so a small state takes one round
   // trip.
   for (std::uint64_t with_history = bytes; transfer.history;) {
-    if (state_.store().history().needed_by(*transfer.history) > transfer.history->up_to) {
+    if (state_.store().history().revision_needed_by(*transfer.history) > transfer.history->up_to) {
       transfer.history.reset();
     } else if (with_history >= bytes_max) {
       return chunk;
     } else {
-      History::Page page = state_.store().history().read(*transfer.history).value();
+      kv::History::Page page = state_.store().history().read_page(*transfer.history).value();
       with_history += page.bytes.size();
-      chunk.records.push_back(record_of(std::move(page)));
+      chunk.records.push_back(kv::to_record(std::move(page)));
     }
   }
-  for (auto& [key, version] : state_.store().read_view(peer, bytes_max - bytes)) {
-    chunk.cells.push_back({key, std::move(*version)});
+  for (auto& [key, versioned] : state_.store().read_view(peer, bytes_max - bytes)) {
+    chunk.kvs.push_back({key, std::move(*versioned)});
   }
-  if (state_.store().view_is_read(peer)) {
-    chunk.head = transfer.head;
+  if (state_.store().is_view_finished(peer)) {
+    chunk.metadata = transfer.metadata;
   }
   return chunk;
 }
 
-void SnapshotSender::send_chunk(Turn& turn, const NodeId& peer, Transfer& transfer) {
-  transfer.sent_at = turn.now.mono;
-  raft_.send_install(turn, peer, transfer.in_flight);
+void SnapshotSender::send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
+  transfer.sent_at = ctx.now.mono;
+  raft_.send_snapshot_chunk(ctx, peer, transfer.in_flight);
 }
 
-void SnapshotSender::on_install_reply(Turn& turn,
-                                      const Message& message,
-                                      const InstallReply& reply) {
+void SnapshotSender::on_snapshot_reply(StepContext& ctx,
+                                       const raft::Message& message,
+                                       const raft::InstallSnapshotReply& reply) {
   const auto found = transfers_.find(message.from);
-  if (message.term != raft_.term() || !raft_.leads() || found == transfers_.end() ||
-      found->second.id != reply.transfer) {
+  if (message.term != raft_.term() || !raft_.is_leader() || found == transfers_.end() ||
+      found->second.id != reply.transfer_id) {
     return;
   }
   Transfer& transfer = found->second;
@@ -116,20 +117,20 @@ void SnapshotSender::on_install_reply(Turn& turn,
     state_.store().close_view(message.from);
     transfers_.erase(found);
     catching_up_.insert(message.from);
-  } else if (reply.part == transfer.in_flight.part + 1 && !transfer.in_flight.done) {
-    ++transfer.in_flight.part;
+  } else if (reply.next_chunk == transfer.in_flight.chunk + 1 && !transfer.in_flight.done) {
+    ++transfer.in_flight.chunk;
     set_chunk(transfer.in_flight, next_chunk(message.from, transfer));
-    send_chunk(turn, message.from, transfer);
-  } else if (reply.part == 0 && transfer.in_flight.part > 0) {
+    send_chunk(ctx, message.from, transfer);
+  } else if (reply.next_chunk == 0 && transfer.in_flight.chunk > 0) {
     // The follower has lost its chunks. advance() starts over with a fresh view (catalogue S10).
     state_.store().close_view(message.from);
     transfers_.erase(found);
   }
 }
 
-void SnapshotSender::on_connected(Turn& turn, const NodeId& peer) {
+void SnapshotSender::on_connected(StepContext& ctx, const NodeId& peer) {
   if (const auto found = transfers_.find(peer); found != transfers_.end()) {
-    send_chunk(turn, peer, found->second);
+    send_chunk(ctx, peer, found->second);
   }
 }
 
@@ -137,13 +138,13 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
   std::optional<Index> needed;
   const auto keep = [&](Index index) { needed = needed ? std::min(*needed, index) : index; };
   for (const auto& [peer, transfer] : transfers_) {
-    keep(transfer.head.position.index);
+    keep(transfer.metadata.position.index);
   }
   std::erase_if(catching_up_, [&](const NodeId& peer) {
-    const Progress* progress = raft_.progress_of(peer);
-    return progress == nullptr || progress->state() == Progress::State::snapshot ||
+    const raft::Progress* progress = raft_.progress_of(peer);
+    return progress == nullptr || progress->state() == raft::Progress::State::snapshot ||
            progress->next() > raft_.log().last_index() ||
-           now - progress->heard.value_or(now) > silence_max;
+           now - progress->last_contact.value_or(now) > follower_silence_timeout;
   });
   for (const NodeId& peer : catching_up_) {
     keep(raft_.progress_of(peer)->match());
@@ -154,14 +155,14 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
 Revision SnapshotSender::oldest_pinned(Instant now) const {
   Revision needed{json_safe_limit};
   for (const auto& [peer, transfer] : transfers_) {
-    const Progress* progress = raft_.progress_of(peer);
-    if (transfer.history && progress != nullptr && progress->heard &&
-        now - *progress->heard <= silence_max) {
-      needed =
-          std::min(needed, state_.store().history().needed_by(*transfer.history).value_or(needed));
+    const raft::Progress* progress = raft_.progress_of(peer);
+    if (transfer.history && progress != nullptr && progress->last_contact &&
+        now - *progress->last_contact <= follower_silence_timeout) {
+      needed = std::min(
+          needed, state_.store().history().revision_needed_by(*transfer.history).value_or(needed));
     }
   }
   return needed;
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

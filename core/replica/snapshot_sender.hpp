@@ -13,7 +13,7 @@
 #include <set>
 #include <vector>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Streams the leader's applied state to followers that need entries which the log no longer has
 // (thesis §5.3).
@@ -22,19 +22,21 @@ namespace graftd {
 // is in flight per follower, and the next is sent when the follower has made it durable.
 class SnapshotSender {
  public:
-  SnapshotSender(const ReplicaOptions& options, Raft& raft, AppliedState& state)
+  SnapshotSender(const Options& options, raft::Raft& raft, AppliedState& state)
       : options_(options), raft_(raft), state_(state) {}
 
   // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
   // resends chunks that have been unacknowledged for an election timeout.
-  void advance(Turn& turn);
+  void advance(StepContext& ctx);
 
   // Sends the next chunk, or ends the transfer if the follower has installed the snapshot or lost
   // its chunks. Ignores replies to other transfers.
-  void on_install_reply(Turn& turn, const Message& message, const InstallReply& reply);
+  void on_snapshot_reply(StepContext& ctx,
+                         const raft::Message& message,
+                         const raft::InstallSnapshotReply& reply);
 
   // Resends the chunk in flight to `peer`, if there is one.
-  void on_connected(Turn& turn, const NodeId& peer);
+  void on_connected(StepContext& ctx, const NodeId& peer);
 
   // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
   // those entries a follower would need another snapshot right away. Stops tracking followers that
@@ -49,25 +51,25 @@ class SnapshotSender {
  private:
   struct Transfer {
     std::uint64_t id = 0;
-    SnapshotHead head;
+    kv::SnapshotMetadata metadata;
     // The sessions and leases, encoded when the transfer starts because they have no old versions.
-    std::vector<Record> records;
+    std::vector<kv::StateRecord> records;
     std::size_t records_sent = 0;
-    std::optional<History::Reader> history;  // nullopt once all of it has been read.
-    InstallRequest in_flight;
+    std::optional<kv::History::Reader> history;  // nullopt once all of it has been read.
+    raft::InstallSnapshotRequest in_flight;
     Instant sent_at;
   };
 
-  void start(Turn& turn, const NodeId& peer, Transfer& transfer);
-  SnapshotChunk next_chunk(const NodeId& peer, Transfer& transfer);
-  void send_chunk(Turn& turn, const NodeId& peer, Transfer& transfer);
+  void start(StepContext& ctx, const NodeId& peer, Transfer& transfer);
+  ChunkPayload next_chunk(const NodeId& peer, Transfer& transfer);
+  void send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
 
-  const ReplicaOptions& options_;
-  Raft& raft_;
+  const Options& options_;
+  raft::Raft& raft_;
   AppliedState& state_;
   std::map<NodeId, Transfer> transfers_;
   std::uint64_t last_transfer_id_ = 0;
   std::set<NodeId> catching_up_;  // Have installed a snapshot and are receiving the log after it.
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -7,109 +7,111 @@
 #include <set>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
-Refused no_leader_error() {
-  return {ErrorCode::no_quorum,
+kv::Error no_leader_error() {
+  return {kv::ErrorCode::no_quorum,
           "this member has had no leader for three election timeouts and may be missing writes; "
           "continue the watch on another member"};
 }
 
 }  // namespace
 
-std::optional<Outcome> WatchHub::watch(Ticket ticket,
-                                       const WatchRequest& request,
-                                       Instant now,
-                                       bool leader_lost) {
-  const History& history = store_.history();
-  const Revision oldest = request.continues ? history.retained() : history.compacted();
-  Parked watch{&request, request.from};
-  std::optional<Outcome> outcome = poll(watch, oldest, now, leader_lost);
-  if (!outcome) {
+std::optional<kv::Response> WatchHub::watch(PendingId pending_id,
+                                            const kv::WatchRequest& request,
+                                            Instant now,
+                                            bool leader_lost) {
+  const kv::History& history = store_.history();
+  const Revision oldest = request.is_continuation ? history.retained() : history.compacted();
+  ParkedWatch watch{&request, request.start_revision};
+  std::optional<kv::Response> response = poll(watch, oldest, now, leader_lost);
+  if (!response) {
     if (parked_.empty()) {
-      notified_ = store_.revisions().revision;
+      notified_revision_ = store_.revisions().current;
     }
-    parked_.emplace(ticket, watch);
-    index_.add(ticket, request.keys);
+    parked_.emplace(pending_id, watch);
+    index_.add(pending_id, request.range);
   }
-  return outcome;
+  return response;
 }
 
-std::optional<Outcome> WatchHub::poll(Parked& watch,
-                                      Revision oldest,
-                                      Instant now,
-                                      bool leader_lost) {
-  const WatchRequest& request = *watch.request;
-  const Revision current = store_.revisions().revision;
-  const bool starts_now = watch.next == Revision{};
-  KeyEvents batch{.events = {}, .next = starts_now ? current.next() : watch.next};
-  if (batch.next < oldest) {
-    return compacted_error(watch.next, store_.revisions());
+std::optional<kv::Response> WatchHub::poll(ParkedWatch& watch,
+                                           Revision oldest,
+                                           Instant now,
+                                           bool leader_lost) {
+  const kv::WatchRequest& request = *watch.request;
+  const Revision current = store_.revisions().current;
+  const bool starts_now = watch.next_revision == Revision{};
+  kv::WatchBatch batch{.events = {},
+                       .next_revision = starts_now ? current.next() : watch.next_revision};
+  if (batch.next_revision < oldest) {
+    return compacted_error(watch.next_revision, store_.revisions());
   }
-  if (batch.next <= current) {
-    batch = store_.events_of(request.keys, batch.next, request.with_before);
+  if (batch.next_revision <= current) {
+    batch = store_.watch_events(request.range, batch.next_revision, request.prev_kv);
   }
-  const bool is_truncated = batch.next <= current;
-  if (!batch.events.empty() || is_truncated || starts_now || request.at_once) {
+  const bool is_truncated = batch.next_revision <= current;
+  if (!batch.events.empty() || is_truncated || starts_now || request.respond_immediately) {
     return deliver(std::move(batch), now);
   }
   if (request.require_leader && leader_lost) {
     return no_leader_error();
   }
-  watch.next = batch.next;
+  watch.next_revision = batch.next_revision;
   return std::nullopt;
 }
 
-std::vector<WatchHub::Response> WatchHub::notify(Instant now, bool leader_lost) {
-  const Revision current = store_.revisions().revision;
-  if (parked_.empty() || notified_ == current) {
+std::vector<WatchHub::Result> WatchHub::notify(Instant now, bool leader_lost) {
+  const Revision current = store_.revisions().current;
+  if (parked_.empty() || notified_revision_ == current) {
     return {};
   }
-  const History& history = store_.history();
-  const Revision first = std::exchange(notified_, current).next();
-  std::set<Ticket> affected;
+  const kv::History& history = store_.history();
+  const Revision first = std::exchange(notified_revision_, current).next();
+  std::set<PendingId> affected;
   if (first < history.retained()) {
     // A snapshot replaced the store or the revision was bumped, so any key may have changed.
-    for (const auto& [ticket, watch] : parked_) {
-      affected.insert(affected.end(), ticket);
+    for (const auto& [pending_id, watch] : parked_) {
+      affected.insert(affected.end(), pending_id);
     }
   } else {
-    for (std::size_t i = history.place_of(first); i < history.size(); ++i) {
+    for (std::size_t i = history.index_of(first); i < history.size(); ++i) {
       index_.find(history.changes()[i].key, affected);
     }
   }
-  std::vector<Response> responses;
-  responses.reserve(affected.size());
-  for (const Ticket ticket : affected) {
-    Parked& watch = parked_.at(ticket);
-    watch.next = std::max(watch.next, first);
-    if (std::optional<Outcome> outcome = poll(watch, history.retained(), now, leader_lost)) {
-      unpark(ticket);
-      responses.push_back({ticket, *std::move(outcome)});
+  std::vector<Result> results;
+  results.reserve(affected.size());
+  for (const PendingId pending_id : affected) {
+    ParkedWatch& watch = parked_.at(pending_id);
+    watch.next_revision = std::max(watch.next_revision, first);
+    if (std::optional<kv::Response> response = poll(watch, history.retained(), now, leader_lost)) {
+      unpark(pending_id);
+      results.push_back({pending_id, *std::move(response)});
     }
   }
-  return responses;
+  return results;
 }
 
-Outcome WatchHub::expire(Ticket ticket, Instant now) {
-  const Revision next = std::max(parked_.at(ticket).next, notified_.next());
-  unpark(ticket);
-  return deliver({.events = {}, .next = next}, now);
+kv::Response WatchHub::expire(PendingId pending_id, Instant now) {
+  const Revision next_revision =
+      std::max(parked_.at(pending_id).next_revision, notified_revision_.next());
+  unpark(pending_id);
+  return deliver({.events = {}, .next_revision = next_revision}, now);
 }
 
-std::vector<WatchHub::Response> WatchHub::on_leader_lost() {
-  std::vector<Response> responses;
-  for (const auto& [ticket, watch] : parked_) {
+std::vector<WatchHub::Result> WatchHub::on_leader_lost() {
+  std::vector<Result> results;
+  for (const auto& [pending_id, watch] : parked_) {
     if (watch.request->require_leader) {
-      responses.push_back({ticket, no_leader_error()});
+      results.push_back({pending_id, no_leader_error()});
     }
   }
-  for (const Response& response : responses) {
-    unpark(response.ticket);
+  for (const Result& result : results) {
+    unpark(result.pending_id);
   }
-  return responses;
+  return results;
 }
 
 // A period ends at the first call after its time, so a pause of the process uses up only one
@@ -117,22 +119,23 @@ std::vector<WatchHub::Response> WatchHub::on_leader_lost() {
 Revision WatchHub::oldest_pinned(Instant now) {
   if (now - pin_period_start_ >= pin_period) {
     pin_period_start_ = now;
-    pinned_before_ = std::exchange(pinned_now_, nothing_pinned);
+    pinned_previous_ = std::exchange(pinned_current_, nothing_pinned);
   }
-  return std::min(pinned_now_, pinned_before_);
+  return std::min(pinned_current_, pinned_previous_);
 }
 
-Outcome WatchHub::deliver(KeyEvents batch, Instant now) {
+kv::Response WatchHub::deliver(kv::WatchBatch batch, Instant now) {
   oldest_pinned(now);  // Starts a new period if one is due.
-  pinned_now_ = std::min(pinned_now_, batch.events.empty() ? batch.next : batch.events.front().at);
-  return Watched{std::move(batch)};
+  pinned_current_ = std::min(
+      pinned_current_, batch.events.empty() ? batch.next_revision : batch.events.front().revision);
+  return kv::WatchResponse{std::move(batch)};
 }
 
-void WatchHub::unpark(Ticket ticket) {
-  const auto found = parked_.find(ticket);
+void WatchHub::unpark(PendingId pending_id) {
+  const auto found = parked_.find(pending_id);
   ensure(found != parked_.end(), "a watch is unparked once");
-  index_.remove(ticket, found->second.request->keys);
+  index_.remove(pending_id, found->second.request->range);
   parked_.erase(found);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

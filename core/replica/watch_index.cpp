@@ -1,60 +1,60 @@
 #include "core/replica/watch_index.hpp"
 
-namespace graftd {
+namespace graftd::replica {
 
-WatchIndex::ByName* WatchIndex::table_for(const KeyRange& keys) {
-  return keys == only(keys.from)             ? &keys_
-         : keys == beginning_with(keys.from) ? &prefixes_
-                                             : nullptr;
+WatchIndex::KeyTable* WatchIndex::table_for(const kv::KeyRange& range) {
+  return range == kv::single_key_range(range.from) ? &by_key_
+         : range == kv::prefix_range(range.from)   ? &by_prefix_
+                                                   : nullptr;
 }
 
-void WatchIndex::add(Ticket ticket, const KeyRange& keys) {
-  if (ByName* table = table_for(keys)) {
-    std::set<Ticket>& named = (*table)[keys.from];
-    if (table == &prefixes_ && named.empty()) {
-      ++prefix_lengths_[keys.from.size()];
+void WatchIndex::add(PendingId pending_id, const kv::KeyRange& range) {
+  if (KeyTable* table = table_for(range)) {
+    std::set<PendingId>& bucket = (*table)[range.from];
+    if (table == &by_prefix_ && bucket.empty()) {
+      ++prefix_lengths_[range.from.size()];
     }
-    named.insert(ticket);
+    bucket.insert(pending_id);
   } else {
-    ranges_.emplace(ticket, keys);
+    other_ranges_.emplace(pending_id, range);
   }
 }
 
-void WatchIndex::remove(Ticket ticket, const KeyRange& keys) {
-  ByName* table = table_for(keys);
+void WatchIndex::remove(PendingId pending_id, const kv::KeyRange& range) {
+  KeyTable* table = table_for(range);
   if (table == nullptr) {
-    ranges_.erase(ticket);
+    other_ranges_.erase(pending_id);
     return;
   }
-  const auto named = table->find(keys.from);
-  named->second.erase(ticket);
-  if (!named->second.empty()) {
+  const auto bucket = table->find(range.from);
+  bucket->second.erase(pending_id);
+  if (!bucket->second.empty()) {
     return;
   }
-  table->erase(named);
-  if (table == &prefixes_ && --prefix_lengths_.at(keys.from.size()) == 0) {
-    prefix_lengths_.erase(keys.from.size());
+  table->erase(bucket);
+  if (table == &by_prefix_ && --prefix_lengths_.at(range.from.size()) == 0) {
+    prefix_lengths_.erase(range.from.size());
   }
 }
 
-void WatchIndex::find(std::string_view key, std::set<Ticket>& matches) const {
-  const auto add = [&](const ByName& table, std::string_view name) {
-    if (const auto found = table.find(name); found != table.end()) {
+void WatchIndex::find(std::string_view key, std::set<PendingId>& matches) const {
+  const auto add = [&](const KeyTable& table, std::string_view key_or_prefix) {
+    if (const auto found = table.find(key_or_prefix); found != table.end()) {
       matches.insert(found->second.begin(), found->second.end());
     }
   };
-  add(keys_, key);
+  add(by_key_, key);
   for (const auto& [length, count] : prefix_lengths_) {
     if (length > key.size()) {
       break;
     }
-    add(prefixes_, key.substr(0, length));
+    add(by_prefix_, key.substr(0, length));
   }
-  for (const auto& [ticket, keys] : ranges_) {
-    if (keys.holds(key)) {
-      matches.insert(ticket);
+  for (const auto& [pending_id, range] : other_ranges_) {
+    if (range.contains(key)) {
+      matches.insert(pending_id);
     }
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -9,31 +9,31 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::replica {
 
 // Finds the watches whose range contains a key. Single keys and prefixes, of which there can be
 // thousands, are looked up by name. Other ranges are scanned.
 class WatchIndex {
  public:
   // Each ticket may be in the index once.
-  void add(Ticket ticket, const KeyRange& keys);
+  void add(PendingId pending_id, const kv::KeyRange& range);
 
   // Requires that the ticket was added with the same range.
-  void remove(Ticket ticket, const KeyRange& keys);
+  void remove(PendingId pending_id, const kv::KeyRange& range);
 
   // Adds the watches whose range contains `key` to `matches`.
-  void find(std::string_view key, std::set<Ticket>& matches) const;
+  void find(std::string_view key, std::set<PendingId>& matches) const;
 
  private:
-  using ByName = std::map<std::string, std::set<Ticket>, std::less<>>;
+  using KeyTable = std::map<std::string, std::set<PendingId>, std::less<>>;
 
   // Returns keys_ or prefixes_, or null if the range is neither a single key nor a prefix.
-  ByName* table_for(const KeyRange& keys);
+  KeyTable* table_for(const kv::KeyRange& range);
 
-  ByName keys_;
-  ByName prefixes_;
+  KeyTable by_key_;
+  KeyTable by_prefix_;
   std::map<std::size_t, std::size_t> prefix_lengths_;  // The number of prefixes of each length.
-  std::map<Ticket, KeyRange> ranges_;
+  std::map<PendingId, kv::KeyRange> other_ranges_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,144 +4,161 @@
 #include <chrono>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 // Who reads and writes meanwhile waits for no more than one of them to be put together.
-constexpr std::uint64_t piece_bytes = 64 << 10;
+constexpr std::uint64_t chunk_bytes_target = 64 << 10;
 // A key that was written since the backup began is followed back, write by write.
-constexpr std::uint64_t piece_keys_max = 500;
-constexpr Duration patience = std::chrono::seconds(10);
-constexpr Duration patience_with_leader = std::chrono::seconds(2);
+constexpr std::uint64_t chunk_keys_max = 500;
+constexpr Duration request_timeout = std::chrono::seconds(10);
+constexpr Duration leader_read_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
 // When a quarter of what it can afford is gone.
-bool BackupPace::allows_rest(const StatusReport& now) {
-  const std::uint64_t compacted = now.revisions.compacted.value;
-  const std::uint64_t older = begin_.revision.value - begin_.compacted.value;
-  if (now.history_percent >= history_percent_ + 25 ||
-      compacted > begin_.compacted.value + older / 4) {
-    rests_left_ = {};
+bool BackupThrottle::should_pause(const kv::StatusResponse& status) {
+  const std::uint64_t compacted = status.revisions.compacted.value;
+  const std::uint64_t history_length =
+      initial_revisions_.current.value - initial_revisions_.compacted.value;
+  if (status.history_percent >= initial_history_percent_ + 25 ||
+      compacted > initial_revisions_.compacted.value + history_length / 4) {
+    pause_budget_ = {};
   }
-  const bool allows = rests_left_ >= rest;
-  rests_left_ -= allows ? rest : Duration{};
-  return allows;
+  const bool has_budget = pause_budget_ >= pause_duration;
+  pause_budget_ -= has_budget ? pause_duration : Duration{};
+  return has_budget;
 }
 
-BackupPieces::BackupPieces(AskReplica ask, std::int64_t time_us) : ask_(std::move(ask)) {
-  head_.time_us = time_us;
+BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
+    : submit_(std::move(submit)) {
+  header_.time_us = time_us;
 }
 
 // The read through the leader brings this member up to date. Without a leader, this member's state
 // is the best backup that there is.
-void BackupPieces::begin(Begun done) {
-  done_ = std::move(done);
-  const ListRequest nothing{.keys = only(""), .extent = Extent::count};
-  ask_(nothing, patience_with_leader, [self = shared_from_this()](const Answer& answer) {
-    if (const auto* listed = std::get_if<Listed>(&answer.outcome)) {
-      self->at_least_ = listed->revision;
-    }
-    self->ask_for(StatusRequest{}, &BackupPieces::ask_for_leases);
-  });
+void BackupStream::start(StartCallback done) {
+  on_started_ = std::move(done);
+  const kv::RangeRequest barrier{.range = kv::single_key_range(""), .mode = kv::RangeMode::count};
+  submit_(barrier,
+          leader_read_timeout,
+          [self = shared_from_this()](const replica::ClientResponse& result) {
+            if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
+              self->min_revision_ = range->revision;
+            }
+            self->submit_step(kv::StatusRequest{}, &BackupStream::fetch_leases);
+          });
 }
 
 // Goes on with the wanted outcome, and ends with any other.
-template <class Wanted>
-void BackupPieces::ask_for(Request request, void (BackupPieces::*go_on)(const Wanted&)) {
-  ask_(std::move(request), patience, [self = shared_from_this(), go_on](const Answer& answer) {
-    if (const auto* wanted = std::get_if<Wanted>(&answer.outcome)) {
-      (*self.*go_on)(*wanted);
-    } else {
-      std::exchange(self->done_, nullptr)(answer);
-    }
-  });
+template <class Expected>
+void BackupStream::submit_step(kv::Request request,
+                               void (BackupStream::*on_success)(const Expected&)) {
+  submit_(std::move(request),
+          request_timeout,
+          [self = shared_from_this(), on_success](const replica::ClientResponse& result) {
+            if (const auto* expected = std::get_if<Expected>(&result.body)) {
+              (*self.*on_success)(*expected);
+            } else {
+              std::exchange(self->on_started_, nullptr)(result);
+            }
+          });
 }
 
-void BackupPieces::ask_for_leases(const StatusReport& status) {
-  head_.cluster = status.cluster;
-  pace_.emplace(status);
-  ask_for(LeasesRequest{.lease = {}, .level = ReadLevel::local}, &BackupPieces::begin_with);
+void BackupStream::fetch_leases(const kv::StatusResponse& status) {
+  header_.cluster = status.cluster;
+  throttle_.emplace(status);
+  submit_step(kv::LeasesRequest{.lease = {}, .consistency = kv::ReadConsistency::local},
+              &BackupStream::write_header);
 }
 
-void BackupPieces::begin_with(const LeasesReport& report) {
-  if (report.revision < at_least_) {
-    const Refused behind{ErrorCode::unavailable, "this member is lagging; try another member"};
-    return std::exchange(done_, nullptr)(Answer{.outcome = behind});
+void BackupStream::write_header(const kv::LeasesResponse& response) {
+  if (response.revision < min_revision_) {
+    const kv::Error error{kv::ErrorCode::unavailable, "this member is lagging; try another member"};
+    return std::exchange(on_started_, nullptr)(replica::ClientResponse{.body = error});
   }
-  head_.revision = report.revision;
-  seen_ = report.revision;
-  for (const LeaseReport& lease : report.leases) {
-    head_.leases.emplace_back(lease.id, lease.time);
+  header_.revision = response.revision;
+  last_seen_revision_ = response.revision;
+  for (const kv::LeaseStatus& lease : response.leases) {
+    header_.leases.emplace_back(lease.id, lease.ttl);
   }
-  std::exchange(done_, nullptr)(writer_.begin(head_));
+  std::exchange(on_started_, nullptr)(writer_.begin(header_));
 }
 
 // The replica has the clock: a rest is a watch of no keys, which is answered when its time is up.
-void BackupPieces::next(Take take) {
-  if (!others_write_) {
-    return read_piece(std::move(take));
+void BackupStream::next_chunk(ChunkCallback on_chunk) {
+  if (!has_concurrent_writes_) {
+    return read_chunk(std::move(on_chunk));
   }
-  ask_(StatusRequest{}, patience, [self = shared_from_this(), take](const Answer& answer) {
-    const auto* status = std::get_if<StatusReport>(&answer.outcome);
-    if (status == nullptr || !self->pace_->allows_rest(*status)) {
-      return self->read_piece(take);
-    }
-    const WatchRequest nothing{.keys = {.from = "", .to = ""},
-                               .from = answer.revisions.revision.next()};
-    self->ask_(nothing, BackupPace::rest, [self, take](const Answer&) { self->read_piece(take); });
-  });
+  submit_(kv::StatusRequest{},
+          request_timeout,
+          [self = shared_from_this(), on_chunk](const replica::ClientResponse& result) {
+            const auto* status = std::get_if<kv::StatusResponse>(&result.body);
+            if (status == nullptr || !self->throttle_->should_pause(*status)) {
+              return self->read_chunk(on_chunk);
+            }
+            const kv::WatchRequest timer{.range = {.from = "", .to = ""},
+                                         .start_revision = result.revisions.current.next()};
+            self->submit_(
+                timer,
+                BackupThrottle::pause_duration,
+                [self, on_chunk](const replica::ClientResponse&) { self->read_chunk(on_chunk); });
+          });
 }
 
-void BackupPieces::read_piece(Take take) {
-  ListRequest list{.keys = rest_, .keys_max = piece_keys_, .at = head_.revision};
-  list.level = ReadLevel::local;
-  ask_(std::move(list),
-       patience,
-       [self = shared_from_this(), take = std::move(take)](const Answer& answer) {
-         const auto* listed = std::get_if<Listed>(&answer.outcome);
-         if (listed == nullptr) {
-           return take(std::nullopt);
-         }
-         self->others_write_ =
-             std::exchange(self->seen_, answer.revisions.revision) != answer.revisions.revision;
-         const std::vector<Cell>& cells = listed->listing.cells;
-         HttpPiece piece{.bytes = cells.empty() ? "" : self->writer_.add(cells)};
-         self->piece_keys_ = std::clamp<std::uint64_t>(
-             cells.size() * piece_bytes / std::max<std::size_t>(piece.bytes.size(), 1),
-             1,
-             piece_keys_max);
-         if (listed->listing.more) {
-           self->rest_.from = *only(cells.back().key).to;
-         } else {
-           piece.bytes += self->writer_.end();
-           piece.last = true;
-         }
-         take(std::move(piece));
-       });
+void BackupStream::read_chunk(ChunkCallback on_chunk) {
+  kv::RangeRequest request{
+      .range = remaining_, .limit = keys_per_chunk_, .revision = header_.revision};
+  request.consistency = kv::ReadConsistency::local;
+  submit_(std::move(request),
+          request_timeout,
+          [self = shared_from_this(),
+           on_chunk = std::move(on_chunk)](const replica::ClientResponse& result) {
+            const auto* range = std::get_if<kv::RangeResponse>(&result.body);
+            if (range == nullptr) {
+              return on_chunk(std::nullopt);
+            }
+            self->has_concurrent_writes_ =
+                std::exchange(self->last_seen_revision_, result.revisions.current) !=
+                result.revisions.current;
+            const std::vector<kv::KeyValue>& kvs = range->result.kvs;
+            http::Chunk chunk{.bytes = kvs.empty() ? "" : self->writer_.add(kvs)};
+            self->keys_per_chunk_ = std::clamp<std::uint64_t>(
+                kvs.size() * chunk_bytes_target / std::max<std::size_t>(chunk.bytes.size(), 1),
+                1,
+                chunk_keys_max);
+            if (range->result.more) {
+              self->remaining_.from = *kv::single_key_range(kvs.back().key).to;
+            } else {
+              chunk.bytes += self->writer_.end();
+              chunk.last = true;
+            }
+            on_chunk(std::move(chunk));
+          });
 }
 
-Reading read_backup(const Asked& /*asked*/) { return StatusRequest{}; }
+ParseResult parse_backup(const RouteRequest& /*request*/) { return kv::StatusRequest{}; }
 
-void answer_backup(const ApiTopic& topic,
-                   const ApiFacts& facts,
-                   const AskReplica& ask,
-                   const HttpRespond& respond) {
-  const auto pieces = std::make_shared<BackupPieces>(ask, facts.time.time_since_epoch().count());
-  pieces->begin([pieces, topic, facts, respond](std::variant<std::string, Answer> begun) {
-    if (const auto* refused = std::get_if<Answer>(&begun)) {
-      return respond(render_answer(topic, *refused, facts));
+void handle_backup(const RouteContext& route,
+                   const NodeInfo& node,
+                   const SubmitFunction& submit,
+                   const http::Responder& respond) {
+  const auto backup = std::make_shared<BackupStream>(submit, node.time.time_since_epoch().count());
+  backup->start([backup, route, node, respond](
+                    std::variant<std::string, replica::ClientResponse> header) {
+    if (const auto* failure = std::get_if<replica::ClientResponse>(&header)) {
+      return respond(render_response(route, *failure, node));
     }
-    HttpResponse response;
-    response.route = topic.number;
+    http::Response response;
+    response.route = route.id;
     response.headers.emplace_back("Content-Type", "application/octet-stream");
-    response.headers.emplace_back("X-Graftd-Revision", std::to_string(pieces->revision().value));
-    response.body = std::move(std::get<std::string>(begun));
-    response.more = [pieces](const HttpGoOn& go_on) {
-      pieces->next([go_on](std::optional<HttpPiece> piece) {
-        if (piece) {  // else the connection ends, so that nobody takes it for a whole one
-          go_on(*std::move(piece));
+    response.headers.emplace_back("X-Graftd-Revision", std::to_string(backup->revision().value));
+    response.body = std::move(std::get<std::string>(header));
+    response.next_chunk = [backup](const http::ChunkWriter& write_chunk) {
+      backup->next_chunk([write_chunk](std::optional<http::Chunk> chunk) {
+        if (chunk) {  // else the connection ends, so that nobody takes it for a whole one
+          write_chunk(*std::move(chunk));
         }
       });
     };
@@ -149,4 +166,4 @@ void answer_backup(const ApiTopic& topic,
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

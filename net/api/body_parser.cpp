@@ -3,6 +3,7 @@
 #include "core/host_port.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
@@ -10,18 +11,18 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 namespace json = boost::json;
 using boost::system::error_code;
 
-HttpResponse too_large(std::string_view what, std::size_t limit) {
-  return json_error(413,
-                    "too_large",
-                    std::string(what) + " is longer than " + std::to_string(limit) +
-                        " bytes; nothing was written");
+http::Response too_large_error(std::string_view subject, std::size_t limit) {
+  return http::json_error(
+      413,
+      "too_large",
+      fmt::format("{} is longer than {} bytes; nothing was written", subject, limit));
 }
 
 // Collects the pairs while Boost.JSON parses: no tree is built, and a body that is wrong or too
@@ -33,28 +34,28 @@ class PairsHandler {
   static constexpr std::size_t max_key_size = static_cast<std::size_t>(-1);
   static constexpr std::size_t max_string_size = static_cast<std::size_t>(-1);
 
-  explicit PairsHandler(const ApiLimits& limits) : limits_(limits) {}
+  explicit PairsHandler(const Limits& limits) : limits_(limits) {}
 
-  std::vector<KeyValue> pairs;
-  std::optional<HttpResponse> refusal;
+  std::vector<kv::PutOp> pairs;
+  std::optional<http::Response> rejection;
 
   bool on_document_begin(error_code& /*ec*/) { return true; }
 
   bool on_document_end(error_code& /*ec*/) { return true; }
 
   bool on_object_begin(error_code& ec) {
-    return std::exchange(inside_, true) ? refuse_type("an object", ec) : true;
+    return std::exchange(in_object_, true) ? reject_type("an object", ec) : true;
   }
 
   bool on_object_end(std::size_t /*size*/, error_code& /*ec*/) { return true; }
 
-  bool on_array_begin(error_code& ec) { return refuse_type("an array", ec); }
+  bool on_array_begin(error_code& ec) { return reject_type("an array", ec); }
 
   bool on_array_end(std::size_t /*size*/, error_code& /*ec*/) { return true; }
 
   bool on_key_part(std::string_view part, std::size_t size, error_code& ec) {
     if (size > limits_.key_bytes_max) {
-      return refuse(too_large("a key", limits_.key_bytes_max), ec);
+      return reject(too_large_error("a key", limits_.key_bytes_max), ec);
     }
     key_.append(part);
     return true;
@@ -65,25 +66,26 @@ class PairsHandler {
       return false;
     }
     if (key_.empty()) {
-      return refuse(bad_request("a key must have at least one character"), ec);
+      return reject(http::bad_request("a key must have at least one character"), ec);
     }
     if (pairs.size() == limits_.pairs_max) {
-      return refuse(json_error(413,
-                               "too_large",
-                               "more than " + std::to_string(limits_.pairs_max) +
-                                   " pairs in one request; nothing was written"),
-                    ec);
+      return reject(
+          http::json_error(413,
+                           "too_large",
+                           fmt::format("more than {} pairs in one request; nothing was written",
+                                       limits_.pairs_max)),
+          ec);
     }
     pairs.push_back({std::exchange(key_, {}), {}});
     return true;
   }
 
   bool on_string_part(std::string_view part, std::size_t size, error_code& ec) {
-    if (!inside_) {
-      return refuse_type("a string", ec);
+    if (!in_object_) {
+      return reject_type("a string", ec);
     }
     if (size > limits_.value_bytes_max) {
-      return refuse(too_large("a value", limits_.value_bytes_max), ec);
+      return reject(too_large_error("a value", limits_.value_bytes_max), ec);
     }
     pairs.back().value.append(part);
     return true;
@@ -94,74 +96,75 @@ class PairsHandler {
   }
 
   bool on_number_part(std::string_view /*text*/, error_code& ec) {
-    return refuse_type("a number", ec);
+    return reject_type("a number", ec);
   }
 
   bool on_int64(std::int64_t /*value*/, std::string_view /*text*/, error_code& ec) {
-    return refuse_type("a number", ec);
+    return reject_type("a number", ec);
   }
 
   bool on_uint64(std::uint64_t /*value*/, std::string_view /*text*/, error_code& ec) {
-    return refuse_type("a number", ec);
+    return reject_type("a number", ec);
   }
 
   bool on_double(double /*value*/, std::string_view /*text*/, error_code& ec) {
-    return refuse_type("a number", ec);
+    return reject_type("a number", ec);
   }
 
-  bool on_bool(bool /*value*/, error_code& ec) { return refuse_type("true or false", ec); }
+  bool on_bool(bool /*value*/, error_code& ec) { return reject_type("true or false", ec); }
 
-  bool on_null(error_code& ec) { return refuse_type("null", ec); }
+  bool on_null(error_code& ec) { return reject_type("null", ec); }
 
   bool on_comment_part(std::string_view /*text*/, error_code& /*ec*/) { return true; }
 
   bool on_comment(std::string_view /*text*/, error_code& /*ec*/) { return true; }
 
  private:
-  bool refuse(HttpResponse response, error_code& ec) {
-    refusal = std::move(response);
+  bool reject(http::Response response, error_code& ec) {
+    rejection = std::move(response);
     ec = json::error::extra_data;
     return false;
   }
 
-  bool refuse_type(std::string_view found, error_code& ec) {
-    const std::string where = pairs.empty() ? "" : " for the key \"" + pairs.back().key + "\"";
-    return refuse(
-        bad_request("the body must be an object of strings like {\"user\":\"kj\"}; found " +
-                    std::string(found) + where),
+  bool reject_type(std::string_view found, error_code& ec) {
+    const std::string location =
+        pairs.empty() ? "" : fmt::format(" for the key \"{}\"", pairs.back().key);
+    return reject(
+        http::bad_request("the body must be an object of strings like {\"user\":\"kj\"}; found " +
+                          std::string(found) + location),
         ec);
   }
 
-  const ApiLimits& limits_;
+  const Limits& limits_;
   std::string key_;
-  bool inside_ = false;
+  bool in_object_ = false;
 };
 
-std::optional<std::string> repeated_key(const std::vector<KeyValue>& pairs) {
+std::optional<std::string> find_duplicate_key(const std::vector<kv::PutOp>& pairs) {
   if (pairs.size() < 2) {
     return std::nullopt;
   }
   std::vector<std::string_view> keys(pairs.size());
-  std::transform(pairs.begin(), pairs.end(), keys.begin(), [](const KeyValue& pair) {
+  std::transform(pairs.begin(), pairs.end(), keys.begin(), [](const kv::PutOp& pair) {
     return std::string_view(pair.key);
   });
   std::sort(keys.begin(), keys.end());
-  const auto twice = std::adjacent_find(keys.begin(), keys.end());
-  return twice == keys.end() ? std::nullopt : std::optional(std::string(*twice));
+  const auto duplicate = std::adjacent_find(keys.begin(), keys.end());
+  return duplicate == keys.end() ? std::nullopt : std::optional(std::string(*duplicate));
 }
 
-std::optional<DirectoryId> parse_directory(std::string_view text) {
-  DirectoryId directory;
+std::optional<StorageId> parse_storage_id(std::string_view text) {
+  StorageId storage_id;
   const auto [end, ec] =
-      std::from_chars(text.data(), text.data() + text.size(), directory.value, 16);
+      std::from_chars(text.data(), text.data() + text.size(), storage_id.value, 16);
   if (ec != std::errc{} || end != text.data() + text.size() || text.size() > 16) {
     return std::nullopt;
   }
-  return directory;
+  return storage_id;
 }
 
-std::optional<std::string> take(std::vector<KeyValue>& pairs, std::string_view name) {
-  for (KeyValue& pair : pairs) {
+std::optional<std::string> extract_field(std::vector<kv::PutOp>& pairs, std::string_view name) {
+  for (kv::PutOp& pair : pairs) {
     if (pair.key == name) {
       pair.key.clear();
       return std::move(pair.value);
@@ -172,105 +175,110 @@ std::optional<std::string> take(std::vector<KeyValue>& pairs, std::string_view n
 
 }  // namespace
 
-std::variant<std::vector<KeyValue>, HttpResponse> read_pairs(std::string_view body,
-                                                             const ApiLimits& limits) {
+std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
+                                                                 const Limits& limits) {
   json::basic_parser<PairsHandler> parser(json::parse_options{}, limits);
   error_code ec;
   const std::size_t size = parser.write_some(false, body.data(), body.size(), ec);
-  if (parser.handler().refusal) {
-    return *std::move(parser.handler().refusal);
+  if (parser.handler().rejection) {
+    return *std::move(parser.handler().rejection);
   }
   if (ec || size != body.size()) {
-    return bad_request("the body is not valid JSON at byte " + std::to_string(size) +
-                       "; it must be an object of strings like {\"user\":\"kj\"}");
+    return http::bad_request("the body is not valid JSON at byte " + std::to_string(size) +
+                             "; it must be an object of strings like {\"user\":\"kj\"}");
   }
-  std::vector<KeyValue> pairs = std::move(parser.handler().pairs);
+  std::vector<kv::PutOp> pairs = std::move(parser.handler().pairs);
   if (pairs.empty()) {
-    return bad_request(
+    return http::bad_request(
         "the object is empty; send key-value pairs to /key, or \"id\" and \"addr\" to add a "
         "member");
   }
-  if (const std::optional<std::string> twice = repeated_key(pairs)) {
-    return bad_request("the key \"" + *twice + "\" appears twice; nothing was written");
+  if (const std::optional<std::string> duplicate = find_duplicate_key(pairs)) {
+    return http::bad_request(
+        fmt::format("the key \"{}\" appears twice; nothing was written", *duplicate));
   }
   return pairs;
 }
 
-bool is_node_id(std::string_view text, const ApiLimits& limits) {
+bool is_valid_node_id(std::string_view text, const Limits& limits) {
   constexpr std::string_view allowed =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-  return !text.empty() && text.size() <= limits.id_bytes_max && text.front() != '-' &&
+  return !text.empty() && text.size() <= limits.node_id_bytes_max && text.front() != '-' &&
          text.find_first_not_of(allowed) == std::string_view::npos;
 }
 
 // An address as all members write it, however it was typed. Nothing for what is none.
-std::optional<std::string> read_address(std::string_view text) {
-  const auto read = read_endpoint(text);
-  const HostPort* address = std::get_if<HostPort>(&read);
+std::optional<std::string> normalize_address(std::string_view text) {
+  const auto parsed = parse_endpoint(text);
+  const HostPort* address = std::get_if<HostPort>(&parsed);
   return address == nullptr ? std::nullopt : std::optional(to_string(*address));
 }
 
-std::variant<JoinRequest, HttpResponse> read_join(std::string_view body, const ApiLimits& limits) {
-  auto read = read_pairs(body, limits);
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&read)) {
-    return std::move(*refusal);
+std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
+                                                              const Limits& limits) {
+  auto parsed = parse_pairs(body, limits);
+  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
+    return std::move(*error);
   }
-  std::vector<KeyValue>& pairs = std::get<std::vector<KeyValue>>(read);
-  const std::string id = take(pairs, "id").value_or("");
-  const std::optional<std::string> raft_address = read_address(take(pairs, "addr").value_or(""));
-  const std::string http_text = take(pairs, "haddr").value_or("");
-  const std::optional<std::string> http_address = read_address(http_text);
-  const std::optional<DirectoryId> directory =
-      parse_directory(take(pairs, "storage_id").value_or("0"));
-  const std::string role = take(pairs, "role").value_or("voter");
-  if (!is_node_id(id, limits)) {
-    return bad_request("\"id\" must name the node: 1 to " + std::to_string(limits.id_bytes_max) +
-                       " letters, digits, dots, dashes, underscores");
+  std::vector<kv::PutOp>& pairs = std::get<std::vector<kv::PutOp>>(parsed);
+  const std::string id = extract_field(pairs, "id").value_or("");
+  const std::optional<std::string> raft_address =
+      normalize_address(extract_field(pairs, "addr").value_or(""));
+  const std::string http_text = extract_field(pairs, "haddr").value_or("");
+  const std::optional<std::string> http_address = normalize_address(http_text);
+  const std::optional<StorageId> storage_id =
+      parse_storage_id(extract_field(pairs, "storage_id").value_or("0"));
+  const std::string role = extract_field(pairs, "role").value_or("voter");
+  if (!is_valid_node_id(id, limits)) {
+    return http::bad_request(
+        fmt::format("\"id\" must name the node: 1 to {} letters, digits, dots, dashes, underscores",
+                    limits.node_id_bytes_max));
   }
   if (!raft_address) {
-    return bad_request(
+    return http::bad_request(
         "\"addr\" must be the node's peer address as host:port, like 10.0.0.1:12000");
   }
   if (!http_text.empty() && !http_address) {
-    return bad_request("\"haddr\" must be the node's HTTP address as host:port");
+    return http::bad_request("\"haddr\" must be the node's HTTP address as host:port");
   }
-  if (!directory) {
-    return bad_request("\"storage_id\" must be at most 16 hex digits");
+  if (!storage_id) {
+    return http::bad_request("\"storage_id\" must be at most 16 hex digits");
   }
   if (role != "voter" && role != "learner") {
-    return bad_request(
+    return http::bad_request(
         "\"role\" must be \"voter\" (the default) or \"learner\" (never promoted automatically)");
   }
   const auto unknown = std::find_if(
-      pairs.begin(), pairs.end(), [](const KeyValue& pair) { return !pair.key.empty(); });
+      pairs.begin(), pairs.end(), [](const kv::PutOp& pair) { return !pair.key.empty(); });
   if (unknown != pairs.end()) {
-    return bad_request("\"" + unknown->key +
-                       "\" is not a valid field; valid fields: id, addr, haddr, storage_id, role");
+    return http::bad_request(
+        fmt::format("\"{}\" is not a valid field; valid fields: id, addr, haddr, storage_id, role",
+                    unknown->key));
   }
-  return JoinRequest{.id = {id},
-                     .raft_address = *raft_address,
-                     .http_address = http_address.value_or(""),
-                     .directory = *directory,
-                     .stay_learner = role == "learner"};
+  return kv::JoinRequest{.id = {id},
+                         .raft_address = *raft_address,
+                         .http_address = http_address.value_or(""),
+                         .storage_id = *storage_id,
+                         .stay_learner = role == "learner"};
 }
 
-std::variant<JoinRequest, HttpResponse> read_member(std::string_view body,
-                                                    const ApiLimits& limits) {
-  auto read = read_join(body, limits);
-  if (JoinRequest* join = std::get_if<JoinRequest>(&read)) {
-    join->enlist_only = true;
+std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,
+                                                                    const Limits& limits) {
+  auto parsed = parse_join_body(body, limits);
+  if (kv::JoinRequest* join = std::get_if<kv::JoinRequest>(&parsed)) {
+    join->add_only = true;
   }
-  return read;
+  return parsed;
 }
 
-std::optional<HttpResponse> refuse_packed(const HttpRequest& request) {
+std::optional<http::Response> check_content_encoding(const http::Request& request) {
   const std::string* encoding = request.header("content-encoding");
   return encoding == nullptr || *encoding == "identity"
              ? std::nullopt
-             : std::optional(json_error(415,
-                                        "unsupported_encoding",
-                                        "Content-Encoding is not supported; send the body "
-                                        "uncompressed, without that header"));
+             : std::optional(http::json_error(415,
+                                              "unsupported_encoding",
+                                              "Content-Encoding is not supported; send the body "
+                                              "uncompressed, without that header"));
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -10,23 +10,25 @@
 #include <variant>
 #include <vector>
 
-namespace graftd {
+namespace graftd::api {
 
 // {"k":"v",...}: an object of strings, each key once. Stops at the first thing that is wrong.
-std::variant<std::vector<KeyValue>, HttpResponse> read_pairs(std::string_view body,
-                                                             const ApiLimits& limits);
+std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
+                                                                 const Limits& limits);
 
 // {"addr":"ip:port","id":"node1"} as the seed has it; "haddr", "storage_id" and "role" are
 // ours.
-std::variant<JoinRequest, HttpResponse> read_join(std::string_view body, const ApiLimits& limits);
+std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
+                                                              const Limits& limits);
 
 // The same for POST /v1/members: done when it is a member, whether it was started or not.
-std::variant<JoinRequest, HttpResponse> read_member(std::string_view body, const ApiLimits& limits);
+std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,
+                                                                    const Limits& limits);
 
 // What is packed would be kept so, and given to readers who do not know it.
-std::optional<HttpResponse> refuse_packed(const HttpRequest& request);
+std::optional<http::Response> check_content_encoding(const http::Request& request);
 
 // Letters, digits, dot, dash, underscore.
-bool is_node_id(std::string_view text, const ApiLimits& limits);
+bool is_valid_node_id(std::string_view text, const Limits& limits);
 
-}  // namespace graftd
+}  // namespace graftd::api

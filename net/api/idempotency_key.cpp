@@ -1,55 +1,58 @@
 #include "net/api/idempotency_key.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <limits>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 // "<client>:<sequence>"; the name may have colons of its own.
-std::variant<std::optional<SessionKey>, HttpResponse> read_session(const Asked& asked) {
-  const std::string* text = asked.request.header("idempotency-key");
+std::variant<std::optional<kv::SessionKey>, http::Response> parse_session_key(
+    const RouteRequest& input) {
+  const std::string* text = input.http_request.header("idempotency-key");
   if (text == nullptr) {
     return std::nullopt;
   }
   const std::size_t colon = std::min(text->rfind(':'), text->size());
-  SessionKey key{.client = text->substr(0, colon)};
+  kv::SessionKey key{.client = text->substr(0, colon)};
   const std::string_view digits = std::string_view(*text).substr(std::min(colon + 1, text->size()));
-  const bool named =
-      !key.client.empty() && key.client.size() <= asked.limits.client_bytes_max &&
+  const bool is_valid_client =
+      !key.client.empty() && key.client.size() <= input.limits.client_id_bytes_max &&
       std::all_of(key.client.begin(), key.client.end(), [](char c) { return c > ' ' && c <= '~'; });
   constexpr auto sequence_max =
       static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-  if (!named || !read_number(digits, key.sequence) || key.sequence > sequence_max) {
-    return bad_request(
-        "Idempotency-Key must be CLIENT:NUMBER, like shop-7:1, where CLIENT is at most " +
-        std::to_string(asked.limits.client_bytes_max) +
-        " visible ASCII characters without spaces and NUMBER is 1 to 2^63 - 1; nothing was "
-        "written");
+  if (!is_valid_client || !parse_number(digits, key.sequence) || key.sequence > sequence_max) {
+    return http::bad_request(fmt::format(
+        "Idempotency-Key must be CLIENT:NUMBER, like shop-7:1, where CLIENT is at most {} visible "
+        "ASCII characters without spaces and NUMBER is 1 to 2^63 - 1; nothing was written",
+        input.limits.client_id_bytes_max));
   }
   return key;
 }
 
 // A second one would leave open which of them names the write.
-std::optional<HttpResponse> refuse_second_session(const HttpRequest& request) {
-  const auto keys =
+std::optional<http::Response> check_single_idempotency_key(const http::Request& request) {
+  const auto count =
       std::count_if(request.headers.begin(), request.headers.end(), [](const auto& header) {
         return header.first == "idempotency-key";
       });
-  return keys > 1 ? std::optional(
-                        bad_request("send only one Idempotency-Key header; nothing was written"))
-                  : std::nullopt;
+  return count > 1 ? std::optional(http::bad_request(
+                         "send only one Idempotency-Key header; nothing was written"))
+                   : std::nullopt;
 }
 
 }  // namespace
 
-std::variant<std::optional<SessionKey>, HttpResponse> session_of(const Asked& asked) {
-  if (std::optional<HttpResponse> refusal = refuse_second_session(asked.request)) {
-    return *std::move(refusal);
+std::variant<std::optional<kv::SessionKey>, http::Response> parse_idempotency_key(
+    const RouteRequest& input) {
+  if (std::optional<http::Response> error = check_single_idempotency_key(input.http_request)) {
+    return *std::move(error);
   }
-  return read_session(asked);
+  return parse_session_key(input);
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -4,25 +4,25 @@
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
-namespace graftd {
+namespace graftd::api {
 
-HttpRequest make_join_request(const JoinRequest& join, Duration timeout) {
-  HttpRequest request;
+http::Request make_join_request(const kv::JoinRequest& join, Duration timeout) {
+  http::Request request;
   request.method = "POST";
   request.path = "/join";
-  request.query =
-      "timeout=" +
-      std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count()) + "ms";
-  request.target = request.path + "?" + request.query;
+  request.query = fmt::format(
+      "timeout={}ms", std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
+  request.target = fmt::format("{}?{}", request.path, request.query);
   request.headers.emplace_back("content-type", "application/json");
-  boost::json::object body = {{"addr", valid_utf8(join.raft_address)},
-                              {"id", valid_utf8(join.id.text)}};
+  boost::json::object body = {{"addr", to_valid_utf8(join.raft_address)},
+                              {"id", to_valid_utf8(join.id.text)}};
   if (!join.http_address.empty()) {
-    body["haddr"] = valid_utf8(join.http_address);
+    body["haddr"] = to_valid_utf8(join.http_address);
   }
-  if (join.directory.value != 0) {
-    body["storage_id"] = to_text(join.directory);
+  if (join.storage_id.value != 0) {
+    body["storage_id"] = to_text(join.storage_id);
   }
   if (join.stay_learner) {
     body["role"] = "learner";
@@ -31,4 +31,4 @@ HttpRequest make_join_request(const JoinRequest& join, Duration timeout) {
   return request;
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -3,30 +3,32 @@
 #include "core/json_writer.hpp"
 #include "net/base64.hpp"
 
-namespace graftd {
+#include <fmt/core.h>
 
-void append_bytes(std::string& out, std::string_view name, std::string_view bytes) {
+namespace graftd::api {
+
+void append_bytes_field(std::string& out, std::string_view name, std::string_view bytes) {
   std::string text;
-  const bool is_text = append_json_string(text, bytes);
-  out += "\"" + std::string(name) + (is_text ? "\":" : "_base64\":\"");
-  out += is_text ? text : encode_base64(bytes) + "\"";
+  const bool is_utf8 = append_json_string(text, bytes);
+  out += fmt::format("\"{}{}", name, is_utf8 ? "\":" : "_base64\":\"");
+  out += is_utf8 ? text : net::encode_base64(bytes) + "\"";
 }
 
-void append_cell(std::string& out, const Cell& cell, bool keys_only) {
-  const Versioned& version = cell.versioned;
+void append_key_value(std::string& out, const kv::KeyValue& kv, bool keys_only) {
+  const kv::VersionedValue& versioned = kv.versioned;
   out += '{';
-  append_bytes(out, "key", cell.key);
+  append_bytes_field(out, "key", kv.key);
   if (!keys_only) {
     out += ',';
-    append_bytes(out, "value", version.value);
+    append_bytes_field(out, "value", versioned.value);
   }
-  append_field(out, "mod_revision", version.revision.value);
-  append_field(out, "create_revision", version.counts.created.value);
-  append_field(out, "version", version.counts.version);
-  if (version.counts.lease != LeaseId{}) {
-    append_field(out, "lease", version.counts.lease.value);
+  append_field(out, "mod_revision", versioned.mod_revision.value);
+  append_field(out, "create_revision", versioned.metadata.create_revision.value);
+  append_field(out, "version", versioned.metadata.version);
+  if (versioned.metadata.lease != LeaseId{}) {
+    append_field(out, "lease", versioned.metadata.lease.value);
   }
   out += '}';
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

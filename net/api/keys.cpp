@@ -4,43 +4,46 @@
 #include "net/api/idempotency_key.hpp"
 #include "net/api/leases.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
-std::optional<HttpResponse> refuse_key(const std::string& key, const ApiLimits& limits) {
+std::optional<http::Response> validate_key(const std::string& key, const Limits& limits) {
   if (key.empty()) {
-    return bad_request("the key is missing; put it after the last '/', as in /key/user");
+    return http::bad_request("the key is missing; put it after the last '/', as in /key/user");
   }
   if (key.size() > limits.key_bytes_max) {
-    return json_error(413,
-                      "too_large",
-                      "the key is longer than " + std::to_string(limits.key_bytes_max) + " bytes");
+    return http::json_error(
+        413, "too_large", fmt::format("the key is longer than {} bytes", limits.key_bytes_max));
   }
   return std::nullopt;
 }
 
-constexpr std::string_view revision_wanted =
+constexpr std::string_view invalid_revision_message =
     "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response";
 
 constexpr std::string_view if_match = "if-match";
 constexpr std::string_view if_none_match = "if-none-match";
 
-bool has_condition(const Asked& asked) {
-  return asked.request.header(if_match) != nullptr ||
-         asked.request.header(if_none_match) != nullptr;
+bool has_precondition(const RouteRequest& input) {
+  return input.http_request.header(if_match) != nullptr ||
+         input.http_request.header(if_none_match) != nullptr;
 }
 
 // If-Match: "<revision>", or any that is there: *. If-None-Match: *, none.
-std::optional<Comparison> read_condition(const Asked& asked) {
-  const std::string* match = asked.request.header(if_match);
-  const std::string* none_match = asked.request.header(if_none_match);
-  Comparison condition{.keys = only(asked.rest), .field = KeyField::version, .value = {}};
+std::optional<kv::Comparison> parse_precondition(const RouteRequest& input) {
+  const std::string* match = input.http_request.header(if_match);
+  const std::string* none_match = input.http_request.header(if_none_match);
+  kv::Comparison condition{.range = kv::single_key_range(input.path_param),
+                           .target = kv::CompareTarget::version,
+                           .value = {}};
   if (match == nullptr) {
     return *none_match == "*" ? std::optional(condition) : std::nullopt;
   }
@@ -48,152 +51,152 @@ std::optional<Comparison> read_condition(const Asked& asked) {
     return std::nullopt;
   }
   if (*match == "*") {
-    condition.relation = Relation::greater;
+    condition.relation = kv::Relation::greater;
     return condition;
   }
-  std::string_view tag = *match;
-  if (tag.size() < 2 || tag.front() != '"' || tag.back() != '"') {
+  std::string_view etag = *match;
+  if (etag.size() < 2 || etag.front() != '"' || etag.back() != '"') {
     return std::nullopt;
   }
-  tag = tag.substr(1, tag.size() - 2);
-  condition.field = KeyField::revision;
-  return read_number(tag, condition.number) ? std::optional(condition) : std::nullopt;
+  etag = etag.substr(1, etag.size() - 2);
+  condition.target = kv::CompareTarget::mod_revision;
+  return parse_number(etag, condition.number) ? std::optional(condition) : std::nullopt;
 }
 
 // A write that is refused unless its condition holds, if it has one; then the answer tells what
 // there is.
-Reading only_if(const Asked& asked, std::vector<Operation> writes) {
-  const std::optional<Comparison> condition =
-      has_condition(asked) ? read_condition(asked) : std::nullopt;
-  if (has_condition(asked) && !condition) {
-    return bad_request(
+ParseResult make_conditional_write(const RouteRequest& input, std::vector<kv::Operation> writes) {
+  const std::optional<kv::Comparison> condition =
+      has_precondition(input) ? parse_precondition(input) : std::nullopt;
+  if (has_precondition(input) && !condition) {
+    return http::bad_request(
         "a condition must be If-Match with a quoted revision (like \"7\") or *, or If-None-Match: "
         "*; nothing was written");
   }
-  asked.form.only_if = true;
-  TransactionRequest request;
+  input.format.conditional = true;
+  kv::TxnRequest request;
   if (condition) {
-    request.transaction.comparisons.push_back(*condition);
+    request.txn.comparisons.push_back(*condition);
   }
-  request.transaction.then = std::move(writes);
-  request.transaction.otherwise.push_back(ReadKeys{only(asked.rest), 0});
-  return in_session(asked, std::move(request));
+  request.txn.then_ops = std::move(writes);
+  request.txn.else_ops.push_back(kv::RangeOp{kv::single_key_range(input.path_param), 0});
+  return with_session(input, std::move(request));
 }
 
 }  // namespace
 
-Reading read_put(const Asked& asked) {
-  auto pairs = read_pairs(asked.request.body, asked.limits);
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&pairs)) {
-    return std::move(*refusal);
+ParseResult parse_put(const RouteRequest& input) {
+  auto pairs = parse_pairs(input.http_request.body, input.limits);
+  if (http::Response* error = std::get_if<http::Response>(&pairs)) {
+    return std::move(*error);
   }
-  return in_session(asked, PutRequest{std::move(std::get<std::vector<KeyValue>>(pairs))});
+  return with_session(input, kv::PutRequest{std::move(std::get<std::vector<kv::PutOp>>(pairs))});
 }
 
-Reading read_put_raw(const Asked& asked) {
-  if (auto refusal = refuse_key(asked.rest, asked.limits)) {
-    return *std::move(refusal);
+ParseResult parse_put_raw(const RouteRequest& input) {
+  if (auto error = validate_key(input.path_param, input.limits)) {
+    return *std::move(error);
   }
-  if (asked.request.body.size() > asked.limits.value_bytes_max) {
-    return json_error(413,
-                      "too_large",
-                      "the value is longer than " + std::to_string(asked.limits.value_bytes_max) +
-                          " bytes; nothing was written");
+  if (input.http_request.body.size() > input.limits.value_bytes_max) {
+    return http::json_error(413,
+                            "too_large",
+                            fmt::format("the value is longer than {} bytes; nothing was written",
+                                        input.limits.value_bytes_max));
   }
-  auto tie = read_tie(asked);
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&tie)) {
-    return std::move(*refusal);
+  auto lease_option = parse_lease_option(input);
+  if (http::Response* error = std::get_if<http::Response>(&lease_option)) {
+    return std::move(*error);
   }
-  auto& [writes, lease] = std::get<Tie>(tie);
-  KeyValue pair{asked.rest, std::move(asked.request.body), lease};
-  asked.form.before = find_parameter(asked, "prev") != nullptr;
-  if (has_condition(asked) || lease != LeaseId{} || asked.form.before) {
-    if (asked.form.before) {
-      writes.emplace_back(ReadKeys{only(asked.rest), 0});
+  auto& [writes, lease] = std::get<LeaseOption>(lease_option);
+  kv::PutOp op{input.path_param, std::move(input.http_request.body), lease};
+  input.format.prev_kv = find_parameter(input, "prev") != nullptr;
+  if (has_precondition(input) || lease != LeaseId{} || input.format.prev_kv) {
+    if (input.format.prev_kv) {
+      writes.emplace_back(kv::RangeOp{kv::single_key_range(input.path_param), 0});
     }
-    writes.emplace_back(std::move(pair));
-    return only_if(asked, std::move(writes));
+    writes.emplace_back(std::move(op));
+    return make_conditional_write(input, std::move(writes));
   }
-  PutRequest put;
-  put.pairs.push_back(std::move(pair));
-  return in_session(asked, std::move(put));
+  kv::PutRequest put;
+  put.pairs.push_back(std::move(op));
+  return with_session(input, std::move(put));
 }
 
-Reading read_get(const Asked& asked) {
-  if (auto refusal = refuse_key(asked.rest, asked.limits)) {
-    return *std::move(refusal);
+ParseResult parse_get(const RouteRequest& input) {
+  if (auto error = validate_key(input.path_param, input.limits)) {
+    return *std::move(error);
   }
-  const std::string* revision = find_parameter(asked, "revision");
-  asked.form.json = find_parameter(asked, "json") != nullptr;
-  if (revision == nullptr && !asked.form.json) {
-    return at_level(asked, GetRequest{.key = asked.rest});
+  const std::string* revision = find_parameter(input, "revision");
+  input.format.json = find_parameter(input, "json") != nullptr;
+  if (revision == nullptr && !input.format.json) {
+    return with_consistency(input, kv::GetRequest{.key = input.path_param});
   }
-  ListRequest list{.keys = only(asked.rest)};
-  if (revision != nullptr && !read_number(*revision, list.at.value)) {
-    return bad_request(revision_wanted);
+  kv::RangeRequest request{.range = kv::single_key_range(input.path_param)};
+  if (revision != nullptr && !parse_number(*revision, request.revision.value)) {
+    return http::bad_request(invalid_revision_message);
   }
-  return at_level(asked, std::move(list));
+  return with_consistency(input, std::move(request));
 }
 
-Reading read_delete(const Asked& asked) {
-  if (auto refusal = refuse_key(asked.rest, asked.limits)) {
-    return *std::move(refusal);
+ParseResult parse_delete(const RouteRequest& input) {
+  if (auto error = validate_key(input.path_param, input.limits)) {
+    return *std::move(error);
   }
-  if (has_condition(asked)) {
-    std::vector<Operation> writes;
-    writes.emplace_back(EraseKeys{only(asked.rest)});
-    return only_if(asked, std::move(writes));
+  if (has_precondition(input)) {
+    std::vector<kv::Operation> writes;
+    writes.emplace_back(kv::DeleteRangeOp{kv::single_key_range(input.path_param)});
+    return make_conditional_write(input, std::move(writes));
   }
-  return in_session(asked, DeleteRequest{asked.rest});
+  return with_session(input, kv::DeleteRequest{input.path_param});
 }
 
-Reading read_list(const Asked& asked) {
-  const std::string* prefix = find_parameter(asked, "prefix");
-  ListRequest list{.keys = beginning_with(prefix == nullptr ? "" : *prefix)};
-  if (const std::string* after = find_parameter(asked, "after")) {
-    list.keys.from = std::max(list.keys.from, *only(*after).to);
+ParseResult parse_range(const RouteRequest& input) {
+  const std::string* prefix = find_parameter(input, "prefix");
+  kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix)};
+  if (const std::string* after = find_parameter(input, "after")) {
+    request.range.from = std::max(request.range.from, *kv::single_key_range(*after).to);
   }
-  if (const std::string* limit = find_parameter(asked, "limit");
-      limit != nullptr && !read_number(*limit, list.keys_max)) {
-    return bad_request("limit must be a number of keys, 1 or more");
+  if (const std::string* limit = find_parameter(input, "limit");
+      limit != nullptr && !parse_number(*limit, request.limit)) {
+    return http::bad_request("limit must be a number of keys, 1 or more");
   }
-  if (const std::string* revision = find_parameter(asked, "revision");
-      revision != nullptr && !read_number(*revision, list.at.value)) {
-    return bad_request(revision_wanted);
+  if (const std::string* revision = find_parameter(input, "revision");
+      revision != nullptr && !parse_number(*revision, request.revision.value)) {
+    return http::bad_request(invalid_revision_message);
   }
-  asked.form.lines = wants_lines(asked.request);
-  asked.form.keys_only = find_parameter(asked, "keys") != nullptr;
-  asked.form.count = find_parameter(asked, "count") != nullptr;
-  list.extent = asked.form.count ? Extent::count : Extent::keys;
-  return at_level(asked, std::move(list));
+  input.format.ndjson = accepts_ndjson(input.http_request);
+  input.format.keys_only = find_parameter(input, "keys") != nullptr;
+  input.format.count_only = find_parameter(input, "count") != nullptr;
+  request.mode = input.format.count_only ? kv::RangeMode::count : kv::RangeMode::keys;
+  return with_consistency(input, std::move(request));
 }
 
-Reading read_compaction(const Asked& asked) {
-  CompactRequest compaction;
-  if (const std::string* revision = find_parameter(asked, "revision")) {
-    if (!read_number(*revision, compaction.to.emplace().value)) {
-      return bad_request(
+ParseResult parse_compact(const RouteRequest& input) {
+  kv::CompactRequest compaction;
+  if (const std::string* revision = find_parameter(input, "revision")) {
+    if (!parse_number(*revision, compaction.revision.emplace().value)) {
+      return http::bad_request(
           "revision must be 1 or more: the oldest revision to keep (default: the current one)");
     }
   }
   return compaction;
 }
 
-Reading read_delete_all(const Asked& asked) {
-  const std::string* prefix = find_parameter(asked, "prefix");
+ParseResult parse_delete_prefix(const RouteRequest& input) {
+  const std::string* prefix = find_parameter(input, "prefix");
   if (prefix == nullptr) {
-    return bad_request(
+    return http::bad_request(
         "prefix is required: /v1/kv?prefix=TEXT deletes the keys that begin with TEXT, and an "
         "empty prefix= deletes all keys; nothing was deleted");
   }
-  EraseKeys erase{.keys = beginning_with(*prefix)};
-  if (const std::string* limit = find_parameter(asked, "limit");
-      limit != nullptr && !read_number(*limit, erase.keys_max)) {
-    return bad_request("limit must be a number of keys, 1 or more; nothing was deleted");
+  kv::DeleteRangeOp op{.range = kv::prefix_range(*prefix)};
+  if (const std::string* limit = find_parameter(input, "limit");
+      limit != nullptr && !parse_number(*limit, op.limit)) {
+    return http::bad_request("limit must be a number of keys, 1 or more; nothing was deleted");
   }
-  TransactionRequest request;
-  request.transaction.then.emplace_back(std::move(erase));
-  return in_session(asked, std::move(request));
+  kv::TxnRequest request;
+  request.txn.then_ops.emplace_back(std::move(op));
+  return with_session(input, std::move(request));
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -4,15 +4,15 @@
 
 // What is asked of keys, a reader for each route.
 
-namespace graftd {
+namespace graftd::api {
 
-Reading read_put(const Asked& asked);
-Reading read_put_raw(const Asked& asked);
-Reading read_get(const Asked& asked);
-Reading read_delete(const Asked& asked);
+ParseResult parse_put(const RouteRequest& input);
+ParseResult parse_put_raw(const RouteRequest& input);
+ParseResult parse_get(const RouteRequest& input);
+ParseResult parse_delete(const RouteRequest& input);
 // Those that begin with a text.
-Reading read_list(const Asked& asked);
-Reading read_delete_all(const Asked& asked);
-Reading read_compaction(const Asked& asked);
+ParseResult parse_range(const RouteRequest& input);
+ParseResult parse_delete_prefix(const RouteRequest& input);
+ParseResult parse_compact(const RouteRequest& input);
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -14,143 +14,149 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 namespace json = boost::json;
 
-constexpr std::string_view time_wanted = "ttl must be a duration of at least 1s, like 30s or 5m";
-constexpr std::string_view id_wanted =
+constexpr std::string_view invalid_ttl_message =
+    "ttl must be a duration of at least 1s, like 30s or 5m";
+constexpr std::string_view invalid_lease_id_message =
     "a lease ID must be a number, 1 or more, as in /v1/leases/17";
 
-std::optional<LeaseId> read_id(std::string_view text) {
+std::optional<LeaseId> parse_lease_id(std::string_view text) {
   LeaseId id;
-  return read_number(text, id.value) && id != lease_granted_here ? std::optional(id) : std::nullopt;
+  return parse_number(text, id.value) && id != kv::lease_granted_in_txn ? std::optional(id)
+                                                                        : std::nullopt;
 }
 
-std::optional<Duration> read_time(const Asked& asked) {
-  const std::string* text = find_parameter(asked, "ttl");
-  const std::optional<Duration> time = text == nullptr ? std::nullopt : parse_duration(*text);
-  return time && *time >= std::chrono::seconds(1) ? time : std::nullopt;
+std::optional<Duration> parse_ttl(const RouteRequest& input) {
+  const std::string* text = find_parameter(input, "ttl");
+  const std::optional<Duration> ttl = text == nullptr ? std::nullopt : parse_duration_param(*text);
+  return ttl && *ttl >= std::chrono::seconds(1) ? ttl : std::nullopt;
 }
 
-std::int64_t milliseconds_of(Duration time) { return time.count() / 1000; }
+std::int64_t to_milliseconds(Duration duration) { return duration.count() / 1000; }
 
 // `keys` is the number of attached keys in a list of leases, and their names for a single lease.
-json::object lease_json(const LeaseReport& lease, json::value keys) {
+json::object lease_json(const kv::LeaseStatus& lease, json::value keys) {
   return {
       {"lease", lease.id.value},
-      {"ttl_ms", milliseconds_of(lease.time)},
-      {"left_ms", milliseconds_of(lease.left)},
+      {"ttl_ms", to_milliseconds(lease.ttl)},
+      {"left_ms", to_milliseconds(lease.remaining)},
       {"keys", std::move(keys)},
   };
 }
 
-json::array attached_keys_json(const LeaseReport& lease) {
+json::array attached_keys_json(const kv::LeaseStatus& lease) {
   json::array keys;
   for (const std::string& key : lease.keys) {
-    keys.push_back(valid_utf8(key) == key ? json::object{{"key", key}}
-                                          : json::object{{"key_base64", encode_base64(key)}});
+    keys.push_back(to_valid_utf8(key) == key
+                       ? json::object{{"key", key}}
+                       : json::object{{"key_base64", net::encode_base64(key)}});
   }
   return keys;
 }
 
 }  // namespace
 
-Reading read_grant(const Asked& asked) {
-  GrantLease grant;
-  if (const std::string* text = find_parameter(asked, "id")) {
-    const std::optional<LeaseId> id = read_id(*text);
+ParseResult parse_lease_grant(const RouteRequest& input) {
+  kv::GrantLeaseOp grant;
+  if (const std::string* text = find_parameter(input, "id")) {
+    const std::optional<LeaseId> id = parse_lease_id(*text);
     if (!id) {
-      return bad_request(
+      return http::bad_request(
           "id must be a number, 1 or more; omit it to let the server choose the lease ID");
     }
     grant.id = *id;
   }
-  const std::optional<Duration> time = read_time(asked);
-  if (!time) {
-    return bad_request(time_wanted);
+  const std::optional<Duration> ttl = parse_ttl(input);
+  if (!ttl) {
+    return http::bad_request(invalid_ttl_message);
   }
-  grant.time = *time;
-  TransactionRequest request;
-  request.transaction.then.emplace_back(grant);
-  return in_session(asked, std::move(request));
+  grant.ttl = *ttl;
+  kv::TxnRequest request;
+  request.txn.then_ops.emplace_back(grant);
+  return with_session(input, std::move(request));
 }
 
-Reading read_leases(const Asked& /*asked*/) { return LeasesRequest{}; }
+ParseResult parse_lease_list(const RouteRequest& /*request*/) { return kv::LeasesRequest{}; }
 
-Reading read_lease(const Asked& asked) {
-  const std::optional<LeaseId> id = read_id(asked.rest);
-  return id ? Reading(LeasesRequest{*id}) : bad_request(id_wanted);
+ParseResult parse_lease_get(const RouteRequest& input) {
+  const std::optional<LeaseId> id = parse_lease_id(input.path_param);
+  return id ? ParseResult(kv::LeasesRequest{*id}) : http::bad_request(invalid_lease_id_message);
 }
 
-Reading read_end_lease(const Asked& asked) {
-  const std::optional<LeaseId> id = read_id(asked.rest);
+ParseResult parse_lease_revoke(const RouteRequest& input) {
+  const std::optional<LeaseId> id = parse_lease_id(input.path_param);
   if (!id) {
-    return bad_request(id_wanted);
+    return http::bad_request(invalid_lease_id_message);
   }
-  TransactionRequest request;
-  request.transaction.then.emplace_back(EndLease{*id});
-  return in_session(asked, std::move(request));
+  kv::TxnRequest request;
+  request.txn.then_ops.emplace_back(kv::RevokeLeaseOp{*id});
+  return with_session(input, std::move(request));
 }
 
 // The rest of the path is "<id>/keepalive".
-Reading read_renewal(const Asked& asked) {
-  constexpr std::string_view verb = "/keepalive";
-  const std::string_view rest = asked.rest;
+ParseResult parse_lease_keep_alive(const RouteRequest& input) {
+  constexpr std::string_view suffix = "/keepalive";
+  const std::string_view path = input.path_param;
   const std::optional<LeaseId> id =
-      rest.ends_with(verb) ? read_id(rest.substr(0, rest.size() - verb.size())) : std::nullopt;
-  return id ? Reading(RenewRequest{*id})
-            : bad_request("use POST /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
+      path.ends_with(suffix) ? parse_lease_id(path.substr(0, path.size() - suffix.size()))
+                             : std::nullopt;
+  return id ? ParseResult(kv::KeepAliveRequest{*id})
+            : http::bad_request(
+                  "use POST /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
 }
 
-std::variant<Tie, HttpResponse> read_tie(const Asked& asked) {
-  const std::string* lease = find_parameter(asked, "lease");
-  if (lease != nullptr && find_parameter(asked, "ttl") != nullptr) {
-    return bad_request(
+std::variant<LeaseOption, http::Response> parse_lease_option(const RouteRequest& input) {
+  const std::string* lease = find_parameter(input, "lease");
+  if (lease != nullptr && find_parameter(input, "ttl") != nullptr) {
+    return http::bad_request(
         "use either lease or ttl: lease attaches the key to an existing lease, ttl grants a new "
         "one");
   }
   if (lease != nullptr) {
-    const std::optional<LeaseId> id = read_id(*lease);
-    return id ? std::variant<Tie, HttpResponse>(Tie{{}, *id}) : bad_request(id_wanted);
+    const std::optional<LeaseId> id = parse_lease_id(*lease);
+    return id ? std::variant<LeaseOption, http::Response>(LeaseOption{{}, *id})
+              : http::bad_request(invalid_lease_id_message);
   }
-  if (find_parameter(asked, "ttl") == nullptr) {
-    return Tie{};
+  if (find_parameter(input, "ttl") == nullptr) {
+    return LeaseOption{};
   }
-  const std::optional<Duration> time = read_time(asked);
-  if (!time) {
-    return bad_request(time_wanted);
+  const std::optional<Duration> ttl = parse_ttl(input);
+  if (!ttl) {
+    return http::bad_request(invalid_ttl_message);
   }
-  Tie tie{.before = {}, .lease = lease_granted_here};
-  tie.before.emplace_back(GrantLease{{}, *time});
-  return tie;
+  LeaseOption option{.grant_ops = {}, .lease = kv::lease_granted_in_txn};
+  option.grant_ops.emplace_back(kv::GrantLeaseOp{{}, *ttl});
+  return option;
 }
 
 // Every lease renewal is answered here, so the body is written without building a JSON tree.
-HttpResponse render_granted(const LeaseGranted& granted) {
-  return json_response(201,
-                       "{\"lease\":" + std::to_string(granted.id.value) +
-                           ",\"ttl_ms\":" + std::to_string(milliseconds_of(granted.time)) + "}");
+http::Response render_lease_grant(const kv::GrantLeaseResult& granted) {
+  return http::json_response(201,
+                             "{\"lease\":" + std::to_string(granted.id.value) + ",\"ttl_ms\":" +
+                                 std::to_string(to_milliseconds(granted.ttl)) + "}");
 }
 
-HttpResponse render_renewed(const Renewed& renewed) {
-  HttpResponse response = render_granted({renewed.lease, renewed.time});
+http::Response render_keep_alive(const kv::KeepAliveResponse& keep_alive) {
+  http::Response response = render_lease_grant({keep_alive.lease, keep_alive.ttl});
   response.status = 200;
   return response;
 }
 
-HttpResponse render_leases(const ApiTopic& topic, const LeasesReport& report) {
-  if (topic.route != ApiRoute::leases && !report.leases.empty()) {
-    const LeaseReport& lease = report.leases.front();
-    return json_response(200, json::serialize(lease_json(lease, attached_keys_json(lease))));
+http::Response render_leases(const RouteContext& route, const kv::LeasesResponse& result) {
+  if (route.kind != RouteKind::leases && !result.leases.empty()) {
+    const kv::LeaseStatus& lease = result.leases.front();
+    return http::json_response(200, json::serialize(lease_json(lease, attached_keys_json(lease))));
   }
   json::array leases;
-  for (const LeaseReport& lease : report.leases) {
-    leases.push_back(lease_json(lease, lease.keys_tied));
+  for (const kv::LeaseStatus& lease : result.leases) {
+    leases.push_back(lease_json(lease, lease.key_count));
   }
-  return json_response(200, json::serialize(json::object{{"leases", std::move(leases)}}));
+  return http::json_response(200, json::serialize(json::object{{"leases", std::move(leases)}}));
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -5,27 +5,27 @@
 #include "net/api/routes.hpp"
 #include "net/http/message.hpp"
 
-namespace graftd {
+namespace graftd::api {
 
-Reading read_grant(const Asked& asked);
-Reading read_leases(const Asked& asked);
-Reading read_lease(const Asked& asked);
-Reading read_end_lease(const Asked& asked);
-Reading read_renewal(const Asked& asked);
+ParseResult parse_lease_grant(const RouteRequest& input);
+ParseResult parse_lease_list(const RouteRequest& input);
+ParseResult parse_lease_get(const RouteRequest& input);
+ParseResult parse_lease_revoke(const RouteRequest& input);
+ParseResult parse_lease_keep_alive(const RouteRequest& input);
 
 // What a PUT says of a lease, with ?lease=ID or ?ttl=30s: the operations before it, and to what its
 // key is tied; or a refusal.
-struct Tie {
-  std::vector<Operation> before;
+struct LeaseOption {
+  std::vector<kv::Operation> grant_ops;
   LeaseId lease{};
 };
 
-std::variant<Tie, HttpResponse> read_tie(const Asked& asked);
+std::variant<LeaseOption, http::Response> parse_lease_option(const RouteRequest& input);
 
 // {"lease":17,"ttl_ms":30000}
-HttpResponse render_granted(const LeaseGranted& granted);
-HttpResponse render_renewed(const Renewed& renewed);
+http::Response render_lease_grant(const kv::GrantLeaseResult& granted);
+http::Response render_keep_alive(const kv::KeepAliveResponse& keep_alive);
 // {"leases":[{"lease":17,"ttl_ms":30000,"left_ms":12000,"keys":1}]}; of one lease, its keys.
-HttpResponse render_leases(const ApiTopic& topic, const LeasesReport& report);
+http::Response render_leases(const RouteContext& route, const kv::LeasesResponse& result);
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::api {
 
 // What programs that write programs want to know of the API: an OpenAPI document (3.0.3) of all
 // routes, made out of the table by which they are found. What that table does not tell stands in
@@ -13,4 +13,4 @@ namespace graftd {
 // other.
 std::string openapi_document(std::string_view version);
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -11,19 +11,20 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
 #include <array>
 #include <chrono>
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 namespace json = boost::json;
 
-std::string hex_text(std::uint64_t value) {
+std::string to_hex(std::uint64_t value) {
   std::string text;
   append_hex(text, value);
   return text;
@@ -33,375 +34,387 @@ std::string_view name_of(MemberRole role) {
   return role == MemberRole::voter ? "voter" : "learner";
 }
 
-json::object member_json(const MemberReport& report) {
+json::object member_json(const kv::MemberStatus& status) {
   return {
-      {"id", report.id.text},
-      {"role", name_of(report.member.role)},
-      {"is_leader", report.leader},
-      {"reachable", report.reachable},
-      {"raft_address", report.member.raft_address},
-      {"http_address", report.member.http_address},
-      {"match", report.match.value},
-      {"lag", report.lag},
+      {"id", status.id.text},
+      {"role", name_of(status.member.role)},
+      {"is_leader", status.is_leader},
+      {"reachable", status.reachable},
+      {"raft_address", status.member.raft_address},
+      {"http_address", status.member.http_address},
+      {"match", status.match_index.value},
+      {"lag", status.lag},
       {"last_contact_us",
-       report.last_contact_us < 0 ? json::value(nullptr) : json::value(report.last_contact_us)},
-      {"storage_id", to_text(report.member.directory)},
-      {"promote", report.member.promote},
+       status.last_contact_us < 0 ? json::value(nullptr) : json::value(status.last_contact_us)},
+      {"storage_id", to_text(status.member.storage_id)},
+      {"promote", status.member.auto_promote},
   };
 }
 
-json::object facts_json(const ApiFacts& facts) {
+json::object node_info_json(const NodeInfo& node) {
   json::object limits;
-  for (const auto& [name, value] : facts.limits) {
+  for (const auto& [name, value] : node.limits) {
     limits[name] = value;
   }
   json::object settings;
-  for (const auto& [name, value] : facts.settings) {
+  for (const auto& [name, value] : node.settings) {
     settings[name] = value;
   }
   return {
-      {"version", facts.version},
-      {"time_us", facts.time.time_since_epoch().count()},
-      {"uptime_s", std::chrono::duration_cast<std::chrono::seconds>(facts.uptime).count()},
+      {"version", node.version},
+      {"time_us", node.time.time_since_epoch().count()},
+      {"uptime_s", std::chrono::duration_cast<std::chrono::seconds>(node.uptime).count()},
       {"limits", std::move(limits)},
       {"settings", std::move(settings)},
   };
 }
 
-std::string members_json(const MembersReport& report) {
+std::string members_json(const kv::MembersResponse& result) {
   json::array members;
-  for (const MemberReport& member : report.members) {
+  for (const kv::MemberStatus& member : result.members) {
     members.push_back(member_json(member));
   }
   return json::serialize(json::object{{"members", std::move(members)}});
 }
 
-std::string status_json(const StatusReport& report, const ApiFacts& facts) {
-  json::object status = {
-      {"id", report.id.text},
-      {"cluster", report.cluster.text},
-      {"storage_id", to_text(report.directory)},
-      {"incarnation", report.incarnation.value},
-      {"role", name_of(report.role)},
-      {"member", report.member},
-      {"voter", report.voter},
-      {"term", report.term.value},
-      {"leader", report.leader ? json::value(report.leader->text) : json::value(nullptr)},
-      {"leader_http_address", report.leader_http_address},
-      {"raft_address", report.raft_address},
-      {"http_address", report.http_address},
+std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) {
+  json::object object = {
+      {"id", status.id.text},
+      {"cluster", status.cluster.text},
+      {"storage_id", to_text(status.storage_id)},
+      {"incarnation", status.incarnation.value},
+      {"role", graftd::name_of(status.role)},
+      {"member", status.is_member},
+      {"voter", status.is_voter},
+      {"term", status.term.value},
+      {"leader", status.leader ? json::value(status.leader->text) : json::value(nullptr)},
+      {"leader_http_address", status.leader_http_address},
+      {"raft_address", status.raft_address},
+      {"http_address", status.http_address},
       {"leader_contact_ms",
-       report.leader_contact_ms < 0 ? json::value(nullptr) : json::value(report.leader_contact_ms)},
-      {"commit_index", report.commit.value},
-      {"applied_index", report.applied.value},
-      {"last_index", report.last.value},
-      {"last_term", report.last_term.value},
-      {"persisted_index", report.persisted.value},
-      {"snapshot_index", report.snapshot.value},
-      {"first_index", report.log_first.value},
-      {"log_bytes", report.log_bytes},
-      {"keys", report.keys},
-      {"pending_requests", report.waiting},
-      {"watches", report.watches},
-      {"leases", report.leases},
-      {"revision", report.revisions.revision.value},
-      {"compacted_revision", report.revisions.compacted.value},
-      {"pending_bytes", report.waiting_bytes},
-      {"uncommitted_bytes", report.uncommitted_bytes},
-      {"leader_changes", report.leader_changes},
-      {"refused_messages", report.refused_messages},
-      {"caught_up", report.caught_up},
-      {"disk_space", name_of(report.disk_space)},
-      {"log_hash", hex_text(report.chain.value)},
-      {"state_hash", hex_text(report.state.value)},
+       status.leader_contact_ms < 0 ? json::value(nullptr) : json::value(status.leader_contact_ms)},
+      {"commit_index", status.commit_index.value},
+      {"applied_index", status.applied_index.value},
+      {"last_index", status.last_index.value},
+      {"last_term", status.last_term.value},
+      {"persisted_index", status.persisted_index.value},
+      {"snapshot_index", status.snapshot_index.value},
+      {"first_index", status.first_index.value},
+      {"log_bytes", status.log_bytes},
+      {"keys", status.keys},
+      {"pending_requests", status.pending_requests},
+      {"watches", status.watches},
+      {"leases", status.leases},
+      {"revision", status.revisions.current.value},
+      {"compacted_revision", status.revisions.compacted.value},
+      {"pending_bytes", status.pending_bytes},
+      {"uncommitted_bytes", status.uncommitted_bytes},
+      {"leader_changes", status.leader_changes},
+      {"refused_messages", status.rejected_messages},
+      {"caught_up", status.caught_up},
+      {"disk_space", graftd::name_of(status.disk_space)},
+      {"log_hash", to_hex(status.log_hash.value)},
+      {"state_hash", to_hex(status.state_hash.value)},
   };
-  if (report.entry && report.entry->index > Index{}) {
-    status["entry"] = json::object{{"index", report.entry->index.value},
-                                   {"term", report.entry->term.value},
-                                   {"log_hash", hex_text(report.entry->chain.value)}};
+  if (status.entry && status.entry->index > Index{}) {
+    object["entry"] = json::object{{"index", status.entry->index.value},
+                                   {"term", status.entry->term.value},
+                                   {"log_hash", to_hex(status.entry->log_hash.value)}};
   }
-  for (auto& member : facts_json(facts)) {
-    status.insert_or_assign(member.key(), std::move(member.value()));
+  for (auto& field : node_info_json(node)) {
+    object.insert_or_assign(field.key(), std::move(field.value()));
   }
-  return json::serialize(status);
+  return json::serialize(object);
 }
 
-HttpResponse leader_report(const StatusReport& report) {
-  if (!report.leader) {
-    return json_error(503,
-                      "no_quorum",
-                      "no leader is known; check that a majority of the voters is running",
-                      {.leader = {}, .retryable = true});
+http::Response render_leader(const kv::StatusResponse& status) {
+  if (!status.leader) {
+    return http::json_error(503,
+                            "no_quorum",
+                            "no leader is known; check that a majority of the voters is running",
+                            {.leader = {}, .retryable = true});
   }
-  return json_response(200,
-                       json::serialize(json::object{
-                           {"id", report.leader->text},
-                           {"http_address", report.leader_http_address},
-                           {"term", report.term.value},
-                       }));
+  return http::json_response(200,
+                             json::serialize(json::object{
+                                 {"id", status.leader->text},
+                                 {"http_address", status.leader_http_address},
+                                 {"term", status.term.value},
+                             }));
 }
 
-HttpResponse text_response(unsigned status, std::string body) {
-  HttpResponse response;
+http::Response text_response(unsigned status, std::string body) {
+  http::Response response;
   response.status = status;
   response.headers.emplace_back("Content-Type", "text/plain; charset=utf-8");
   response.body = std::move(body);
   return response;
 }
 
-bool hears_leader(const StatusReport& report) {
-  return report.leader && report.leader_contact_ms >= 0 &&
-         (report.role == RoleName::leader || report.role == RoleName::follower);
+bool has_leader_contact(const kv::StatusResponse& status) {
+  return status.leader && status.leader_contact_ms >= 0 &&
+         (status.role == RaftRole::leader || status.role == RaftRole::follower);
 }
 
-std::string leader_line(const StatusReport& report) {
-  if (hears_leader(report)) {
-    return report.leader->text + " is the leader in term " + std::to_string(report.term.value);
+std::string leader_line(const kv::StatusResponse& status) {
+  if (has_leader_contact(status)) {
+    return fmt::format("{} is the leader in term {}", status.leader->text, status.term.value);
   }
   return "this node has no leader; check that a majority of the voters is running and reachable";
 }
 
-std::string member_line(const StatusReport& report) {
-  return report.voter    ? "this node is a voter"
-         : report.member ? "this node is a learner: it is promoted to voter when it has caught up, "
-                           "unless it was started with -learner"
-                         : "this node is not a member of a cluster yet";
+std::string member_line(const kv::StatusResponse& status) {
+  return status.is_voter ? "this node is a voter"
+         : status.is_member
+             ? "this node is a learner: it is promoted to voter when it has caught up, "
+               "unless it was started with -learner"
+             : "this node is not a member of a cluster yet";
 }
 
-std::string applied_line(const StatusReport& report) {
-  const std::string applied = "this node has applied entry " + std::to_string(report.applied.value);
-  if (report.caught_up) {
+std::string applied_line(const kv::StatusResponse& status) {
+  const std::string applied =
+      fmt::format("this node has applied entry {}", status.applied_index.value);
+  if (status.caught_up) {
     return applied + " and has caught up with the leader";
   }
-  return report.committed_lately > report.applied
-             ? applied + ", but the leader has committed entry " +
-                   std::to_string(report.committed_lately.value)
+  return status.recent_leader_commit > status.applied_index
+             ? fmt::format("{}, but the leader has committed entry {}",
+                           applied,
+                           status.recent_leader_commit.value)
              : applied + " and is waiting for the leader's commit index";
 }
 
 // What is refused all the same. It hinders no others from being started, and reads from being
 // answered, so it is told to people alone.
-std::string refusal_line(const StatusReport& report) {
-  if (!report.refuses.empty()) {
-    return "warning: " + report.refuses + "\n";
+std::string warning_line(const kv::StatusResponse& status) {
+  if (!status.unavailable_reason.empty()) {
+    return fmt::format("warning: {}\n", status.unavailable_reason);
   }
-  return report.disk_space == DiskSpace::enough ? "" : "warning: the disk is full\n";
+  return status.disk_space == DiskSpace::enough ? "" : "warning: the disk is full\n";
 }
 
 // For balancers, who look at the status, and for people who ask why.
-HttpResponse readiness(const StatusReport& report) {
-  const std::array<std::pair<bool, std::string>, 3> reasons = {{
-      {hears_leader(report), leader_line(report)},
-      {report.voter, member_line(report)},
-      {report.caught_up, applied_line(report)},
+http::Response render_readiness(const kv::StatusResponse& status) {
+  const std::array<std::pair<bool, std::string>, 3> checks = {{
+      {has_leader_contact(status), leader_line(status)},
+      {status.is_voter, member_line(status)},
+      {status.caught_up, applied_line(status)},
   }};
   bool ready = true;
   std::string body;
-  for (const auto& [is_well, line] : reasons) {
-    body += (is_well ? "ok: " : "not ready: ") + line + "\n";
-    ready = ready && is_well;
+  for (const auto& [passed, line] : checks) {
+    body += fmt::format("{}{}\n", passed ? "ok: " : "not ready: ", line);
+    ready = ready && passed;
   }
-  return text_response(ready ? 200 : 503, body + refusal_line(report));
+  return text_response(ready ? 200 : 503, body + warning_line(status));
 }
 
-HttpResponse version_of(const ApiFacts& facts) {
+http::Response render_version(const NodeInfo& node) {
   const json::object body = {
-      {"version", facts.version},
-      {"etcdserver", etcd_server_version},
-      {"etcdcluster", etcd_cluster_version},
-      {"storage", etcd_cluster_version},
+      {"version", node.version},
+      {"etcdserver", net::etcd_server_version},
+      {"etcdcluster", net::etcd_cluster_version},
+      {"storage", net::etcd_cluster_version},
   };
-  return json_response(200, json::serialize(body));
+  return http::json_response(200, json::serialize(body));
 }
 
 // Whoever restarts a node for this helps it: only the thread that does all the work can hang so.
-HttpResponse liveness(const ApiFacts& facts) {
-  const std::string since = std::to_string(facts.silence / std::chrono::seconds(1)) + " s";
-  return facts.silence < api_silence_max
+http::Response render_liveness(const NodeInfo& node) {
+  const std::string stalled_for = fmt::format("{} s", node.loop_stall / std::chrono::seconds(1));
+  return node.loop_stall < loop_stall_max
              ? text_response(200, "ok: this node is live\n")
              : text_response(503,
-                             "not live: this node has made no progress for " + since +
-                                 "; restart it and keep its log for a bug report\n");
+                             fmt::format("not live: this node has made no progress for {}; restart "
+                                         "it and keep its log for a bug report\n",
+                                         stalled_for));
 }
 
-HttpResponse openapi_of(const ApiFacts& facts) {
-  return json_response(200, openapi_document(facts.version));
+http::Response render_openapi(const NodeInfo& node) {
+  return http::json_response(200, openapi_document(node.version));
 }
 
-struct ErrorShape {
+struct HttpErrorInfo {
   unsigned status;
   std::string_view code;
   bool retryable;
 };
 
-ErrorShape shape_of(ErrorCode code) {
+HttpErrorInfo to_http_error(kv::ErrorCode code) {
   switch (code) {
-    case ErrorCode::bad_request:
+    case kv::ErrorCode::bad_request:
       return {400, "bad_request", false};
-    case ErrorCode::not_found:
+    case kv::ErrorCode::not_found:
       return {404, "not_found", false};
-    case ErrorCode::conflict:
+    case kv::ErrorCode::conflict:
       return {409, "conflict", false};
-    case ErrorCode::busy:
+    case kv::ErrorCode::busy:
       return {429, "busy", true};
-    case ErrorCode::not_leader:
+    case kv::ErrorCode::not_leader:
       return {503, "not_leader", true};
-    case ErrorCode::no_quorum:
+    case kv::ErrorCode::no_quorum:
       return {503, "no_quorum", true};
-    case ErrorCode::unavailable:
+    case kv::ErrorCode::unavailable:
       return {503, "unavailable", true};
-    case ErrorCode::read_only_disk:
+    case kv::ErrorCode::no_space:
       return {503, "no_space", true};
-    case ErrorCode::compacted:
+    case kv::ErrorCode::compacted:
       return {410, "compacted", false};
-    case ErrorCode::not_yet:
-    case ErrorCode::key_repeated:
+    case kv::ErrorCode::future_revision:
+    case kv::ErrorCode::duplicate_key:
       return {400, "bad_request", false};
-    case ErrorCode::key_missing:
+    case kv::ErrorCode::key_not_found:
       return {404, "not_found", false};
-    case ErrorCode::unauthenticated:
+    case kv::ErrorCode::unauthenticated:
       return {401, "unauthenticated", false};
-    case ErrorCode::auth_changed:
+    case kv::ErrorCode::auth_changed:
       return {503, "unavailable", true};
-    case ErrorCode::forbidden:
+    case kv::ErrorCode::forbidden:
       return {403, "forbidden", false};
   }
   return {500, "internal", false};
 }
 
-std::optional<std::string> leader_of(const Answer& answer) {
-  return answer.leader ? std::optional(answer.leader->text) : std::nullopt;
+std::optional<std::string> leader_name(const replica::ClientResponse& result) {
+  return result.leader ? std::optional(result.leader->text) : std::nullopt;
 }
 
-HttpResponse render_refused(const Refused& refused, const Answer& answer) {
-  const ErrorShape shape = shape_of(refused.code);
-  HttpResponse response = json_error(shape.status,
-                                     shape.code,
-                                     refused.message,
-                                     {.leader = leader_of(answer), .retryable = shape.retryable});
-  if (refused.code == ErrorCode::busy) {
+http::Response render_error(const kv::Error& error, const replica::ClientResponse& result) {
+  const HttpErrorInfo info = to_http_error(error.code);
+  http::Response response =
+      http::json_error(info.status,
+                       info.code,
+                       error.message,
+                       {.leader = leader_name(result), .retryable = info.retryable});
+  if (error.code == kv::ErrorCode::busy) {
     response.headers.emplace_back("Retry-After", "1");
-  } else if (refused.code == ErrorCode::unauthenticated) {
+  } else if (error.code == kv::ErrorCode::unauthenticated) {
     response.headers.emplace_back("WWW-Authenticate", "Bearer");
   }
   return response;
 }
 
-HttpResponse render_unknown(const Unknown& unknown, const Answer& answer) {
-  return json_error(
-      504, outcome_unknown, unknown.message, {.leader = leader_of(answer), .retryable = false});
+http::Response render_unknown(const kv::UnknownOutcome& unknown,
+                              const replica::ClientResponse& result) {
+  return http::json_error(504,
+                          outcome_unknown_code,
+                          unknown.message,
+                          {.leader = leader_name(result), .retryable = false});
 }
 
-constexpr std::size_t headers_usual = 6;  // of keys, with those that every answer has
+constexpr std::size_t typical_header_count = 6;  // of keys, with those that every answer has
 
-HttpResponse render_found(const ApiTopic& topic, Found found) {
-  if (topic.route == ApiRoute::get_raw) {
-    HttpResponse response;
-    response.headers.reserve(headers_usual);
+http::Response render_get(const RouteContext& route, kv::GetResponse get) {
+  if (route.kind == RouteKind::get_raw) {
+    http::Response response;
+    response.headers.reserve(typical_header_count);
     response.headers.emplace_back("Content-Type", "application/octet-stream");
-    response.headers.emplace_back("ETag", etag_of(found.revision));
-    response.headers.emplace_back("X-Graftd-Revision", std::to_string(found.revision.value));
-    response.body = std::move(found.value);
+    response.headers.emplace_back("ETag", format_etag(get.mod_revision));
+    response.headers.emplace_back("X-Graftd-Revision", std::to_string(get.mod_revision.value));
+    response.body = std::move(get.value);
     return response;
   }
   std::string body = "{";
-  body.reserve(topic.key.size() + found.value.size() + sizeof(R"({"":""})"));  // and a newline
-  bool faithful = append_json_string(body, topic.key);
+  body.reserve(route.key.size() + get.value.size() + sizeof(R"({"":""})"));  // and a newline
+  bool lossless = append_json_string(body, route.key);
   body += ':';
-  faithful = append_json_string(body, found.value) && faithful;
+  lossless = append_json_string(body, get.value) && lossless;
   body += '}';
-  HttpResponse response = json_response(200, std::move(body));
+  http::Response response = http::json_response(200, std::move(body));
   response.body.pop_back();  // the demo that graftd replaces has no newline there
-  if (!faithful) {
+  if (!lossless) {
     response.headers.emplace_back("X-Graftd-Lossy", "true");
   }
   return response;
 }
 
-HttpResponse render_applied(const ApiTopic& topic, const Applied& applied) {
-  HttpResponse response;
-  response.headers.reserve(headers_usual);
+http::Response render_applied(const RouteContext& route, const kv::AppliedResponse& applied) {
+  http::Response response;
+  response.headers.reserve(typical_header_count);
   if (applied.revision == Revision{}) {
     return response;
   }
   response.headers.emplace_back("X-Graftd-Revision", std::to_string(applied.revision.value));
-  if (topic.route == ApiRoute::put_raw) {
-    response.headers.emplace_back("ETag", etag_of(applied.revision));
+  if (route.kind == RouteKind::put_raw) {
+    response.headers.emplace_back("ETag", format_etag(applied.revision));
   }
   return response;
 }
 
-HttpResponse render_missing(const ApiTopic& topic) {
-  const bool is_lease = topic.route == ApiRoute::lease || topic.route == ApiRoute::renew_lease;
-  return json_error(
+http::Response render_not_found(const RouteContext& route) {
+  const bool is_lease = route.kind == RouteKind::lease || route.kind == RouteKind::keep_alive;
+  return http::json_error(
       404,
       "not_found",
       is_lease ? "lease not found; it may have expired or been revoked" : "key not found");
 }
 
-HttpResponse render_status(const ApiTopic& topic,
-                           const StatusReport& report,
-                           const ApiFacts& facts) {
-  if (topic.route == ApiRoute::readyz) {
-    return readiness(report);
+http::Response render_status(const RouteContext& route,
+                             const kv::StatusResponse& status,
+                             const NodeInfo& node) {
+  if (route.kind == RouteKind::readyz) {
+    return render_readiness(status);
   }
-  if (topic.route == ApiRoute::leader) {
-    return leader_report(report);
+  if (route.kind == RouteKind::leader) {
+    return render_leader(status);
   }
-  return json_response(200, status_json(report, facts));
+  return http::json_response(200, status_json(status, node));
 }
 
 // X-Graftd-Index: of the entry that a write made; for a read, up to where this server had applied
 // the log, which is never older than what the read saw.
-Index index_of(const Answer& answer) {
-  if (const auto* decided = std::get_if<Decided>(&answer.outcome)) {
-    return decided->index;
+Index response_index(const replica::ClientResponse& result) {
+  if (const auto* txn = std::get_if<kv::TxnResponse>(&result.body)) {
+    return txn->index;
   }
-  const auto* applied = std::get_if<Applied>(&answer.outcome);
-  return applied != nullptr ? applied->index : answer.applied;
+  const auto* applied = std::get_if<kv::AppliedResponse>(&result.body);
+  return applied != nullptr ? applied->index : result.applied_index;
 }
 
 }  // namespace
 
-std::string_view name_of(ErrorCode code) { return shape_of(code).code; }
+std::string_view name_of(kv::ErrorCode code) { return to_http_error(code).code; }
 
-std::string to_text(DirectoryId directory) { return hex_text(directory.value); }
+std::string to_text(StorageId storage_id) { return to_hex(storage_id.value); }
 
-HttpResponse render_answer(const ApiTopic& topic, const Answer& answer, const ApiFacts& facts) {
-  HttpResponse response = std::visit(
+http::Response render_response(const RouteContext& route,
+                               const replica::ClientResponse& result,
+                               const NodeInfo& node) {
+  http::Response response = std::visit(
       overloaded{
-          [&](const Applied& applied) { return render_applied(topic, applied); },
-          [&](const Found& found) { return render_found(topic, found); },
-          [&](const Missing&) { return render_missing(topic); },
-          [](const MembersReport& report) { return json_response(200, members_json(report)); },
-          [&](const StatusReport& report) { return render_status(topic, report, facts); },
-          [&](const Refused& refused) { return render_refused(refused, answer); },
-          [&](const Unknown& unknown) { return render_unknown(unknown, answer); },
-          [&](const Listed& listed) { return render_listed(topic, listed); },
-          [&](const Decided& decided) { return render_decided(topic, decided); },
-          [&](const Watched& watched) {
-            return begin_watched(topic, watched.told, answer.revisions.revision);
+          [&](const kv::AppliedResponse& applied) { return render_applied(route, applied); },
+          [&](const kv::GetResponse& get) { return render_get(route, get); },
+          [&](const kv::NotFound&) { return render_not_found(route); },
+          [](const kv::MembersResponse& body) {
+            return http::json_response(200, members_json(body));
           },
-          [](const Renewed& renewed) { return render_renewed(renewed); },
-          [&](const LeasesReport& report) { return render_leases(topic, report); },
+          [&](const kv::StatusResponse& body) { return render_status(route, body, node); },
+          [&](const kv::Error& error) { return render_error(error, result); },
+          [&](const kv::UnknownOutcome& unknown) { return render_unknown(unknown, result); },
+          [&](const kv::RangeResponse& range) { return render_range(route, range); },
+          [&](const kv::TxnResponse& txn) { return render_txn(route, txn); },
+          [&](const kv::WatchResponse& watch) {
+            return render_watch_start(route, watch.batch, result.revisions.current);
+          },
+          [](const kv::KeepAliveResponse& keep_alive) { return render_keep_alive(keep_alive); },
+          [&](const kv::LeasesResponse& body) { return render_leases(route, body); },
       },
-      answer.outcome);
-  response.route = topic.number;
+      result.body);
+  response.route = route.id;
   response.headers.reserve(response.headers.size() + 3);
-  response.headers.emplace_back("X-Graftd-Index", std::to_string(index_of(answer).value));
-  response.headers.emplace_back("X-Graftd-Term", std::to_string(answer.term.value));
-  if (answer.leader) {
-    response.headers.emplace_back("X-Graftd-Leader", answer.leader->text);
+  response.headers.emplace_back("X-Graftd-Index", std::to_string(response_index(result).value));
+  response.headers.emplace_back("X-Graftd-Term", std::to_string(result.term.value));
+  if (result.leader) {
+    response.headers.emplace_back("X-Graftd-Leader", result.leader->text);
   }
   return response;
 }
 
-HttpResponse render_local(const ApiTopic& topic, const ApiFacts& facts) {
-  HttpResponse response = topic.route == ApiRoute::version   ? version_of(facts)
-                          : topic.route == ApiRoute::openapi ? openapi_of(facts)
-                                                             : liveness(facts);
-  response.route = topic.number;
+http::Response render_local(const RouteContext& route, const NodeInfo& node) {
+  http::Response response = route.kind == RouteKind::version   ? render_version(node)
+                            : route.kind == RouteKind::openapi ? render_openapi(node)
+                                                               : render_liveness(node);
+  response.route = route.id;
   return response;
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

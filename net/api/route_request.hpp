@@ -12,47 +12,47 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::api {
 
 // What the reader of a route gets to see.
-struct Asked {
-  HttpRequest& request;  // the body may be moved out
-  const HttpHeaders& query;
-  std::string rest;  // what the pattern's '*' stands for, percent-decoded
-  const ApiLimits& limits;
-  ApiForm& form;  // of the answer
+struct RouteRequest {
+  http::Request& http_request;  // the body may be moved out
+  const http::Headers& query;
+  std::string path_param;  // what the pattern's '*' stands for, percent-decoded
+  const Limits& limits;
+  ResponseFormat& format;  // of the answer
 };
 
 // Nothing for the replica, something, or a refusal.
-using Reading = std::variant<std::monostate, Request, HttpResponse>;
+using ParseResult = std::variant<std::monostate, kv::Request, http::Response>;
 
-inline const std::string* find_parameter(const Asked& asked, std::string_view name) {
-  const auto at = std::find_if(asked.query.begin(), asked.query.end(), [name](const auto& pair) {
+inline const std::string* find_parameter(const RouteRequest& input, std::string_view name) {
+  const auto found = std::find_if(input.query.begin(), input.query.end(), [name](const auto& pair) {
     return pair.first == name;
   });
-  return at == asked.query.end() ? nullptr : &at->second;
+  return found == input.query.end() ? nullptr : &found->second;
 }
 
 // A number in decimal digits, and nothing else, into `number`; false: that is not what it is, or it
 // is below `least`.
-bool read_number(std::string_view text, std::uint64_t& number, std::uint64_t least = 1);
+bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min = 1);
 
 // As read_time (core/duration.hpp); nothing for what is no time.
-std::optional<Duration> parse_duration(std::string_view text);
+std::optional<Duration> parse_duration_param(std::string_view text);
 
 // A line of JSON for each thing, instead of one document.
-bool wants_lines(const HttpRequest& request);
+bool accepts_ndjson(const http::Request& request);
 
 // Sets the level of a read, or refuses.
-template <class Read>
-Reading at_level(const Asked& asked, Read read) {
-  const std::string* level = find_parameter(asked, "level");
+template <class ReadRequest>
+ParseResult with_consistency(const RouteRequest& input, ReadRequest request) {
+  const std::string* level = find_parameter(input, "level");
   const bool is_local = level != nullptr && *level == "local";
   if (level != nullptr && !is_local && *level != "linearizable") {
-    return bad_request("level must be \"linearizable\" (the default) or \"local\"");
+    return http::bad_request("level must be \"linearizable\" (the default) or \"local\"");
   }
-  read.level = is_local ? ReadLevel::local : ReadLevel::linearizable;
-  return read;
+  request.consistency = is_local ? kv::ReadConsistency::local : kv::ReadConsistency::linearizable;
+  return request;
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -11,76 +11,80 @@
 #include "net/api/users.hpp"
 #include "net/api/watch.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <limits>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 // Of a body that goes first.
-constexpr std::size_t order_bytes_max = 64 << 10;
+constexpr std::size_t priority_body_bytes_max = 64 << 10;
 
-Reading read_nothing(const Asked& /*asked*/) { return std::monostate{}; }
+ParseResult parse_nothing(const RouteRequest& /*request*/) { return std::monostate{}; }
 
-Reading read_status(const Asked& asked) {
-  const std::string* entry = find_parameter(asked, "entry");
-  StatusRequest status;
-  if (entry != nullptr && !read_number(*entry, status.entry.value)) {
-    return bad_request("entry must be a log index, 1 or more");
+ParseResult parse_status(const RouteRequest& input) {
+  const std::string* entry = find_parameter(input, "entry");
+  kv::StatusRequest status;
+  if (entry != nullptr && !parse_number(*entry, status.entry_index.value)) {
+    return http::bad_request("entry must be a log index, 1 or more");
   }
   return status;
 }
 
-Reading read_members(const Asked& asked) { return at_level(asked, MembersRequest{}); }
-
-Reading read_join_body(const Asked& asked) {
-  auto join = read_join(asked.request.body, asked.limits);
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&join)) {
-    return std::move(*refusal);
-  }
-  return std::move(std::get<JoinRequest>(join));
+ParseResult parse_member_list(const RouteRequest& input) {
+  return with_consistency(input, kv::MembersRequest{});
 }
 
-Reading read_add(const Asked& asked) {
-  auto member = read_member(asked.request.body, asked.limits);
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&member)) {
-    return std::move(*refusal);
+ParseResult parse_join(const RouteRequest& input) {
+  auto join = parse_join_body(input.http_request.body, input.limits);
+  if (http::Response* error = std::get_if<http::Response>(&join)) {
+    return std::move(*error);
   }
-  return std::move(std::get<JoinRequest>(member));
+  return std::move(std::get<kv::JoinRequest>(join));
+}
+
+ParseResult parse_member_add(const RouteRequest& input) {
+  auto member = parse_add_member_body(input.http_request.body, input.limits);
+  if (http::Response* error = std::get_if<http::Response>(&member)) {
+    return std::move(*error);
+  }
+  return std::move(std::get<kv::JoinRequest>(member));
 }
 
 // The rest of the path is "<id>/promote".
-Reading read_promote(const Asked& asked) {
-  constexpr std::string_view verb = "/promote";
-  const std::string_view rest = asked.rest;
-  const std::string_view id = rest.substr(0, rest.size() - std::min(verb.size(), rest.size()));
-  if (!rest.ends_with(verb) || !is_node_id(id, asked.limits)) {
-    return bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
+ParseResult parse_member_promote(const RouteRequest& input) {
+  constexpr std::string_view suffix = "/promote";
+  const std::string_view path = input.path_param;
+  const std::string_view id = path.substr(0, path.size() - std::min(suffix.size(), path.size()));
+  if (!path.ends_with(suffix) || !is_valid_node_id(id, input.limits)) {
+    return http::bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
   }
-  return PromoteRequest{{std::string(id)}};
+  return kv::PromoteRequest{{std::string(id)}};
 }
 
-Reading read_remove(const Asked& asked) {
-  if (!is_node_id(asked.rest, asked.limits)) {
-    return bad_request(
+ParseResult parse_member_remove(const RouteRequest& input) {
+  if (!is_valid_node_id(input.path_param, input.limits)) {
+    return http::bad_request(
         "the member ID is missing; put it after the last '/', as in /v1/members/node2");
   }
-  return RemoveRequest{{asked.rest}};
+  return kv::RemoveRequest{{input.path_param}};
 }
 
-Reading read_transfer(const Asked& asked) {
-  const std::string* to = find_parameter(asked, "to");
+ParseResult parse_transfer(const RouteRequest& input) {
+  const std::string* to = find_parameter(input, "to");
   if (to == nullptr) {
-    return TransferRequest{};
+    return kv::TransferRequest{};
   }
-  if (!is_node_id(*to, asked.limits)) {
-    return bad_request("\"to\" must be a member ID or be omitted");
+  if (!is_valid_node_id(*to, input.limits)) {
+    return http::bad_request("\"to\" must be a member ID or be omitted");
   }
-  return TransferRequest{NodeId{*to}};
+  return kv::TransferRequest{NodeId{*to}};
 }
 
 // All routes. A pattern that ends in '*' matches any rest, with or without slashes. `parameters`
@@ -88,80 +92,161 @@ Reading read_transfer(const Asked& asked) {
 struct Route {
   std::string_view method;
   std::string_view pattern;
-  Need need;
-  ApiRoute route;
-  Reading (*read)(const Asked&);
+  auth::RequiredPermission required;
+  RouteKind kind;
+  ParseResult (*parse)(const RouteRequest&);
   std::string_view parameters = {};  // with spaces between them
-  bool takes_body = true;            // of interest for POST and PUT only
-  void (*serve)(const RosterCall&) = nullptr;
+  bool accepts_body = true;          // of interest for POST and PUT only
+  void (*auth_handler)(const AuthCall&) = nullptr;
 };
 
-constexpr Route of_roster(std::string_view method,
-                          std::string_view pattern,
-                          Need need,
-                          void (*serve)(const RosterCall&)) {
-  return {method, pattern, need, ApiRoute::roster, read_nothing, {}, true, serve};
+constexpr Route auth_route(std::string_view method,
+                           std::string_view pattern,
+                           auth::RequiredPermission required,
+                           void (*auth_handler)(const AuthCall&)) {
+  return {method, pattern, required, RouteKind::auth, parse_nothing, {}, true, auth_handler};
 }
 
 constexpr std::array routes = {
-    Route{"POST", "/key", Need::keys, ApiRoute::put, read_put},
-    Route{"GET", "/key/*", Need::keys, ApiRoute::get, read_get, "level"},
-    Route{"DELETE", "/key/*", Need::keys, ApiRoute::remove_key, read_delete},
-    Route{"GET", "/v1/kv/*", Need::keys, ApiRoute::get_raw, read_get, "level revision json"},
-    Route{"PUT", "/v1/kv/*", Need::keys, ApiRoute::put_raw, read_put_raw, "ttl lease prev"},
-    Route{"DELETE", "/v1/kv/*", Need::keys, ApiRoute::remove_key, read_delete},
+    Route{"POST", "/key", auth::RequiredPermission::keys, RouteKind::put, parse_put},
+    Route{"GET", "/key/*", auth::RequiredPermission::keys, RouteKind::get, parse_get, "level"},
+    Route{"DELETE", "/key/*", auth::RequiredPermission::keys, RouteKind::delete_key, parse_delete},
+    Route{"GET",
+          "/v1/kv/*",
+          auth::RequiredPermission::keys,
+          RouteKind::get_raw,
+          parse_get,
+          "level revision json"},
+    Route{"PUT",
+          "/v1/kv/*",
+          auth::RequiredPermission::keys,
+          RouteKind::put_raw,
+          parse_put_raw,
+          "ttl lease prev"},
+    Route{
+        "DELETE", "/v1/kv/*", auth::RequiredPermission::keys, RouteKind::delete_key, parse_delete},
     Route{"GET",
           "/v1/kv",
-          Need::keys,
-          ApiRoute::list,
-          read_list,
+          auth::RequiredPermission::keys,
+          RouteKind::range,
+          parse_range,
           "prefix limit after keys count revision level"},
-    Route{"DELETE", "/v1/kv", Need::keys, ApiRoute::remove_all, read_delete_all, "prefix limit"},
+    Route{"DELETE",
+          "/v1/kv",
+          auth::RequiredPermission::keys,
+          RouteKind::delete_prefix,
+          parse_delete_prefix,
+          "prefix limit"},
     Route{"GET",
           "/v1/watch",
-          Need::keys,
-          ApiRoute::watch,
-          read_watch,
+          auth::RequiredPermission::keys,
+          RouteKind::watch,
+          parse_watch,
           "key prefix start_revision prev_kv progress_interval"},
-    Route{"POST", "/v1/txn", Need::keys, ApiRoute::transact, read_transaction},
+    Route{"POST", "/v1/txn", auth::RequiredPermission::keys, RouteKind::txn, read_txn},
+    Route{"POST",
+          "/v1/compact",
+          auth::RequiredPermission::admin,
+          RouteKind::compact,
+          parse_compact,
+          "revision",
+          false},
+    Route{"GET", "/v1/snapshot", auth::RequiredPermission::admin, RouteKind::backup, parse_backup},
+    Route{"POST",
+          "/v1/leases",
+          auth::RequiredPermission::keys,
+          RouteKind::grant_lease,
+          parse_lease_grant,
+          "ttl id",
+          false},
+    Route{"GET",
+          "/v1/leases",
+          auth::RequiredPermission::observe,
+          RouteKind::leases,
+          parse_lease_list},
+    Route{"GET", "/v1/leases/*", auth::RequiredPermission::keys, RouteKind::lease, parse_lease_get},
+    Route{"DELETE",
+          "/v1/leases/*",
+          auth::RequiredPermission::keys,
+          RouteKind::revoke_lease,
+          parse_lease_revoke},
+    Route{"POST",
+          "/v1/leases/*",
+          auth::RequiredPermission::keys,
+          RouteKind::keep_alive,
+          parse_lease_keep_alive,
+          {},
+          false},
+    Route{"POST", "/join", auth::RequiredPermission::join, RouteKind::join, parse_join},
+    Route{"GET",
+          "/v1/status",
+          auth::RequiredPermission::observe,
+          RouteKind::status,
+          parse_status,
+          "entry"},
+    Route{"GET",
+          "/v1/members",
+          auth::RequiredPermission::observe,
+          RouteKind::members,
+          parse_member_list,
+          "level"},
+    Route{"POST",
+          "/v1/members",
+          auth::RequiredPermission::admin,
+          RouteKind::add_member,
+          parse_member_add},
+    Route{"DELETE",
+          "/v1/members/*",
+          auth::RequiredPermission::admin,
+          RouteKind::remove_member,
+          parse_member_remove},
+    Route{"POST",
+          "/v1/members/*",
+          auth::RequiredPermission::admin,
+          RouteKind::promote_member,
+          parse_member_promote,
+          {},
+          false},
+    Route{"GET", "/v1/leader", auth::RequiredPermission::observe, RouteKind::leader, parse_status},
+    Route{"POST",
+          "/v1/leader/transfer",
+          auth::RequiredPermission::admin,
+          RouteKind::transfer,
+          parse_transfer,
+          "to",
+          false},
+    Route{"GET",
+          "/livez",
+          auth::RequiredPermission::none,
+          RouteKind::livez,
+          parse_nothing,
+          "verbose"},
+    Route{"GET",
+          "/readyz",
+          auth::RequiredPermission::none,
+          RouteKind::readyz,
+          parse_status,
+          "verbose"},
+    Route{"GET", "/version", auth::RequiredPermission::none, RouteKind::version, parse_nothing},
+    Route{"GET", "/metrics", auth::RequiredPermission::observe, RouteKind::metrics, parse_nothing},
     Route{
-        "POST", "/v1/compact", Need::admin, ApiRoute::compact, read_compaction, "revision", false},
-    Route{"GET", "/v1/snapshot", Need::admin, ApiRoute::backup, read_backup},
-    Route{"POST", "/v1/leases", Need::keys, ApiRoute::grant_lease, read_grant, "ttl id", false},
-    Route{"GET", "/v1/leases", Need::observe, ApiRoute::leases, read_leases},
-    Route{"GET", "/v1/leases/*", Need::keys, ApiRoute::lease, read_lease},
-    Route{"DELETE", "/v1/leases/*", Need::keys, ApiRoute::end_lease, read_end_lease},
-    Route{"POST", "/v1/leases/*", Need::keys, ApiRoute::renew_lease, read_renewal, {}, false},
-    Route{"POST", "/join", Need::join, ApiRoute::join, read_join_body},
-    Route{"GET", "/v1/status", Need::observe, ApiRoute::status, read_status, "entry"},
-    Route{"GET", "/v1/members", Need::observe, ApiRoute::members, read_members, "level"},
-    Route{"POST", "/v1/members", Need::admin, ApiRoute::add_member, read_add},
-    Route{"DELETE", "/v1/members/*", Need::admin, ApiRoute::remove_member, read_remove},
-    Route{"POST", "/v1/members/*", Need::admin, ApiRoute::promote_member, read_promote, {}, false},
-    Route{"GET", "/v1/leader", Need::observe, ApiRoute::leader, read_status},
-    Route{
-        "POST", "/v1/leader/transfer", Need::admin, ApiRoute::transfer, read_transfer, "to", false},
-    Route{"GET", "/livez", Need::nothing, ApiRoute::livez, read_nothing, "verbose"},
-    Route{"GET", "/readyz", Need::nothing, ApiRoute::readyz, read_status, "verbose"},
-    Route{"GET", "/version", Need::nothing, ApiRoute::version, read_nothing},
-    Route{"GET", "/metrics", Need::observe, ApiRoute::metrics, read_nothing},
-    Route{"GET", "/openapi.json", Need::nothing, ApiRoute::openapi, read_nothing},
-    of_roster("POST", "/v1/login", Need::nothing, serve_login),
-    of_roster("GET", "/v1/login", Need::user, serve_whoami),
-    of_roster("DELETE", "/v1/login", Need::user, serve_logout),
-    of_roster("GET", "/v1/users", Need::admin, serve_users),
-    of_roster("PUT", "/v1/users/*", Need::admin, serve_set_user),
-    of_roster("DELETE", "/v1/users/*", Need::admin, serve_remove_user),
-    of_roster("GET", "/v1/roles", Need::admin, serve_roles),
-    of_roster("PUT", "/v1/roles/*", Need::admin, serve_set_role),
-    of_roster("DELETE", "/v1/roles/*", Need::admin, serve_remove_role),
-    of_roster("GET", "/v1/tokens", Need::admin, serve_tokens),
-    of_roster("POST", "/v1/tokens", Need::admin, serve_new_token),
-    of_roster("DELETE", "/v1/tokens/*", Need::admin, serve_revoke_token),
+        "GET", "/openapi.json", auth::RequiredPermission::none, RouteKind::openapi, parse_nothing},
+    auth_route("POST", "/v1/login", auth::RequiredPermission::none, handle_login),
+    auth_route("GET", "/v1/login", auth::RequiredPermission::authenticated, handle_whoami),
+    auth_route("DELETE", "/v1/login", auth::RequiredPermission::authenticated, handle_logout),
+    auth_route("GET", "/v1/users", auth::RequiredPermission::admin, handle_list_users),
+    auth_route("PUT", "/v1/users/*", auth::RequiredPermission::admin, handle_set_user),
+    auth_route("DELETE", "/v1/users/*", auth::RequiredPermission::admin, handle_remove_user),
+    auth_route("GET", "/v1/roles", auth::RequiredPermission::admin, handle_list_roles),
+    auth_route("PUT", "/v1/roles/*", auth::RequiredPermission::admin, handle_set_role),
+    auth_route("DELETE", "/v1/roles/*", auth::RequiredPermission::admin, handle_remove_role),
+    auth_route("GET", "/v1/tokens", auth::RequiredPermission::admin, handle_list_tokens),
+    auth_route("POST", "/v1/tokens", auth::RequiredPermission::admin, handle_create_token),
+    auth_route("DELETE", "/v1/tokens/*", auth::RequiredPermission::admin, handle_revoke_token),
 };
 
 // The rest behind the pattern's '*', raw; empty when there is no '*'.
-std::optional<std::string_view> match(std::string_view pattern, std::string_view path) {
+std::optional<std::string_view> match_path(std::string_view pattern, std::string_view path) {
   if (!pattern.ends_with('*')) {
     return pattern == path ? std::optional(std::string_view{}) : std::nullopt;
   }
@@ -169,166 +254,171 @@ std::optional<std::string_view> match(std::string_view pattern, std::string_view
   return path.starts_with(pattern) ? std::optional(path.substr(pattern.size())) : std::nullopt;
 }
 
-HttpResponse refuse_route(const HttpRequest& request) {
+http::Response render_unmatched(const http::Request& request) {
   std::string allowed;
   for (const Route& route : routes) {
-    if (match(route.pattern, request.path)) {
+    if (match_path(route.pattern, request.path)) {
       allowed += allowed.empty() ? "" : ", ";
       allowed += route.method == "GET" ? "GET, HEAD" : route.method;
     }
   }
   const bool is_server_wide = request.path == "/" || request.path == "*";
   if (request.method == "OPTIONS" && (is_server_wide || !allowed.empty())) {
-    return options_answer(is_server_wide ? "GET, HEAD, POST, PUT, DELETE" : allowed);
+    return http::options_response(is_server_wide ? "GET, HEAD, POST, PUT, DELETE" : allowed);
   }
   if (allowed.empty()) {
-    return json_error(404, "not_found", nothing_at(request.path));
+    return http::json_error(404, "not_found", not_found_message(request.path));
   }
-  HttpResponse response = json_error(
-      405, "method_not_allowed", request.path + " accepts " + allowed + ", not " + request.method);
+  http::Response response =
+      http::json_error(405,
+                       "method_not_allowed",
+                       fmt::format("{} accepts {}, not {}", request.path, allowed, request.method));
   response.headers.emplace_back("Allow", allowed);
   return response;
 }
 
-const Route* find_route(const HttpRequest& request) {
+const Route* find_route(const http::Request& request) {
   const std::string_view method =
       request.method == "HEAD" ? "GET" : std::string_view(request.method);
-  const auto* at = std::find_if(routes.begin(), routes.end(), [&](const Route& route) {
-    return route.method == method && match(route.pattern, request.path);
+  const auto* found = std::find_if(routes.begin(), routes.end(), [&](const Route& route) {
+    return route.method == method && match_path(route.pattern, request.path);
   });
-  return at == routes.end() ? nullptr : at;
+  return found == routes.end() ? nullptr : found;
 }
 
-std::string seconds_text(Duration duration) {
-  return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(duration).count()) + "s";
+std::string format_seconds(Duration duration) {
+  return fmt::format("{}s", std::chrono::duration_cast<std::chrono::seconds>(duration).count());
 }
 
 // "a b c" as "a, b, c".
-std::string listed(std::string_view words) {
+std::string join_with_commas(std::string_view list) {
   std::string text;
-  for (const char c : words) {
+  for (const char c : list) {
     text += c == ' ' ? ", " : std::string(1, c);
   }
   return text;
 }
 
-bool is_among(std::string_view name, std::string_view words) {
+bool list_contains(std::string_view name, std::string_view list) {
   return !name.empty() &&
-         (" " + std::string(words) + " ").find(" " + std::string(name) + " ") != std::string::npos;
+         (fmt::format(" {} ", list)).find(fmt::format(" {} ", name)) != std::string::npos;
 }
 
 // Sets timeout and trace; returns a refusal when one of them, or a parameter, is wrong.
-std::optional<HttpResponse> read_common(ApiCall& call,
-                                        const Asked& asked,
-                                        std::string_view parameters) {
-  for (const auto& [name, value] : asked.query) {
-    if (name != "timeout" && !is_among(name, parameters)) {
-      return bad_request("unknown parameter \"" + name + "\"; valid parameters: " +
-                         (parameters.empty() ? "timeout" : "timeout, " + listed(parameters)));
+std::optional<http::Response> parse_common_options(Call& call,
+                                                   const RouteRequest& input,
+                                                   std::string_view parameters) {
+  for (const auto& [name, value] : input.query) {
+    if (name != "timeout" && !list_contains(name, parameters)) {
+      return http::bad_request(
+          fmt::format("unknown parameter \"{}\"; valid parameters: {}",
+                      name,
+                      parameters.empty() ? "timeout" : "timeout, " + join_with_commas(parameters)));
     }
   }
-  call.timeout = asked.limits.timeout_default;
-  if (const std::string* text = find_parameter(asked, "timeout")) {
-    const std::optional<Duration> timeout = parse_duration(*text);
-    if (!timeout || *timeout <= Duration::zero() || *timeout > asked.limits.timeout_max) {
-      return bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
-                         seconds_text(asked.limits.timeout_max));
+  call.timeout = input.limits.timeout_default;
+  if (const std::string* text = find_parameter(input, "timeout")) {
+    const std::optional<Duration> timeout = parse_duration_param(*text);
+    if (!timeout || *timeout <= Duration::zero() || *timeout > input.limits.timeout_max) {
+      return http::bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
+                               format_seconds(input.limits.timeout_max));
     }
     call.timeout = *timeout;
   }
-  if (const std::string* trace = asked.request.header("x-graftd-trace")) {
-    if (trace->size() > asked.limits.trace_bytes_max ||
-        !std::all_of(trace->begin(), trace->end(), [](char c) { return c > ' ' && c <= '~'; })) {
-      return bad_request("X-Graftd-Trace must be at most " +
-                         std::to_string(asked.limits.trace_bytes_max) +
-                         " visible ASCII characters without spaces");
+  if (const std::string* op_id = input.http_request.header("x-graftd-trace")) {
+    if (op_id->size() > input.limits.op_id_bytes_max ||
+        !std::all_of(op_id->begin(), op_id->end(), [](char c) { return c > ' ' && c <= '~'; })) {
+      return http::bad_request(
+          fmt::format("X-Graftd-Trace must be at most {} visible ASCII characters without spaces",
+                      input.limits.op_id_bytes_max));
     }
-    call.trace = *trace;
+    call.op_id = *op_id;
   }
   return std::nullopt;
 }
 
 // For HttpResponse::route.
-std::size_t number_of(const Route& route) {
+std::size_t route_id(const Route& route) {
   return static_cast<std::size_t>(&route - routes.data()) + 1;
 }
 
-std::variant<ApiCall, HttpResponse> read_call(const Route& route, const Asked& asked) {
-  if (std::optional<HttpResponse> refusal = refuse_packed(asked.request)) {
-    return *std::move(refusal);
+std::variant<Call, http::Response> parse_call(const Route& route, const RouteRequest& input) {
+  if (std::optional<http::Response> error = check_content_encoding(input.http_request)) {
+    return *std::move(error);
   }
-  ApiCall call;
-  call.topic.route = route.route;
-  call.topic.number = number_of(route);
-  if (std::optional<HttpResponse> refusal = read_common(call, asked, route.parameters)) {
-    return *std::move(refusal);
+  Call call;
+  call.route.kind = route.kind;
+  call.route.id = route_id(route);
+  if (std::optional<http::Response> error = parse_common_options(call, input, route.parameters)) {
+    return *std::move(error);
   }
-  Reading reading = route.read(asked);
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&reading)) {
-    return std::move(*refusal);
+  ParseResult parsed = route.parse(input);
+  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
+    return std::move(*error);
   }
-  if (Request* request = std::get_if<Request>(&reading)) {
+  if (kv::Request* request = std::get_if<kv::Request>(&parsed)) {
     call.request = std::move(*request);
   }
-  call.topic.form = asked.form;
-  if (route.route == ApiRoute::get) {
-    call.topic.key = asked.rest;
-  } else if (route.route == ApiRoute::roster) {
-    call.topic.key = asked.rest;
-    call.serve = route.serve;
-    call.body = std::move(asked.request.body);
+  call.route.format = input.format;
+  if (route.kind == RouteKind::get) {
+    call.route.key = input.path_param;
+  } else if (route.kind == RouteKind::auth) {
+    call.route.key = input.path_param;
+    call.auth_handler = route.auth_handler;
+    call.body = std::move(input.http_request.body);
   }
   return call;
 }
 
 }  // namespace
 
-std::variant<ApiCall, HttpResponse> read_api(HttpRequest request, const ApiLimits& limits) {
+std::variant<Call, http::Response> parse_request(http::Request request, const Limits& limits) {
   const Route* const route = find_route(request);
   if (route == nullptr) {
-    return refuse_route(request);
+    return render_unmatched(request);
   }
-  std::optional<std::string> rest = percent_decode(*match(route->pattern, request.path));
-  const std::optional<HttpHeaders> query = split_query(request.query);
-  if (!rest || !query) {
-    return bad_request("a '%' in the URL must be followed by two hex digits");
+  std::optional<std::string> path_param =
+      http::percent_decode(*match_path(route->pattern, request.path));
+  const std::optional<http::Headers> query = http::split_query(request.query);
+  if (!path_param || !query) {
+    return http::bad_request("a '%' in the URL must be followed by two hex digits");
   }
-  ApiForm form;
-  auto read = read_call(*route, {request, *query, *std::move(rest), limits, form});
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&read)) {
-    refusal->route = number_of(*route);
+  ResponseFormat format;
+  auto parsed = parse_call(*route, {request, *query, *std::move(path_param), limits, format});
+  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
+    error->route = route_id(*route);
   }
-  return read;
+  return parsed;
 }
 
-Need api_need_of(const HttpRequest& request) {
+auth::RequiredPermission required_permission_for(const http::Request& request) {
   const Route* const route = find_route(request);
-  return route == nullptr ? Need::nothing : route->need;
+  return route == nullptr ? auth::RequiredPermission::none : route->required;
 }
 
-std::vector<ApiRouteName> api_route_names() {
-  std::vector<ApiRouteName> names;
+std::vector<RouteInfo> list_routes() {
+  std::vector<RouteInfo> infos;
   for (const Route& route : routes) {
-    names.push_back({route.method, route.pattern, route.parameters, route.need});
+    infos.push_back({route.method, route.pattern, route.parameters, route.required});
   }
-  return names;
+  return infos;
 }
 
-std::optional<std::size_t> api_body_bytes_max(const std::string& path) {
-  const auto is_bare = [&](const Route& one) {
-    return !one.takes_body && match(one.pattern, path);
+std::optional<std::size_t> body_limit_for(const std::string& path) {
+  const auto matches_bodyless = [&](const Route& route) {
+    return !route.accepts_body && match_path(route.pattern, path);
   };
-  if (std::any_of(routes.begin(), routes.end(), is_bare)) {
+  if (std::any_of(routes.begin(), routes.end(), matches_bodyless)) {
     return 0;
   }
-  return api_goes_first(path) ? std::optional(order_bytes_max) : std::nullopt;
+  return is_priority_path(path) ? std::optional(priority_body_bytes_max) : std::nullopt;
 }
 
-bool api_goes_first(const std::string& path) {
+bool is_priority_path(const std::string& path) {
   const auto* found = std::find_if(routes.begin(), routes.end(), [&](const Route& route) {
-    return match(route.pattern, path).has_value();
+    return match_path(route.pattern, path).has_value();
   });
-  return found != routes.end() && found->route > ApiRoute::get_raw;
+  return found != routes.end() && found->kind > RouteKind::get_raw;
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

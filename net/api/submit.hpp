@@ -5,10 +5,12 @@
 
 #include <functional>
 
-namespace graftd {
+namespace graftd::api {
 
 // Asks the replica; `done` is called later, on the thread that asks.
-using AskReplica = std::function<void(
-    Request request, Duration patience, std::function<void(const Answer&)> done)>;
+using SubmitFunction =
+    std::function<void(kv::Request request,
+                       Duration timeout,
+                       std::function<void(const replica::ClientResponse&)> done)>;
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -8,6 +8,7 @@
 
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
+#include <fmt/core.h>
 
 #include <array>
 #include <optional>
@@ -16,321 +17,325 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
 namespace json = boost::json;
 
 // Why a body is none; caught where it is read.
-struct BadPart : std::runtime_error {
+struct TxnParseError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-constexpr std::string_view transaction_example =
+constexpr std::string_view txn_example =
     R"({"if":[{"key":"a","mod_revision":7}],"then":[{"put":"a","value":"x"}],)"
     R"("else":[{"get":"a"}]})";
 
 // The fields of one object, each to be taken once: what is left is a mistake.
-class Fields {
+class TxnFieldReader {
  public:
-  Fields(const json::value& value, std::string_view what) : what_(what) {
+  TxnFieldReader(const json::value& value, std::string_view description)
+      : description_(description) {
     if (!value.is_object()) {
-      throw BadPart(what_ + " must be an object");
+      throw TxnParseError(description_ + " must be an object");
     }
-    left_ = value.get_object();
+    unread_ = value.get_object();
   }
 
-  std::optional<json::value> take(std::string_view name) {
-    const auto found = left_.find(name);
-    if (found == left_.end()) {
+  std::optional<json::value> extract(std::string_view name) {
+    const auto found = unread_.find(name);
+    if (found == unread_.end()) {
       return std::nullopt;
     }
     json::value value = std::move(found->value());
-    left_.erase(found);
+    unread_.erase(found);
     return value;
   }
 
-  std::optional<std::string> take_text(std::string_view name) {
-    const std::optional<json::value> value = take(name);
+  std::optional<std::string> extract_string(std::string_view name) {
+    const std::optional<json::value> value = extract(name);
     if (value && !value->is_string()) {
-      throw BadPart("\"" + std::string(name) + "\" must be a string");
+      throw TxnParseError(fmt::format("\"{}\" must be a string", name));
     }
     return value ? std::optional(std::string(value->get_string())) : std::nullopt;
   }
 
-  std::optional<std::uint64_t> take_number(std::string_view name) {
-    const std::optional<json::value> value = take(name);
+  std::optional<std::uint64_t> extract_number(std::string_view name) {
+    const std::optional<json::value> value = extract(name);
     if (value && (!value->is_int64() || value->get_int64() < 0)) {
-      throw BadPart("\"" + std::string(name) + "\" must be a number, 0 or more");
+      throw TxnParseError(fmt::format("\"{}\" must be a number, 0 or more", name));
     }
     return value ? std::optional(static_cast<std::uint64_t>(value->get_int64())) : std::nullopt;
   }
 
   // The text itself, or its bytes under NAME_base64.
-  std::optional<std::string> take_bytes(const std::string& name) {
-    const std::optional<std::string> packed = take_text(name + "_base64");
-    if (!packed) {
-      return take_text(name);
+  std::optional<std::string> extract_bytes(const std::string& name) {
+    const std::optional<std::string> encoded = extract_string(name + "_base64");
+    if (!encoded) {
+      return extract_string(name);
     }
-    std::optional<std::string> bytes = decode_base64(*packed);
+    std::optional<std::string> bytes = net::decode_base64(*encoded);
     if (!bytes) {
-      throw BadPart("\"" + name + "_base64\" must be padded base64");
+      throw TxnParseError(fmt::format("\"{}_base64\" must be padded base64", name));
     }
     return bytes;
   }
 
   // One key, or all that begin with a text.
-  std::optional<KeyRange> take_keys(const std::string& one, const std::string& many) {
-    if (const std::optional<std::string> key = take_bytes(one)) {
+  std::optional<kv::KeyRange> extract_range(const std::string& key_field,
+                                            const std::string& prefix_field) {
+    if (const std::optional<std::string> key = extract_bytes(key_field)) {
       if (key->empty()) {
-        throw BadPart("a key must have at least one character");
+        throw TxnParseError("a key must have at least one character");
       }
-      return only(*key);
+      return kv::single_key_range(*key);
     }
-    const std::optional<std::string> prefix = take_bytes(many);
-    return prefix ? std::optional(beginning_with(*prefix)) : std::nullopt;
+    const std::optional<std::string> prefix = extract_bytes(prefix_field);
+    return prefix ? std::optional(kv::prefix_range(*prefix)) : std::nullopt;
   }
 
-  void end() const {
-    if (!left_.empty()) {
-      throw BadPart("\"" + std::string(left_.begin()->key()) + "\" is not a valid field in " +
-                    what_);
+  void check_all_read() const {
+    if (!unread_.empty()) {
+      throw TxnParseError(
+          fmt::format("\"{}\" is not a valid field in {}", unread_.begin()->key(), description_));
     }
   }
 
  private:
-  std::string what_;
-  json::object left_;
+  std::string description_;
+  json::object unread_;
 };
 
-Relation read_relation(const std::optional<std::string>& text) {
-  constexpr std::array<std::pair<std::string_view, Relation>, 4> relations = {
-      {{"=", Relation::equal},
-       {"!=", Relation::unequal},
-       {">", Relation::greater},
-       {"<", Relation::less}}};
+kv::Relation parse_relation(const std::optional<std::string>& text) {
+  constexpr std::array<std::pair<std::string_view, kv::Relation>, 4> relations = {
+      {{"=", kv::Relation::equal},
+       {"!=", kv::Relation::not_equal},
+       {">", kv::Relation::greater},
+       {"<", kv::Relation::less}}};
   for (const auto& [name, relation] : relations) {
     if (text.value_or("=") == name) {
       return relation;
     }
   }
-  throw BadPart("\"is\" must be one of =, !=, > and <");
+  throw TxnParseError("\"is\" must be one of =, !=, > and <");
 }
 
-Comparison read_comparison(const json::value& value) {
-  Fields fields(value, "a condition");
-  const std::optional<KeyRange> keys = fields.take_keys("key", "prefix");
-  Comparison it{.keys = keys.value_or(KeyRange{}), .value = {}};
-  it.relation = read_relation(fields.take_text("is"));
-  if (std::optional<std::string> text = fields.take_bytes("value")) {
-    it.value = *std::move(text);
-  } else if (const auto version = fields.take_number("version")) {
-    it.field = KeyField::version;
-    it.number = *version;
-  } else if (const auto created = fields.take_number("create_revision")) {
-    it.field = KeyField::created;
-    it.number = *created;
-  } else if (const auto lease = fields.take_number("lease")) {
-    it.field = KeyField::lease;
-    it.number = *lease;
-  } else if (const auto revision = fields.take_number("mod_revision")) {
-    it.field = KeyField::revision;
-    it.number = *revision;
+kv::Comparison parse_comparison(const json::value& value) {
+  TxnFieldReader fields(value, "a condition");
+  const std::optional<kv::KeyRange> range = fields.extract_range("key", "prefix");
+  kv::Comparison comparison{.range = range.value_or(kv::KeyRange{}), .value = {}};
+  comparison.relation = parse_relation(fields.extract_string("is"));
+  if (std::optional<std::string> text = fields.extract_bytes("value")) {
+    comparison.value = *std::move(text);
+  } else if (const auto version = fields.extract_number("version")) {
+    comparison.target = kv::CompareTarget::version;
+    comparison.number = *version;
+  } else if (const auto create_revision = fields.extract_number("create_revision")) {
+    comparison.target = kv::CompareTarget::create_revision;
+    comparison.number = *create_revision;
+  } else if (const auto lease = fields.extract_number("lease")) {
+    comparison.target = kv::CompareTarget::lease;
+    comparison.number = *lease;
+  } else if (const auto revision = fields.extract_number("mod_revision")) {
+    comparison.target = kv::CompareTarget::mod_revision;
+    comparison.number = *revision;
   } else {
-    throw BadPart(
+    throw TxnParseError(
         "a condition must compare value, version, mod_revision, create_revision or lease");
   }
-  fields.end();
-  if (!keys) {
-    throw BadPart("a condition needs a \"key\" or a \"prefix\"");
+  fields.check_all_read();
+  if (!range) {
+    throw TxnParseError("a condition needs a \"key\" or a \"prefix\"");
   }
-  return it;
+  return comparison;
 }
 
-Operation read_operation(const json::value& value) {
-  Fields fields(value, "an operation");
-  std::optional<Operation> operation;
-  if (const std::optional<std::string> key = fields.take_bytes("put")) {
-    const std::optional<std::string> put = fields.take_bytes("value");
-    if (key->empty() || !put) {
-      throw BadPart("a put needs a key and a \"value\"");
+kv::Operation parse_operation(const json::value& value) {
+  TxnFieldReader fields(value, "an operation");
+  std::optional<kv::Operation> operation;
+  if (const std::optional<std::string> key = fields.extract_bytes("put")) {
+    const std::optional<std::string> put_value = fields.extract_bytes("value");
+    if (key->empty() || !put_value) {
+      throw TxnParseError("a put needs a key and a \"value\"");
     }
-    operation = KeyValue{*key, *put, {fields.take_number("lease").value_or(0)}};
-  } else if (const auto erased = fields.take_keys("delete", "delete_prefix")) {
-    operation = EraseKeys{*erased, fields.take_number("limit").value_or(0)};
-  } else if (const auto read = fields.take_keys("get", "get_prefix")) {
-    operation = ReadKeys{*read, fields.take_number("limit").value_or(0)};
+    operation = kv::PutOp{*key, *put_value, {fields.extract_number("lease").value_or(0)}};
+  } else if (const auto delete_range = fields.extract_range("delete", "delete_prefix")) {
+    operation = kv::DeleteRangeOp{*delete_range, fields.extract_number("limit").value_or(0)};
+  } else if (const auto get_range = fields.extract_range("get", "get_prefix")) {
+    operation = kv::RangeOp{*get_range, fields.extract_number("limit").value_or(0)};
   }
-  fields.end();
+  fields.check_all_read();
   if (!operation) {
-    throw BadPart("an operation must be put, get, delete, get_prefix or delete_prefix");
+    throw TxnParseError("an operation must be put, get, delete, get_prefix or delete_prefix");
   }
   return *std::move(operation);
 }
 
-template <class Part>
-std::vector<Part> read_parts(Fields& fields,
-                             std::string_view name,
-                             Part (*read)(const json::value&)) {
-  std::vector<Part> parts;
-  const std::optional<json::value> list = fields.take(name);
+template <class Item>
+std::vector<Item> parse_array(TxnFieldReader& fields,
+                              std::string_view name,
+                              Item (*parse_item)(const json::value&)) {
+  std::vector<Item> items;
+  const std::optional<json::value> list = fields.extract(name);
   if (list && !list->is_array()) {
-    throw BadPart("\"" + std::string(name) + "\" must be an array");
+    throw TxnParseError(fmt::format("\"{}\" must be an array", name));
   }
   for (std::size_t i = 0; list && i < list->get_array().size(); ++i) {
-    parts.push_back(read(list->get_array()[i]));
+    items.push_back(parse_item(list->get_array()[i]));
   }
-  return parts;
+  return items;
 }
 
-void append_keys(std::string& out, const Listing& listing, bool keys_only) {
+void append_range_result(std::string& out, const kv::RangeResult& range, bool keys_only) {
   out += "\"keys\":[";
-  append_list(out, listing.cells, [&](const Cell& cell) { append_cell(out, cell, keys_only); });
-  out += listing.more ? "],\"more\":true" : "],\"more\":false";
+  append_list(
+      out, range.kvs, [&](const kv::KeyValue& kv) { append_key_value(out, kv, keys_only); });
+  out += range.more ? "],\"more\":true" : "],\"more\":false";
 }
 
-HttpResponse with_revision(HttpResponse response, Revision revision) {
+http::Response with_revision(http::Response response, Revision revision) {
   response.headers.emplace_back("X-Graftd-Revision", std::to_string(revision.value));
   return response;
 }
 
 // The bytes alone, or all that is known.
-HttpResponse render_one(const ApiTopic& topic, Cell cell) {
-  const Revision revision = cell.versioned.revision;
-  HttpResponse response;
-  if (topic.form.json) {
+http::Response render_key(const RouteContext& route, kv::KeyValue kv) {
+  const Revision revision = kv.versioned.mod_revision;
+  http::Response response;
+  if (route.format.json) {
     std::string body;
-    append_cell(body, cell, false);
-    response = json_response(200, std::move(body));
+    append_key_value(body, kv, false);
+    response = http::json_response(200, std::move(body));
   } else {
     response.headers.emplace_back("Content-Type", "application/octet-stream");
-    response.body = std::move(cell.versioned.value);
+    response.body = std::move(kv.versioned.value);
   }
-  response.headers.emplace_back("ETag", etag_of(revision));
+  response.headers.emplace_back("ETag", format_etag(revision));
   return with_revision(std::move(response), revision);
 }
 
-HttpResponse render_lines(const Listed& listed, bool keys_only) {
-  HttpResponse response;
+http::Response render_ndjson(const kv::RangeResponse& result, bool keys_only) {
+  http::Response response;
   response.headers.emplace_back("Content-Type", "application/x-ndjson");
-  response.headers.emplace_back("X-Graftd-More", listed.listing.more ? "true" : "false");
-  for (const Cell& cell : listed.listing.cells) {
-    append_cell(response.body, cell, keys_only);
+  response.headers.emplace_back("X-Graftd-More", result.result.more ? "true" : "false");
+  for (const kv::KeyValue& kv : result.result.kvs) {
+    append_key_value(response.body, kv, keys_only);
     response.body += '\n';
   }
   return response;
 }
 
 // What the key was: {"prev_kv":{"key":"a","value":"x","mod_revision":7,...}}, or null.
-HttpResponse render_before(const Decided& decided) {
+http::Response render_prev_kv(const kv::TxnResponse& txn) {
   std::string body = "{\"prev_kv\":";
-  for (const OperationResult& result : decided.decision.results) {
-    const auto* listing = std::get_if<Listing>(&result);
-    if (listing != nullptr && !listing->cells.empty()) {
-      append_cell(body, listing->cells.front(), false);
-      return json_response(200, body + "}");
+  for (const kv::OperationResult& result : txn.result.results) {
+    const auto* range = std::get_if<kv::RangeResult>(&result);
+    if (range != nullptr && !range->kvs.empty()) {
+      append_key_value(body, range->kvs.front(), false);
+      return http::json_response(200, body + "}");
     }
   }
-  return json_response(200, body + "null}");
+  return http::json_response(200, body + "null}");
 }
 
 // What there is instead of what was wanted.
-HttpResponse render_failed_condition(const Decided& decided) {
-  const std::vector<OperationResult>& results = decided.decision.results;
-  const auto* there = results.empty() ? nullptr : std::get_if<Listing>(&results.front());
-  const bool is_there = there != nullptr && !there->cells.empty();
-  const Revision revision = is_there ? there->cells.front().versioned.revision : Revision{};
-  HttpResponse response =
-      json_error(412,
-                 "condition_failed",
-                 is_there ? "precondition failed: the key's revision is " +
-                                std::to_string(revision.value) + "; nothing was written"
-                          : "key not found; nothing was written");
-  if (is_there) {
-    response.headers.emplace_back("ETag", etag_of(revision));
+http::Response render_precondition_failed(const kv::TxnResponse& txn) {
+  const std::vector<kv::OperationResult>& results = txn.result.results;
+  const auto* current = results.empty() ? nullptr : std::get_if<kv::RangeResult>(&results.front());
+  const bool exists = current != nullptr && !current->kvs.empty();
+  const Revision revision = exists ? current->kvs.front().versioned.mod_revision : Revision{};
+  http::Response response = http::json_error(
+      412,
+      "condition_failed",
+      exists ? fmt::format("precondition failed: the key's revision is {}; nothing was written",
+                           revision.value)
+             : "key not found; nothing was written");
+  if (exists) {
+    response.headers.emplace_back("ETag", format_etag(revision));
   }
   return response;
 }
 
 }  // namespace
 
-std::string etag_of(Revision revision) { return "\"" + std::to_string(revision.value) + "\""; }
+std::string format_etag(Revision revision) { return fmt::format("\"{}\"", revision.value); }
 
-Reading read_transaction(const Asked& asked) {
-  boost::system::error_code failure;
-  const json::value body = json::parse(asked.request.body, failure);
-  if (failure) {
-    return bad_request("the body is not valid JSON; example transaction: " +
-                       std::string(transaction_example));
+ParseResult read_txn(const RouteRequest& input) {
+  boost::system::error_code ec;
+  const json::value body = json::parse(input.http_request.body, ec);
+  if (ec) {
+    return http::bad_request("the body is not valid JSON; example transaction: " +
+                             std::string(txn_example));
   }
   try {
-    Fields fields(body, "a transaction");
-    TransactionRequest request;
-    request.transaction.comparisons = read_parts(fields, "if", read_comparison);
-    request.transaction.then = read_parts(fields, "then", read_operation);
-    request.transaction.otherwise = read_parts(fields, "else", read_operation);
-    fields.end();
-    return in_session(asked, std::move(request));
-  } catch (const BadPart& flaw) {
-    return bad_request(std::string(flaw.what()) + "; example transaction: " +
-                       std::string(transaction_example) + "; nothing was written");
+    TxnFieldReader fields(body, "a transaction");
+    kv::TxnRequest request;
+    request.txn.comparisons = parse_array(fields, "if", parse_comparison);
+    request.txn.then_ops = parse_array(fields, "then", parse_operation);
+    request.txn.else_ops = parse_array(fields, "else", parse_operation);
+    fields.check_all_read();
+    return with_session(input, std::move(request));
+  } catch (const TxnParseError& error) {
+    return http::bad_request(
+        fmt::format("{}; example transaction: {}; nothing was written", error.what(), txn_example));
   }
 }
 
-HttpResponse render_decided(const ApiTopic& topic, const Decided& decided) {
-  const std::vector<OperationResult>& results = decided.decision.results;
-  const auto* granted = results.empty() ? nullptr : std::get_if<LeaseGranted>(&results.front());
-  if (topic.route == ApiRoute::grant_lease && granted != nullptr) {
-    return render_granted(*granted);
+http::Response render_txn(const RouteContext& route, const kv::TxnResponse& txn) {
+  const std::vector<kv::OperationResult>& results = txn.result.results;
+  const auto* granted =
+      results.empty() ? nullptr : std::get_if<kv::GrantLeaseResult>(&results.front());
+  if (route.kind == RouteKind::grant_lease && granted != nullptr) {
+    return render_lease_grant(*granted);
   }
-  if (topic.form.only_if) {
-    if (!decided.decision.held) {
-      return render_failed_condition(decided);
+  if (route.format.conditional) {
+    if (!txn.result.succeeded) {
+      return render_precondition_failed(txn);
     }
-    HttpResponse response = topic.form.before ? render_before(decided) : HttpResponse{};
-    if (topic.route == ApiRoute::put_raw) {
-      response.headers.emplace_back("ETag", etag_of(decided.revision));
+    http::Response response = route.format.prev_kv ? render_prev_kv(txn) : http::Response{};
+    if (route.kind == RouteKind::put_raw) {
+      response.headers.emplace_back("ETag", format_etag(txn.revision));
     }
     if (granted != nullptr) {
       response.headers.emplace_back("X-Graftd-Lease", std::to_string(granted->id.value));
     }
-    return with_revision(std::move(response), decided.revision);
+    return with_revision(std::move(response), txn.revision);
   }
-  std::string body = decided.decision.held ? "{\"succeeded\":true" : "{\"succeeded\":false";
-  append_field(body, "revision", decided.revision.value);
+  std::string body = txn.result.succeeded ? "{\"succeeded\":true" : "{\"succeeded\":false";
+  append_field(body, "revision", txn.revision.value);
   body += ",\"results\":[";
-  append_list(body, decided.decision.results, [&](const OperationResult& result) {
-    if (const auto* erased = std::get_if<KeysErased>(&result)) {
-      body += "{\"deleted\":" + std::to_string(erased->keys) + "}";
-    } else if (const auto* listing = std::get_if<Listing>(&result)) {
+  append_list(body, txn.result.results, [&](const kv::OperationResult& result) {
+    if (const auto* deletion = std::get_if<kv::DeleteResult>(&result)) {
+      body += "{\"deleted\":" + std::to_string(deletion->deleted) + "}";
+    } else if (const auto* range = std::get_if<kv::RangeResult>(&result)) {
       body += '{';
-      append_keys(body, *listing, false);
+      append_range_result(body, *range, false);
       body += '}';
     } else {
       body += "{}";
     }
   });
-  return with_revision(json_response(200, body + "]}"), decided.revision);
+  return with_revision(http::json_response(200, body + "]}"), txn.revision);
 }
 
-HttpResponse render_listed(const ApiTopic& topic, Listed listed) {
-  std::vector<Cell>& cells = listed.listing.cells;
-  if (topic.route == ApiRoute::get_raw) {
-    return cells.empty() ? json_error(404, "not_found", "key not found")
-                         : render_one(topic, std::move(cells.front()));
+http::Response render_range(const RouteContext& route, kv::RangeResponse result) {
+  std::vector<kv::KeyValue>& kvs = result.result.kvs;
+  if (route.kind == RouteKind::get_raw) {
+    return kvs.empty() ? http::json_error(404, "not_found", "key not found")
+                       : render_key(route, std::move(kvs.front()));
   }
-  if (topic.form.count) {
-    std::string count = "{\"revision\":" + std::to_string(listed.revision.value);
-    append_field(count, "count", listed.listing.count);
-    return with_revision(json_response(200, count + "}"), listed.revision);
+  if (route.format.count_only) {
+    std::string count = "{\"revision\":" + std::to_string(result.revision.value);
+    append_field(count, "count", result.result.count);
+    return with_revision(http::json_response(200, count + "}"), result.revision);
   }
-  if (topic.form.lines) {
-    return with_revision(render_lines(listed, topic.form.keys_only), listed.revision);
+  if (route.format.ndjson) {
+    return with_revision(render_ndjson(result, route.format.keys_only), result.revision);
   }
-  std::string body = "{\"revision\":" + std::to_string(listed.revision.value) + ",";
-  append_keys(body, listed.listing, topic.form.keys_only);
-  return with_revision(json_response(200, body + "}"), listed.revision);
+  std::string body = "{\"revision\":" + std::to_string(result.revision.value) + ",";
+  append_range_result(body, result.result, route.format.keys_only);
+  return with_revision(http::json_response(200, body + "}"), result.revision);
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

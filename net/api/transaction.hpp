@@ -5,17 +5,17 @@
 #include "net/api/routes.hpp"
 #include "net/http/message.hpp"
 
-namespace graftd {
+namespace graftd::api {
 
 // {"if":[{"key":"a","revision":7}],"then":[{"put":"a","value":"x"}],"else":[{"get":"a"}]}
 // (docs/reference/http-api.md#transactions)
-Reading read_transaction(const Asked& asked);
+ParseResult read_txn(const RouteRequest& input);
 
 // What came of a transaction, of a write with a condition, or of erasing many keys.
-HttpResponse render_decided(const ApiTopic& topic, const Decided& decided);
-HttpResponse render_listed(const ApiTopic& topic, Listed listed);
+http::Response render_txn(const RouteContext& route, const kv::TxnResponse& txn);
+http::Response render_range(const RouteContext& route, kv::RangeResponse result);
 
 // As a header: what If-Match takes.
-std::string etag_of(Revision revision);
+std::string format_etag(Revision revision);
 
-}  // namespace graftd
+}  // namespace graftd::api

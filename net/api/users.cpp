@@ -14,110 +14,112 @@
 #include <array>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 namespace {
 
 namespace json = boost::json;
 
-constexpr std::array<std::pair<std::string_view, bool Rights::*>, 3> named_rights = {
-    {{"admin", &Rights::admin}, {"chaos", &Rights::chaos}, {"observe", &Rights::observe}}};
+constexpr std::array<std::pair<std::string_view, bool auth::Permissions::*>, 3> permission_flags = {
+    {{"admin", &auth::Permissions::admin},
+     {"chaos", &auth::Permissions::chaos},
+     {"observe", &auth::Permissions::observe}}};
 
 // An object of texts and lists of them. What is wrong with it is never quoted: it has passwords.
-class Form {
+class AuthBodyReader {
  public:
-  explicit Form(const std::string& body) {
-    boost::system::error_code failure;
-    json::value value = json::parse(body, failure);
-    is_well_ = value.is_object();
-    if (is_well_) {
-      left_ = std::move(value.get_object());
+  explicit AuthBodyReader(const std::string& body) {
+    boost::system::error_code ec;
+    json::value value = json::parse(body, ec);
+    is_valid_ = value.is_object();
+    if (is_valid_) {
+      unread_ = std::move(value.get_object());
     }
   }
 
-  std::optional<std::string> text(std::string_view name) {
-    const json::value value = take(name);
-    return value.is_null() ? std::nullopt : std::optional(text_in(value));
+  std::optional<std::string> string_field(std::string_view name) {
+    const json::value value = extract(name);
+    return value.is_null() ? std::nullopt : std::optional(as_string(value));
   }
 
-  std::optional<std::set<std::string>> texts(std::string_view name) {
-    const json::value value = take(name);
+  std::optional<std::set<std::string>> string_set_field(std::string_view name) {
+    const json::value value = extract(name);
     if (!value.is_array()) {
-      is_well_ = is_well_ && value.is_null();
+      is_valid_ = is_valid_ && value.is_null();
       return std::nullopt;
     }
-    std::set<std::string> all;
-    for (const json::value& one : value.get_array()) {
-      all.insert(text_in(one));
+    std::set<std::string> strings;
+    for (const json::value& element : value.get_array()) {
+      strings.insert(as_string(element));
     }
-    return all;
+    return strings;
   }
 
   // All of it was asked for, and was of the right kind.
-  bool is_well() const { return is_well_ && left_.empty(); }
+  bool is_valid() const { return is_valid_ && unread_.empty(); }
 
  private:
-  json::value take(std::string_view name) {
-    json::value value = std::move(left_[name]);
-    left_.erase(name);
+  json::value extract(std::string_view name) {
+    json::value value = std::move(unread_[name]);
+    unread_.erase(name);
     return value;
   }
 
-  std::string text_in(const json::value& value) {
-    is_well_ = is_well_ && value.is_string();
+  std::string as_string(const json::value& value) {
+    is_valid_ = is_valid_ && value.is_string();
     return value.is_string() ? std::string(value.get_string()) : "";
   }
 
-  json::object left_;
-  bool is_well_ = false;
+  json::object unread_;
+  bool is_valid_ = false;
 };
 
-void expect(const RosterCall& call, const std::string& example) {
-  call.respond(bad_request("invalid request body; expected " + example));
+void reject_body(const AuthCall& call, const std::string& example) {
+  call.respond(http::bad_request("invalid request body; expected " + example));
 }
 
-void tell(const RosterCall& call, const json::object& body) {
-  HttpResponse response = json_response(200, json::serialize(body));
+void respond_json(const AuthCall& call, const json::object& body) {
+  http::Response response = http::json_response(200, json::serialize(body));
   response.headers.emplace_back("Cache-Control", "no-store");
   call.respond(std::move(response));
 }
 
 // Clients of etcd say when; here the first administrator does it.
-RosterEdit closing(RosterEdit edit) {
-  return [edit = std::move(edit)](Roster& roster) {
-    Admission refusal = edit(roster);
-    roster.closed = roster.closed || has_administrator(roster);
-    return refusal;
+auth::AuthEdit with_auto_enable(auth::AuthEdit edit) {
+  return [edit = std::move(edit)](auth::AuthState& state) {
+    auth::AuthResult error = edit(state);
+    state.auth_enabled = state.auth_enabled || auth::has_administrator(state);
+    return error;
   };
 }
 
-void change(const RosterCall& call, RosterEdit edit) {
-  change_roster(call.errand, closing(std::move(edit)), [call] { call.respond({}); });
+void apply_edit(const AuthCall& call, auth::AuthEdit edit) {
+  auth::update_auth_state(call.op, with_auto_enable(std::move(edit)), [call] { call.respond({}); });
 }
 
-bool is_prefix_in_text(const KeyGrant& grant) {
+bool is_utf8_prefix_grant(const auth::KeyGrant& grant) {
   std::string text;
-  return grant.read && grant.keys == beginning_with(grant.keys.from) &&
-         append_json_string(text, grant.keys.from);
+  return grant.read && grant.range == kv::prefix_range(grant.range.from) &&
+         append_json_string(text, grant.range.from);
 }
 
 // `ranges` are what only clients of etcd can grant.
-json::object json_of(const std::string& name, const Rights& rights) {
+json::object to_json(const std::string& name, const auth::Permissions& permissions) {
   json::object role = {{"name", name}};
-  for (const char* list : {"permissions", "read", "write", "ranges"}) {
-    role[list].emplace_array();
+  for (const char* field : {"permissions", "read", "write", "ranges"}) {
+    role[field].emplace_array();
   }
-  for (const auto& [word, right] : named_rights) {
-    if (rights.*right) {
-      role["permissions"].get_array().emplace_back(word);
+  for (const auto& [flag_name, flag] : permission_flags) {
+    if (permissions.*flag) {
+      role["permissions"].get_array().emplace_back(flag_name);
     }
   }
-  for (const KeyGrant& grant : rights.grants) {
-    if (is_prefix_in_text(grant)) {
-      role[grant.write ? "write" : "read"].get_array().emplace_back(grant.keys.from);
+  for (const auth::KeyGrant& grant : permissions.grants) {
+    if (is_utf8_prefix_grant(grant)) {
+      role[grant.write ? "write" : "read"].get_array().emplace_back(grant.range.from);
     } else {
       role["ranges"].get_array().push_back(
-          json::object{{"from_base64", encode_base64(grant.keys.from)},
-                       {"to_base64", encode_base64(grant.keys.to.value_or(""))},
+          json::object{{"from_base64", net::encode_base64(grant.range.from)},
+                       {"to_base64", net::encode_base64(grant.range.to.value_or(""))},
                        {"read", grant.read},
                        {"write", grant.write}});
     }
@@ -125,201 +127,223 @@ json::object json_of(const std::string& name, const Rights& rights) {
   return role;
 }
 
-json::object json_of(const std::string& name, const User& user) {
+json::object to_json(const std::string& name, const auth::User& user) {
   return {{"name", name},
           {"roles", json::array(user.roles.begin(), user.roles.end())},
           {"has_password", !user.password_hash.empty()}};
 }
 
-json::object json_of(const std::string& id, const AccessToken& token) {
-  json::object told = {{"id", id}, {"user", token.user}, {"from_login", token.of_login}};
-  if (token.ends) {
-    told["expires_at"] =
-        format_rfc3339_ms(token.ends->time_since_epoch() / std::chrono::milliseconds(1));
+json::object to_json(const std::string& id, const auth::AccessToken& token) {
+  json::object object = {{"id", id}, {"user", token.user}, {"from_login", token.from_login}};
+  if (token.expires_at) {
+    object["expires_at"] =
+        format_rfc3339_ms(token.expires_at->time_since_epoch() / std::chrono::milliseconds(1));
   }
-  return told;
+  return object;
 }
 
-template <class Choose>
-void list(const RosterCall& call, std::string_view what, Choose choose) {
-  read_roster(call.errand, [=](const RosterInForce& now) {
-    json::array all;
-    for (const auto& [name, one] : std::invoke(choose, now.roster)) {
-      all.push_back(json_of(name, one));
+template <class Selector>
+void respond_with_list(const AuthCall& call, std::string_view field, Selector selector) {
+  auth::read_auth_state(call.op, [=](const auth::ActiveAuthState& active) {
+    json::array items;
+    for (const auto& [name, item] : std::invoke(selector, active.state)) {
+      items.push_back(to_json(name, item));
     }
-    tell(call, {{what, std::move(all)}, {"auth_enabled", now.roster.closed}});
+    respond_json(call, {{field, std::move(items)}, {"auth_enabled", active.state.auth_enabled}});
   });
 }
 
-TakeToken telling(const RosterCall& call) {
-  return [call](const NewToken& token) {
-    json::object told = json_of(token.id, token.kept);
-    told["token"] = token.text;
-    tell(call, told);
+auth::TokenCallback respond_with_token(const AuthCall& call) {
+  return [call](const auth::IssuedToken& token) {
+    json::object object = to_json(token.id, token.stored);
+    object["token"] = token.bearer_token;
+    respond_json(call, object);
   };
 }
 
 // A token has the rights of its user: who names others must not be left to believe in them.
-Admission want_user(Roster& roster, const std::string& name, const RoleNames& roles) {
-  const auto found = roster.users.find(name);
-  if (found != roster.users.end() && found->second.roles != roles) {
-    return Refused{ErrorCode::conflict,
-                   name +
-                       " already exists with different roles; omit the roles to create a token "
-                       "with the user's current roles"};
+auth::AuthResult ensure_user(auth::AuthState& state,
+                             const std::string& name,
+                             const auth::RoleNames& roles) {
+  const auto found = state.users.find(name);
+  if (found != state.users.end() && found->second.roles != roles) {
+    return kv::Error{kv::ErrorCode::conflict,
+                     name +
+                         " already exists with different roles; omit the roles to create a token "
+                         "with the user's current roles"};
   }
-  return set_user(roster, name, roles);
+  return auth::set_user(state, name, roles);
 }
 
 // A whole token is easily given for its id, or for a name. But names have dots too: they are cut
 // only where what follows is long enough to be half a secret.
-std::string_view without_secret(std::string_view path) {
-  constexpr std::size_t harmless_bytes_max = 16;
-  const bool is_of_name = path.starts_with("/v1/users/") || path.starts_with("/v1/roles/");
-  if (!is_of_name && !path.starts_with("/v1/tokens/")) {
+std::string_view redact_secret(std::string_view path) {
+  constexpr std::size_t name_suffix_bytes_max = 16;
+  const bool is_name_path = path.starts_with("/v1/users/") || path.starts_with("/v1/roles/");
+  if (!is_name_path && !path.starts_with("/v1/tokens/")) {
     return path;
   }
-  const std::string_view before = path.substr(0, path.find_first_of(".%"));
-  return is_of_name && path.size() - before.size() <= harmless_bytes_max ? path : before;
+  const std::string_view prefix = path.substr(0, path.find_first_of(".%"));
+  return is_name_path && path.size() - prefix.size() <= name_suffix_bytes_max ? path : prefix;
 }
 
 }  // namespace
 
-Visitor visitor_of(const HttpRequest& request) {
+auth::Credentials credentials_of(const http::Request& request) {
   const std::string* authorization = request.header("authorization");
-  return {request.remote, request.certified, authorization == nullptr ? "" : *authorization};
+  return {request.remote, request.peer_identity, authorization == nullptr ? "" : *authorization};
 }
 
-std::string audit_text_of(const HttpRequest& request) {
+std::string describe_for_audit(const http::Request& request) {
   constexpr std::size_t path_bytes_max = 200;
-  return (request.method + " ").append(without_secret(request.path).substr(0, path_bytes_max));
+  return (request.method + " ").append(redact_secret(request.path).substr(0, path_bytes_max));
 }
 
-HttpResponse render_failure(const Outcome& outcome) {
-  HttpResponse response = render_answer({}, {.outcome = outcome}, {});
-  std::erase_if(response.headers, [](const auto& it) { return it.first.starts_with("X-Graftd"); });
+http::Response render_failure(const kv::Response& failure) {
+  http::Response response = render_response({}, {.body = failure}, {});
+  std::erase_if(response.headers,
+                [](const auto& header) { return header.first.starts_with("X-Graftd"); });
   return response;
 }
 
-void serve_roster(ApiCall call, const std::shared_ptr<Visit>& visit, const HttpRespond& respond) {
-  const HttpRespond counted = [respond, route = call.topic.number](HttpResponse response) {
+void handle_auth_call(Call call,
+                      const std::shared_ptr<auth::AuthContext>& auth_context,
+                      const http::Responder& respond) {
+  const http::Responder respond_with_route = [respond,
+                                              route = call.route.id](http::Response response) {
     response.route = route;
     respond(std::move(response));
   };
-  const Errand errand{visit,
-                      visit->gate().outlets().now() + call.timeout,
-                      [counted](const Outcome& why) { counted(render_failure(why)); }};
-  call.serve({errand, std::move(call.topic.key), std::move(call.body), counted});
+  const auth::AuthOperation op{auth_context,
+                               auth_context->authorizer().callbacks().now() + call.timeout,
+                               [respond_with_route](const kv::Response& failure) {
+                                 respond_with_route(render_failure(failure));
+                               }};
+  call.auth_handler({op, std::move(call.route.key), std::move(call.body), respond_with_route});
 }
 
-void serve_login(const RosterCall& call) {
-  Form form(call.body);
-  const auto user = form.text("user");
-  const auto password = form.text("password");
-  if (!form.is_well() || !user || !password) {
-    return expect(call, R"({"user":"ann","password":"..."})");
+void handle_login(const AuthCall& call) {
+  AuthBodyReader body(call.body);
+  const auto user = body.string_field("user");
+  const auto password = body.string_field("password");
+  if (!body.is_valid() || !user || !password) {
+    return reject_body(call, R"({"user":"ann","password":"..."})");
   }
-  log_in(call.errand, {.user = *user, .password = *password}, telling(call));
+  auth::log_in(call.op, {.user = *user, .password = *password}, respond_with_token(call));
 }
 
-void serve_whoami(const RosterCall& call) {
-  Visit& visit = *call.errand.visit;
-  const RosterInForce& now = visit.gate().in_force();
-  const auto rights = now.rights.find(visit.user());
-  json::object told = json_of(visit.user(), rights == now.rights.end() ? Rights{} : rights->second);
-  told["auth_enabled"] = now.roster.closed;
-  tell(call, told);
+void handle_whoami(const AuthCall& call) {
+  auth::AuthContext& auth_context = *call.op.context;
+  const auth::ActiveAuthState& active = auth_context.authorizer().current_state();
+  const auto permissions = active.permissions.find(auth_context.user());
+  json::object object =
+      to_json(auth_context.user(),
+              permissions == active.permissions.end() ? auth::Permissions{} : permissions->second);
+  object["auth_enabled"] = active.state.auth_enabled;
+  respond_json(call, object);
 }
 
-void serve_logout(const RosterCall& call) {
-  const Visit& visit = *call.errand.visit;
-  if (!visit.has_token() || visit.user().empty()) {
-    return call.respond(
-        bad_request("no token to revoke; send the token in the Authorization header to log out"));
+void handle_logout(const AuthCall& call) {
+  const auth::AuthContext& auth_context = *call.op.context;
+  if (!auth_context.has_token() || auth_context.user().empty()) {
+    return call.respond(http::bad_request(
+        "no token to revoke; send the token in the Authorization header to log out"));
   }
-  change(call, [id = visit.token_id()](Roster& roster) { return revoke_token(roster, id); });
+  apply_edit(call, [id = auth_context.token_id()](auth::AuthState& state) {
+    return auth::revoke_token(state, id);
+  });
 }
 
-void serve_users(const RosterCall& call) { list(call, "users", &Roster::users); }
+void handle_list_users(const AuthCall& call) {
+  respond_with_list(call, "users", &auth::AuthState::users);
+}
 
-void serve_set_user(const RosterCall& call) {
-  Form form(call.body);
-  const auto roles = form.texts("roles");
-  const auto password = form.text("password");
-  if (!form.is_well() || (!roles && !password)) {
-    return expect(call, R"({"roles":["app"],"password":"..."}, with at least one of the fields)");
+void handle_set_user(const AuthCall& call) {
+  AuthBodyReader body(call.body);
+  const auto roles = body.string_set_field("roles");
+  const auto password = body.string_field("password");
+  if (!body.is_valid() || (!roles && !password)) {
+    return reject_body(call,
+                       R"({"roles":["app"],"password":"..."}, with at least one of the fields)");
   }
-  const auto set = [call, roles](const std::string& hash) {
-    change(call, [name = call.name, roles, hash](Roster& roster) {
-      const Admission refusal = roles ? set_user(roster, name, *roles) : std::nullopt;
-      return refusal || hash.empty() ? refusal : set_password(roster, name, hash);
+  const auto update_user = [call, roles](const std::string& hash) {
+    apply_edit(call, [name = call.name, roles, hash](auth::AuthState& state) {
+      const auth::AuthResult error = roles ? auth::set_user(state, name, *roles) : std::nullopt;
+      return error || hash.empty() ? error : auth::set_password(state, name, hash);
     });
   };
-  password ? hash_password(call.errand, *password, set) : set("");
+  password ? auth::hash_new_password(call.op, *password, update_user) : update_user("");
 }
 
-void serve_remove_user(const RosterCall& call) {
-  change(call, [name = call.name](Roster& roster) { return remove_user(roster, name); });
+void handle_remove_user(const AuthCall& call) {
+  apply_edit(call,
+             [name = call.name](auth::AuthState& state) { return auth::remove_user(state, name); });
 }
 
-void serve_roles(const RosterCall& call) {
-  list(call, "roles", [](const Roster& roster) {
-    auto all = built_in_roles();
-    all.insert(roster.roles.begin(), roster.roles.end());
-    return all;
+void handle_list_roles(const AuthCall& call) {
+  respond_with_list(call, "roles", [](const auth::AuthState& state) {
+    auto roles = auth::built_in_roles();
+    roles.insert(state.roles.begin(), state.roles.end());
+    return roles;
   });
 }
 
-void serve_set_role(const RosterCall& call) {
-  Form form(call.body);
-  Rights rights;
-  for (const std::string_view way : {"read", "write"}) {
-    for (const std::string& prefix : form.texts(way).value_or(std::set<std::string>())) {
-      rights.grants.push_back({beginning_with(prefix), true, way == "write"});
+void handle_set_role(const AuthCall& call) {
+  AuthBodyReader body(call.body);
+  auth::Permissions permissions;
+  for (const std::string_view mode : {"read", "write"}) {
+    for (const std::string& prefix :
+         body.string_set_field(mode).value_or(std::set<std::string>())) {
+      permissions.grants.push_back({kv::prefix_range(prefix), true, mode == "write"});
     }
   }
-  std::set<std::string> words = form.texts("permissions").value_or(std::set<std::string>());
-  for (const auto& [word, right] : named_rights) {
-    rights.*right = words.erase(std::string(word)) > 0;
+  std::set<std::string> flag_names =
+      body.string_set_field("permissions").value_or(std::set<std::string>());
+  for (const auto& [flag_name, flag] : permission_flags) {
+    permissions.*flag = flag_names.erase(std::string(flag_name)) > 0;
   }
-  if (!form.is_well() || !words.empty()) {
-    return expect(call,
-                  R"({"read":["a/"],"write":["b/"],"permissions":["observe","chaos","admin"]})");
+  if (!body.is_valid() || !flag_names.empty()) {
+    return reject_body(
+        call, R"({"read":["a/"],"write":["b/"],"permissions":["observe","chaos","admin"]})");
   }
-  change(call,
-         [name = call.name, rights](Roster& roster) { return set_role(roster, name, rights); });
-}
-
-void serve_remove_role(const RosterCall& call) {
-  change(call, [name = call.name](Roster& roster) { return remove_role(roster, name); });
-}
-
-void serve_tokens(const RosterCall& call) { list(call, "tokens", &Roster::tokens); }
-
-void serve_new_token(const RosterCall& call) {
-  Form form(call.body);
-  const auto user = form.text("user");
-  const auto roles = form.texts("roles");
-  const auto ttl = form.text("ttl");
-  const Duration time = parse_duration(ttl.value_or("")).value_or(Duration{});
-  if (!form.is_well() || !user || (ttl && time <= Duration{})) {
-    return expect(call,
-                  R"({"user":"shop","roles":["app"],"ttl":"24h"}, where only user is required)");
-  }
-  AccessToken token{.user = *user};
-  if (ttl) {
-    token.ends = call.errand.visit->gate().outlets().wall() + time;
-  }
-  const auto before = [user, roles](Roster& roster) {
-    return roles ? want_user(roster, *user, *roles) : std::nullopt;
-  };
-  issue_token(call.errand, token, closing(before), telling(call));
-}
-
-void serve_revoke_token(const RosterCall& call) {
-  change(call, [id = call.name.substr(0, call.name.find('.'))](Roster& roster) {
-    return revoke_token(roster, id);
+  apply_edit(call, [name = call.name, permissions](auth::AuthState& state) {
+    return auth::set_role(state, name, permissions);
   });
 }
 
-}  // namespace graftd
+void handle_remove_role(const AuthCall& call) {
+  apply_edit(call,
+             [name = call.name](auth::AuthState& state) { return auth::remove_role(state, name); });
+}
+
+void handle_list_tokens(const AuthCall& call) {
+  respond_with_list(call, "tokens", &auth::AuthState::tokens);
+}
+
+void handle_create_token(const AuthCall& call) {
+  AuthBodyReader body(call.body);
+  const auto user = body.string_field("user");
+  const auto roles = body.string_set_field("roles");
+  const auto ttl = body.string_field("ttl");
+  const Duration lifetime = parse_duration_param(ttl.value_or("")).value_or(Duration{});
+  if (!body.is_valid() || !user || (ttl && lifetime <= Duration{})) {
+    return reject_body(
+        call, R"({"user":"shop","roles":["app"],"ttl":"24h"}, where only user is required)");
+  }
+  auth::AccessToken token{.user = *user};
+  if (ttl) {
+    token.expires_at = call.op.context->authorizer().callbacks().wall_now() + lifetime;
+  }
+  const auto prepare = [user, roles](auth::AuthState& state) {
+    return roles ? ensure_user(state, *user, *roles) : std::nullopt;
+  };
+  auth::issue_token(call.op, token, with_auto_enable(prepare), respond_with_token(call));
+}
+
+void handle_revoke_token(const AuthCall& call) {
+  apply_edit(call, [id = call.name.substr(0, call.name.find('.'))](auth::AuthState& state) {
+    return auth::revoke_token(state, id);
+  });
+}
+
+}  // namespace graftd::api

@@ -8,37 +8,39 @@
 
 // /v1/login, /v1/users, /v1/roles and /v1/tokens.
 
-namespace graftd {
+namespace graftd::api {
 
-Visitor visitor_of(const HttpRequest& request);
+auth::Credentials credentials_of(const http::Request& request);
 // "PUT /v1/kv/a": without its query, and without what may be a secret.
-std::string audit_text_of(const HttpRequest& request);
+std::string describe_for_audit(const http::Request& request);
 
 // Of an outcome that no replica gave.
-HttpResponse render_failure(const Outcome& outcome);
+http::Response render_failure(const kv::Response& failure);
 
 // A request to one of these routes that was admitted.
-struct RosterCall {
-  Errand errand;
+struct AuthCall {
+  auth::AuthOperation op;
   std::string name;  // the last part of its path
   std::string body;
-  HttpRespond respond;
+  http::Responder respond;
 };
 
 // Calls the one of those below that the table of routes has named.
-void serve_roster(ApiCall call, const std::shared_ptr<Visit>& visit, const HttpRespond& respond);
+void handle_auth_call(Call call,
+                      const std::shared_ptr<auth::AuthContext>& auth_context,
+                      const http::Responder& respond);
 
-void serve_login(const RosterCall& call);
-void serve_whoami(const RosterCall& call);
-void serve_logout(const RosterCall& call);
-void serve_users(const RosterCall& call);
-void serve_set_user(const RosterCall& call);
-void serve_remove_user(const RosterCall& call);
-void serve_roles(const RosterCall& call);
-void serve_set_role(const RosterCall& call);
-void serve_remove_role(const RosterCall& call);
-void serve_tokens(const RosterCall& call);
-void serve_new_token(const RosterCall& call);
-void serve_revoke_token(const RosterCall& call);
+void handle_login(const AuthCall& call);
+void handle_whoami(const AuthCall& call);
+void handle_logout(const AuthCall& call);
+void handle_list_users(const AuthCall& call);
+void handle_set_user(const AuthCall& call);
+void handle_remove_user(const AuthCall& call);
+void handle_list_roles(const AuthCall& call);
+void handle_set_role(const AuthCall& call);
+void handle_remove_role(const AuthCall& call);
+void handle_list_tokens(const AuthCall& call);
+void handle_create_token(const AuthCall& call);
+void handle_revoke_token(const AuthCall& call);
 
-}  // namespace graftd
+}  // namespace graftd::api

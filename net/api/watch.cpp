@@ -3,118 +3,129 @@
 #include "core/json_writer.hpp"
 #include "net/api/key_value_json.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::api {
 
 namespace {
 
-constexpr Duration mark_min = std::chrono::milliseconds(100);
+constexpr Duration progress_interval_min = std::chrono::milliseconds(100);
 
-void append_event(std::string& out, const KeyEvent& event) {
-  if (event.now) {
-    append_cell(out, {event.key, *event.now}, false);
+void append_event(std::string& out, const kv::WatchEvent& event) {
+  if (event.current) {
+    append_key_value(out, {event.key, *event.current}, false);
     out.pop_back();
   } else {
     out += '{';
-    append_bytes(out, "key", event.key);
+    append_bytes_field(out, "key", event.key);
     out += ",\"deleted\":true";
   }
-  if (event.before) {
+  if (event.previous) {
     out += ",\"prev_kv\":";
-    append_cell(out, {event.key, *event.before}, false);
+    append_key_value(out, {event.key, *event.previous}, false);
   }
   out += '}';
 }
 
 // One message of the stream. Empty data is no event to a browser, but it remembers the id.
-void append_message(std::string& out, const ApiForm& form, Revision revision, std::string data) {
-  if (form.lines) {
+void append_message(std::string& out,
+                    const ResponseFormat& format,
+                    Revision revision,
+                    std::string data) {
+  if (format.ndjson) {
     out += data.empty() ? "{\"revision\":" + std::to_string(revision.value) + "}" : data;
     out += '\n';
     return;
   }
-  out += "id: " + std::to_string(revision.value) + "\n";
-  out += data.empty() ? "\n" : "data: " + data + "\n\n";
+  out += fmt::format("id: {}\n", revision.value);
+  out += data.empty() ? "\n" : fmt::format("data: {}\n\n", data);
 }
 
 // A watch from a future revision has not got further than the store.
-Revision progress_of(const KeyEvents& batch, Revision current) {
-  return std::min(batch.next.prev(), current);
+Revision progress_revision(const kv::WatchBatch& batch, Revision current) {
+  return std::min(batch.next_revision.prev(), current);
 }
 
 }  // namespace
 
-Reading read_watch(const Asked& asked) {
-  const std::string* key = find_parameter(asked, "key");
-  const std::string* prefix = find_parameter(asked, "prefix");
+ParseResult parse_watch(const RouteRequest& input) {
+  const std::string* key = find_parameter(input, "key");
+  const std::string* prefix = find_parameter(input, "prefix");
   if (key != nullptr && (prefix != nullptr || key->empty())) {
-    return bad_request("watch either one key (?key=NAME) or a prefix (?prefix=TEXT)");
+    return http::bad_request("watch either one key (?key=NAME) or a prefix (?prefix=TEXT)");
   }
-  WatchRequest watch{.keys = key != nullptr ? only(*key)
-                                            : beginning_with(prefix == nullptr ? "" : *prefix)};
-  watch.at_once = true;
+  kv::WatchRequest watch{.range = key != nullptr
+                                      ? kv::single_key_range(*key)
+                                      : kv::prefix_range(prefix == nullptr ? "" : *prefix)};
+  watch.respond_immediately = true;
   watch.require_leader = true;
-  watch.with_before = find_parameter(asked, "prev_kv") != nullptr;
-  if (const std::string* since = find_parameter(asked, "start_revision");
-      since != nullptr && !read_number(*since, watch.from.value)) {
-    return bad_request("start_revision must be a revision number, 1 or more");
+  watch.prev_kv = find_parameter(input, "prev_kv") != nullptr;
+  if (const std::string* start = find_parameter(input, "start_revision");
+      start != nullptr && !parse_number(*start, watch.start_revision.value)) {
+    return http::bad_request("start_revision must be a revision number, 1 or more");
   }
   // A browser that comes back asks for the same again, and says what it has seen.
-  if (const std::string* seen = asked.request.header("last-event-id")) {
+  if (const std::string* last_event_id = input.http_request.header("last-event-id")) {
     Revision revision;
-    if (!read_number(*seen, revision.value, 0)) {
-      return bad_request("Last-Event-ID must be the last revision that the client received");
+    if (!parse_number(*last_event_id, revision.value, 0)) {
+      return http::bad_request("Last-Event-ID must be the last revision that the client received");
     }
-    watch.from = std::max(watch.from, revision.next());
+    watch.start_revision = std::max(watch.start_revision, revision.next());
   }
-  if (const std::string* mark = find_parameter(asked, "progress_interval")) {
-    const std::optional<Duration> between = parse_duration(*mark);
-    if (!between || *between < mark_min || *between > asked.limits.timeout_max) {
-      return bad_request("progress_interval must be a duration from 100ms to 1m, such as 10s");
+  if (const std::string* interval_text = find_parameter(input, "progress_interval")) {
+    const std::optional<Duration> interval = parse_duration_param(*interval_text);
+    if (!interval || *interval < progress_interval_min || *interval > input.limits.timeout_max) {
+      return http::bad_request(
+          "progress_interval must be a duration from 100ms to 1m, such as 10s");
     }
-    asked.form.mark = *between;
+    input.format.progress_interval = *interval;
   }
-  asked.form.lines = wants_lines(asked.request);
+  input.format.ndjson = accepts_ndjson(input.http_request);
   return watch;
 }
 
-HttpResponse begin_watched(const ApiTopic& topic, const KeyEvents& told, Revision current) {
-  HttpResponse response;
-  response.route = topic.number;
+http::Response render_watch_start(const RouteContext& route,
+                                  const kv::WatchBatch& batch,
+                                  Revision current) {
+  http::Response response;
+  response.route = route.id;
   response.headers.emplace_back("Content-Type",
-                                topic.form.lines ? "application/x-ndjson" : "text/event-stream");
+                                route.format.ndjson ? "application/x-ndjson" : "text/event-stream");
   response.headers.emplace_back("X-Graftd-Revision",
-                                std::to_string(progress_of(told, current).value));
-  response.body = render_events(topic.form, told, current);
+                                std::to_string(progress_revision(batch, current).value));
+  response.body = render_watch_events(route.format, batch, current);
   return response;
 }
 
-std::string render_events(const ApiForm& form, const KeyEvents& told, Revision current) {
+std::string render_watch_events(const ResponseFormat& format,
+                                const kv::WatchBatch& batch,
+                                Revision current) {
   std::string out;
-  auto event = told.events.begin();
-  while (event != told.events.end()) {
-    const Revision at = event->at;
-    std::string data = "{\"revision\":" + std::to_string(at.value) + ",\"changes\":[";
-    for (bool first = true; event != told.events.end() && event->at == at; ++event) {
+  auto event = batch.events.begin();
+  while (event != batch.events.end()) {
+    const Revision revision = event->revision;
+    std::string data = "{\"revision\":" + std::to_string(revision.value) + ",\"changes\":[";
+    for (bool first = true; event != batch.events.end() && event->revision == revision; ++event) {
       data += std::exchange(first, false) ? "" : ",";
       append_event(data, *event);
     }
-    append_message(out, form, at, data + "]}");
+    append_message(out, format, revision, data + "]}");
   }
-  if (told.events.empty()) {
-    append_message(out, form, progress_of(told, current), "");
+  if (batch.events.empty()) {
+    append_message(out, format, progress_revision(batch, current), "");
   }
   return out;
 }
 
-std::string render_end(const ApiForm& form, const HttpResponse& error) {
+std::string render_watch_error(const ResponseFormat& format, const http::Response& error) {
   std::string json = error.body;
   std::erase(json, '\n');
-  return form.lines ? json + "\n" : "event: error\ndata: " + json + "\n\n";
+  return format.ndjson ? json + "\n" : "event: error\ndata: " + json + "\n\n";
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

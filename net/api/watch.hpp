@@ -16,14 +16,18 @@
 // Between them come marks, which say that all up to a revision has been told: `id: 9` alone, or
 // {"revision":9}. Whoever comes back goes on behind the last one that it has seen.
 
-namespace graftd {
+namespace graftd::api {
 
-Reading read_watch(const Asked& asked);
+ParseResult parse_watch(const RouteRequest& input);
 
 // The beginning of the answer; the rest is up to the caller.
-HttpResponse begin_watched(const ApiTopic& topic, const KeyEvents& told, Revision current);
-std::string render_events(const ApiForm& form, const KeyEvents& told, Revision current);
+http::Response render_watch_start(const RouteContext& route,
+                                  const kv::WatchBatch& batch,
+                                  Revision current);
+std::string render_watch_events(const ResponseFormat& format,
+                                const kv::WatchBatch& batch,
+                                Revision current);
 // Why it ends, as its last piece.
-std::string render_end(const ApiForm& form, const HttpResponse& error);
+std::string render_watch_error(const ResponseFormat& format, const http::Response& error);
 
-}  // namespace graftd
+}  // namespace graftd::api

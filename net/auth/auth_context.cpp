@@ -3,270 +3,295 @@
 #include "core/ascii.hpp"
 #include "core/overloaded.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::auth {
 namespace {
 
-constexpr std::string_view bearer = "bearer ";  // RFC 6750 §2.1
+constexpr std::string_view bearer_prefix = "bearer ";  // RFC 6750 §2.1
 
-bool is_enough(const Rights& rights, Need need) {
-  switch (need) {
-    case Need::admin:
-    case Need::join:
+bool satisfies(const Permissions& permissions, RequiredPermission required) {
+  switch (required) {
+    case RequiredPermission::admin:
+    case RequiredPermission::join:
       break;
-    case Need::chaos:
-      return rights.admin || rights.chaos;
-    case Need::observe:
-      return rights.admin || rights.observe;
-    case Need::keys:
-      return rights.admin || !rights.grants.empty();
-    case Need::user:
-    case Need::nothing:
+    case RequiredPermission::chaos:
+      return permissions.admin || permissions.chaos;
+    case RequiredPermission::observe:
+      return permissions.admin || permissions.observe;
+    case RequiredPermission::keys:
+      return permissions.admin || !permissions.grants.empty();
+    case RequiredPermission::authenticated:
+    case RequiredPermission::none:
       return true;
   }
-  return rights.admin;
+  return permissions.admin;
 }
 
-Refused stranger() {
-  return {ErrorCode::unauthenticated,
+kv::Error unauthenticated_error() {
+  return {kv::ErrorCode::unauthenticated,
           "authentication required; use a client certificate (-certs) or send a token "
           "(GRAFTD_TOKEN, `graftd client login`, or Authorization: Bearer ID.SECRET)"};
 }
 
-Refused worthless_token() {
-  return {ErrorCode::unauthenticated,
+kv::Error invalid_token_error() {
+  return {kv::ErrorCode::unauthenticated,
           "the token is invalid, revoked or expired; run `graftd client login` or ask an "
           "administrator for a new one"};
 }
 
-Refused may_not(const std::string& user, const std::string& what) {
-  return {ErrorCode::forbidden,
-          user + " may not " + what + "; ask an administrator for a role with this permission"};
+kv::Error forbidden_error(const std::string& user, const std::string& action) {
+  return {kv::ErrorCode::forbidden,
+          fmt::format(
+              "{} may not {}; ask an administrator for a role with this permission", user, action)};
 }
 
 // What the route alone does not tell the audit. Empty: nothing.
-std::string act_of(const Request& request) {
+std::string describe_admin_action(const kv::Request& request) {
   return std::visit(
-      overloaded{[](const JoinRequest& it) {
-                   return "add member " + it.id.text + " at " + it.raft_address;
+      overloaded{[](const kv::JoinRequest& join) {
+                   return fmt::format("add member {} at {}", join.id.text, join.raft_address);
                  },
-                 [](const RemoveRequest& it) { return "remove " + it.id.text; },
-                 [](const PromoteRequest& it) { return "promote " + it.id.text + " to voter"; },
-                 [](const TransferRequest& it) {
-                   return "make " + (it.to ? it.to->text : "another member") + " the leader";
+                 [](const kv::RemoveRequest& remove) { return "remove " + remove.id.text; },
+                 [](const kv::PromoteRequest& promote) {
+                   return fmt::format("promote {} to voter", promote.id.text);
                  },
-                 [](const CompactRequest& it) {
-                   return "compact up to " +
-                          (it.to ? std::to_string(it.to->value) : "the current revision");
+                 [](const kv::TransferRequest& transfer) {
+                   return fmt::format("make {} the leader",
+                                      transfer.to ? transfer.to->text : "another member");
+                 },
+                 [](const kv::CompactRequest& compact) {
+                   return "compact up to " + (compact.revision
+                                                  ? std::to_string(compact.revision->value)
+                                                  : "the current revision");
                  },
                  [](const auto&) { return std::string(); }},
       request);
 }
 
-Answer answer_with(Outcome outcome) { return {.outcome = std::move(outcome)}; }
+replica::ClientResponse make_response(kv::Response body) { return {.body = std::move(body)}; }
 
 }  // namespace
 
-Visit::Visit(Gate& gate, Visitor visitor, Need need, std::string what)
-    : gate_(gate), visitor_(std::move(visitor)), need_(need), what_(std::move(what)) {
-  std::string_view token = visitor_.authorization;
-  if (lower(std::string(token.substr(0, bearer.size()))) == bearer) {
-    token.remove_prefix(bearer.size());
+AuthContext::AuthContext(Authorizer& authorizer,
+                         Credentials credentials,
+                         RequiredPermission required_permission,
+                         std::string action)
+    : authorizer_(authorizer),
+      credentials_(std::move(credentials)),
+      required_(required_permission),
+      action_(std::move(action)) {
+  std::string_view token = credentials_.authorization;
+  if (to_lower(std::string(token.substr(0, bearer_prefix.size()))) == bearer_prefix) {
+    token.remove_prefix(bearer_prefix.size());
   }
   if (const std::size_t dot = token.find('.'); dot != std::string_view::npos) {
     token_id_ = token.substr(0, dot);
-    secret_ = token.substr(dot + 1);
+    token_secret_ = token.substr(dot + 1);
   }
 }
 
 // ---- who calls ----
 
-void Visit::admit(TakeAdmission done) {
-  if (need_ == Need::nothing || is_member()) {
-    return conclude(done);
+void AuthContext::authenticate(AuthCallback done) {
+  if (required_ == RequiredPermission::none || is_member_request()) {
+    return finish_authentication(done);
   }
-  const bool may_be_new =
-      gate_.in_force().roster.closed && !token_id_.empty() && find_token() == nullptr;
-  if (!may_be_outdated() && !may_be_new) {
-    return try_token(done);
+  const bool is_unknown_token = authorizer_.current_state().state.auth_enabled &&
+                                !token_id_.empty() && find_token() == nullptr;
+  if (!needs_fresh_auth_state() && !is_unknown_token) {
+    return verify_token(done);
   }
-  gate_.search([self = shared_from_this(), done = std::move(done)](const Admission& failure) {
-    failure ? done(failure) : self->try_token(done);
-  });
+  authorizer_.try_refresh_state(
+      [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
+        failure ? done(failure) : self->verify_token(done);
+      });
 }
 
 // What a node has applied when it starts may be from before the roster was closed, or a token was
 // revoked. How the node is, people have to see even so: that is when they look.
-bool Visit::may_be_outdated() {
-  if (gate_.warden().has_caught_up()) {
+bool AuthContext::needs_fresh_auth_state() {
+  if (authorizer_.service().has_caught_up()) {
     return false;
   }
-  if (gate_.in_force().roster.closed) {
-    return need_ != Need::observe && need_ != Need::user;
+  if (authorizer_.current_state().state.auth_enabled) {
+    return required_ != RequiredPermission::observe &&
+           required_ != RequiredPermission::authenticated;
   }
-  return gate_.warden().encryption() == Encryption::required &&
-         !(is_certified() && need_ == Need::observe);
+  return authorizer_.service().tls_mode() == TlsMode::required &&
+         !(has_certificate() && required_ == RequiredPermission::observe);
 }
 
 // A permission that was just granted may not have been applied on this member yet.
-bool Visit::refreshes_before(const Refused& denial) {
-  return denial.code == ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
+bool AuthContext::should_refresh_before_denial(const kv::Error& denial) {
+  return denial.code == kv::ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
 }
 
-void Visit::try_token(const TakeAdmission& done) {
+void AuthContext::verify_token(const AuthCallback& done) {
   const AccessToken* token = find_token();
-  if (token == nullptr || gate_.knows_secret(secret_, token->secret_hash).has_value()) {
-    return conclude(done);
+  if (token == nullptr ||
+      authorizer_.check_cached_secret(token_secret_, token->secret_hash).has_value()) {
+    return finish_authentication(done);
   }
-  gate_.try_secret(std::string(secret_),
-                   token->secret_hash,
-                   [self = shared_from_this(), done](const Admission& failure) {
-                     failure ? done(failure) : self->conclude(done);
-                   });
+  authorizer_.verify_secret(std::string(token_secret_),
+                            token->secret_hash,
+                            [self = shared_from_this(), done](const AuthResult& failure) {
+                              failure ? done(failure) : self->finish_authentication(done);
+                            });
 }
 
-void Visit::conclude(const TakeAdmission& done) {
+void AuthContext::finish_authentication(const AuthCallback& done) {
   const AccessToken* token = find_token();
-  if (token != nullptr && gate_.knows_secret(secret_, token->secret_hash).value_or(false)) {
+  if (token != nullptr &&
+      authorizer_.check_cached_secret(token_secret_, token->secret_hash).value_or(false)) {
     user_ = token->user;
-  } else if (!has_token() && is_certified()) {
-    user_ = visitor_.certified->name;
+  } else if (!has_token() && has_certificate()) {
+    user_ = credentials_.certificate->name;
   }
-  if (Admission refusal = judge()) {
-    if (refreshes_before(*refusal)) {
-      return gate_.search([self = shared_from_this(), done](const Admission& /*failure*/) {
-        self->conclude(done);
-      });
+  if (AuthResult error = authorize_route()) {
+    if (should_refresh_before_denial(*error)) {
+      return authorizer_.try_refresh_state(
+          [self = shared_from_this(), done](const AuthResult& /*failure*/) {
+            self->finish_authentication(done);
+          });
     }
-    return done(refuse(*std::move(refusal)));
+    return done(audit_denial(*std::move(error)));
   }
-  if (is_administrative(need_) && !gate_.stands_open()) {
-    audit(what_);
+  if (is_administrative(required_) && !authorizer_.can_skip_auth()) {
+    audit_allowed(action_);
   }
   done(std::nullopt);
 }
 
-const AccessToken* Visit::find_token() {
-  const auto& tokens = gate_.in_force().roster.tokens;
+const AccessToken* AuthContext::find_token() {
+  const auto& tokens = authorizer_.current_state().state.tokens;
   const auto found = tokens.find(token_id_);
-  const bool holds = found != tokens.end() &&
-                     (!found->second.ends || gate_.outlets().wall() < *found->second.ends);
-  return holds ? &found->second : nullptr;
+  const bool is_valid =
+      found != tokens.end() &&
+      (!found->second.expires_at || authorizer_.callbacks().wall_now() < *found->second.expires_at);
+  return is_valid ? &found->second : nullptr;
 }
 
 // Nodes find each other, and join, before they know any roster.
-bool Visit::is_member() const {
-  return is_certified() && visitor_.certified->member && !has_token() &&
-         (need_ == Need::join || need_ == Need::observe);
+bool AuthContext::is_member_request() const {
+  return has_certificate() && credentials_.certificate->is_member && !has_token() &&
+         (required_ == RequiredPermission::join || required_ == RequiredPermission::observe);
 }
 
 // ---- what its route needs ----
 
-Admission Visit::judge() {
-  if (need_ == Need::nothing || is_member()) {
+AuthResult AuthContext::authorize_route() {
+  if (required_ == RequiredPermission::none || is_member_request()) {
     return std::nullopt;
   }
-  if (!gate_.in_force().roster.closed) {
-    if (gate_.warden().encryption() == Encryption::required && !is_certified()) {
-      return Refused{ErrorCode::unauthenticated,
-                     "authentication is not enabled, so this node accepts only clients with a "
-                     "certificate; pass -certs DIR/admin"};
+  if (!authorizer_.current_state().state.auth_enabled) {
+    if (authorizer_.service().tls_mode() == TlsMode::required && !has_certificate()) {
+      return kv::Error{kv::ErrorCode::unauthenticated,
+                       "authentication is not enabled, so this node accepts only clients with a "
+                       "certificate; pass -certs DIR/admin"};
     }
     return std::nullopt;
   }
   if (has_token() && (user_.empty() || find_token() == nullptr)) {
-    return worthless_token();
+    return invalid_token_error();
   }
-  return user_.empty() ? stranger() : judge_user(gate_.in_force());
+  return user_.empty() ? unauthenticated_error() : authorize_user(authorizer_.current_state());
 }
 
-Admission Visit::judge_user(const RosterInForce& in_force) const {
-  const auto rights = in_force.rights.find(user_);
-  if (rights == in_force.rights.end() && !has_token() && visitor_.certified->member) {
-    return Refused{
-        ErrorCode::forbidden,
-        "the certificate belongs to member " + user_ +
-            ", which may only observe and join; pass a client's certificate directory to -certs"};
+AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
+  const auto permissions = active.permissions.find(user_);
+  if (permissions == active.permissions.end() && !has_token() &&
+      credentials_.certificate->is_member) {
+    return kv::Error{kv::ErrorCode::forbidden,
+                     fmt::format("the certificate belongs to member {}, which may only observe and "
+                                 "join; pass a client's certificate directory to -certs",
+                                 user_)};
   }
-  if (rights == in_force.rights.end()) {
-    return Refused{
-        ErrorCode::forbidden,
-        "the certificate belongs to " + user_ +
-            ", who is not a user; an administrator can create the user: graftd client user set " +
-            user_ + " ROLE"};
+  if (permissions == active.permissions.end()) {
+    return kv::Error{
+        kv::ErrorCode::forbidden,
+        fmt::format("the certificate belongs to {}, who is not a user; an administrator can create "
+                    "the user: graftd client user set {} ROLE",
+                    user_,
+                    user_)};
   }
-  if (is_enough(rights->second, need_)) {
+  if (satisfies(permissions->second, required_)) {
     return std::nullopt;
   }
-  const std::string right(name_of(need_ == Need::join ? Need::admin : need_));
-  return may_not(user_,
-                 need_ == Need::keys
-                     ? "read or write any key"
-                     : "perform this operation, which requires the permission " + right);
+  const std::string permission_name(
+      name_of(required_ == RequiredPermission::join ? RequiredPermission::admin : required_));
+  return forbidden_error(
+      user_,
+      required_ == RequiredPermission::keys
+          ? "read or write any key"
+          : "perform this operation, which requires the permission " + permission_name);
 }
 
 // ---- the keys that it reaches ----
 
 // Null: it may reach all keys. Good until the gate is asked for its roster again.
-const Rights* Visit::limited_rights() {
-  static const Rights none;
-  const RosterInForce& in_force = gate_.in_force();
-  const auto found = in_force.rights.find(user_);
-  const Rights& rights = found == in_force.rights.end() ? none : found->second;
-  return in_force.roster.closed && !rights.admin ? &rights : nullptr;
+const Permissions* AuthContext::key_restrictions() {
+  static const Permissions none;
+  const ActiveAuthState& active = authorizer_.current_state();
+  const auto found = active.permissions.find(user_);
+  const Permissions& permissions = found == active.permissions.end() ? none : found->second;
+  return active.state.auth_enabled && !permissions.admin ? &permissions : nullptr;
 }
 
-Admission Visit::judge_keys(const KeyReach& reach) {
-  Admission refusal = judge();
-  const Rights* rights = refusal ? nullptr : limited_rights();
-  const auto trespass = rights == nullptr ? std::nullopt : trespass_of(*rights, reach);
-  return trespass ? may_not(user_, *trespass) : refusal;
+AuthResult AuthContext::authorize_keys(const KeyAccess& access) {
+  AuthResult error = authorize_route();
+  const Permissions* permissions = error ? nullptr : key_restrictions();
+  const auto denied =
+      permissions == nullptr ? std::nullopt : first_denied_access(*permissions, access);
+  return denied ? forbidden_error(user_, *denied) : error;
 }
 
-void Visit::ask(Asking&& asking) {
-  const auto* join = std::get_if<JoinRequest>(&asking.request);
-  if (join != nullptr && is_member() && join->id.text != user_) {
-    return gate_.answer(
-        refuse({ErrorCode::forbidden,
-                "the certificate belongs to " + user_ + ", so it cannot join as " + join->id.text}),
-        std::move(asking.done));
+void AuthContext::submit(PendingRequest&& pending) {
+  const auto* join = std::get_if<kv::JoinRequest>(&pending.request);
+  if (join != nullptr && is_member_request() && join->id.text != user_) {
+    return authorizer_.post_error(
+        audit_denial(
+            {kv::ErrorCode::forbidden,
+             fmt::format(
+                 "the certificate belongs to {}, so it cannot join as {}", user_, join->id.text)}),
+        std::move(pending.done));
   }
   // Read first: another thread may install a newer roster at any time, and the guard must not claim
   // it.
-  asking.judged_by = gate_.in_force().revision;
-  KeyReach reach = reach_of(asking.request);
-  if (Admission refusal = judge_keys(reach)) {
-    if (goes_to_leader(asking.request) && refreshes_before(*refusal)) {
-      return gate_.search([self = shared_from_this(),
-                           asking = std::move(asking)](const Admission& /*failure*/) mutable {
-        self->ask(std::move(asking));
-      });
+  pending.auth_revision = authorizer_.current_state().revision;
+  KeyAccess access = key_access_of(pending.request);
+  if (AuthResult error = authorize_keys(access)) {
+    if (involves_leader(pending.request) && should_refresh_before_denial(*error)) {
+      return authorizer_.try_refresh_state(
+          [self = shared_from_this(), pending = std::move(pending)](
+              const AuthResult& /*failure*/) mutable { self->submit(std::move(pending)); });
     }
-    return gate_.answer(refuse(*std::move(refusal)), std::move(asking.done));
+    return authorizer_.post_error(audit_denial(*std::move(error)), std::move(pending.done));
   }
   // Sessions are few and common to all, and what only reads may be carried out twice.
-  auto* transaction = std::get_if<TransactionRequest>(&asking.request);
-  if (const Rights* rights = transaction != nullptr ? limited_rights() : nullptr;
-      rights != nullptr && std::ranges::none_of(rights->grants, &KeyGrant::write)) {
-    transaction->session.reset();
+  auto* txn = std::get_if<kv::TxnRequest>(&pending.request);
+  if (const Permissions* permissions = txn != nullptr ? key_restrictions() : nullptr;
+      permissions != nullptr && std::ranges::none_of(permissions->grants, &KeyGrant::write)) {
+    txn->session.reset();
   }
-  if (is_administrative(need_) && !gate_.stands_open()) {
-    if (const std::string act = act_of(asking.request); !act.empty()) {
-      audit(act);
+  if (is_administrative(required_) && !authorizer_.can_skip_auth()) {
+    if (const std::string action = describe_admin_action(pending.request); !action.empty()) {
+      audit_allowed(action);
     }
   }
-  pass_on(std::move(asking), std::move(reach));
+  forward(std::move(pending), std::move(access));
 }
 
-AuthGuard Visit::guard_for(const KeyReach& reach, Revision judged_by) {
-  AuthGuard guard{.auth_revision = judged_by};
-  if (const Rights* rights = reach.leases.empty() ? nullptr : limited_rights()) {
-    guard.lease_keys.emplace();
-    for (const KeyGrant& grant : rights->grants) {
-      if (reach.shows_leases ? grant.read : grant.write) {
-        guard.lease_keys->push_back(grant.keys);
+kv::AuthGuard AuthContext::make_guard(const KeyAccess& access, Revision auth_revision) {
+  kv::AuthGuard guard{.auth_revision = auth_revision};
+  if (const Permissions* permissions = access.leases.empty() ? nullptr : key_restrictions()) {
+    guard.lease_key_ranges.emplace();
+    for (const KeyGrant& grant : permissions->grants) {
+      if (access.inspects_leases ? grant.read : grant.write) {
+        guard.lease_key_ranges->push_back(grant.range);
       }
     }
   }
@@ -274,80 +299,90 @@ AuthGuard Visit::guard_for(const KeyReach& reach, Revision judged_by) {
 }
 
 // The request is copied, because it has to be sent again if its guard turns out stale.
-void Visit::pass_on(Asking&& asking, KeyReach reach) {
-  AskedBy by = asking.by;
-  if (!is_member()) {
-    by.guard = guard_for(reach, asking.judged_by);
+void AuthContext::forward(PendingRequest&& pending, KeyAccess access) {
+  RequestOrigin origin = pending.origin;
+  if (!is_member_request()) {
+    origin.guard = make_guard(access, pending.auth_revision);
   }
-  Request request = asking.request;
-  const Instant deadline = asking.deadline;
-  gate_.outlets().ask(
+  kv::Request request = pending.request;
+  const Instant deadline = pending.deadline;
+  authorizer_.callbacks().submit(
       std::move(request),
       deadline,
-      std::move(by),
-      [self = shared_from_this(), asking = std::move(asking), reach = std::move(reach)](
-          const Answer& answer) mutable { self->take_answer(std::move(asking), reach, answer); });
+      std::move(origin),
+      [self = shared_from_this(), pending = std::move(pending), access = std::move(access)](
+          const replica::ClientResponse& response) mutable {
+        self->on_response(std::move(pending), access, response);
+      });
 }
 
-void Visit::take_answer(Asking&& asking, const KeyReach& reach, const Answer& answer) {
-  const auto* refused = std::get_if<Refused>(&answer.outcome);
-  if (refused != nullptr && refused->code == ErrorCode::auth_changed &&
-      gate_.outlets().now() < asking.deadline) {
-    return ask_again(std::move(asking));
+void AuthContext::on_response(PendingRequest&& pending,
+                              const KeyAccess& access,
+                              const replica::ClientResponse& response) {
+  const auto* rejection = std::get_if<kv::Error>(&response.body);
+  if (rejection != nullptr && rejection->code == kv::ErrorCode::auth_changed &&
+      authorizer_.callbacks().now() < pending.deadline) {
+    return resubmit(std::move(pending));
   }
-  if (refused != nullptr && refused->code == ErrorCode::forbidden) {
-    refuse(*refused);  // for the audit log
+  if (rejection != nullptr && rejection->code == kv::ErrorCode::forbidden) {
+    audit_denial(*rejection);  // for the audit log
   }
   // A watch waits for a long time, and its events must still be allowed.
-  const bool is_watch = std::holds_alternative<WatchRequest>(asking.request);
-  if (const Admission refusal = is_watch ? judge_keys(reach) : std::nullopt) {
-    Answer denial = answer;
-    denial.outcome = refuse(*refusal);
-    return asking.done(denial);
+  const bool is_watch = std::holds_alternative<kv::WatchRequest>(pending.request);
+  if (const AuthResult error = is_watch ? authorize_keys(access) : std::nullopt) {
+    replica::ClientResponse denial = response;
+    denial.body = audit_denial(*error);
+    return pending.done(denial);
   }
-  asking.done(answer);
+  pending.done(response);
 }
 
 // The new roster may be the first that has the caller's token.
-void Visit::ask_again(Asking&& asking) {
-  const Instant deadline = asking.deadline;
-  const bool is_current = gate_.in_force().revision > asking.judged_by;
-  TakeAdmission next = [self = shared_from_this(),
-                        asking = std::move(asking)](const Admission& refusal) mutable {
-    refusal ? asking.done(answer_with(*refusal)) : self->ask(std::move(asking));
+void AuthContext::resubmit(PendingRequest&& pending) {
+  const Instant deadline = pending.deadline;
+  const bool has_newer_state = authorizer_.current_state().revision > pending.auth_revision;
+  AuthCallback next = [self = shared_from_this(),
+                       pending = std::move(pending)](const AuthResult& error) mutable {
+    error ? pending.done(make_response(*error)) : self->submit(std::move(pending));
   };
-  auto identify = [self = shared_from_this(), next = std::move(next)](const Admission& failure) {
+  auto identify = [self = shared_from_this(), next = std::move(next)](const AuthResult& failure) {
     const bool is_unidentified = self->has_token() && self->user_.empty();
-    is_unidentified && !failure ? self->try_token(next) : next(failure);
+    is_unidentified && !failure ? self->verify_token(next) : next(failure);
   };
-  is_current ? identify(std::nullopt) : gate_.confirm(deadline, std::move(identify));
+  has_newer_state ? identify(std::nullopt)
+                  : authorizer_.refresh_state(deadline, std::move(identify));
 }
 
 // ---- what becomes of it ----
 
-void Visit::on_lost(std::function<void(const Refused&)> lost) {
-  if (!std::exchange(lost_, std::move(lost))) {
-    gate_.remember(shared_from_this());
+void AuthContext::on_access_revoked(std::function<void(const kv::Error&)> callback) {
+  if (!std::exchange(on_access_revoked_, std::move(callback))) {
+    authorizer_.register_stream(shared_from_this());
   }
 }
 
-void Visit::judge_again() {
-  if (const Admission refusal = lost_ ? judge() : std::nullopt) {
-    std::exchange(lost_, nullptr)(refuse(*refusal));
+void AuthContext::reauthorize() {
+  if (const AuthResult error = on_access_revoked_ ? authorize_route() : std::nullopt) {
+    std::exchange(on_access_revoked_, nullptr)(audit_denial(*error));
   }
 }
 
-Refused Visit::refuse(Refused refusal) {
-  const std::string why = refusal.message.substr(0, refusal.message.rfind("; "));  // not the advice
-  gate_.warden().audit({.who = user_, .from = visitor_.remote, .what = what_, .why = why},
-                       gate_.outlets().now());
-  return refusal;
+kv::Error AuthContext::audit_denial(kv::Error error) {
+  const std::string reason = error.message.substr(0, error.message.rfind("; "));  // not the advice
+  authorizer_.service().audit({.user = user_,
+                               .remote_address = credentials_.remote_address,
+                               .action = action_,
+                               .denial_reason = reason},
+                              authorizer_.callbacks().now());
+  return error;
 }
 
-void Visit::audit(std::string done) {
-  gate_.warden().audit(
-      {.who = user_, .from = visitor_.remote, .what = std::move(done), .allowed = true},
-      gate_.outlets().now());
+void AuthContext::audit_allowed(std::string action) {
+  authorizer_.service().audit({.user = user_,
+                               .remote_address = credentials_.remote_address,
+                               .action = std::move(action),
+                               .allowed = true},
+                              authorizer_.callbacks().now());
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

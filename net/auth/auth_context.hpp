@@ -10,12 +10,12 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::auth {
 
 // Who calls, by their own word and that of their connection.
-struct Visitor {
-  std::string remote{};
-  std::shared_ptr<const Certified> certified{};
+struct Credentials {
+  std::string remote_address{};
+  std::shared_ptr<const net::PeerIdentity> certificate{};
   std::string authorization{};  // "Bearer ID.SECRET", or without the first word as etcd has it
 };
 
@@ -32,32 +32,36 @@ struct Visitor {
 // read from the leader once.
 //
 // On the thread of its gate, owned by a shared_ptr.
-class Visit : public std::enable_shared_from_this<Visit> {
+class AuthContext : public std::enable_shared_from_this<AuthContext> {
  public:
   // `what`: for the audit, as "PUT /v1/kv/a".
-  Visit(Gate& gate, Visitor visitor, Need need, std::string what);
+  AuthContext(Authorizer& authorizer,
+              Credentials credentials,
+              RequiredPermission required_permission,
+              std::string action);
 
   // First of all. `done` is called at once, or when a secret was tried or the leader asked.
-  void admit(TakeAdmission done);
+  void authenticate(AuthCallback done);
 
   // Of one that may last: told once, as soon as it would not be admitted any more. The last counts.
-  void on_lost(std::function<void(const Refused&)> lost);
+  void on_access_revoked(std::function<void(const kv::Error&)> callback);
 
   // By the roster that is in force now.
-  Admission judge();
+  AuthResult authorize_route();
   // Tells the audit, and returns it.
-  Refused refuse(Refused refusal);
-  void audit(std::string done);
+  kv::Error audit_denial(kv::Error error);
+  void audit_allowed(std::string action);
 
-  Gate& gate() { return gate_; }
+  Authorizer& authorizer() { return authorizer_; }
 
-  Need need() const { return need_; }
+  RequiredPermission required_permission() const { return required_; }
 
-  bool is_certified() const { return visitor_.certified != nullptr; }
+  bool has_certificate() const { return credentials_.certificate != nullptr; }
 
   // Returns true for a certificate that was issued to a client, not to a member or to vizor.
   bool has_client_certificate() const {
-    return is_certified() && !visitor_.certified->member && !visitor_.certified->server;
+    return has_certificate() && !credentials_.certificate->is_member &&
+           !credentials_.certificate->is_server;
   }
 
   // Empty: not known, or none.
@@ -65,47 +69,49 @@ class Visit : public std::enable_shared_from_this<Visit> {
 
   const std::string& token_id() const { return token_id_; }
 
-  bool has_token() const { return !visitor_.authorization.empty(); }
+  bool has_token() const { return !credentials_.authorization.empty(); }
 
   // Who has told the password.
-  void become(std::string user) { user_ = std::move(user); }
+  void set_user(std::string user) { user_ = std::move(user); }
 
  private:
-  friend class Gate;
+  friend class Authorizer;
 
-  struct Asking {
-    Request request;
+  struct PendingRequest {
+    kv::Request request;
     Instant deadline;
-    AskedBy by;
-    TakeAnswer done;
-    Revision judged_by{};  // the revision of the roster that allowed it
+    RequestOrigin origin;
+    ResponseCallback done;
+    Revision auth_revision{};  // the revision of the roster that allowed it
   };
 
-  bool may_be_outdated();
-  bool refreshes_before(const Refused& denial);
-  void try_token(const TakeAdmission& done);
-  void conclude(const TakeAdmission& done);
+  bool needs_fresh_auth_state();
+  bool should_refresh_before_denial(const kv::Error& denial);
+  void verify_token(const AuthCallback& done);
+  void finish_authentication(const AuthCallback& done);
   const AccessToken* find_token();
-  bool is_member() const;
-  const Rights* limited_rights();
-  Admission judge_user(const RosterInForce& in_force) const;
-  Admission judge_keys(const KeyReach& reach);
-  void judge_again();
-  void ask(Asking&& asking);
-  void ask_again(Asking&& asking);
-  AuthGuard guard_for(const KeyReach& reach, Revision judged_by);
-  void pass_on(Asking&& asking, KeyReach reach);
-  void take_answer(Asking&& asking, const KeyReach& reach, const Answer& answer);
+  bool is_member_request() const;
+  const Permissions* key_restrictions();
+  AuthResult authorize_user(const ActiveAuthState& active) const;
+  AuthResult authorize_keys(const KeyAccess& access);
+  void reauthorize();
+  void submit(PendingRequest&& pending);
+  void resubmit(PendingRequest&& pending);
+  kv::AuthGuard make_guard(const KeyAccess& access, Revision auth_revision);
+  void forward(PendingRequest&& pending, KeyAccess access);
+  void on_response(PendingRequest&& pending,
+                   const KeyAccess& access,
+                   const replica::ClientResponse& response);
 
-  Gate& gate_;
-  const Visitor visitor_;
-  const Need need_;
-  const std::string what_;
+  Authorizer& authorizer_;
+  const Credentials credentials_;
+  const RequiredPermission required_;
+  const std::string action_;
   std::string token_id_;
-  std::string_view secret_;  // in visitor_
+  std::string_view token_secret_;  // in visitor_
   std::string user_;
   bool has_refreshed_ = false;  // the roster was read from the leader before a denial
-  std::function<void(const Refused&)> lost_;
+  std::function<void(const kv::Error&)> on_access_revoked_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::auth

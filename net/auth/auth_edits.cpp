@@ -3,47 +3,53 @@
 #include "core/ascii.hpp"
 #include "core/json_writer.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::auth {
 namespace {
 
 constexpr std::size_t name_bytes_max = 64;
 
-std::optional<Refused> flaw_of_name(const std::string& name) {
-  const auto belongs = [](char c) {
-    return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') ||
+std::optional<kv::Error> validate_name(const std::string& name) {
+  const auto is_allowed_char = [](char c) {
+    return is_digit(c) || (to_lower(c) >= 'a' && to_lower(c) <= 'z') ||
            std::string_view("._-@:").find(c) != std::string_view::npos;
   };
-  if (name.empty() || name.size() > name_bytes_max || !std::ranges::all_of(name, belongs)) {
-    return Refused{ErrorCode::bad_request, "a name must be 1 to 64 letters, digits or . _ - @ :"};
+  if (name.empty() || name.size() > name_bytes_max || !std::ranges::all_of(name, is_allowed_char)) {
+    return kv::Error{kv::ErrorCode::bad_request,
+                     "a name must be 1 to 64 letters, digits or . _ - @ :"};
   }
   return std::nullopt;
 }
 
-Refused there_is_no(const std::string& kind, const std::string& name) {
-  return {ErrorCode::not_found,
-          kind + " \"" + name.substr(0, name_bytes_max) + "\" not found; see `graftd client " +
-              kind + " list`"};
+kv::Error not_found_error(const std::string& kind, const std::string& name) {
+  return {kv::ErrorCode::not_found,
+          fmt::format("{} \"{}\" not found; see `graftd client {} list`",
+                      kind,
+                      name.substr(0, name_bytes_max),
+                      kind)};
 }
 
-Refused is_built_in(const std::string& role) {
-  return {ErrorCode::conflict, "the role " + role + " is built in and cannot be changed"};
+kv::Error built_in_role_error(const std::string& role) {
+  return {kv::ErrorCode::conflict,
+          fmt::format("the role {} is built in and cannot be changed", role)};
 }
 
-std::string text_of(const Rights& rights) {
-  std::string text = rights.admin ? " admin" : "";
-  text += rights.chaos ? " chaos" : "";
-  text += rights.observe ? " observe" : "";
-  for (const KeyGrant& grant : rights.grants) {
+std::string describe(const Permissions& permissions) {
+  std::string text = permissions.admin ? " admin" : "";
+  text += permissions.chaos ? " chaos" : "";
+  text += permissions.observe ? " observe" : "";
+  for (const KeyGrant& grant : permissions.grants) {
     text += grant.write ? " write=" : " read=";
-    append_json_string(text, grant.keys.from);
+    append_json_string(text, grant.range.from);
   }
   return text.empty() ? text : " with" + text;
 }
 
-std::string text_of(const User& user) {
+std::string describe(const User& user) {
   std::string text;
   for (const std::string& role : user.roles) {
     text += (text.empty() ? " with role " : ", ") + role;
@@ -51,123 +57,136 @@ std::string text_of(const User& user) {
   return user.password_hash.empty() ? text : text + " (has a password)";
 }
 
-std::string text_of(const AccessToken& token) { return " for user " + token.user; }
+std::string describe(const AccessToken& token) { return " for user " + token.user; }
 
-template <class ByName>
-std::string differences_in(const ByName& before, const ByName& after, const std::string& kind) {
+template <class Map>
+std::string describe_map_changes(const Map& before, const Map& after, const std::string& kind) {
   std::string text;
-  for (const auto& [name, one] : after) {
-    const auto was = before.find(name);
-    if (was == before.end() || was->second != one) {
-      text +=
-          (was == before.end() ? "; created " : "; changed ") + kind + " " + name + text_of(one);
+  for (const auto& [name, item] : after) {
+    const auto previous = before.find(name);
+    if (previous == before.end() || previous->second != item) {
+      text += fmt::format("{}{} {}{}",
+                          previous == before.end() ? "; created " : "; changed ",
+                          kind,
+                          name,
+                          describe(item));
     }
   }
-  for (const auto& [name, one] : before) {
-    text += after.contains(name) ? "" : "; removed " + kind + " " + name + text_of(one);
+  for (const auto& [name, item] : before) {
+    text +=
+        after.contains(name) ? "" : fmt::format("; removed {} {}{}", kind, name, describe(item));
   }
   return text;
 }
 
 }  // namespace
 
-std::optional<Refused> set_user(Roster& roster, const std::string& name, const RoleNames& roles) {
+std::optional<kv::Error> set_user(AuthState& state,
+                                  const std::string& name,
+                                  const RoleNames& roles) {
   for (const std::string& role : roles) {
-    if (find_role(roster, role) == nullptr) {
-      return there_is_no("role", role);
+    if (find_role(state, role) == nullptr) {
+      return not_found_error("role", role);
     }
   }
-  roster.users[name].roles = roles;
-  return flaw_of_name(name);
+  state.users[name].roles = roles;
+  return validate_name(name);
 }
 
-std::optional<Refused> set_role(Roster& roster, const std::string& name, const Rights& rights) {
+std::optional<kv::Error> set_role(AuthState& state,
+                                  const std::string& name,
+                                  const Permissions& permissions) {
   if (built_in_roles().contains(name)) {
-    return is_built_in(name);
+    return built_in_role_error(name);
   }
-  roster.roles[name] = rights;
-  return flaw_of_name(name);
+  state.roles[name] = permissions;
+  return validate_name(name);
 }
 
-std::optional<Refused> set_password(Roster& roster, const std::string& user, std::string hash) {
-  if (!roster.users.contains(user)) {
-    return there_is_no("user", user);
+std::optional<kv::Error> set_password(AuthState& state, const std::string& user, std::string hash) {
+  if (!state.users.contains(user)) {
+    return not_found_error("user", user);
   }
-  roster.users[user].password_hash = std::move(hash);
-  std::erase_if(roster.tokens,
-                [&](const auto& one) { return one.second.of_login && one.second.user == user; });
+  state.users[user].password_hash = std::move(hash);
+  std::erase_if(state.tokens, [&](const auto& entry) {
+    return entry.second.from_login && entry.second.user == user;
+  });
   return std::nullopt;
 }
 
-std::optional<Refused> remove_user(Roster& roster, const std::string& name) {
-  if (roster.users.erase(name) == 0) {
-    return there_is_no("user", name);
+std::optional<kv::Error> remove_user(AuthState& state, const std::string& name) {
+  if (state.users.erase(name) == 0) {
+    return not_found_error("user", name);
   }
-  std::erase_if(roster.tokens, [&](const auto& one) { return one.second.user == name; });
+  std::erase_if(state.tokens, [&](const auto& entry) { return entry.second.user == name; });
   return std::nullopt;
 }
 
-std::optional<Refused> remove_role(Roster& roster, const std::string& name) {
-  if (roster.roles.erase(name) == 0) {
-    return built_in_roles().contains(name) ? is_built_in(name) : there_is_no("role", name);
+std::optional<kv::Error> remove_role(AuthState& state, const std::string& name) {
+  if (state.roles.erase(name) == 0) {
+    return built_in_roles().contains(name) ? built_in_role_error(name)
+                                           : not_found_error("role", name);
   }
-  for (auto& one : roster.users) {
-    one.second.roles.erase(name);
+  for (auto& entry : state.users) {
+    entry.second.roles.erase(name);
   }
   return std::nullopt;
 }
 
-std::optional<Refused> add_token(Roster& roster, const std::string& id, const AccessToken& token) {
-  if (!roster.users.contains(token.user)) {
-    return Refused{ErrorCode::not_found, "user not found; specify a role to create the user"};
+std::optional<kv::Error> add_token(AuthState& state,
+                                   const std::string& id,
+                                   const AccessToken& token) {
+  if (!state.users.contains(token.user)) {
+    return kv::Error{kv::ErrorCode::not_found, "user not found; specify a role to create the user"};
   }
-  std::set<std::pair<std::optional<WallInstant>, std::string>> logins;
-  for (const auto& [other_id, other] : roster.tokens) {
-    if (other.of_login && other.user == token.user) {
-      logins.emplace(other.ends, other_id);
+  std::set<std::pair<std::optional<WallInstant>, std::string>> login_tokens;
+  for (const auto& [other_id, other] : state.tokens) {
+    if (other.from_login && other.user == token.user) {
+      login_tokens.emplace(other.expires_at, other_id);
     }
   }
-  if (token.of_login && logins.size() >= logins_max) {
-    roster.tokens.erase(logins.begin()->second);
+  if (token.from_login && login_tokens.size() >= login_tokens_max) {
+    state.tokens.erase(login_tokens.begin()->second);
   }
-  roster.tokens[id] = token;
+  state.tokens[id] = token;
   return std::nullopt;
 }
 
-std::optional<Refused> revoke_token(Roster& roster, const std::string& id) {
-  return roster.tokens.erase(id) == 0 ? std::optional(there_is_no("token", id)) : std::nullopt;
+std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id) {
+  return state.tokens.erase(id) == 0 ? std::optional(not_found_error("token", id)) : std::nullopt;
 }
 
-std::optional<Refused> lockout_of(const Roster& before,
-                                  const Roster& after,
-                                  const std::string& by) {
-  if (after.closed && !has_administrator(after)) {
-    return Refused{
-        ErrorCode::conflict,
+std::optional<kv::Error> check_lockout(const AuthState& before,
+                                       const AuthState& after,
+                                       const std::string& acting_user) {
+  if (after.auth_enabled && !has_administrator(after)) {
+    return kv::Error{
+        kv::ErrorCode::conflict,
         "the change would leave the cluster without an administrator; create another one first"};
   }
-  const auto gets_in = [&](const auto& user) {
-    const auto is_own = [&](const auto& token) { return token.second.user == user.first; };
-    return rights_of(after, user.second).admin &&
-           (user.first == by || !user.second.password_hash.empty() ||
-            std::ranges::any_of(after.tokens, is_own));
+  const auto is_usable_admin = [&](const auto& user) {
+    const auto belongs_to_user = [&](const auto& token) { return token.second.user == user.first; };
+    return effective_permissions(after, user.second).admin &&
+           (user.first == acting_user || !user.second.password_hash.empty() ||
+            std::ranges::any_of(after.tokens, belongs_to_user));
   };
-  if (after.closed && !before.closed && std::ranges::none_of(after.users, gets_in)) {
-    return Refused{ErrorCode::conflict,
-                   "creating the first administrator enables authentication, but this one has no "
-                   "credentials; use `graftd client token new NAME -role admin`"};
+  if (after.auth_enabled && !before.auth_enabled &&
+      std::ranges::none_of(after.users, is_usable_admin)) {
+    return kv::Error{kv::ErrorCode::conflict,
+                     "creating the first administrator enables authentication, but this one has no "
+                     "credentials; use `graftd client token new NAME -role admin`"};
   }
   return std::nullopt;
 }
 
-std::string differences_of(const Roster& before, const Roster& after) {
-  std::string text = differences_in(before.roles, after.roles, "role") +
-                     differences_in(before.users, after.users, "user") +
-                     differences_in(before.tokens, after.tokens, "token");
-  if (before.closed != after.closed) {
-    text += after.closed ? "; enabled authentication" : "; disabled authentication";
+std::string describe_changes(const AuthState& before, const AuthState& after) {
+  std::string text = describe_map_changes(before.roles, after.roles, "role") +
+                     describe_map_changes(before.users, after.users, "user") +
+                     describe_map_changes(before.tokens, after.tokens, "token");
+  if (before.auth_enabled != after.auth_enabled) {
+    text += after.auth_enabled ? "; enabled authentication" : "; disabled authentication";
   }
   return text.erase(0, 2);
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

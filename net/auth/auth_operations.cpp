@@ -3,190 +3,207 @@
 #include "net/auth/auth_edits.hpp"
 #include "net/password_hash.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
-namespace graftd {
+namespace graftd::auth {
 namespace {
 
 constexpr std::size_t token_id_digits = 12;
 
-const GateOutlets& outlets_of(const Errand& errand) { return errand.visit->gate().outlets(); }
+const Callbacks& callbacks_of(const AuthOperation& op) {
+  return op.context->authorizer().callbacks();
+}
 
-TakeAdmission unless_refused(const Errand& errand, std::function<void()> go_on) {
-  return [errand, go_on = std::move(go_on)](const Admission& refusal) {
-    refusal ? errand.fail(*refusal) : go_on();
-  };
+AuthCallback on_success(const AuthOperation& op, std::function<void()> next) {
+  return
+      [op, next = std::move(next)](const AuthResult& error) { error ? op.fail(*error) : next(); };
 }
 
 // Else whoever came first could make a cluster their own, and secrets would travel as they are.
-Admission refusal_of_change(Visit& visit, const Roster& before, const Roster& after) {
-  if (!before.closed && !visit.has_client_certificate()) {
-    return visit.refuse({ErrorCode::conflict,
-                         "until authentication is enabled, changing users, roles and tokens "
-                         "requires a client certificate; create one with `graftd cert new -client "
-                         "NAME`, and pass -certs to nodes and clients"});
+AuthResult validate_change(AuthContext& auth_context,
+                           const AuthState& before,
+                           const AuthState& after) {
+  if (!before.auth_enabled && !auth_context.has_client_certificate()) {
+    return auth_context.audit_denial(
+        {kv::ErrorCode::conflict,
+         "until authentication is enabled, changing users, roles and tokens "
+         "requires a client certificate; create one with `graftd cert new -client "
+         "NAME`, and pass -certs to nodes and clients"});
   }
-  return lockout_of(before, after, visit.user());
+  return check_lockout(before, after, auth_context.user());
 }
 
-Request swap_of(Revision before, const std::string& after) {
-  KeyTransaction swap;
-  swap.comparisons.push_back(
-      {.keys = only(roster_key), .field = KeyField::revision, .number = before.value});
-  swap.then.emplace_back(KeyValue{std::string(roster_key), after});
-  return TransactionRequest{std::move(swap)};
+kv::Request make_compare_and_swap(Revision expected_revision, const std::string& encoded) {
+  kv::Txn txn;
+  txn.comparisons.push_back({.range = kv::single_key_range(kv::auth_state_key),
+                             .target = kv::CompareTarget::mod_revision,
+                             .number = expected_revision.value});
+  txn.then_ops.emplace_back(kv::PutOp{std::string(kv::auth_state_key), encoded});
+  return kv::TxnRequest{std::move(txn)};
 }
 
 // `lost`: somebody else has changed it since `before`.
-void write_roster(const Errand& errand,
-                  const RosterInForce& before,
-                  const Roster& after,
-                  const std::function<void()>& done,
-                  const std::function<void()>& lost) {
-  const std::string bytes = encode_roster(after);
-  const std::string what = differences_of(before.roster, after);
-  const auto take = [=](const Answer& answer) {
-    const auto* decided = std::get_if<Decided>(&answer.outcome);
-    if (decided == nullptr) {
-      if (std::holds_alternative<Unknown>(answer.outcome)) {
-        errand.visit->audit("outcome unknown: " + what);
+void write_auth_state(const AuthOperation& op,
+                      const ActiveAuthState& before,
+                      const AuthState& after,
+                      const std::function<void()>& done,
+                      const std::function<void()>& on_conflict) {
+  const std::string bytes = encode_auth_state(after);
+  const std::string changes = describe_changes(before.state, after);
+  const auto on_response = [=](const replica::ClientResponse& response) {
+    const auto* txn = std::get_if<kv::TxnResponse>(&response.body);
+    if (txn == nullptr) {
+      if (std::holds_alternative<kv::UnknownOutcome>(response.body)) {
+        op.context->audit_allowed("outcome unknown: " + changes);
       }
-      return errand.fail(answer.outcome);
+      return op.fail(response.body);
     }
-    if (!decided->decision.held) {
-      return lost();
+    if (!txn->result.succeeded) {
+      return on_conflict();
     }
-    errand.visit->audit(what);
-    errand.visit->gate().warden().adopt(decided->revision, bytes);
+    op.context->audit_allowed(changes);
+    op.context->authorizer().service().update_state(txn->revision, bytes);
     done();
   };
-  outlets_of(errand).ask(swap_of(before.revision, bytes), errand.deadline, {}, take);
+  callbacks_of(op).submit(
+      make_compare_and_swap(before.revision, bytes), op.deadline, {}, on_response);
 }
 
-void hash_slowly(const Errand& errand,
-                 std::string secret,
-                 std::function<void(const std::string&)> done) {
+void hash_secret_async(const AuthOperation& op,
+                       std::string secret,
+                       std::function<void(const std::string&)> done) {
   const auto hash = std::make_shared<std::string>();
-  errand.visit->gate().work(
-      Warden::Urgency::token,
-      [hash, secret = std::move(secret)] { *hash = slow_hash(secret); },
-      unless_refused(errand, [hash, done = std::move(done)] { done(*hash); }));
+  op.context->authorizer().run_hash_job(
+      AuthService::HashPriority::token,
+      [hash, secret = std::move(secret)] { *hash = net::hash_password(secret); },
+      on_success(op, [hash, done = std::move(done)] { done(*hash); }));
 }
 
-std::string password_hash_of(const Roster& roster, const std::string& user) {
-  const auto found = roster.users.find(user);
-  return found == roster.users.end() ? "" : found->second.password_hash;
+std::string password_hash_of(const AuthState& state, const std::string& user) {
+  const auto found = state.users.find(user);
+  return found == state.users.end() ? "" : found->second.password_hash;
 }
 
-Refused wrong_login() { return {ErrorCode::unauthenticated, "invalid user name or password"}; }
+kv::Error invalid_login_error() {
+  return {kv::ErrorCode::unauthenticated, "invalid user name or password"};
+}
 
 // To who has told the password of which `hash` is.
-void give_login(const Errand& errand, const Login& login, const std::string& hash, TakeToken done) {
-  const auto is_unchanged = [user = login.user, hash](const Roster& roster) {
-    return password_hash_of(roster, user) == hash ? Admission() : wrong_login();
+void issue_login_token(const AuthOperation& op,
+                       const LoginRequest& login,
+                       const std::string& hash,
+                       TokenCallback done) {
+  const auto check_password_unchanged = [user = login.user, hash](const AuthState& state) {
+    return password_hash_of(state, user) == hash ? AuthResult() : invalid_login_error();
   };
-  Gate& gate = errand.visit->gate();
-  if (const Admission refusal = is_unchanged(gate.in_force().roster)) {
-    return errand.fail(*refusal);
+  Authorizer& authorizer = op.context->authorizer();
+  if (const AuthResult error = check_password_unchanged(authorizer.current_state().state)) {
+    return op.fail(*error);
   }
-  const WallInstant now = outlets_of(errand).wall();
-  const auto shared = gate.shared_logins().find(login.user);
-  if (login.shares_token && shared != gate.shared_logins().end() &&
-      shared->second.kept.ends > now + login_time / 2) {
-    errand.visit->audit("logged in with token " + shared->second.id);
-    return done(NewToken(shared->second));
+  const WallInstant now = callbacks_of(op).wall_now();
+  const auto cached = authorizer.login_token_cache().find(login.user);
+  if (login.reuse_token && cached != authorizer.login_token_cache().end() &&
+      cached->second.stored.expires_at > now + login_token_ttl / 2) {
+    op.context->audit_allowed("logged in with token " + cached->second.id);
+    return done(IssuedToken(cached->second));
   }
-  issue_token(errand,
-              {.user = login.user, .ends = now + login_time, .of_login = true},
-              is_unchanged,
-              [&gate, shares = login.shares_token, done = std::move(done)](const NewToken& token) {
-                if (shares) {
-                  gate.shared_logins().insert_or_assign(token.kept.user, token);
-                }
-                done(token);
-              });
+  issue_token(
+      op,
+      {.user = login.user, .expires_at = now + login_token_ttl, .from_login = true},
+      check_password_unchanged,
+      [&authorizer, reuse = login.reuse_token, done = std::move(done)](const IssuedToken& token) {
+        if (reuse) {
+          authorizer.login_token_cache().insert_or_assign(token.stored.user, token);
+        }
+        done(token);
+      });
 }
 
 }  // namespace
 
-void read_roster(const Errand& errand, std::function<void(const RosterInForce&)> done) {
-  errand.visit->gate().confirm(
-      errand.deadline, unless_refused(errand, [errand, done = std::move(done)] {
-        const auto in_force = errand.visit->gate().warden().in_force();
-        const Admission refusal = errand.visit->judge();
-        refusal ? errand.fail(errand.visit->refuse(*refusal)) : done(*in_force);
+void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done) {
+  op.context->authorizer().refresh_state(
+      op.deadline, on_success(op, [op, done = std::move(done)] {
+        const auto active = op.context->authorizer().service().current_state();
+        const AuthResult error = op.context->authorize_route();
+        error ? op.fail(op.context->audit_denial(*error)) : done(*active);
       }));
 }
 
-void change_roster(const Errand& errand, RosterEdit edit, std::function<void()> done) {
-  read_roster(errand, [=](const RosterInForce& before) {
-    Roster after = before.roster;
-    Admission refusal = edit(after);
-    if (!refusal && after == before.roster) {
+void update_auth_state(const AuthOperation& op, AuthEdit edit, std::function<void()> done) {
+  read_auth_state(op, [=](const ActiveAuthState& before) {
+    AuthState after = before.state;
+    AuthResult error = edit(after);
+    if (!error && after == before.state) {
       return done();
     }
-    refusal = refusal ? refusal : refusal_of_change(*errand.visit, before.roster, after);
-    if (refusal) {
-      return errand.fail(*refusal);
+    error = error ? error : validate_change(*op.context, before.state, after);
+    if (error) {
+      return op.fail(*error);
     }
-    std::erase_if(after.tokens, [now = outlets_of(errand).wall()](const auto& one) {
-      return one.second.ends && *one.second.ends < now;
+    std::erase_if(after.tokens, [now = callbacks_of(op).wall_now()](const auto& entry) {
+      return entry.second.expires_at && *entry.second.expires_at < now;
     });
-    write_roster(errand, before, after, done, [=] {
-      if (outlets_of(errand).now() >= errand.deadline) {
-        return errand.fail(
-            Refused{ErrorCode::busy, "users or roles were changed concurrently; try again"});
+    write_auth_state(op, before, after, done, [=] {
+      if (callbacks_of(op).now() >= op.deadline) {
+        return op.fail(
+            kv::Error{kv::ErrorCode::busy, "users or roles were changed concurrently; try again"});
       }
-      change_roster(errand, edit, done);
+      update_auth_state(op, edit, done);
     });
   });
 }
 
-void hash_password(const Errand& errand,
-                   std::string password,
-                   std::function<void(const std::string& hash)> done) {
+void hash_new_password(const AuthOperation& op,
+                       std::string password,
+                       std::function<void(const std::string& hash)> done) {
   if (password.size() < password_bytes_min || password.size() > password_bytes_max) {
-    return errand.fail(Refused{ErrorCode::bad_request, "a password must be 8 to 1024 bytes long"});
+    return op.fail(
+        kv::Error{kv::ErrorCode::bad_request, "a password must be 8 to 1024 bytes long"});
   }
-  hash_slowly(errand, std::move(password), std::move(done));
+  hash_secret_async(op, std::move(password), std::move(done));
 }
 
-void issue_token(const Errand& errand, AccessToken token, RosterEdit before, TakeToken done) {
-  const std::string id = random_secret().substr(0, token_id_digits);
-  const std::string secret = random_secret();
-  hash_slowly(errand, secret, [=](const std::string& hash) {
-    NewToken made{.id = id, .text = id + "." + secret, .kept = token};
-    made.kept.secret_hash = hash;
-    const auto edit = [before, made](Roster& roster) {
-      const Admission refusal = before(roster);
-      return refusal ? refusal : add_token(roster, made.id, made.kept);
+void issue_token(const AuthOperation& op, AccessToken token, AuthEdit prepare, TokenCallback done) {
+  const std::string id = net::random_secret().substr(0, token_id_digits);
+  const std::string secret = net::random_secret();
+  hash_secret_async(op, secret, [=](const std::string& hash) {
+    IssuedToken issued{.id = id, .bearer_token = fmt::format("{}.{}", id, secret), .stored = token};
+    issued.stored.secret_hash = hash;
+    const auto edit = [prepare, issued](AuthState& state) {
+      const AuthResult error = prepare(state);
+      return error ? error : add_token(state, issued.id, issued.stored);
     };
-    change_roster(errand, edit, [done, made] { done(made); });
+    update_auth_state(op, edit, [done, issued] { done(issued); });
   });
 }
 
-void log_in(const Errand& errand, Login login, TakeToken done) {
+void log_in(const AuthOperation& op, LoginRequest login, TokenCallback done) {
   if (login.password.size() > password_bytes_max) {
-    return errand.fail(errand.visit->refuse(wrong_login()));
+    return op.fail(op.context->audit_denial(invalid_login_error()));
   }
-  errand.visit->gate().search(unless_refused(errand, [=] {
-    Gate& gate = errand.visit->gate();
-    if (!gate.in_force().roster.closed) {
-      return errand.fail(
-          Refused{ErrorCode::conflict,
-                  "authentication is not enabled because this cluster has no administrator"});
+  op.context->authorizer().try_refresh_state(on_success(op, [=] {
+    Authorizer& authorizer = op.context->authorizer();
+    if (!authorizer.current_state().state.auth_enabled) {
+      return op.fail(
+          kv::Error{kv::ErrorCode::conflict,
+                    "authentication is not enabled because this cluster has no administrator"});
     }
-    const std::string hash = password_hash_of(gate.in_force().roster, login.user);
-    errand.visit->become(hash.empty() ? "" : login.user);  // what is no name may be a password
-    const auto fits = std::make_shared<bool>(false);
-    gate.work(
-        Warden::Urgency::password,
-        [fits, hash, password = login.password] { *fits = fits_slow_hash(password, hash); },
-        unless_refused(errand, [=] {
-          *fits ? give_login(errand, login, hash, done)
-                : errand.fail(errand.visit->refuse(wrong_login()));
+    const std::string hash = password_hash_of(authorizer.current_state().state, login.user);
+    op.context->set_user(hash.empty() ? "" : login.user);  // what is no name may be a password
+    const auto matches = std::make_shared<bool>(false);
+    authorizer.run_hash_job(
+        AuthService::HashPriority::password,
+        [matches, hash, password = login.password] {
+          *matches = net::verify_password(password, hash);
+        },
+        on_success(op, [=] {
+          *matches ? issue_login_token(op, login, hash, done)
+                   : op.fail(op.context->audit_denial(invalid_login_error()));
         }));
   }));
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

@@ -1,61 +1,64 @@
 #include "net/auth/auth_service.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
-namespace graftd {
+namespace graftd::auth {
 
-Warden::Warden(Encryption encryption, std::function<void(const Audit&)> tell)
-    : encryption_(encryption), tell_(std::move(tell)) {}
+AuthService::AuthService(TlsMode tls_mode, std::function<void(const AuditRecord&)> audit_sink)
+    : tls_mode_(tls_mode), audit_sink_(std::move(audit_sink)) {}
 
-void Warden::adopt(Revision revision, std::string_view bytes) {
+void AuthService::update_state(Revision revision, std::string_view encoded) {
   if (revision.value <= revision_) {
     return;
   }
-  RosterInForce next{.revision = revision, .roster = decode_roster(bytes)};
-  for (const auto& [name, user] : next.roster.users) {
-    next.rights.emplace(name, rights_of(next.roster, user));
+  ActiveAuthState next{.revision = revision, .state = decode_auth_state(encoded)};
+  for (const auto& [name, user] : next.state.users) {
+    next.permissions.emplace(name, effective_permissions(next.state, user));
   }
   {
     const std::lock_guard lock(mutex_);
     if (revision.value <= revision_) {
       return;
     }
-    in_force_ = std::make_shared<RosterInForce>(std::move(next));
+    current_state_ = std::make_shared<ActiveAuthState>(std::move(next));
     revision_ = revision.value;
   }
-  changed_();
+  on_change_();
 }
 
-std::shared_ptr<const RosterInForce> Warden::in_force() const {
+std::shared_ptr<const ActiveAuthState> AuthService::current_state() const {
   const std::lock_guard lock(mutex_);
-  return in_force_;
+  return current_state_;
 }
 
-bool Warden::work(Urgency urgency, std::function<void()> slow) {
-  return hasher_.submit(
-      std::move(slow),
-      urgency == Urgency::token ? Worker::Priority::high : Worker::Priority::normal);
+bool AuthService::submit_hash_job(HashPriority priority, std::function<void()> job) {
+  return hash_worker_.submit(std::move(job),
+                             priority == HashPriority::token ? net::Worker::Priority::high
+                                                             : net::Worker::Priority::normal);
 }
 
-void Warden::stop_working() { hasher_.stop(); }
+void AuthService::stop_hash_worker() { hash_worker_.stop(); }
 
-void Warden::audit(const Audit& audit, Instant now) {
-  std::size_t before = 0;
+void AuthService::audit(const AuditRecord& record, Instant now) {
+  std::size_t previous_denials = 0;
   {
     const std::lock_guard lock(mutex_);
-    if (now - second_began_ >= std::chrono::seconds(1)) {
-      second_began_ = now;
-      before = std::exchange(refusals_, 0);
+    if (now - audit_window_start_ >= std::chrono::seconds(1)) {
+      audit_window_start_ = now;
+      previous_denials = std::exchange(denials_in_window_, 0);
     }
-    if (!audit.allowed && ++refusals_ > refusals_max) {
+    if (!record.allowed && ++denials_in_window_ > denials_per_second_max) {
       return;
     }
   }
-  if (before > refusals_max) {
-    tell_({.what = std::to_string(before - refusals_max) + " more requests",
-           .why = "too many in one second to log individually"});
+  if (previous_denials > denials_per_second_max) {
+    audit_sink_(
+        {.action = fmt::format("{} more requests", previous_denials - denials_per_second_max),
+         .denial_reason = "too many in one second to log individually"});
   }
-  tell_(audit);
+  audit_sink_(record);
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

@@ -4,95 +4,96 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::auth {
 namespace {
 
-constexpr std::uint8_t roster_format = 1;
+constexpr std::uint8_t auth_state_format = 1;
 
-void write(ByteWriter& out, const Rights& rights) {
-  out.number(rights.grants.size());
-  for (const KeyGrant& grant : rights.grants) {
-    write_range(out, grant.keys);
+void write_value(ByteWriter& out, const Permissions& permissions) {
+  out.varint(permissions.grants.size());
+  for (const KeyGrant& grant : permissions.grants) {
+    kv::write_key_range(out, grant.range);
     out.boolean(grant.read);
     out.boolean(grant.write);
   }
-  out.boolean(rights.observe);
-  out.boolean(rights.chaos);
-  out.boolean(rights.admin);
+  out.boolean(permissions.observe);
+  out.boolean(permissions.chaos);
+  out.boolean(permissions.admin);
 }
 
-void read(ByteReader& in, Rights& rights) {
-  rights.grants.resize(in.count(1));
-  for (KeyGrant& grant : rights.grants) {
-    grant = {.keys = read_range(in), .read = in.boolean(), .write = in.boolean()};
+void read_value(ByteReader& in, Permissions& permissions) {
+  permissions.grants.resize(in.list_size(1));
+  for (KeyGrant& grant : permissions.grants) {
+    grant = {.range = kv::read_key_range(in), .read = in.boolean(), .write = in.boolean()};
   }
-  rights.observe = in.boolean();
-  rights.chaos = in.boolean();
-  rights.admin = in.boolean();
+  permissions.observe = in.boolean();
+  permissions.chaos = in.boolean();
+  permissions.admin = in.boolean();
 }
 
-void write(ByteWriter& out, const User& user) {
-  out.number(user.roles.size());
+void write_value(ByteWriter& out, const User& user) {
+  out.varint(user.roles.size());
   for (const std::string& role : user.roles) {
     out.text(role);
   }
   out.text(user.password_hash);
 }
 
-void read(ByteReader& in, User& user) {
-  for (std::uint64_t left = in.count(1); left > 0; --left) {
+void read_value(ByteReader& in, User& user) {
+  for (std::uint64_t remaining = in.list_size(1); remaining > 0; --remaining) {
     user.roles.emplace(in.text());
   }
   user.password_hash = in.text();
 }
 
-void write(ByteWriter& out, const AccessToken& token) {
+void write_value(ByteWriter& out, const AccessToken& token) {
   out.text(token.user);
   out.text(token.secret_hash);
-  out.boolean(token.of_login);
-  out.boolean(token.ends.has_value());
-  if (token.ends) {
-    out.signed_number(token.ends->time_since_epoch().count());
+  out.boolean(token.from_login);
+  out.boolean(token.expires_at.has_value());
+  if (token.expires_at) {
+    out.signed_varint(token.expires_at->time_since_epoch().count());
   }
 }
 
-void read(ByteReader& in, AccessToken& token) {
+void read_value(ByteReader& in, AccessToken& token) {
   token.user = in.text();
   token.secret_hash = in.text();
-  token.of_login = in.boolean();
+  token.from_login = in.boolean();
   if (in.boolean()) {
-    token.ends = WallInstant(Duration(in.signed_number()));
+    token.expires_at = WallInstant(Duration(in.signed_varint()));
   }
 }
 
-template <class ByName>
-void write_all(ByteWriter& out, const ByName& all) {
-  out.number(all.size());
-  for (const auto& [name, one] : all) {
+template <class Map>
+void write_map(ByteWriter& out, const Map& map) {
+  out.varint(map.size());
+  for (const auto& [name, value] : map) {
     out.text(name);
-    write(out, one);
+    write_value(out, value);
   }
 }
 
-template <class ByName>
-void read_all(ByteReader& in, ByName& all) {
-  for (std::uint64_t left = in.count(1); left > 0; --left) {
-    read(in, all[std::string(in.text())]);
+template <class Map>
+void read_map(ByteReader& in, Map& map) {
+  for (std::uint64_t remaining = in.list_size(1); remaining > 0; --remaining) {
+    read_value(in, map[std::string(in.text())]);
   }
 }
 
 }  // namespace
 
-const std::map<std::string, Rights, std::less<>>& built_in_roles() {
-  static const std::map<std::string, Rights, std::less<>> roles = {{"admin", {.admin = true}},
-                                                                   {"chaos", {.chaos = true}},
-                                                                   {"observe", {.observe = true}},
-                                                                   {"root", {.admin = true}}};
+const std::map<std::string, Permissions, std::less<>>& built_in_roles() {
+  static const std::map<std::string, Permissions, std::less<>> roles = {
+      {"admin", {.admin = true}},
+      {"chaos", {.chaos = true}},
+      {"observe", {.observe = true}},
+      {"root", {.admin = true}}};
   return roles;
 }
 
-const Rights* find_role(const Roster& roster, std::string_view name) {
-  for (const auto* roles : {&built_in_roles(), &roster.roles}) {
+const Permissions* find_role(const AuthState& state, std::string_view name) {
+  for (const auto* roles : {&built_in_roles(), &state.roles}) {
     if (const auto found = roles->find(name); found != roles->end()) {
       return &found->second;
     }
@@ -100,46 +101,47 @@ const Rights* find_role(const Roster& roster, std::string_view name) {
   return nullptr;
 }
 
-Rights rights_of(const Roster& roster, const User& user) {
-  Rights all;
+Permissions effective_permissions(const AuthState& state, const User& user) {
+  Permissions combined;
   for (const std::string& name : user.roles) {
-    if (const Rights* role = find_role(roster, name)) {
-      all.grants.insert(all.grants.end(), role->grants.begin(), role->grants.end());
-      all.observe = all.observe || role->observe;
-      all.chaos = all.chaos || role->chaos;
-      all.admin = all.admin || role->admin;
+    if (const Permissions* role = find_role(state, name)) {
+      combined.grants.insert(combined.grants.end(), role->grants.begin(), role->grants.end());
+      combined.observe = combined.observe || role->observe;
+      combined.chaos = combined.chaos || role->chaos;
+      combined.admin = combined.admin || role->admin;
     }
   }
-  std::ranges::sort(all.grants, {}, [](const KeyGrant& one) { return one.keys.from; });
-  return all;
+  std::ranges::sort(combined.grants, {}, [](const KeyGrant& grant) { return grant.range.from; });
+  return combined;
 }
 
-bool has_administrator(const Roster& roster) {
-  return std::ranges::any_of(roster.users,
-                             [&](const auto& one) { return rights_of(roster, one.second).admin; });
+bool has_administrator(const AuthState& state) {
+  return std::ranges::any_of(state.users, [&](const auto& entry) {
+    return effective_permissions(state, entry.second).admin;
+  });
 }
 
-std::string encode_roster(const Roster& roster) {
+std::string encode_auth_state(const AuthState& state) {
   std::string bytes;
   ByteWriter out(bytes);
-  out.byte(roster_format);
-  out.boolean(roster.closed);
-  write_all(out, roster.roles);
-  write_all(out, roster.users);
-  write_all(out, roster.tokens);
+  out.byte(auth_state_format);
+  out.boolean(state.auth_enabled);
+  write_map(out, state.roles);
+  write_map(out, state.users);
+  write_map(out, state.tokens);
   return bytes;
 }
 
-Roster decode_roster(std::string_view bytes) {
+AuthState decode_auth_state(std::string_view bytes) {
   ByteReader in(bytes);
-  if (in.byte() != roster_format) {
+  if (in.byte() != auth_state_format) {
     in.fail();
   }
-  Roster roster{.closed = in.boolean()};
-  read_all(in, roster.roles);
-  read_all(in, roster.users);
-  read_all(in, roster.tokens);
-  return in.finished() ? roster : Roster{.closed = true};
+  AuthState state{.auth_enabled = in.boolean()};
+  read_map(in, state.roles);
+  read_map(in, state.users);
+  read_map(in, state.tokens);
+  return in.finished() ? state : AuthState{.auth_enabled = true};
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

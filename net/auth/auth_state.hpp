@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::auth {
 
 // Who may do what in a cluster: its users, their roles and their tokens.
 //
@@ -21,19 +21,19 @@ namespace graftd {
 // lies before all others, so that one step keeps it out of every range (net/auth/key_access.hpp).
 
 struct KeyGrant {
-  KeyRange keys;
+  kv::KeyRange range;
   bool read = false;
   bool write = false;
   bool operator==(const KeyGrant&) const = default;
 };
 
 // Of a role, or of all roles of a user together.
-struct Rights {
+struct Permissions {
   std::vector<KeyGrant> grants{};
   bool observe = false;
   bool chaos = false;
   bool admin = false;  // has all others, and all keys
-  bool operator==(const Rights&) const = default;
+  bool operator==(const Permissions&) const = default;
 };
 
 using RoleNames = std::set<std::string>;
@@ -47,32 +47,32 @@ struct User {
 struct AccessToken {
   std::string user;
   std::string secret_hash{};
-  std::optional<WallInstant> ends{};  // nothing: when it is revoked
-  bool of_login = false;              // it was given for the password, and goes with that
+  std::optional<WallInstant> expires_at{};  // nothing: when it is revoked
+  bool from_login = false;                  // it was given for the password, and goes with that
   bool operator==(const AccessToken&) const = default;
 };
 
-struct Roster {
-  bool closed = false;  // what is not allowed is refused; then there is an administrator
-  std::map<std::string, Rights, std::less<>> roles{};  // besides those that are built in
+struct AuthState {
+  bool auth_enabled = false;  // what is not allowed is refused; then there is an administrator
+  std::map<std::string, Permissions, std::less<>> roles{};  // besides those that are built in
   std::map<std::string, User, std::less<>> users{};
   std::map<std::string, AccessToken, std::less<>> tokens{};  // by their ids
-  bool operator==(const Roster&) const = default;
+  bool operator==(const AuthState&) const = default;
 };
 
 // One for each right, and "root", as etcd calls admin.
-const std::map<std::string, Rights, std::less<>>& built_in_roles();
+const std::map<std::string, Permissions, std::less<>>& built_in_roles();
 
 // Null: there is none.
-const Rights* find_role(const Roster& roster, std::string_view name);
+const Permissions* find_role(const AuthState& state, std::string_view name);
 
 // With the grants in the order of their first keys.
-Rights rights_of(const Roster& roster, const User& user);
+Permissions effective_permissions(const AuthState& state, const User& user);
 
-bool has_administrator(const Roster& roster);
+bool has_administrator(const AuthState& state);
 
-std::string encode_roster(const Roster& roster);
+std::string encode_auth_state(const AuthState& state);
 // What cannot be read, as that of a later version, lets nobody in.
-Roster decode_roster(std::string_view bytes);
+AuthState decode_auth_state(std::string_view bytes);
 
-}  // namespace graftd
+}  // namespace graftd::auth

@@ -6,144 +6,157 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::auth {
 namespace {
 
-Refused crowded() {
-  return {ErrorCode::busy, "too many authentication attempts are pending; try again later"};
+kv::Error too_many_attempts_error() {
+  return {kv::ErrorCode::busy, "too many authentication attempts are pending; try again later"};
 }
 
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
 // and are not issued again after a restore.
-void draw_lease_id(Request& request) {
-  auto* wrapped = std::get_if<TransactionRequest>(&request);
-  if (wrapped == nullptr) {
+void assign_random_lease_id(kv::Request& request) {
+  auto* txn_request = std::get_if<kv::TxnRequest>(&request);
+  if (txn_request == nullptr) {
     return;
   }
-  KeyTransaction& transaction = wrapped->transaction;
-  const auto grants = [](const std::vector<Operation>& operations) {
-    return !operations.empty() && std::holds_alternative<GrantLease>(operations.front());
+  kv::Txn& txn = txn_request->txn;
+  const auto grants_lease = [](const std::vector<kv::Operation>& operations) {
+    return !operations.empty() && std::holds_alternative<kv::GrantLeaseOp>(operations.front());
   };
-  if (grants(transaction.then) || grants(transaction.otherwise)) {
-    transaction.new_lease_id = {1 + secure_random_number() % (json_safe_limit - 1)};
+  if (grants_lease(txn.then_ops) || grants_lease(txn.else_ops)) {
+    txn.new_lease_id = {1 + net::secure_random_number() % (json_safe_limit - 1)};
   }
 }
 
 }  // namespace
 
-const RosterInForce& Gate::in_force() {
-  if (in_force_ == nullptr || in_force_->revision != warden_.revision()) {
-    in_force_ = warden_.in_force();
-    const auto& tokens = in_force_->roster.tokens;
-    std::map<std::string, std::string> before = std::exchange(secrets_, {});
+const ActiveAuthState& Authorizer::current_state() {
+  if (current_state_ == nullptr || current_state_->revision != service_.revision()) {
+    current_state_ = service_.current_state();
+    const auto& tokens = current_state_->state.tokens;
+    std::map<std::string, std::string> old_secrets = std::exchange(verified_secrets_, {});
     for (const auto& [id, token] : tokens) {
-      secrets_.insert(before.extract(token.secret_hash));
+      verified_secrets_.insert(old_secrets.extract(token.secret_hash));
     }
-    std::erase_if(shared_logins_, [&](const auto& one) { return !tokens.contains(one.second.id); });
+    std::erase_if(login_token_cache_,
+                  [&](const auto& entry) { return !tokens.contains(entry.second.id); });
   }
-  return *in_force_;
+  return *current_state_;
 }
 
-void Gate::ask(Visit* visit, Request&& request, Instant deadline, AskedBy&& by, TakeAnswer&& done) {
-  const bool reaches_roster = visit != nullptr && visit->need() == Need::admin;
-  if (!reaches_roster && !keep_off_roster(request)) {
-    return answer({ErrorCode::bad_request, "a key must have at least one character"},
-                  std::move(done));
+void Authorizer::submit(AuthContext* auth_context,
+                        kv::Request&& request,
+                        Instant deadline,
+                        RequestOrigin&& origin,
+                        ResponseCallback&& done) {
+  const bool can_access_auth_key =
+      auth_context != nullptr && auth_context->required_permission() == RequiredPermission::admin;
+  if (!can_access_auth_key && !exclude_auth_key(request)) {
+    return post_error({kv::ErrorCode::bad_request, "a key must have at least one character"},
+                      std::move(done));
   }
-  draw_lease_id(request);
-  if (visit == nullptr) {
-    return outlets_.ask(std::move(request), deadline, std::move(by), std::move(done));
+  assign_random_lease_id(request);
+  if (auth_context == nullptr) {
+    return callbacks_.submit(std::move(request), deadline, std::move(origin), std::move(done));
   }
-  visit->ask({std::move(request), deadline, std::move(by), std::move(done)});
+  auth_context->submit({std::move(request), deadline, std::move(origin), std::move(done)});
 }
 
-void Gate::answer(Refused refusal, TakeAnswer done) {
-  outlets_.post(
-      [refusal = std::move(refusal), done = std::move(done)] { done({.outcome = refusal}); });
+void Authorizer::post_error(kv::Error error, ResponseCallback done) {
+  callbacks_.post([error = std::move(error), done = std::move(done)] { done({.body = error}); });
 }
 
-void Gate::confirm(Instant deadline, TakeAdmission done) {
-  auto take = [this, done = std::move(done)](const Answer& answer) {
-    if (const auto* found = std::get_if<Found>(&answer.outcome)) {
-      warden_.adopt(found->revision, found->value);
-    } else if (const auto* refused = std::get_if<Refused>(&answer.outcome)) {
-      return done(*refused);
-    } else if (!std::holds_alternative<Missing>(answer.outcome)) {
-      return done(Refused{ErrorCode::no_quorum,
-                          "timed out waiting for a leader to confirm the current permissions"});
+void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
+  auto on_response = [this, done = std::move(done)](const replica::ClientResponse& response) {
+    if (const auto* found = std::get_if<kv::GetResponse>(&response.body)) {
+      service_.update_state(found->mod_revision, found->value);
+    } else if (const auto* error = std::get_if<kv::Error>(&response.body)) {
+      return done(*error);
+    } else if (!std::holds_alternative<kv::NotFound>(response.body)) {
+      return done(kv::Error{kv::ErrorCode::no_quorum,
+                            "timed out waiting for a leader to confirm the current permissions"});
     }
-    warden_.note_caught_up();
+    service_.mark_caught_up();
     done(std::nullopt);
   };
-  outlets_.ask(GetRequest{std::string(roster_key)}, deadline, {}, std::move(take));
+  callbacks_.submit(
+      kv::GetRequest{std::string(kv::auth_state_key)}, deadline, {}, std::move(on_response));
 }
 
-void Gate::search(TakeAdmission done) {
-  if (searches_ >= searches_max) {
-    return done(crowded());
+void Authorizer::try_refresh_state(AuthCallback done) {
+  if (pending_refreshes_ >= pending_refreshes_max) {
+    return done(too_many_attempts_error());
   }
-  ++searches_;
-  confirm(outlets_.now() + search_timeout,
-          [this, done = std::move(done)](const Admission& failure) {
-            --searches_;
-            done(failure);
-          });
+  ++pending_refreshes_;
+  refresh_state(callbacks_.now() + refresh_timeout,
+                [this, done = std::move(done)](const AuthResult& failure) {
+                  --pending_refreshes_;
+                  done(failure);
+                });
 }
 
-std::optional<bool> Gate::knows_secret(std::string_view secret, const std::string& hash) const {
-  const auto found = secrets_.find(hash);
-  return found == secrets_.end() ? std::nullopt : std::optional(same_secret(secret, found->second));
+std::optional<bool> Authorizer::check_cached_secret(std::string_view secret,
+                                                    const std::string& hash) const {
+  const auto found = verified_secrets_.find(hash);
+  return found == verified_secrets_.end()
+             ? std::nullopt
+             : std::optional(net::constant_time_equal(secret, found->second));
 }
 
 // A thousand connections that come with one token cost one hash.
-void Gate::try_secret(const std::string& secret, const std::string& hash, TakeAdmission done) {
-  std::vector<TakeAdmission>& waiting = tried_[hash + secret];
-  waiting.push_back(std::move(done));
-  if (waiting.size() > 1) {
+void Authorizer::verify_secret(const std::string& secret,
+                               const std::string& hash,
+                               AuthCallback done) {
+  std::vector<AuthCallback>& waiters = pending_verifications_[hash + secret];
+  waiters.push_back(std::move(done));
+  if (waiters.size() > 1) {
     return;
   }
-  const auto fits = std::make_shared<bool>(false);
-  work(
-      Warden::Urgency::token,
-      [fits, secret, hash] { *fits = fits_slow_hash(secret, hash); },
-      [this, fits, secret, hash](const Admission& failure) {
-        if (*fits) {
-          secrets_[hash] = secret;
+  const auto matches = std::make_shared<bool>(false);
+  run_hash_job(
+      AuthService::HashPriority::token,
+      [matches, secret, hash] { *matches = net::verify_password(secret, hash); },
+      [this, matches, secret, hash](const AuthResult& failure) {
+        if (*matches) {
+          verified_secrets_[hash] = secret;
         }
-        const auto all = tried_.extract(hash + secret);
-        for (const TakeAdmission& one : all.mapped()) {
-          one(failure);
+        const auto node = pending_verifications_.extract(hash + secret);
+        for (const AuthCallback& waiter : node.mapped()) {
+          waiter(failure);
         }
       });
 }
 
 // `done` stays on this thread, with all that it holds.
-void Gate::work(Warden::Urgency urgency, std::function<void()> slow, TakeAdmission done) {
-  const std::uint64_t number = ++last_work_;
-  const bool is_taken = warden_.work(urgency, [this, number, slow = std::move(slow)] {
-    slow();
-    outlets_.post([this, number] { works_.extract(number).mapped()(std::nullopt); });
+void Authorizer::run_hash_job(AuthService::HashPriority priority,
+                              std::function<void()> job,
+                              AuthCallback done) {
+  const std::uint64_t job_id = ++last_job_id_;
+  const bool is_queued = service_.submit_hash_job(priority, [this, job_id, job = std::move(job)] {
+    job();
+    callbacks_.post([this, job_id] { hash_job_callbacks_.extract(job_id).mapped()(std::nullopt); });
   });
-  if (!is_taken) {
-    return done(crowded());
+  if (!is_queued) {
+    return done(too_many_attempts_error());
   }
-  works_.emplace(number, std::move(done));
+  hash_job_callbacks_.emplace(job_id, std::move(done));
 }
 
-void Gate::remember(const std::shared_ptr<Visit>& visit) {
-  if (streams_.size() > 2 * streams_alive_) {
-    std::erase_if(streams_, [](const auto& one) { return one.expired(); });
-    streams_alive_ = streams_.size();
+void Authorizer::register_stream(const std::shared_ptr<AuthContext>& auth_context) {
+  if (streams_.size() > 2 * streams_after_prune_) {
+    std::erase_if(streams_, [](const auto& stream) { return stream.expired(); });
+    streams_after_prune_ = streams_.size();
   }
-  streams_.push_back(visit);
+  streams_.push_back(auth_context);
 }
 
-void Gate::judge_again() {
-  for (const std::weak_ptr<Visit>& one : std::vector(streams_)) {
-    if (const std::shared_ptr<Visit> visit = one.lock()) {
-      visit->judge_again();
+void Authorizer::reauthorize_streams() {
+  for (const std::weak_ptr<AuthContext>& stream : std::vector(streams_)) {
+    if (const std::shared_ptr<AuthContext> auth_context = stream.lock()) {
+      auth_context->reauthorize();
     }
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

@@ -5,182 +5,192 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::auth {
 namespace {
 
 constexpr std::string_view first_key("\0", 1);
-constexpr std::size_t shown_bytes_max = 100;
+constexpr std::size_t displayed_key_bytes_max = 100;
 
-bool keep_off(KeyRange& keys) {
-  if (keys.from == roster_key) {
-    keys.from = first_key;
+bool exclude_auth_key_from(kv::KeyRange& range) {
+  if (range.from == kv::auth_state_key) {
+    range.from = first_key;
   }
   return true;
 }
 
-bool keep_off(KeyTransaction& transaction);
+bool exclude_auth_key_from(kv::Txn& txn);
 
 // A request, or a part of one.
 template <class Part>
-bool keep_off(Part& part) {
-  if constexpr (requires { part.keys; }) {
-    return keep_off(part.keys);
+bool exclude_auth_key_from(Part& part) {
+  if constexpr (requires { part.range; }) {
+    return exclude_auth_key_from(part.range);
   } else if constexpr (requires { part.key; }) {
-    return part.key != roster_key;
+    return part.key != kv::auth_state_key;
   } else if constexpr (requires { part.pairs; }) {
-    return std::ranges::all_of(part.pairs, keep_off<KeyValue>);
-  } else if constexpr (requires { part.transaction; }) {
-    return keep_off(part.transaction);
-  } else if constexpr (requires { part.one; }) {
-    return keep_off(part.one.front());
+    return std::ranges::all_of(part.pairs, exclude_auth_key_from<kv::PutOp>);
+  } else if constexpr (requires { part.txn; }) {
+    return exclude_auth_key_from(part.txn);
+  } else if constexpr (requires { part.nested; }) {
+    return exclude_auth_key_from(part.nested.front());
   }
   return true;
 }
 
-bool keep_off(KeyTransaction& transaction) {
-  const auto keeps_off = [](Operation& operation) {
-    return std::visit([](auto& it) { return keep_off(it); }, operation);
+bool exclude_auth_key_from(kv::Txn& txn) {
+  const auto excludes_auth_key = [](kv::Operation& operation) {
+    return std::visit([](auto& op) { return exclude_auth_key_from(op); }, operation);
   };
-  return std::ranges::all_of(transaction.comparisons, keep_off<Comparison>) &&
-         std::ranges::all_of(transaction.then, keeps_off) &&
-         std::ranges::all_of(transaction.otherwise, keeps_off);
+  return std::ranges::all_of(txn.comparisons, exclude_auth_key_from<kv::Comparison>) &&
+         std::ranges::all_of(txn.then_ops, excludes_auth_key) &&
+         std::ranges::all_of(txn.else_ops, excludes_auth_key);
 }
 
 // Each kind of request and operation is named: a new one does not compile until it is judged here.
-struct Reacher {
-  void write(const std::string& key, LeaseId lease = {}) {
-    reach.written.push_back(only(key));
-    touch(lease);
+struct AccessCollector {
+  void add_write(const std::string& key, LeaseId lease = {}) {
+    access.write_ranges.push_back(kv::single_key_range(key));
+    add_lease(lease);
   }
 
-  void touch(LeaseId lease) {
-    if (lease != LeaseId{} && lease != lease_granted_here) {
-      reach.leases.insert(lease);
+  void add_lease(LeaseId lease) {
+    if (lease != LeaseId{} && lease != kv::lease_granted_in_txn) {
+      access.leases.insert(lease);
     }
   }
 
-  void add(const KeyTransaction& transaction) {
-    for (const Comparison& comparison : transaction.comparisons) {
-      reach.read.push_back(comparison.keys);
+  void add(const kv::Txn& txn) {
+    for (const kv::Comparison& comparison : txn.comparisons) {
+      access.read_ranges.push_back(comparison.range);
     }
-    for (const std::vector<Operation>* way : {&transaction.then, &transaction.otherwise}) {
-      for (const Operation& operation : *way) {
+    for (const std::vector<kv::Operation>* branch : {&txn.then_ops, &txn.else_ops}) {
+      for (const kv::Operation& operation : *branch) {
         std::visit(
-            overloaded{[&](const KeyValue& it) { write(it.key, it.lease); },
-                       [&](const ChangeKey& it) { write(it.key, it.lease.value_or(LeaseId{})); },
-                       [&](const EraseKeys& it) { reach.written.push_back(it.keys); },
-                       [&](const ReadKeys& it) { reach.read.push_back(it.keys); },
-                       [&](const GrantLease&) { reach.grants_lease = true; },
-                       [&](const EndLease& it) { touch(it.id); },
-                       [&](const InnerTransaction& it) { add(it.one.front()); }},
+            overloaded{
+                [&](const kv::PutOp& op) { add_write(op.key, op.lease); },
+                [&](const kv::UpdateOp& op) { add_write(op.key, op.lease.value_or(LeaseId{})); },
+                [&](const kv::DeleteRangeOp& op) { access.write_ranges.push_back(op.range); },
+                [&](const kv::RangeOp& op) { access.read_ranges.push_back(op.range); },
+                [&](const kv::GrantLeaseOp&) { access.grants_lease = true; },
+                [&](const kv::RevokeLeaseOp& op) { add_lease(op.id); },
+                [&](const kv::NestedTxn& op) { add(op.nested.front()); }},
             operation);
       }
     }
   }
 
-  void add(const Request& request) {
-    std::visit(overloaded{[&](const GetRequest& it) { reach.read.push_back(only(it.key)); },
-                          [&](const ListRequest& it) { reach.read.push_back(it.keys); },
-                          [&](const WatchRequest& it) { reach.read.push_back(it.keys); },
-                          [&](const PutRequest& it) {
-                            for (const KeyValue& pair : it.pairs) {
-                              write(pair.key, pair.lease);
-                            }
-                          },
-                          [&](const DeleteRequest& it) { write(it.key); },
-                          [&](const TransactionRequest& it) { add(it.transaction); },
-                          [&](const RenewRequest& it) { touch(it.lease); },
-                          [&](const LeasesRequest& it) {
-                            reach.shows_leases = true;
-                            touch(it.lease);
-                          },
-                          // Of the cluster: what their routes need is enough.
-                          [](const JoinRequest&) {},
-                          [](const RemoveRequest&) {},
-                          [](const PromoteRequest&) {},
-                          [](const TransferRequest&) {},
-                          [](const MembersRequest&) {},
-                          [](const StatusRequest&) {},
-                          [](const CompactRequest&) {}},
-               request);
+  void add(const kv::Request& request) {
+    std::visit(
+        overloaded{
+            [&](const kv::GetRequest& get) {
+              access.read_ranges.push_back(kv::single_key_range(get.key));
+            },
+            [&](const kv::RangeRequest& range) { access.read_ranges.push_back(range.range); },
+            [&](const kv::WatchRequest& watch) { access.read_ranges.push_back(watch.range); },
+            [&](const kv::PutRequest& put) {
+              for (const kv::PutOp& op : put.pairs) {
+                add_write(op.key, op.lease);
+              }
+            },
+            [&](const kv::DeleteRequest& del) { add_write(del.key); },
+            [&](const kv::TxnRequest& txn) { add(txn.txn); },
+            [&](const kv::KeepAliveRequest& keep_alive) { add_lease(keep_alive.lease); },
+            [&](const kv::LeasesRequest& leases) {
+              access.inspects_leases = true;
+              add_lease(leases.lease);
+            },
+            // Of the cluster: what their routes need is enough.
+            [](const kv::JoinRequest&) {},
+            [](const kv::RemoveRequest&) {},
+            [](const kv::PromoteRequest&) {},
+            [](const kv::TransferRequest&) {},
+            [](const kv::MembersRequest&) {},
+            [](const kv::StatusRequest&) {},
+            [](const kv::CompactRequest&) {}},
+        request);
   }
 
-  KeyReach reach;
+  KeyAccess access;
 };
 
-bool is_granted(const Rights& rights, const KeyRange& keys, bool KeyGrant::*way) {
-  std::string_view rest = keys.from;  // the first that no grant so far holds
-  for (const KeyGrant& grant : rights.grants) {
-    if (!(grant.*way) || !grant.keys.holds(rest)) {
+bool is_granted(const Permissions& permissions,
+                const kv::KeyRange& range,
+                bool KeyGrant::*permission) {
+  std::string_view first_uncovered = range.from;  // the first that no grant so far holds
+  for (const KeyGrant& grant : permissions.grants) {
+    if (!(grant.*permission) || !grant.range.contains(first_uncovered)) {
       continue;
     }
-    if (!grant.keys.to || (keys.to && *keys.to <= *grant.keys.to)) {
+    if (!grant.range.to || (range.to && *range.to <= *grant.range.to)) {
       return true;
     }
-    rest = *grant.keys.to;
+    first_uncovered = *grant.range.to;
   }
-  return rights.admin;
+  return permissions.admin;
 }
 
-std::string text_of(const KeyRange& keys) {
-  if (keys.from <= first_key && !keys.to) {
+std::string describe_range(const kv::KeyRange& range) {
+  if (range.from <= first_key && !range.to) {
     return "all keys";
   }
-  std::string text = keys == only(keys.from)             ? ""
-                     : keys == beginning_with(keys.from) ? "all keys that begin with "
-                                                         : "the whole range that begins at ";
-  append_json_string(text, keys.from.substr(0, shown_bytes_max));
+  std::string text = range == kv::single_key_range(range.from) ? ""
+                     : range == kv::prefix_range(range.from)   ? "all keys that begin with "
+                                                               : "the whole range that begins at ";
+  append_json_string(text, range.from.substr(0, displayed_key_bytes_max));
   return text;
 }
 
 }  // namespace
 
-bool keep_off_roster(Request& request) {
-  return std::visit([](auto& it) { return keep_off(it); }, request);
+bool exclude_auth_key(kv::Request& request) {
+  return std::visit([](auto& alternative) { return exclude_auth_key_from(alternative); }, request);
 }
 
-KeyReach reach_of(const Request& request) {
-  Reacher reacher;
-  reacher.add(request);
-  return std::move(reacher.reach);
+KeyAccess key_access_of(const kv::Request& request) {
+  AccessCollector collector;
+  collector.add(request);
+  return std::move(collector.access);
 }
 
-bool goes_to_leader(const Request& request) {
-  return std::visit(overloaded{[](const StatusRequest&) { return false; },
-                               [](const WatchRequest&) { return false; },
-                               [](const auto& it) {
-                                 if constexpr (requires { it.level; }) {
-                                   return it.level != ReadLevel::local;
+bool involves_leader(const kv::Request& request) {
+  return std::visit(overloaded{[](const kv::StatusRequest&) { return false; },
+                               [](const kv::WatchRequest&) { return false; },
+                               [](const auto& alternative) {
+                                 if constexpr (requires { alternative.consistency; }) {
+                                   return alternative.consistency != kv::ReadConsistency::local;
                                  }
                                  return true;
                                }},
                     request);
 }
 
-bool may_read(const Rights& rights, const KeyRange& keys) {
-  return is_granted(rights, keys, &KeyGrant::read);
+bool can_read(const Permissions& permissions, const kv::KeyRange& range) {
+  return is_granted(permissions, range, &KeyGrant::read);
 }
 
-bool may_write(const Rights& rights, const KeyRange& keys) {
-  return is_granted(rights, keys, &KeyGrant::write);
+bool can_write(const Permissions& permissions, const kv::KeyRange& range) {
+  return is_granted(permissions, range, &KeyGrant::write);
 }
 
-std::optional<std::string> trespass_of(const Rights& rights, const KeyReach& reach) {
-  for (const KeyRange& keys : reach.written) {
-    if (!may_write(rights, keys)) {
-      return "write " + text_of(keys);
+std::optional<std::string> first_denied_access(const Permissions& permissions,
+                                               const KeyAccess& access) {
+  for (const kv::KeyRange& range : access.write_ranges) {
+    if (!can_write(permissions, range)) {
+      return "write " + describe_range(range);
     }
   }
-  for (const KeyRange& keys : reach.read) {
-    if (!may_read(rights, keys)) {
-      return "read " + text_of(keys);
+  for (const kv::KeyRange& range : access.read_ranges) {
+    if (!can_read(permissions, range)) {
+      return "read " + describe_range(range);
     }
   }
-  const bool holds_lease = reach.grants_lease || (!reach.leases.empty() && !reach.shows_leases);
-  if (holds_lease && !rights.admin && std::ranges::none_of(rights.grants, &KeyGrant::write)) {
+  const bool modifies_leases =
+      access.grants_lease || (!access.leases.empty() && !access.inspects_leases);
+  if (modifies_leases && !permissions.admin &&
+      std::ranges::none_of(permissions.grants, &KeyGrant::write)) {
     return "use leases, which requires write permission";
   }
   return std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::auth

@@ -10,31 +10,32 @@
 
 // Which keys a request reaches, in whatever protocol it came.
 
-namespace graftd {
+namespace graftd::auth {
 
 // Ranges that begin before all keys begin behind the roster. False: it names the roster itself.
-[[nodiscard]] bool keep_off_roster(Request& request);
+[[nodiscard]] bool exclude_auth_key(kv::Request& request);
 
-struct KeyReach {
-  std::vector<KeyRange> read;  // or compared: that tells as much
-  std::vector<KeyRange> written;
+struct KeyAccess {
+  std::vector<kv::KeyRange> read_ranges;  // or compared: that tells as much
+  std::vector<kv::KeyRange> write_ranges;
   // Whose keys it ends, keeps alive or joins: that is writing them. Or, for `shows_leases`, tells.
   std::set<LeaseId> leases;
-  bool shows_leases = false;
+  bool inspects_leases = false;
   bool grants_lease = false;
 };
 
 // Of a transaction both ways, whichever it will go.
-KeyReach reach_of(const Request& request);
+KeyAccess key_access_of(const kv::Request& request);
 
 // Whether it is carried out by the leader, or confirmed by it.
-bool goes_to_leader(const Request& request);
+bool involves_leader(const kv::Request& request);
 
 // All of them: several grants may hold a range together. `rights` are as rights_of() gives them.
-bool may_read(const Rights& rights, const KeyRange& keys);
-bool may_write(const Rights& rights, const KeyRange& keys);
+bool can_read(const Permissions& permissions, const kv::KeyRange& range);
+bool can_write(const Permissions& permissions, const kv::KeyRange& range);
 
 // "write \"a\"": what of it is not allowed, besides the keys of leases. Nothing: all is.
-std::optional<std::string> trespass_of(const Rights& rights, const KeyReach& reach);
+std::optional<std::string> first_denied_access(const Permissions& permissions,
+                                               const KeyAccess& access);
 
-}  // namespace graftd
+}  // namespace graftd::auth

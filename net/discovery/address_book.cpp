@@ -4,36 +4,36 @@
 
 #include <variant>
 
-namespace graftd {
+namespace graftd::discovery {
 
 namespace {
 
-constexpr std::size_t bytes_told_max = 8192;
+constexpr std::size_t encoded_bytes_max = 8192;
 
-std::size_t bytes_of(const NodeId& id, const Whereabouts& it) {
-  constexpr std::size_t numbers = 2 * 10 + 3 * 2;
-  return id.text.size() + it.raft_address.size() + it.http_address.size() + numbers;
+std::size_t encoded_size(const NodeId& id, const PeerAddress& address) {
+  constexpr std::size_t overhead = 2 * 10 + 3 * 2;
+  return id.text.size() + address.raft_address.size() + address.http_address.size() + overhead;
 }
 
-bool is_address(const std::string& text) {
-  return std::holds_alternative<HostPort>(read_host_port(text));
+bool is_valid_address(const std::string& text) {
+  return std::holds_alternative<HostPort>(parse_host_port(text));
 }
 
 }  // namespace
 
-bool AddressBook::learn(const NodeId& id, const Whereabouts& seen) {
-  const auto known = entries_.find(id);
-  if (!is_address(seen.raft_address) || seen.start > start_max ||
-      (known != entries_.end() ? seen.start <= known->second.start
-                               : entries_.size() >= servers_max)) {
+bool AddressBook::update(const NodeId& id, const PeerAddress& address) {
+  const auto existing = entries_.find(id);
+  if (!is_valid_address(address.raft_address) || address.incarnation > incarnation_max ||
+      (existing != entries_.end() ? address.incarnation <= existing->second.incarnation
+                                  : entries_.size() >= servers_max)) {
     return false;
   }
-  const bool is_news = known == entries_.end() || known->second != seen;
-  entries_.insert_or_assign(id, seen);
-  return is_news;
+  const bool changed = existing == entries_.end() || existing->second != address;
+  entries_.insert_or_assign(id, address);
+  return changed;
 }
 
-const Whereabouts* AddressBook::find(const NodeId& id) const {
+const PeerAddress* AddressBook::find(const NodeId& id) const {
   const auto found = entries_.find(id);
   return found == entries_.end() ? nullptr : &found->second;
 }
@@ -41,15 +41,15 @@ const Whereabouts* AddressBook::find(const NodeId& id) const {
 void write_address_book(ByteWriter& out, const AddressBook& book) {
   std::size_t bytes = 0;
   std::size_t count = 0;
-  for (const auto& [id, it] : book.entries()) {
-    bytes += bytes_of(id, it);
-    count += bytes <= bytes_told_max ? 1 : 0;
+  for (const auto& [id, address] : book.entries()) {
+    bytes += encoded_size(id, address);
+    count += bytes <= encoded_bytes_max ? 1 : 0;
   }
-  out.number(count);
+  out.varint(count);
   for (auto entry = book.entries().begin(); count > 0; ++entry, --count) {
     out.text(entry->first.text);
-    out.number(entry->second.directory.value);
-    out.number(entry->second.start.value);
+    out.varint(entry->second.storage_id.value);
+    out.varint(entry->second.incarnation.value);
     out.text(entry->second.raft_address);
     out.text(entry->second.http_address);
   }
@@ -57,16 +57,16 @@ void write_address_book(ByteWriter& out, const AddressBook& book) {
 
 AddressBook read_address_book(ByteReader& in) {
   AddressBook book;
-  for (std::uint64_t left = in.count(5); left > 0 && in.ok(); --left) {
+  for (std::uint64_t remaining = in.list_size(5); remaining > 0 && in.ok(); --remaining) {
     const NodeId id{std::string(in.text())};
-    Whereabouts it;
-    it.directory = {in.number()};
-    it.start = {in.number()};
-    it.raft_address = in.text();
-    it.http_address = in.text();
-    book.learn(id, it);
+    PeerAddress address;
+    address.storage_id = {in.varint()};
+    address.incarnation = {in.varint()};
+    address.raft_address = in.text();
+    address.http_address = in.text();
+    book.update(id, address);
   }
   return book;
 }
 
-}  // namespace graftd
+}  // namespace graftd::discovery

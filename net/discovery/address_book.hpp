@@ -8,15 +8,15 @@
 #include <map>
 #include <string>
 
-namespace graftd {
+namespace graftd::discovery {
 
 // Where a server was last seen, as it said itself.
-struct Whereabouts {
-  DirectoryId directory;
-  Incarnation start;         // in which it said so; 0: somebody else said it
+struct PeerAddress {
+  StorageId storage_id;
+  Incarnation incarnation;   // in which it said so; 0: somebody else said it
   std::string raft_address;  // "host:port"
   std::string http_address;
-  bool operator==(const Whereabouts&) const = default;
+  bool operator==(const PeerAddress&) const = default;
 };
 
 // The addresses of the members, as they are told on with each greeting. The configuration has them,
@@ -27,20 +27,20 @@ class AddressBook {
 
   // True when this was news: a later start knows better, and anybody more than nobody. An
   // impossible start is no news: nothing could ever correct it.
-  bool learn(const NodeId& id, const Whereabouts& seen);
+  bool update(const NodeId& id, const PeerAddress& address);
 
-  const Whereabouts* find(const NodeId& id) const;
+  const PeerAddress* find(const NodeId& id) const;
 
-  const std::map<NodeId, Whereabouts>& entries() const { return entries_; }
+  const std::map<NodeId, PeerAddress>& entries() const { return entries_; }
 
   bool operator==(const AddressBook&) const = default;
 
  private:
-  std::map<NodeId, Whereabouts> entries_;
+  std::map<NodeId, PeerAddress> entries_;
 };
 
 // As much of it as fits into a greeting.
 void write_address_book(ByteWriter& out, const AddressBook& book);
 AddressBook read_address_book(ByteReader& in);
 
-}  // namespace graftd
+}  // namespace graftd::discovery

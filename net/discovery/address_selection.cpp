@@ -2,45 +2,49 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::discovery {
 
-bool is_replaced(DirectoryId directory, const Member& member) {
-  return directory.value != 0 && member.directory.value != 0 && directory != member.directory;
+bool is_replaced(StorageId storage_id, const Member& member) {
+  return storage_id.value != 0 && member.storage_id.value != 0 && storage_id != member.storage_id;
 }
 
-std::vector<std::string> places_of(const NodeId& peer,
-                                   const NodeId& self,
-                                   const Configuration& configuration,
-                                   const AddressBook& book) {
+std::vector<std::string> dial_addresses(const NodeId& peer,
+                                        const NodeId& self,
+                                        const Configuration& configuration,
+                                        const AddressBook& book) {
   const Member& member = configuration.members.at(peer);
-  std::vector<std::string> places = {member.raft_address};
-  const Whereabouts* seen = book.find(peer);
-  if (seen != nullptr && !is_replaced(seen->directory, member) &&
-      seen->raft_address != member.raft_address) {
-    places.insert(seen->start.value > 0 ? places.begin() : places.end(), seen->raft_address);
+  std::vector<std::string> addresses = {member.raft_address};
+  const PeerAddress* address = book.find(peer);
+  if (address != nullptr && !is_replaced(address->storage_id, member) &&
+      address->raft_address != member.raft_address) {
+    addresses.insert(address->incarnation.value > 0 ? addresses.begin() : addresses.end(),
+                     address->raft_address);
   }
   // Two may have exchanged their addresses: then the peer is where this server was.
-  const Member* before = configuration.find(self);
-  const Whereabouts* now = book.find(self);
-  if (before != nullptr && now != nullptr && before->raft_address != now->raft_address &&
-      std::ranges::find(places, before->raft_address) == places.end()) {
-    places.push_back(before->raft_address);
+  const Member* configured_self = configuration.find(self);
+  const PeerAddress* current_self = book.find(self);
+  if (configured_self != nullptr && current_self != nullptr &&
+      configured_self->raft_address != current_self->raft_address &&
+      std::ranges::find(addresses, configured_self->raft_address) == addresses.end()) {
+    addresses.push_back(configured_self->raft_address);
   }
-  return places;
+  return addresses;
 }
 
-bool take_news(AddressBook& book,
-               const AddressBook& news,
-               const NodeId& teller,
-               const Hearer& hearer) {
-  bool learned = false;
-  for (const auto& [id, seen] : news.entries()) {
-    const Member* member = hearer.configuration.find(id);
-    const bool is_other = member != nullptr && is_replaced(seen.directory, *member);
-    const bool is_hearsay = id != teller && hearer.is_linked_to(id);
-    learned = (id != hearer.self && !is_other && !is_hearsay && book.learn(id, seen)) || learned;
+bool merge_addresses(AddressBook& book,
+                     const AddressBook& update,
+                     const NodeId& sender,
+                     const LocalView& view) {
+  bool changed = false;
+  for (const auto& [id, address] : update.entries()) {
+    const Member* member = view.configuration.find(id);
+    const bool is_other_storage = member != nullptr && is_replaced(address.storage_id, *member);
+    const bool is_second_hand = id != sender && view.is_connected_to(id);
+    changed =
+        (id != view.self && !is_other_storage && !is_second_hand && book.update(id, address)) ||
+        changed;
   }
-  return learned;
+  return changed;
 }
 
-}  // namespace graftd
+}  // namespace graftd::discovery

@@ -6,292 +6,328 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
-using Reply = EtcdReply<pb::AuthResponse>;
+using AuthResponder = Responder<pb::AuthResponse>;
 
-constexpr std::string_view own_words = "etcdserver: ";
+constexpr std::string_view etcd_error_prefix = "etcdserver: ";
 
 // A precondition that failed, as etcd says it.
-Refused unmet(std::string_view text) {
-  return {ErrorCode::conflict, std::string(own_words).append(text)};
+kv::Error precondition_error(std::string_view text) {
+  return {kv::ErrorCode::conflict, std::string(etcd_error_prefix).append(text)};
 }
 
-Refused no_user() { return unmet("user name not found"); }
+kv::Error user_not_found() { return precondition_error("user name not found"); }
 
-Refused no_role() { return unmet("role name not found"); }
+kv::Error role_not_found() { return precondition_error("role name not found"); }
 
-GrpcStatus failure_of(const Outcome& outcome) {
-  const auto* refused = std::get_if<Refused>(&outcome);
-  return refused != nullptr && refused->message.starts_with(own_words)
-             ? GrpcStatus{GrpcCode::failed_precondition, refused->message}
-             : status_of(outcome);
+grpc::Status to_auth_status(const kv::Response& body) {
+  const auto* error = std::get_if<kv::Error>(&body);
+  return error != nullptr && error->message.starts_with(etcd_error_prefix)
+             ? grpc::Status{grpc::StatusCode::failed_precondition, error->message}
+             : to_grpc_status(body);
 }
 
 // One call, and its way back.
-template <class Told>
+template <class ProtoResponse>
 struct AuthCall {
-  AuthCall(EtcdStore& asked, const EtcdReply<Told>& back)
-      : store(asked.shared_from_this()),
-        reply(back),
-        errand{asked.visit(),
-               asked.gate().outlets().now() + EtcdStore::patience,
-               [back](const Outcome& outcome) { back(failure_of(outcome)); }} {}
+  AuthCall(ServiceContext& service_context, const Responder<ProtoResponse>& responder)
+      : context(service_context.shared_from_this()),
+        respond(responder),
+        op{service_context.auth_context(),
+           service_context.authorizer().callbacks().now() + ServiceContext::request_timeout,
+           [responder](const kv::Response& body) { responder(to_auth_status(body)); }} {}
 
   // The header is asked for in nobody's name: the call may have taken its caller's rights.
-  void tell(Told told = {}) const {
-    const auto anybody = store->for_visit(nullptr);
-    anybody->ask(StatusRequest{}, [anybody, back = reply, told](const Answer& answer) mutable {
-      anybody->write_header(*told.mutable_header(), answer);
-      back(std::move(told));
+  void send_response(ProtoResponse response = {}) const {
+    const auto anonymous = context->with_auth_context(nullptr);
+    anonymous->submit(
+        kv::StatusRequest{},
+        [anonymous, responder = respond, response](const replica::ClientResponse& result) mutable {
+          anonymous->write_header(*response.mutable_header(), result);
+          responder(std::move(response));
+        });
+  }
+
+  void update_state(auth::AuthEdit edit) const {
+    auth::update_auth_state(op, std::move(edit), [call = *this] { call.send_response(); });
+  }
+
+  void read_state(
+      std::function<auth::AuthResult(const auth::ActiveAuthState&, ProtoResponse&)> fill) const {
+    auth::read_auth_state(op, [call = *this, fill](const auth::ActiveAuthState& active) {
+      ProtoResponse response;
+      const auth::AuthResult error = fill(active, response);
+      error ? call.op.fail(*error) : call.send_response(std::move(response));
     });
   }
 
-  void change(RosterEdit edit) const {
-    change_roster(errand, std::move(edit), [call = *this] { call.tell(); });
-  }
-
-  void read(std::function<Admission(const RosterInForce&, Told&)> fill) const {
-    read_roster(errand, [call = *this, fill](const RosterInForce& now) {
-      Told told;
-      const Admission refusal = fill(now, told);
-      refusal ? call.errand.fail(*refusal) : call.tell(std::move(told));
-    });
-  }
-
-  std::shared_ptr<EtcdStore> store;
-  EtcdReply<Told> reply;
-  Errand errand;
+  std::shared_ptr<ServiceContext> context;
+  Responder<ProtoResponse> respond;
+  auth::AuthOperation op;
 };
 
-using Change = AuthCall<pb::AuthResponse>;
+using UpdateCall = AuthCall<pb::AuthResponse>;
 
 // etcdctl says "all keys" by the first that there can be.
-KeyRange granted_range(const std::string& key, const std::string& end) {
-  const KeyRange keys = etcd_range(key, end);
-  return !keys.to && key == std::string(1, '\0') ? beginning_with("") : keys;
+kv::KeyRange granted_range(const std::string& key, const std::string& end) {
+  const kv::KeyRange range = to_key_range(key, end);
+  return !range.to && key == std::string(1, '\0') ? kv::prefix_range("") : range;
 }
 
-void write_permission(pb::Permission& out, const KeyGrant& grant) {
+void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
   const std::string zero(1, '\0');
   out.set_permtype(!grant.write ? pb::Permission::READ
                    : grant.read ? pb::Permission::READWRITE
                                 : pb::Permission::WRITE);
-  out.set_key(grant.keys.from.empty() ? zero : grant.keys.from);
-  if (grant.keys != only(grant.keys.from)) {
-    out.set_range_end(grant.keys.to.value_or(zero));
+  out.set_key(grant.range.from.empty() ? zero : grant.range.from);
+  if (grant.range != kv::single_key_range(grant.range.from)) {
+    out.set_range_end(grant.range.to.value_or(zero));
   }
 }
 
 // In the place of the one that the role has for these keys; one that allows nothing takes it away.
-Admission set_grant(Roster& roster, const std::string& role, const KeyGrant& grant) {
-  const Rights* before = find_role(roster, role);
-  if (before == nullptr) {
-    return no_role();
+auth::AuthResult set_grant(auth::AuthState& state,
+                           const std::string& role,
+                           const auth::KeyGrant& grant) {
+  const auth::Permissions* existing = auth::find_role(state, role);
+  if (existing == nullptr) {
+    return role_not_found();
   }
-  Rights rights = *before;
-  const auto taken =
-      std::erase_if(rights.grants, [&](const KeyGrant& one) { return one.keys == grant.keys; });
+  auth::Permissions permissions = *existing;
+  const auto removed = std::erase_if(
+      permissions.grants, [&](const auth::KeyGrant& other) { return other.range == grant.range; });
   if (grant.read || grant.write) {
-    rights.grants.push_back(grant);
-  } else if (taken == 0) {
-    return unmet("permission is not granted to the role");
+    permissions.grants.push_back(grant);
+  } else if (removed == 0) {
+    return precondition_error("permission is not granted to the role");
   }
-  return role == "root" ? Admission() : set_role(roster, role, rights);  // which has all keys
+  return role == "root" ? auth::AuthResult()
+                        : auth::set_role(state, role, permissions);  // which has all keys
 }
 
 }  // namespace
 
-void answer_auth_enable(EtcdStore& store, const pb::AuthRequest& /*asked*/, const Reply& reply) {
-  Change(store, reply).change([](Roster& roster) -> Admission {
-    if (!has_administrator(roster)) {
-      return unmet(roster.users.contains("root") ? "root user does not have root role"
-                                                 : "root user does not exist");
+void handle_auth_enable(ServiceContext& context,
+                        const pb::AuthRequest& /*request*/,
+                        const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([](auth::AuthState& state) -> auth::AuthResult {
+    if (!auth::has_administrator(state)) {
+      return precondition_error(state.users.contains("root") ? "root user does not have root role"
+                                                             : "root user does not exist");
     }
-    roster.closed = true;
+    state.auth_enabled = true;
     return std::nullopt;
   });
 }
 
-void answer_auth_disable(EtcdStore& store, const pb::AuthRequest& /*asked*/, const Reply& reply) {
-  Change(store, reply).change([](Roster& roster) {
-    roster.closed = false;
-    return Admission();
+void handle_auth_disable(ServiceContext& context,
+                         const pb::AuthRequest& /*request*/,
+                         const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([](auth::AuthState& state) {
+    state.auth_enabled = false;
+    return auth::AuthResult();
   });
 }
 
-void answer_auth_status(EtcdStore& store,
-                        const pb::AuthRequest& /*asked*/,
-                        const EtcdReply<pb::AuthStatusResponse>& reply) {
-  AuthCall(store, reply).read([](const RosterInForce& now, pb::AuthStatusResponse& told) {
-    told.set_enabled(now.roster.closed);
-    told.set_authrevision(now.revision.value);
-    return Admission();
-  });
+void handle_auth_status(ServiceContext& context,
+                        const pb::AuthRequest& /*request*/,
+                        const Responder<pb::AuthStatusResponse>& respond) {
+  AuthCall(context, respond)
+      .read_state([](const auth::ActiveAuthState& active, pb::AuthStatusResponse& response) {
+        response.set_enabled(active.state.auth_enabled);
+        response.set_authrevision(active.revision.value);
+        return auth::AuthResult();
+      });
 }
 
-void answer_authenticate(EtcdStore& store,
-                         const pb::AuthUserRequest& asked,
-                         const EtcdReply<pb::AuthenticateResponse>& reply) {
-  AuthCall call(store, reply);
-  call.errand.fail = [reply](const Outcome& outcome) {
-    const GrpcStatus status = status_of(outcome);
-    if (status.code == GrpcCode::unauthenticated) {
-      return reply(etcd_error(GrpcCode::invalid_argument,
-                              "authentication failed, invalid user ID or password"));
+void handle_authenticate(ServiceContext& context,
+                         const pb::AuthUserRequest& request,
+                         const Responder<pb::AuthenticateResponse>& respond) {
+  AuthCall call(context, respond);
+  call.op.fail = [respond](const kv::Response& body) {
+    const grpc::Status status = to_grpc_status(body);
+    if (status.code == grpc::StatusCode::unauthenticated) {
+      return respond(etcd_error(grpc::StatusCode::invalid_argument,
+                                "authentication failed, invalid user ID or password"));
     }
-    const bool is_open = status.code == GrpcCode::failed_precondition;
-    reply(is_open ? etcd_error(status.code, "authentication is not enabled") : status);
+    const bool is_auth_disabled = status.code == grpc::StatusCode::failed_precondition;
+    respond(is_auth_disabled ? etcd_error(status.code, "authentication is not enabled") : status);
   };
-  log_in(call.errand,
-         {.user = asked.name(), .password = asked.password(), .shares_token = true},
-         [call](const NewToken& token) {
-           pb::AuthenticateResponse told;
-           told.set_token(token.text);
-           call.tell(std::move(told));
-         });
+  auth::log_in(call.op,
+               {.user = request.name(), .password = request.password(), .reuse_token = true},
+               [call](const auth::IssuedToken& token) {
+                 pb::AuthenticateResponse response;
+                 response.set_token(token.bearer_token);
+                 call.send_response(std::move(response));
+               });
 }
 
-void answer_user_add(EtcdStore& store, const pb::AuthUserAddRequest& asked, const Reply& reply) {
-  const Change call(store, reply);
-  const auto add = [call, name = asked.name()](const std::string& hash) {
-    call.change([name, hash](Roster& roster) {
-      const Admission refusal = roster.users.contains(name) ? unmet("user name already exists")
-                                                            : set_user(roster, name, {});
-      return refusal ? refusal : set_password(roster, name, hash);
+void handle_user_add(ServiceContext& context,
+                     const pb::AuthUserAddRequest& request,
+                     const AuthResponder& respond) {
+  const UpdateCall call(context, respond);
+  const auto add = [call, name = request.name()](const std::string& hash) {
+    call.update_state([name, hash](auth::AuthState& state) {
+      const auth::AuthResult error = state.users.contains(name)
+                                         ? precondition_error("user name already exists")
+                                         : auth::set_user(state, name, {});
+      return error ? error : auth::set_password(state, name, hash);
     });
   };
-  asked.options().no_password() ? add("") : hash_password(call.errand, asked.password(), add);
+  request.options().no_password() ? add("")
+                                  : auth::hash_new_password(call.op, request.password(), add);
 }
 
-void answer_user_get(EtcdStore& store,
-                     const pb::AuthUserRequest& asked,
-                     const EtcdReply<pb::AuthRolesResponse>& reply) {
-  AuthCall(store, reply).read([asked](const RosterInForce& now, auto& told) -> Admission {
-    const auto user = now.roster.users.find(asked.name());
-    if (user == now.roster.users.end()) {
-      return no_user();
+void handle_user_get(ServiceContext& context,
+                     const pb::AuthUserRequest& request,
+                     const Responder<pb::AuthRolesResponse>& respond) {
+  AuthCall(context, respond)
+      .read_state(
+          [request](const auth::ActiveAuthState& active, auto& response) -> auth::AuthResult {
+            const auto user = active.state.users.find(request.name());
+            if (user == active.state.users.end()) {
+              return user_not_found();
+            }
+            for (const std::string& role : user->second.roles) {
+              response.add_roles(role);
+            }
+            return std::nullopt;
+          });
+}
+
+void handle_user_list(ServiceContext& context,
+                      const pb::AuthRequest& /*request*/,
+                      const Responder<pb::AuthUsersResponse>& respond) {
+  AuthCall(context, respond).read_state([](const auth::ActiveAuthState& active, auto& response) {
+    for (const auto& user : active.state.users) {
+      response.add_users(user.first);
     }
-    for (const std::string& role : user->second.roles) {
-      told.add_roles(role);
-    }
-    return std::nullopt;
+    return auth::AuthResult();
   });
 }
 
-void answer_user_list(EtcdStore& store,
-                      const pb::AuthRequest& /*asked*/,
-                      const EtcdReply<pb::AuthUsersResponse>& reply) {
-  AuthCall(store, reply).read([](const RosterInForce& now, auto& told) {
-    for (const auto& user : now.roster.users) {
-      told.add_users(user.first);
+void handle_user_delete(ServiceContext& context,
+                        const pb::AuthUserRequest& request,
+                        const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([name = request.name()](auth::AuthState& state) {
+    return state.users.contains(name) ? auth::remove_user(state, name) : user_not_found();
+  });
+}
+
+void handle_user_change_password(ServiceContext& context,
+                                 const pb::AuthUserRequest& request,
+                                 const AuthResponder& respond) {
+  const UpdateCall call(context, respond);
+  auth::hash_new_password(
+      call.op, request.password(), [call, name = request.name()](const auto& hash) {
+        call.update_state([name, hash](auth::AuthState& state) {
+          return state.users.contains(name) ? auth::set_password(state, name, hash)
+                                            : user_not_found();
+        });
+      });
+}
+
+void handle_user_grant_role(ServiceContext& context,
+                            const pb::AuthUserGrantRoleRequest& request,
+                            const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([request](auth::AuthState& state) -> auth::AuthResult {
+    if (!state.users.contains(request.user())) {
+      return user_not_found();
     }
-    return Admission();
+    state.users[request.user()].roles.insert(request.role());
+    return auth::find_role(state, request.role()) == nullptr ? role_not_found()
+                                                             : auth::AuthResult();
   });
 }
 
-void answer_user_delete(EtcdStore& store, const pb::AuthUserRequest& asked, const Reply& reply) {
-  Change(store, reply).change([name = asked.name()](Roster& roster) {
-    return roster.users.contains(name) ? remove_user(roster, name) : no_user();
-  });
-}
-
-void answer_user_password(EtcdStore& store, const pb::AuthUserRequest& asked, const Reply& reply) {
-  const Change call(store, reply);
-  hash_password(call.errand, asked.password(), [call, name = asked.name()](const auto& hash) {
-    call.change([name, hash](Roster& roster) {
-      return roster.users.contains(name) ? set_password(roster, name, hash) : no_user();
-    });
-  });
-}
-
-void answer_user_grant(EtcdStore& store,
-                       const pb::AuthUserGrantRoleRequest& asked,
-                       const Reply& reply) {
-  Change(store, reply).change([asked](Roster& roster) -> Admission {
-    if (!roster.users.contains(asked.user())) {
-      return no_user();
+void handle_user_revoke_role(ServiceContext& context,
+                             const pb::AuthUserRevokeRoleRequest& request,
+                             const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([request](auth::AuthState& state) -> auth::AuthResult {
+    if (!state.users.contains(request.name())) {
+      return user_not_found();
     }
-    roster.users[asked.user()].roles.insert(asked.role());
-    return find_role(roster, asked.role()) == nullptr ? no_role() : Admission();
-  });
-}
-
-void answer_user_revoke(EtcdStore& store,
-                        const pb::AuthUserRevokeRoleRequest& asked,
-                        const Reply& reply) {
-  Change(store, reply).change([asked](Roster& roster) -> Admission {
-    if (!roster.users.contains(asked.name())) {
-      return no_user();
-    }
-    const bool had_it = roster.users[asked.name()].roles.erase(asked.role()) > 0;
-    return had_it ? Admission() : unmet("role is not granted to the user");
+    const bool had_role = state.users[request.name()].roles.erase(request.role()) > 0;
+    return had_role ? auth::AuthResult() : precondition_error("role is not granted to the user");
   });
 }
 
 // etcd's guide has people make "root", which is built in.
-void answer_role_add(EtcdStore& store, const pb::AuthRoleGrantRequest& asked, const Reply& reply) {
-  Change(store, reply).change([name = asked.name()](Roster& roster) {
-    return name == "root"                       ? Admission()
-           : find_role(roster, name) != nullptr ? unmet("role name already exists")
-                                                : set_role(roster, name, {});
+void handle_role_add(ServiceContext& context,
+                     const pb::AuthRoleGrantRequest& request,
+                     const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([name = request.name()](auth::AuthState& state) {
+    return name == "root" ? auth::AuthResult()
+           : auth::find_role(state, name) != nullptr
+               ? precondition_error("role name already exists")
+               : auth::set_role(state, name, {});
   });
 }
 
-void answer_role_get(EtcdStore& store,
-                     const pb::AuthRoleRequest& asked,
-                     const EtcdReply<pb::AuthRoleGetResponse>& reply) {
-  AuthCall(store, reply).read([asked](const RosterInForce& now, auto& told) -> Admission {
-    const Rights* rights = find_role(now.roster, asked.role());
-    if (rights == nullptr) {
-      return no_role();
+void handle_role_get(ServiceContext& context,
+                     const pb::AuthRoleRequest& request,
+                     const Responder<pb::AuthRoleGetResponse>& respond) {
+  AuthCall(context, respond)
+      .read_state(
+          [request](const auth::ActiveAuthState& active, auto& response) -> auth::AuthResult {
+            const auth::Permissions* permissions = auth::find_role(active.state, request.role());
+            if (permissions == nullptr) {
+              return role_not_found();
+            }
+            for (const auth::KeyGrant& grant : permissions->grants) {
+              write_permission(*response.add_perm(), grant);
+            }
+            return std::nullopt;
+          });
+}
+
+void handle_role_list(ServiceContext& context,
+                      const pb::AuthRequest& /*request*/,
+                      const Responder<pb::AuthRolesResponse>& respond) {
+  AuthCall(context, respond).read_state([](const auth::ActiveAuthState& active, auto& response) {
+    for (const auto& role : active.state.roles) {
+      response.add_roles(role.first);
     }
-    for (const KeyGrant& grant : rights->grants) {
-      write_permission(*told.add_perm(), grant);
-    }
-    return std::nullopt;
+    return auth::AuthResult();
   });
 }
 
-void answer_role_list(EtcdStore& store,
-                      const pb::AuthRequest& /*asked*/,
-                      const EtcdReply<pb::AuthRolesResponse>& reply) {
-  AuthCall(store, reply).read([](const RosterInForce& now, auto& told) {
-    for (const auto& role : now.roster.roles) {
-      told.add_roles(role.first);
-    }
-    return Admission();
+void handle_role_delete(ServiceContext& context,
+                        const pb::AuthRoleRequest& request,
+                        const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([name = request.role()](auth::AuthState& state) {
+    return auth::find_role(state, name) == nullptr ? role_not_found()
+                                                   : auth::remove_role(state, name);
   });
 }
 
-void answer_role_delete(EtcdStore& store, const pb::AuthRoleRequest& asked, const Reply& reply) {
-  Change(store, reply).change([name = asked.role()](Roster& roster) {
-    return find_role(roster, name) == nullptr ? no_role() : remove_role(roster, name);
-  });
-}
-
-void answer_role_grant(EtcdStore& store,
-                       const pb::AuthRoleGrantRequest& asked,
-                       const Reply& reply) {
-  if (!asked.has_perm() || !pb::Permission::Type_IsValid(asked.perm().permtype())) {
-    return reply(etcd_error(GrpcCode::invalid_argument, "permission not given"));
+void handle_role_grant_permission(ServiceContext& context,
+                                  const pb::AuthRoleGrantRequest& request,
+                                  const AuthResponder& respond) {
+  if (!request.has_perm() || !pb::Permission::Type_IsValid(request.perm().permtype())) {
+    return respond(etcd_error(grpc::StatusCode::invalid_argument, "permission not given"));
   }
-  const KeyGrant grant{.keys = granted_range(asked.perm().key(), asked.perm().range_end()),
-                       .read = asked.perm().permtype() != pb::Permission::WRITE,
-                       .write = asked.perm().permtype() != pb::Permission::READ};
-  Change(store, reply).change([name = asked.name(), grant](Roster& roster) {
-    return set_grant(roster, name, grant);
+  const auth::KeyGrant grant{
+      .range = granted_range(request.perm().key(), request.perm().range_end()),
+      .read = request.perm().permtype() != pb::Permission::WRITE,
+      .write = request.perm().permtype() != pb::Permission::READ};
+  UpdateCall(context, respond).update_state([name = request.name(), grant](auth::AuthState& state) {
+    return set_grant(state, name, grant);
   });
 }
 
-void answer_role_revoke(EtcdStore& store, const pb::AuthRoleRequest& asked, const Reply& reply) {
-  Change(store, reply).change([asked](Roster& roster) {
-    return set_grant(roster, asked.role(), {.keys = granted_range(asked.key(), asked.range_end())});
+void handle_role_revoke_permission(ServiceContext& context,
+                                   const pb::AuthRoleRequest& request,
+                                   const AuthResponder& respond) {
+  UpdateCall(context, respond).update_state([request](auth::AuthState& state) {
+    return set_grant(
+        state, request.role(), {.range = granted_range(request.key(), request.range_end())});
   });
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -4,29 +4,31 @@
 
 // etcd's Auth service, on the roster that /v1/users has too (net/auth/auth_state.hpp).
 
-namespace graftd {
+namespace graftd::etcd {
 
-template <class Asked, class Told = etcdserverpb::AuthResponse>
-using AuthAnswer = void(EtcdStore& store, const Asked& asked, const EtcdReply<Told>& reply);
+template <class ProtoRequest, class ProtoResponse = etcdserverpb::AuthResponse>
+using AuthMethod = void(ServiceContext& context,
+                        const ProtoRequest& request,
+                        const Responder<ProtoResponse>& respond);
 
-AuthAnswer<etcdserverpb::AuthRequest> answer_auth_enable;
-AuthAnswer<etcdserverpb::AuthRequest> answer_auth_disable;
-AuthAnswer<etcdserverpb::AuthRequest, etcdserverpb::AuthStatusResponse> answer_auth_status;
-AuthAnswer<etcdserverpb::AuthUserRequest, etcdserverpb::AuthenticateResponse> answer_authenticate;
+AuthMethod<etcdserverpb::AuthRequest> handle_auth_enable;
+AuthMethod<etcdserverpb::AuthRequest> handle_auth_disable;
+AuthMethod<etcdserverpb::AuthRequest, etcdserverpb::AuthStatusResponse> handle_auth_status;
+AuthMethod<etcdserverpb::AuthUserRequest, etcdserverpb::AuthenticateResponse> handle_authenticate;
 
-AuthAnswer<etcdserverpb::AuthUserAddRequest> answer_user_add;
-AuthAnswer<etcdserverpb::AuthUserRequest, etcdserverpb::AuthRolesResponse> answer_user_get;
-AuthAnswer<etcdserverpb::AuthRequest, etcdserverpb::AuthUsersResponse> answer_user_list;
-AuthAnswer<etcdserverpb::AuthUserRequest> answer_user_delete;
-AuthAnswer<etcdserverpb::AuthUserRequest> answer_user_password;
-AuthAnswer<etcdserverpb::AuthUserGrantRoleRequest> answer_user_grant;
-AuthAnswer<etcdserverpb::AuthUserRevokeRoleRequest> answer_user_revoke;
+AuthMethod<etcdserverpb::AuthUserAddRequest> handle_user_add;
+AuthMethod<etcdserverpb::AuthUserRequest, etcdserverpb::AuthRolesResponse> handle_user_get;
+AuthMethod<etcdserverpb::AuthRequest, etcdserverpb::AuthUsersResponse> handle_user_list;
+AuthMethod<etcdserverpb::AuthUserRequest> handle_user_delete;
+AuthMethod<etcdserverpb::AuthUserRequest> handle_user_change_password;
+AuthMethod<etcdserverpb::AuthUserGrantRoleRequest> handle_user_grant_role;
+AuthMethod<etcdserverpb::AuthUserRevokeRoleRequest> handle_user_revoke_role;
 
-AuthAnswer<etcdserverpb::AuthRoleGrantRequest> answer_role_add;
-AuthAnswer<etcdserverpb::AuthRoleRequest, etcdserverpb::AuthRoleGetResponse> answer_role_get;
-AuthAnswer<etcdserverpb::AuthRequest, etcdserverpb::AuthRolesResponse> answer_role_list;
-AuthAnswer<etcdserverpb::AuthRoleRequest> answer_role_delete;
-AuthAnswer<etcdserverpb::AuthRoleGrantRequest> answer_role_grant;
-AuthAnswer<etcdserverpb::AuthRoleRequest> answer_role_revoke;
+AuthMethod<etcdserverpb::AuthRoleGrantRequest> handle_role_add;
+AuthMethod<etcdserverpb::AuthRoleRequest, etcdserverpb::AuthRoleGetResponse> handle_role_get;
+AuthMethod<etcdserverpb::AuthRequest, etcdserverpb::AuthRolesResponse> handle_role_list;
+AuthMethod<etcdserverpb::AuthRoleRequest> handle_role_delete;
+AuthMethod<etcdserverpb::AuthRoleGrantRequest> handle_role_grant_permission;
+AuthMethod<etcdserverpb::AuthRoleRequest> handle_role_revoke_permission;
 
-}  // namespace graftd
+}  // namespace graftd::etcd

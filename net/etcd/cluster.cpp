@@ -7,209 +7,239 @@
 #include <optional>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
 void write_members(google::protobuf::RepeatedPtrField<pb::Member>& out,
-                   const MembersReport& all,
+                   const kv::MembersResponse& list,
                    const std::string& scheme) {
-  for (const MemberReport& report : all.members) {
+  for (const kv::MemberStatus& status : list.members) {
     pb::Member& member = *out.Add();
-    member.set_id(etcd_id_of(report.id.text));
-    member.set_name(report.id.text);
-    member.add_peerurls(scheme + report.member.raft_address);
-    member.add_clienturls(scheme + report.member.http_address);
-    member.set_islearner(report.member.role == MemberRole::learner);
+    member.set_id(to_etcd_id(status.id.text));
+    member.set_name(status.id.text);
+    member.add_peerurls(scheme + status.member.raft_address);
+    member.add_clienturls(scheme + status.member.http_address);
+    member.set_islearner(status.member.role == MemberRole::learner);
   }
 }
 
 // The member that etcd's clients know by this number.
-std::optional<NodeId> member_of(const MembersReport& all, std::uint64_t id) {
-  const auto found = std::ranges::find_if(
-      all.members, [id](const MemberReport& it) { return etcd_id_of(it.id.text) == id; });
-  return found == all.members.end() ? std::nullopt : std::optional(found->id);
+std::optional<NodeId> find_member(const kv::MembersResponse& list, std::uint64_t id) {
+  const auto found = std::ranges::find_if(list.members, [id](const kv::MemberStatus& member) {
+    return to_etcd_id(member.id.text) == id;
+  });
+  return found == list.members.end() ? std::nullopt : std::optional(found->id);
 }
 
 // As this node knows them: it answers without a quorum, too.
-template <class Told, class Use>
-void with_members(EtcdStore& store, const EtcdReply<Told>& reply, Use use) {
-  store.ask(MembersRequest{ReadLevel::local},
-            [self = store.shared_from_this(), reply, use = std::move(use)](const Answer& answer) {
-              const auto* members = std::get_if<MembersReport>(&answer.outcome);
-              members != nullptr ? use(self, answer, *members) : reply(status_of(answer.outcome));
-            });
+template <class ProtoResponse, class Callback>
+void with_members(ServiceContext& context,
+                  const Responder<ProtoResponse>& respond,
+                  Callback callback) {
+  context.submit(kv::MembersRequest{kv::ReadConsistency::local},
+                 [self = context.shared_from_this(), respond, callback = std::move(callback)](
+                     const replica::ClientResponse& result) {
+                   const auto* members = std::get_if<kv::MembersResponse>(&result.body);
+                   members != nullptr ? callback(self, result, *members)
+                                      : respond(to_grpc_status(result.body));
+                 });
 }
 
-template <class Told, class Use>
-void with_status(EtcdStore& store, const EtcdReply<Told>& reply, Use use) {
-  store.ask(StatusRequest{},
-            [self = store.shared_from_this(), reply, use = std::move(use)](const Answer& answer) {
-              const auto* status = std::get_if<StatusReport>(&answer.outcome);
-              if (status == nullptr) {
-                return reply(status_of(answer.outcome));
-              }
-              Told told;
-              self->write_header(*told.mutable_header(), answer);
-              use(told, *status);
-              reply(std::move(told));
-            });
+template <class ProtoResponse, class Callback>
+void with_status(ServiceContext& context,
+                 const Responder<ProtoResponse>& respond,
+                 Callback callback) {
+  context.submit(kv::StatusRequest{},
+                 [self = context.shared_from_this(), respond, callback = std::move(callback)](
+                     const replica::ClientResponse& result) {
+                   const auto* status = std::get_if<kv::StatusResponse>(&result.body);
+                   if (status == nullptr) {
+                     return respond(to_grpc_status(result.body));
+                   }
+                   ProtoResponse response;
+                   self->write_header(*response.mutable_header(), result);
+                   callback(response, *status);
+                   respond(std::move(response));
+                 });
 }
 
 // Changes the member of this number, and tells who there is then.
-template <class Told, class Change>
-void change_member(EtcdStore& store,
+template <class ProtoResponse, class MakeRequest>
+void change_member(ServiceContext& context,
                    std::uint64_t id,
-                   const EtcdReply<Told>& reply,
-                   Change change) {
-  with_members(store, reply, [id, reply, change](const auto& self, const Answer&, const auto& all) {
-    const std::optional<NodeId> member = member_of(all, id);
-    if (!member) {
-      return reply(etcd_error(GrpcCode::not_found, "member not found"));
-    }
-    self->ask(change(*member), [self, reply, id](const Answer& changed) {
-      if (!std::holds_alternative<Applied>(changed.outcome)) {
-        return reply(status_of(changed.outcome));
-      }
-      with_members(
-          *self, reply, [reply, id](const auto& store_now, const Answer& it, MembersReport now) {
-            // A member that has removed itself still has the old configuration.
-            std::erase_if(now.members, [id](const MemberReport& one) {
-              return std::is_same_v<Told, pb::MemberRemoveResponse> &&
-                     etcd_id_of(one.id.text) == id;
+                   const Responder<ProtoResponse>& respond,
+                   MakeRequest make_request) {
+  with_members(
+      context,
+      respond,
+      [id, respond, make_request](
+          const auto& self, const replica::ClientResponse&, const auto& list) {
+        const std::optional<NodeId> member = find_member(list, id);
+        if (!member) {
+          return respond(etcd_error(grpc::StatusCode::not_found, "member not found"));
+        }
+        self->submit(
+            make_request(*member), [self, respond, id](const replica::ClientResponse& result) {
+              if (!std::holds_alternative<kv::AppliedResponse>(result.body)) {
+                return respond(to_grpc_status(result.body));
+              }
+              with_members(*self,
+                           respond,
+                           [respond, id](const auto& current_context,
+                                         const replica::ClientResponse& list_result,
+                                         kv::MembersResponse updated) {
+                             // A member that has removed itself still has the old configuration.
+                             std::erase_if(updated.members, [id](const kv::MemberStatus& status) {
+                               return std::is_same_v<ProtoResponse, pb::MemberRemoveResponse> &&
+                                      to_etcd_id(status.id.text) == id;
+                             });
+                             ProtoResponse response;
+                             current_context->write_header(
+                                 *response.mutable_header(), list_result, Revision{});
+                             write_members(*response.mutable_members(),
+                                           updated,
+                                           current_context->options().scheme);
+                             respond(std::move(response));
+                           });
             });
-            Told told;
-            store_now->write_header(*told.mutable_header(), it, Revision{});
-            write_members(*told.mutable_members(), now, store_now->options().scheme);
-            reply(std::move(told));
-          });
-    });
-  });
+      });
 }
 
 }  // namespace
 
-void answer_members(EtcdStore& store,
-                    const pb::MemberListRequest& /*asked*/,
-                    const EtcdReply<pb::MemberListResponse>& reply) {
-  with_members(
-      store, reply, [reply](const auto& self, const Answer& answer, const MembersReport& all) {
-        pb::MemberListResponse told;
-        self->write_header(*told.mutable_header(), answer, Revision{});
-        write_members(*told.mutable_members(), all, self->options().scheme);
-        reply(std::move(told));
-      });
+void handle_member_list(ServiceContext& context,
+                        const pb::MemberListRequest& /*request*/,
+                        const Responder<pb::MemberListResponse>& respond) {
+  with_members(context,
+               respond,
+               [respond](const auto& self,
+                         const replica::ClientResponse& result,
+                         const kv::MembersResponse& list) {
+                 pb::MemberListResponse response;
+                 self->write_header(*response.mutable_header(), result, Revision{});
+                 write_members(*response.mutable_members(), list, self->options().scheme);
+                 respond(std::move(response));
+               });
 }
 
-void answer_add(EtcdStore& /*store*/,
-                const pb::MemberAddRequest& /*asked*/,
-                const EtcdReply<pb::MemberAddResponse>& reply) {
-  reply(GrpcStatus{GrpcCode::unimplemented,
+void handle_member_add(ServiceContext& /*context*/,
+                       const pb::MemberAddRequest& /*request*/,
+                       const Responder<pb::MemberAddResponse>& respond) {
+  respond(
+      grpc::Status{grpc::StatusCode::unimplemented,
                    "graftd: MemberAdd is not supported; start the new member with graftd node -id "
                    "node3 -join HOST:PORT, or run graftd client members add node3 HOST:PORT"});
 }
 
-void answer_remove(EtcdStore& store,
-                   const pb::MemberRemoveRequest& asked,
-                   const EtcdReply<pb::MemberRemoveResponse>& reply) {
-  change_member(store, asked.id(), reply, [](const NodeId& id) { return RemoveRequest{id}; });
+void handle_member_remove(ServiceContext& context,
+                          const pb::MemberRemoveRequest& request,
+                          const Responder<pb::MemberRemoveResponse>& respond) {
+  change_member(
+      context, request.id(), respond, [](const NodeId& id) { return kv::RemoveRequest{id}; });
 }
 
-void answer_promote(EtcdStore& store,
-                    const pb::MemberPromoteRequest& asked,
-                    const EtcdReply<pb::MemberPromoteResponse>& reply) {
-  change_member(store, asked.id(), reply, [](const NodeId& id) { return PromoteRequest{id}; });
+void handle_member_promote(ServiceContext& context,
+                           const pb::MemberPromoteRequest& request,
+                           const Responder<pb::MemberPromoteResponse>& respond) {
+  change_member(
+      context, request.id(), respond, [](const NodeId& id) { return kv::PromoteRequest{id}; });
 }
 
-void answer_status(EtcdStore& store,
-                   const pb::StatusRequest& /*asked*/,
-                   const EtcdReply<pb::StatusResponse>& reply) {
-  with_status(store, reply, [](pb::StatusResponse& told, const StatusReport& status) {
-    told.set_version(std::string(etcd_server_version));
-    told.set_storageversion(std::string(etcd_cluster_version));
+void handle_status(ServiceContext& context,
+                   const pb::StatusRequest& /*request*/,
+                   const Responder<pb::StatusResponse>& respond) {
+  with_status(context, respond, [](pb::StatusResponse& response, const kv::StatusResponse& status) {
+    response.set_version(std::string(net::etcd_server_version));
+    response.set_storageversion(std::string(net::etcd_cluster_version));
     // What is kept of the log: its state is in files of its own, which no request measures.
-    told.set_dbsize(static_cast<std::int64_t>(std::max<std::uint64_t>(status.log_bytes, 1)));
-    told.set_dbsizeinuse(told.dbsize());
-    told.set_raftindex(status.commit.value);
-    told.set_raftappliedindex(status.applied.value);
-    told.set_raftterm(status.term.value);
-    told.set_islearner(status.member && !status.voter);
+    response.set_dbsize(static_cast<std::int64_t>(std::max<std::uint64_t>(status.log_bytes, 1)));
+    response.set_dbsizeinuse(response.dbsize());
+    response.set_raftindex(status.commit_index.value);
+    response.set_raftappliedindex(status.applied_index.value);
+    response.set_raftterm(status.term.value);
+    response.set_islearner(status.is_member && !status.is_voter);
     if (status.leader) {
-      told.set_leader(etcd_id_of(status.leader->text));
+      response.set_leader(to_etcd_id(status.leader->text));
     } else {
-      told.add_errors("etcdserver: no leader");
+      response.add_errors("etcdserver: no leader");
     }
   });
 }
 
-void answer_alarm(EtcdStore& store,
-                  const pb::AlarmRequest& /*asked*/,
-                  const EtcdReply<pb::AlarmResponse>& reply) {
-  with_status(store, reply, [](pb::AlarmResponse& /*response*/, const StatusReport& /*status*/) {});
+void handle_alarm(ServiceContext& context,
+                  const pb::AlarmRequest& /*request*/,
+                  const Responder<pb::AlarmResponse>& respond) {
+  with_status(context,
+              respond,
+              [](pb::AlarmResponse& /*response*/, const kv::StatusResponse& /*status*/) {});
 }
 
-void answer_defragment(EtcdStore& /*store*/,
-                       const pb::DefragmentRequest& /*asked*/,
-                       const EtcdReply<pb::DefragmentResponse>& reply) {
-  reply(pb::DefragmentResponse());
+void handle_defragment(ServiceContext& /*context*/,
+                       const pb::DefragmentRequest& /*request*/,
+                       const Responder<pb::DefragmentResponse>& respond) {
+  respond(pb::DefragmentResponse());
 }
 
-void answer_hash(EtcdStore& store,
-                 const pb::HashRequest& /*asked*/,
-                 const EtcdReply<pb::HashResponse>& reply) {
-  with_status(store, reply, [](pb::HashResponse& told, const StatusReport& status) {
-    told.set_hash(static_cast<std::uint32_t>(status.state.value));
+void handle_hash(ServiceContext& context,
+                 const pb::HashRequest& /*request*/,
+                 const Responder<pb::HashResponse>& respond) {
+  with_status(context, respond, [](pb::HashResponse& response, const kv::StatusResponse& status) {
+    response.set_hash(static_cast<std::uint32_t>(status.state_hash.value));
   });
 }
 
 // Only the current state can be hashed. Another revision is an error rather than the wrong hash.
-void answer_hash_kv(EtcdStore& store,
-                    const pb::HashKVRequest& asked,
-                    const EtcdReply<pb::HashKVResponse>& reply) {
-  const auto check_revision = [wanted = asked.revision(),
-                               reply](std::variant<pb::HashKVResponse, GrpcStatus> result) {
+void handle_hash_kv(ServiceContext& context,
+                    const pb::HashKVRequest& request,
+                    const Responder<pb::HashKVResponse>& respond) {
+  const auto check_revision = [requested = request.revision(),
+                               respond](std::variant<pb::HashKVResponse, grpc::Status> result) {
     const auto* response = std::get_if<pb::HashKVResponse>(&result);
-    if (response == nullptr || wanted <= 0 || wanted == response->header().revision()) {
-      reply(std::move(result));
-    } else if (wanted > response->header().revision()) {
-      reply(status_of(Refused{ErrorCode::not_yet, ""}));
-    } else if (wanted <= response->compact_revision()) {
-      reply(status_of(Refused{ErrorCode::compacted, ""}));
+    if (response == nullptr || requested <= 0 || requested == response->header().revision()) {
+      respond(std::move(result));
+    } else if (requested > response->header().revision()) {
+      respond(to_grpc_status(kv::Error{kv::ErrorCode::future_revision, ""}));
+    } else if (requested <= response->compact_revision()) {
+      respond(to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}));
     } else {
-      reply(GrpcStatus{GrpcCode::unimplemented,
-                       "graftd: HashKV supports only the current revision; omit the revision"});
+      respond(grpc::Status{grpc::StatusCode::unimplemented,
+                           "graftd: HashKV supports only the current revision; omit the revision"});
     }
   };
   with_status<pb::HashKVResponse>(
-      store, check_revision, [](pb::HashKVResponse& response, const StatusReport& status) {
+      context, check_revision, [](pb::HashKVResponse& response, const kv::StatusResponse& status) {
         const auto compacted = static_cast<std::int64_t>(status.revisions.compacted.value);
-        response.set_hash(static_cast<std::uint32_t>(status.state.value));
+        response.set_hash(static_cast<std::uint32_t>(status.state_hash.value));
         response.set_compact_revision(compacted == 0 ? -1 : compacted);
       });
 }
 
-void answer_move_leader(EtcdStore& store,
-                        const pb::MoveLeaderRequest& asked,
-                        const EtcdReply<pb::MoveLeaderResponse>& reply) {
+void handle_move_leader(ServiceContext& context,
+                        const pb::MoveLeaderRequest& request,
+                        const Responder<pb::MoveLeaderResponse>& respond) {
   with_members(
-      store,
-      reply,
-      [id = asked.targetid(), reply](const auto& self, const Answer&, const MembersReport& all) {
-        const std::optional<NodeId> to = member_of(all, id);
-        if (!to) {
-          return reply(etcd_error(GrpcCode::failed_precondition, "bad leader transferee"));
+      context,
+      respond,
+      [id = request.targetid(), respond](
+          const auto& self, const replica::ClientResponse&, const kv::MembersResponse& list) {
+        const std::optional<NodeId> transferee = find_member(list, id);
+        if (!transferee) {
+          return respond(
+              etcd_error(grpc::StatusCode::failed_precondition, "bad leader transferee"));
         }
-        self->ask(TransferRequest{to}, [self, reply](const Answer& answer) {
-          if (!std::holds_alternative<Applied>(answer.outcome)) {
-            return reply(status_of(answer.outcome));
-          }
-          pb::MoveLeaderResponse told;
-          self->write_header(*told.mutable_header(), answer);
-          reply(std::move(told));
-        });
+        self->submit(kv::TransferRequest{transferee},
+                     [self, respond](const replica::ClientResponse& result) {
+                       if (!std::holds_alternative<kv::AppliedResponse>(result.body)) {
+                         return respond(to_grpc_status(result.body));
+                       }
+                       pb::MoveLeaderResponse response;
+                       self->write_header(*response.mutable_header(), result);
+                       respond(std::move(response));
+                     });
       });
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

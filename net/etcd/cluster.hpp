@@ -4,40 +4,40 @@
 
 // Members, and how a node is, in etcd's words.
 
-namespace graftd {
+namespace graftd::etcd {
 
-void answer_members(EtcdStore& store,
-                    const etcdserverpb::MemberListRequest& asked,
-                    const EtcdReply<etcdserverpb::MemberListResponse>& reply);
+void handle_member_list(ServiceContext& context,
+                        const etcdserverpb::MemberListRequest& request,
+                        const Responder<etcdserverpb::MemberListResponse>& respond);
 // Refused: etcd's clients do not tell the name of who comes.
-void answer_add(EtcdStore& store,
-                const etcdserverpb::MemberAddRequest& asked,
-                const EtcdReply<etcdserverpb::MemberAddResponse>& reply);
-void answer_remove(EtcdStore& store,
-                   const etcdserverpb::MemberRemoveRequest& asked,
-                   const EtcdReply<etcdserverpb::MemberRemoveResponse>& reply);
-void answer_promote(EtcdStore& store,
-                    const etcdserverpb::MemberPromoteRequest& asked,
-                    const EtcdReply<etcdserverpb::MemberPromoteResponse>& reply);
-void answer_status(EtcdStore& store,
-                   const etcdserverpb::StatusRequest& asked,
-                   const EtcdReply<etcdserverpb::StatusResponse>& reply);
+void handle_member_add(ServiceContext& context,
+                       const etcdserverpb::MemberAddRequest& request,
+                       const Responder<etcdserverpb::MemberAddResponse>& respond);
+void handle_member_remove(ServiceContext& context,
+                          const etcdserverpb::MemberRemoveRequest& request,
+                          const Responder<etcdserverpb::MemberRemoveResponse>& respond);
+void handle_member_promote(ServiceContext& context,
+                           const etcdserverpb::MemberPromoteRequest& request,
+                           const Responder<etcdserverpb::MemberPromoteResponse>& respond);
+void handle_status(ServiceContext& context,
+                   const etcdserverpb::StatusRequest& request,
+                   const Responder<etcdserverpb::StatusResponse>& respond);
 // There are none; a full disk is refused when something is written.
-void answer_alarm(EtcdStore& store,
-                  const etcdserverpb::AlarmRequest& asked,
-                  const EtcdReply<etcdserverpb::AlarmResponse>& reply);
+void handle_alarm(ServiceContext& context,
+                  const etcdserverpb::AlarmRequest& request,
+                  const Responder<etcdserverpb::AlarmResponse>& respond);
 // Nothing to do: the store needs it not.
-void answer_defragment(EtcdStore& store,
-                       const etcdserverpb::DefragmentRequest& asked,
-                       const EtcdReply<etcdserverpb::DefragmentResponse>& reply);
-void answer_hash(EtcdStore& store,
-                 const etcdserverpb::HashRequest& asked,
-                 const EtcdReply<etcdserverpb::HashResponse>& reply);
-void answer_hash_kv(EtcdStore& store,
-                    const etcdserverpb::HashKVRequest& asked,
-                    const EtcdReply<etcdserverpb::HashKVResponse>& reply);
-void answer_move_leader(EtcdStore& store,
-                        const etcdserverpb::MoveLeaderRequest& asked,
-                        const EtcdReply<etcdserverpb::MoveLeaderResponse>& reply);
+void handle_defragment(ServiceContext& context,
+                       const etcdserverpb::DefragmentRequest& request,
+                       const Responder<etcdserverpb::DefragmentResponse>& respond);
+void handle_hash(ServiceContext& context,
+                 const etcdserverpb::HashRequest& request,
+                 const Responder<etcdserverpb::HashResponse>& respond);
+void handle_hash_kv(ServiceContext& context,
+                    const etcdserverpb::HashKVRequest& request,
+                    const Responder<etcdserverpb::HashKVResponse>& respond);
+void handle_move_leader(ServiceContext& context,
+                        const etcdserverpb::MoveLeaderRequest& request,
+                        const Responder<etcdserverpb::MoveLeaderResponse>& respond);
 
-}  // namespace graftd
+}  // namespace graftd::etcd

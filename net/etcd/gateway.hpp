@@ -6,14 +6,14 @@
 #include <memory>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::etcd {
 
 // Whether etcd's clients mean this path: /v3/..., as its JSON gateway has them, and /health.
-bool is_of_etcd(std::string_view path);
+bool is_gateway_path(std::string_view path);
 
 // Etcd's calls as JSON over HTTP/1.1 carries them.
-void answer_etcd_request(const std::shared_ptr<EtcdStore>& store,
-                         const HttpRequest& request,
-                         const HttpRespond& respond);
+void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,
+                            const http::Request& request,
+                            const http::Responder& respond);
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -3,41 +3,43 @@
 #include "net/etcd/handler.hpp"
 #include "net/etcd/methods.hpp"
 
+#include <fmt/core.h>
+
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace {
 
 std::string to_binary(const ProtoMessage& message) { return message.SerializeAsString(); }
 
 // "/etcdserverpb.KV/Nope" as etcd names it.
-GrpcStatus unknown_method(std::string_view name) {
+grpc::Status unknown_method(std::string_view name) {
   const std::size_t slash = name.rfind('/');
   const std::string service(name.substr(std::min<std::size_t>(1, name.size()), slash - 1));
-  return {
-      GrpcCode::unimplemented,
-      slash == std::string_view::npos || slash == 0
-          ? "malformed method name: \"" + std::string(name) + "\""
-          : "unknown method " + std::string(name.substr(slash + 1)) + " for service " + service};
+  return {grpc::StatusCode::unimplemented,
+          slash == std::string_view::npos || slash == 0
+              ? fmt::format("malformed method name: \"{}\"", name)
+              : fmt::format("unknown method {} for service {}", name.substr(slash + 1), service)};
 }
 
 }  // namespace
 
-GrpcOpen answer_etcd_calls(std::shared_ptr<EtcdStore> store) {
-  return
-      [store = std::move(store)](const GrpcHead& head) -> std::variant<GrpcAnswerer, GrpcStatus> {
-        const EtcdMethod* method = find_etcd_method(head.method);
-        if (method == nullptr) {
-          return unknown_method(head.method);
-        }
-        EtcdCallOptions options{.credentials = {head.remote, head.certified, head.authorization},
-                                .requires_leader = head.requires_leader,
-                                .encode = to_binary};
-        return GrpcAnswerer{EtcdHandler::open(*method, store, std::move(options)),
-                            method->is_long_lived()};
-      };
+grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
+  return [context = std::move(context)](
+             const grpc::CallMetadata& metadata) -> std::variant<grpc::AcceptedCall, grpc::Status> {
+    const Method* method = find_method(metadata.method);
+    if (method == nullptr) {
+      return unknown_method(metadata.method);
+    }
+    CallOptions options{
+        .credentials = {metadata.remote, metadata.peer_identity, metadata.authorization},
+        .requires_leader = metadata.requires_leader,
+        .encode = to_binary};
+    return grpc::AcceptedCall{Handler::open(*method, context, std::move(options)),
+                              method->is_long_lived()};
+  };
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

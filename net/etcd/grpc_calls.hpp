@@ -5,9 +5,9 @@
 
 #include <memory>
 
-namespace graftd {
+namespace graftd::etcd {
 
 // Etcd's calls as gRPC carries them.
-GrpcOpen answer_etcd_calls(std::shared_ptr<EtcdStore> store);
+grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context);
 
-}  // namespace graftd
+}  // namespace graftd::etcd

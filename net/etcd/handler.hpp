@@ -31,19 +31,19 @@
 //
 // Handlers are not thread-safe: use them only on the thread of their EtcdStore.
 
-namespace graftd {
+namespace graftd::etcd {
 
-struct EtcdMethod;
+struct Method;
 
 using ProtoMessage = google::protobuf::Message;
 
 // Completes a unary call with a response or an error. Must be called exactly once.
 template <class Response>
-using EtcdReply = std::function<void(std::variant<Response, GrpcStatus>)>;
+using Responder = std::function<void(std::variant<Response, grpc::Status>)>;
 
 // The properties of a call that the transport determines.
-struct EtcdCallOptions {
-  Visitor credentials;
+struct CallOptions {
+  auth::Credentials credentials;
   // True if the client sent the metadata "hasleader: true".
   bool requires_leader = false;
   // Serializes a response in the format of the transport.
@@ -51,13 +51,13 @@ struct EtcdCallOptions {
 };
 
 // The base class of UnaryHandler and StreamHandler. The public functions are for the transport.
-class EtcdHandler : public GrpcCall, public std::enable_shared_from_this<EtcdHandler> {
+class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> {
  public:
   // Creates the handler for one call of `method` and starts authentication. Never returns null: the
   // status of a rejected call is delivered through pull(). `method` must outlive the handler.
-  static std::shared_ptr<EtcdHandler> open(const EtcdMethod& method,
-                                           const std::shared_ptr<EtcdStore>& store,
-                                           EtcdCallOptions options);
+  static std::shared_ptr<Handler> open(const Method& method,
+                                       const std::shared_ptr<ServiceContext>& context,
+                                       CallOptions options);
 
   // Parses a request in protobuf's binary format. Aborts the call if it is too large or malformed.
   void on_message(std::string_view bytes) final;
@@ -66,19 +66,19 @@ class EtcdHandler : public GrpcCall, public std::enable_shared_from_this<EtcdHan
   void on_parsed_message(std::unique_ptr<ProtoMessage> request);
 
   void on_half_close() final;
-  void pull(GrpcOutputCallback callback) final;
+  void pull(grpc::OutputCallback callback) final;
 
  protected:
   // Returns the store, which submits requests with this client's permissions. Not available in
   // constructors.
-  EtcdStore& store() const { return *store_; }
+  ServiceContext& context() const { return *context_; }
 
   // Sends a response. Only one response can wait for the transport, so each response after the
   // first requires is_writable(). Does nothing if the call has ended.
   void send_message(const ProtoMessage& response);
 
   // Ends the call with `status`, after any waiting response. Does nothing if the call has ended.
-  void finish(GrpcStatus status);
+  void finish(grpc::Status status);
 
   // Returns true if the call is running and the transport is waiting for a response.
   bool is_writable() const { return is_running_ && pull_ != nullptr; }
@@ -107,20 +107,20 @@ class EtcdHandler : public GrpcCall, public std::enable_shared_from_this<EtcdHan
   // Called when is_half_closed() becomes true while the call is running.
   virtual void on_requests_done() {}
 
-  void start(Visitor credentials, bool requires_leader);
+  void start(auth::Credentials credentials, bool requires_leader);
   // Authenticates the client if a linearizable read through `anonymous` succeeds within an election
   // timeout, and aborts the call otherwise.
-  void await_election(EtcdStore& anonymous);
+  void await_election(ServiceContext& anonymous);
   void authenticate();
   void on_authenticated();
-  void deny(const Refused& error);
+  void deny(const kv::Error& error);
   // Ends the call with `status` immediately, discarding any waiting response or status.
-  void abort(GrpcStatus status);
+  void abort(grpc::Status status);
   // Passes the waiting response, or else the final status, to a pending pull().
   void flush();
 
-  const EtcdMethod* method_ = nullptr;
-  std::shared_ptr<EtcdStore> store_;
+  const Method* method_ = nullptr;
+  std::shared_ptr<ServiceContext> context_;
   std::string (*encode_)(const ProtoMessage& response) = nullptr;
   // Registered with the store, which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;
@@ -130,22 +130,22 @@ class EtcdHandler : public GrpcCall, public std::enable_shared_from_this<EtcdHan
   std::vector<std::unique_ptr<ProtoMessage>> buffered_;  // Requests received before is_running_.
   std::size_t buffered_bytes_ = 0;
 
-  GrpcOutputCallback pull_;              // Set while the transport is waiting for output.
+  grpc::OutputCallback pull_;            // Set while the transport is waiting for output.
   std::optional<std::string> response_;  // An encoded response that has not been pulled yet.
-  std::optional<GrpcStatus> status_;     // Set once the call has ended.
+  std::optional<grpc::Status> status_;   // Set once the call has ended.
 };
 
 // The handler of a method with one request and one response.
 template <class Request, class Response>
-class UnaryHandler : public EtcdHandler {
+class UnaryHandler : public Handler {
  protected:
   // Handles the request, which is valid only during this call. The implementation must call
   // respond() once, immediately or later.
   virtual void on_request(const Request& request) = 0;
 
   // Ends the call with a response or an error.
-  void respond(std::variant<Response, GrpcStatus>&& result) {
-    if (auto* error = std::get_if<GrpcStatus>(&result)) {
+  void respond(std::variant<Response, grpc::Status>&& result) {
+    if (auto* error = std::get_if<grpc::Status>(&result)) {
       return finish(std::move(*error));
     }
     send_message(std::get<Response>(result));
@@ -162,7 +162,7 @@ class UnaryHandler : public EtcdHandler {
 // overrides on_writable() and produces a response only when is_writable() is true. It ends the
 // stream with finish().
 template <class Request, class Response>
-class StreamHandler : public EtcdHandler {
+class StreamHandler : public Handler {
  protected:
   // Handles one request, which is valid only during this call. The client can send any number of
   // requests, even if the method is declared with a single one.
@@ -177,4 +177,4 @@ class StreamHandler : public EtcdHandler {
   }
 };
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -13,7 +13,7 @@
 #include <google/protobuf/util/json_util.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace json = boost::json;
 
@@ -22,72 +22,73 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 
-bool is_strict(const json::value& value, const Descriptor& message);
+bool has_strict_base64(const json::value& value, const Descriptor& message);
 
 // protobuf accepts base64 without padding and in the URL alphabet; etcd does not.
-bool is_strict(const json::value& value, const FieldDescriptor& field) {
+bool has_strict_base64(const json::value& value, const FieldDescriptor& field) {
   if (const json::array* list = value.if_array()) {
-    return std::ranges::all_of(*list,
-                               [&](const json::value& one) { return is_strict(one, field); });
+    return std::ranges::all_of(
+        *list, [&](const json::value& element) { return has_strict_base64(element, field); });
   }
   const json::string* text = value.if_string();
   if (text != nullptr && field.type() == FieldDescriptor::TYPE_BYTES) {
-    return decode_base64(std::string_view(*text)).has_value();
+    return net::decode_base64(std::string_view(*text)).has_value();
   }
-  return field.message_type() == nullptr || is_strict(value, *field.message_type());
+  return field.message_type() == nullptr || has_strict_base64(value, *field.message_type());
 }
 
-bool is_strict(const json::value& value, const Descriptor& message) {
+bool has_strict_base64(const json::value& value, const Descriptor& message) {
   const json::object* object = value.if_object();
   return object == nullptr || std::ranges::all_of(*object, [&](const auto& item) {
            const std::string name(std::string_view(item.key()));
            const FieldDescriptor* by_name = message.FindFieldByName(name);
            const FieldDescriptor* field =
                by_name != nullptr ? by_name : message.FindFieldByCamelcaseName(name);
-           return field == nullptr || is_strict(item.value(), *field);
+           return field == nullptr || has_strict_base64(item.value(), *field);
          });
 }
 
 }  // namespace
 
 std::optional<JsonBody> split_json(std::string_view body, const Descriptor& type) {
-  std::string_view rest = body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
-  if (rest.empty()) {
-    rest = "{}";
+  std::string_view remaining =
+      body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
+  if (remaining.empty()) {
+    remaining = "{}";
   }
   std::array<unsigned char, 4096> scratch;  // Saves the parser an allocation for small documents.
   json::stream_parser parser({}, {}, scratch.data(), scratch.size());
   JsonBody result;
-  while (!rest.empty()) {
-    if (rest.front() != '{') {
+  while (!remaining.empty()) {
+    if (remaining.front() != '{') {
       return std::nullopt;
     }
     // The parser consumes one document and the whitespace after it.
     parser.reset();
-    boost::system::error_code failure;
-    const std::size_t size = parser.write_some(rest.data(), rest.size(), failure);
-    if (!failure && !parser.done()) {
-      parser.finish(failure);
+    boost::system::error_code ec;
+    const std::size_t size = parser.write_some(remaining.data(), remaining.size(), ec);
+    if (!ec && !parser.done()) {
+      parser.finish(ec);
     }
-    if (failure) {
+    if (ec) {
       if (result.error.empty()) {
-        result.error = "invalid JSON: " + failure.message();
+        result.error = "invalid JSON: " + ec.message();
       }
       break;
     }
     if (result.error.empty()) {
-      if (is_strict(parser.release(), type)) {
-        result.documents.push_back(rest.substr(0, size));
+      if (has_strict_base64(parser.release(), type)) {
+        result.documents.push_back(remaining.substr(0, size));
       } else {
         result.error = "invalid request: a bytes field is not valid base64";
       }
     }
-    rest.remove_prefix(size);
+    remaining.remove_prefix(size);
   }
   return result;
 }
 
-std::string read_json(std::string_view text, ProtoMessage& message) {
+std::string parse_json(std::string_view text, ProtoMessage& message) {
   google::protobuf::util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
   const auto status =
@@ -102,50 +103,50 @@ std::string to_json(const ProtoMessage& message) {
   return google::protobuf::util::MessageToJsonString(message, &text, options).ok() ? text : "{}";
 }
 
-unsigned http_status_of(GrpcCode code) {
+unsigned to_http_status(grpc::StatusCode code) {
   switch (code) {
-    case GrpcCode::ok:
+    case grpc::StatusCode::ok:
       return 200;
-    case GrpcCode::invalid_argument:
-    case GrpcCode::out_of_range:
-    case GrpcCode::failed_precondition:
+    case grpc::StatusCode::invalid_argument:
+    case grpc::StatusCode::out_of_range:
+    case grpc::StatusCode::failed_precondition:
       return 400;
-    case GrpcCode::unauthenticated:
+    case grpc::StatusCode::unauthenticated:
       return 401;
-    case GrpcCode::permission_denied:
+    case grpc::StatusCode::permission_denied:
       return 403;
-    case GrpcCode::not_found:
+    case grpc::StatusCode::not_found:
       return 404;
-    case GrpcCode::resource_exhausted:
+    case grpc::StatusCode::resource_exhausted:
       return 429;
-    case GrpcCode::unimplemented:
+    case grpc::StatusCode::unimplemented:
       return 501;
-    case GrpcCode::unavailable:
+    case grpc::StatusCode::unavailable:
       return 503;
-    case GrpcCode::unknown:
+    case grpc::StatusCode::unknown:
       break;
   }
   return 500;
 }
 
 // Error messages can quote the client's bytes, and Boost.JSON does not replace invalid UTF-8.
-HttpResponse json_failure(const GrpcStatus& status) {
-  const std::string message = valid_utf8(status.message);
+http::Response json_error_response(const grpc::Status& status) {
+  const std::string message = to_valid_utf8(status.message);
   const json::object body = {
       {"error", message}, {"message", message}, {"code", static_cast<int>(status.code)}};
-  return json_response(http_status_of(status.code), json::serialize(body));
+  return http::json_response(to_http_status(status.code), json::serialize(body));
 }
 
-std::string stream_failure(const GrpcStatus& status) {
-  const unsigned http_status = http_status_of(status.code);
+std::string stream_error_line(const grpc::Status& status) {
+  const unsigned http_status = to_http_status(status.code);
   json::object error = {
       {"code", static_cast<int>(status.code)},
       {"grpc_code", static_cast<int>(status.code)},
       {"http_code", http_status},
-      {"message", valid_utf8(status.message)},
-      {"http_status", reason_phrase(http_status)},
+      {"message", to_valid_utf8(status.message)},
+      {"http_status", http::reason_phrase(http_status)},
   };
   return json::serialize(json::object{{"error", std::move(error)}}) + "\n";
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

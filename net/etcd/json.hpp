@@ -10,7 +10,7 @@
 
 // Messages as etcd's JSON gateway has them.
 
-namespace graftd {
+namespace graftd::etcd {
 
 // A request body, which may hold several JSON objects in sequence.
 struct JsonBody {
@@ -28,13 +28,13 @@ std::optional<JsonBody> split_json(std::string_view body, const google::protobuf
 
 // Parses one document from split_json() into `message`, ignoring unknown fields. Returns an error
 // message, or an empty string on success.
-std::string read_json(std::string_view text, ProtoMessage& message);
+std::string parse_json(std::string_view text, ProtoMessage& message);
 std::string to_json(const ProtoMessage& message);
 
-unsigned http_status_of(GrpcCode code);
+unsigned to_http_status(grpc::StatusCode code);
 // {"error":T,"message":T,"code":C}. etcd 3.6 has dropped "error", but Patroni 3 still reads it.
-HttpResponse json_failure(const GrpcStatus& status);
+http::Response json_error_response(const grpc::Status& status);
 // The same where a stream of messages was to come.
-std::string stream_failure(const GrpcStatus& status);
+std::string stream_error_line(const grpc::Status& status);
 
-}  // namespace graftd
+}  // namespace graftd::etcd

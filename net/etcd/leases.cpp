@@ -7,23 +7,23 @@
 #include <deque>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
 // etcd's smallest one, with its default timers; and its largest.
-constexpr std::int64_t seconds_min = 2;
-constexpr std::int64_t seconds_max = 9'000'000'000;
+constexpr std::int64_t ttl_seconds_min = 2;
+constexpr std::int64_t ttl_seconds_max = 9'000'000'000;
 
-std::int64_t seconds_of(Duration time) {
-  return std::chrono::duration_cast<std::chrono::seconds>(time).count();
+std::int64_t to_seconds(Duration duration) {
+  return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
 }
 
-LeaseId lease_of(std::int64_t id) { return {static_cast<std::uint64_t>(id)}; }
+LeaseId to_lease_id(std::int64_t id) { return {static_cast<std::uint64_t>(id)}; }
 
-std::int64_t id_of(LeaseId lease) { return static_cast<std::int64_t>(lease.value); }
+std::int64_t to_etcd_lease_id(LeaseId lease) { return static_cast<std::int64_t>(lease.value); }
 
 // Renews one lease at a time, and only while the client is reading the responses.
 class KeepAliveHandler final
@@ -55,21 +55,22 @@ class KeepAliveHandler final
     is_renewing_ = true;
     const std::int64_t id = pending_.front();
     pending_.pop_front();
-    store().ask(RenewRequest{lease_of(id)},
-                if_alive([this, id](const Answer& answer) { on_renewed(id, answer); }));
+    context().submit(
+        kv::KeepAliveRequest{to_lease_id(id)},
+        if_alive([this, id](const replica::ClientResponse& result) { on_renewed(id, result); }));
   }
 
   // As in etcd, a TTL of 0 informs the client that the lease no longer exists.
-  void on_renewed(std::int64_t id, const Answer& answer) {
+  void on_renewed(std::int64_t id, const replica::ClientResponse& result) {
     is_renewing_ = false;
-    const auto* renewed = std::get_if<Renewed>(&answer.outcome);
-    if (renewed == nullptr && !std::holds_alternative<Missing>(answer.outcome)) {
-      return finish(status_of(answer.outcome));
+    const auto* renewed = std::get_if<kv::KeepAliveResponse>(&result.body);
+    if (renewed == nullptr && !std::holds_alternative<kv::NotFound>(result.body)) {
+      return finish(to_grpc_status(result.body));
     }
     pb::LeaseKeepAliveResponse response;
-    store().write_header(*response.mutable_header(), answer);
+    context().write_header(*response.mutable_header(), result);
     response.set_id(id);
-    response.set_ttl(renewed != nullptr ? seconds_of(renewed->time) : 0);
+    response.set_ttl(renewed != nullptr ? to_seconds(renewed->ttl) : 0);
     send(response);
   }
 
@@ -79,88 +80,94 @@ class KeepAliveHandler final
 
 }  // namespace
 
-void answer_grant(EtcdStore& store,
-                  const pb::LeaseGrantRequest& asked,
-                  const EtcdReply<pb::LeaseGrantResponse>& reply) {
-  if (asked.ttl() > seconds_max) {
-    return reply(etcd_error(GrpcCode::out_of_range, "too large lease TTL"));
+void handle_lease_grant(ServiceContext& context,
+                        const pb::LeaseGrantRequest& request,
+                        const Responder<pb::LeaseGrantResponse>& respond) {
+  if (request.ttl() > ttl_seconds_max) {
+    return respond(etcd_error(grpc::StatusCode::out_of_range, "too large lease TTL"));
   }
-  const std::chrono::seconds time(std::max(asked.ttl(), seconds_min));
-  TransactionRequest request;
-  request.transaction.then.emplace_back(GrantLease{lease_of(asked.id()), time});
-  store.ask(std::move(request), [self = store.shared_from_this(), reply](const Answer& answer) {
-    const auto* decided = std::get_if<Decided>(&answer.outcome);
-    const auto* refused = std::get_if<Refused>(&answer.outcome);
-    if (refused != nullptr && refused->code == ErrorCode::conflict) {
-      return reply(etcd_error(GrpcCode::failed_precondition, "lease already exists"));
-    }
-    if (decided == nullptr) {
-      return reply(status_of(answer.outcome));
-    }
-    const auto& granted = std::get<LeaseGranted>(decided->decision.results.front());
-    pb::LeaseGrantResponse told;
-    self->write_header(*told.mutable_header(), answer, decided->revision);
-    told.set_id(id_of(granted.id));
-    told.set_ttl(seconds_of(granted.time));
-    reply(std::move(told));
-  });
+  const std::chrono::seconds ttl(std::max(request.ttl(), ttl_seconds_min));
+  kv::TxnRequest txn_request;
+  txn_request.txn.then_ops.emplace_back(kv::GrantLeaseOp{to_lease_id(request.id()), ttl});
+  context.submit(
+      std::move(txn_request),
+      [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
+        const auto* txn_response = std::get_if<kv::TxnResponse>(&result.body);
+        const auto* error = std::get_if<kv::Error>(&result.body);
+        if (error != nullptr && error->code == kv::ErrorCode::conflict) {
+          return respond(etcd_error(grpc::StatusCode::failed_precondition, "lease already exists"));
+        }
+        if (txn_response == nullptr) {
+          return respond(to_grpc_status(result.body));
+        }
+        const auto& granted = std::get<kv::GrantLeaseResult>(txn_response->result.results.front());
+        pb::LeaseGrantResponse response;
+        self->write_header(*response.mutable_header(), result, txn_response->revision);
+        response.set_id(to_etcd_lease_id(granted.id));
+        response.set_ttl(to_seconds(granted.ttl));
+        respond(std::move(response));
+      });
 }
 
-void answer_revoke(EtcdStore& store,
-                   const pb::LeaseRevokeRequest& asked,
-                   const EtcdReply<pb::LeaseRevokeResponse>& reply) {
-  decide(store, EndLease{lease_of(asked.id())}, reply);
+void handle_lease_revoke(ServiceContext& context,
+                         const pb::LeaseRevokeRequest& request,
+                         const Responder<pb::LeaseRevokeResponse>& respond) {
+  submit_txn(context, kv::RevokeLeaseOp{to_lease_id(request.id())}, respond);
 }
 
-void answer_time_to_live(EtcdStore& store,
-                         const pb::LeaseTimeToLiveRequest& asked,
-                         const EtcdReply<pb::LeaseTimeToLiveResponse>& reply) {
-  const auto tell = [self = store.shared_from_this(), id = asked.id(), keys = asked.keys(), reply](
-                        const Answer& answer, const LeasesReport* report) {
-    pb::LeaseTimeToLiveResponse told;
-    self->write_header(*told.mutable_header(), answer);
-    told.set_id(id);
-    told.set_ttl(-1);
-    if (report != nullptr) {
-      const LeaseReport& lease = report->leases.front();
-      told.set_ttl(std::max<std::int64_t>(seconds_of(lease.left), 0));
-      told.set_grantedttl(seconds_of(lease.time));
-      for (auto key = lease.keys.begin(); keys && key != lease.keys.end(); ++key) {
-        told.add_keys(*key);
+void handle_lease_time_to_live(ServiceContext& context,
+                               const pb::LeaseTimeToLiveRequest& request,
+                               const Responder<pb::LeaseTimeToLiveResponse>& respond) {
+  const auto send_response = [self = context.shared_from_this(),
+                              id = request.id(),
+                              include_keys = request.keys(),
+                              respond](const replica::ClientResponse& result,
+                                       const kv::LeasesResponse* leases) {
+    pb::LeaseTimeToLiveResponse response;
+    self->write_header(*response.mutable_header(), result);
+    response.set_id(id);
+    response.set_ttl(-1);
+    if (leases != nullptr) {
+      const kv::LeaseStatus& lease = leases->leases.front();
+      response.set_ttl(std::max<std::int64_t>(to_seconds(lease.remaining), 0));
+      response.set_grantedttl(to_seconds(lease.ttl));
+      for (auto key = lease.keys.begin(); include_keys && key != lease.keys.end(); ++key) {
+        response.add_keys(*key);
       }
     }
-    reply(std::move(told));
+    respond(std::move(response));
   };
   // 0 would ask for all leases; there is none of that name.
-  const LeaseId lease = asked.id() == 0 ? lease_granted_here : lease_of(asked.id());
-  store.ask(LeasesRequest{.lease = lease}, [tell, reply](const Answer& answer) {
-    const auto* report = std::get_if<LeasesReport>(&answer.outcome);
-    if (report == nullptr && !std::holds_alternative<Missing>(answer.outcome)) {
-      return reply(status_of(answer.outcome));
-    }
-    tell(answer, report);
-  });
+  const LeaseId lease = request.id() == 0 ? kv::lease_granted_in_txn : to_lease_id(request.id());
+  context.submit(kv::LeasesRequest{.lease = lease},
+                 [send_response, respond](const replica::ClientResponse& result) {
+                   const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
+                   if (leases == nullptr && !std::holds_alternative<kv::NotFound>(result.body)) {
+                     return respond(to_grpc_status(result.body));
+                   }
+                   send_response(result, leases);
+                 });
 }
 
-void answer_leases(EtcdStore& store,
-                   const pb::LeaseLeasesRequest& /*asked*/,
-                   const EtcdReply<pb::LeaseLeasesResponse>& reply) {
-  store.ask(LeasesRequest{}, [self = store.shared_from_this(), reply](const Answer& answer) {
-    const auto* report = std::get_if<LeasesReport>(&answer.outcome);
-    if (report == nullptr) {
-      return reply(status_of(answer.outcome));
-    }
-    pb::LeaseLeasesResponse told;
-    self->write_header(*told.mutable_header(), answer);
-    for (const LeaseReport& lease : report->leases) {
-      told.add_leases()->set_id(id_of(lease.id));
-    }
-    reply(std::move(told));
-  });
+void handle_lease_leases(ServiceContext& context,
+                         const pb::LeaseLeasesRequest& /*request*/,
+                         const Responder<pb::LeaseLeasesResponse>& respond) {
+  context.submit(
+      kv::LeasesRequest{},
+      [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
+        const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
+        if (leases == nullptr) {
+          return respond(to_grpc_status(result.body));
+        }
+        pb::LeaseLeasesResponse response;
+        self->write_header(*response.mutable_header(), result);
+        for (const kv::LeaseStatus& lease : leases->leases) {
+          response.add_leases()->set_id(to_etcd_lease_id(lease.id));
+        }
+        respond(std::move(response));
+      });
 }
 
-std::shared_ptr<EtcdHandler> make_keep_alive_handler() {
-  return std::make_shared<KeepAliveHandler>();
-}
+std::shared_ptr<Handler> make_keep_alive_handler() { return std::make_shared<KeepAliveHandler>(); }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -4,22 +4,22 @@
 
 #include <memory>
 
-namespace graftd {
+namespace graftd::etcd {
 
-void answer_grant(EtcdStore& store,
-                  const etcdserverpb::LeaseGrantRequest& asked,
-                  const EtcdReply<etcdserverpb::LeaseGrantResponse>& reply);
-void answer_revoke(EtcdStore& store,
-                   const etcdserverpb::LeaseRevokeRequest& asked,
-                   const EtcdReply<etcdserverpb::LeaseRevokeResponse>& reply);
-void answer_time_to_live(EtcdStore& store,
-                         const etcdserverpb::LeaseTimeToLiveRequest& asked,
-                         const EtcdReply<etcdserverpb::LeaseTimeToLiveResponse>& reply);
-void answer_leases(EtcdStore& store,
-                   const etcdserverpb::LeaseLeasesRequest& asked,
-                   const EtcdReply<etcdserverpb::LeaseLeasesResponse>& reply);
+void handle_lease_grant(ServiceContext& context,
+                        const etcdserverpb::LeaseGrantRequest& request,
+                        const Responder<etcdserverpb::LeaseGrantResponse>& respond);
+void handle_lease_revoke(ServiceContext& context,
+                         const etcdserverpb::LeaseRevokeRequest& request,
+                         const Responder<etcdserverpb::LeaseRevokeResponse>& respond);
+void handle_lease_time_to_live(ServiceContext& context,
+                               const etcdserverpb::LeaseTimeToLiveRequest& request,
+                               const Responder<etcdserverpb::LeaseTimeToLiveResponse>& respond);
+void handle_lease_leases(ServiceContext& context,
+                         const etcdserverpb::LeaseLeasesRequest& request,
+                         const Responder<etcdserverpb::LeaseLeasesResponse>& respond);
 
 // Creates a handler for LeaseKeepAlive, which renews a lease and responds once per request.
-std::shared_ptr<EtcdHandler> make_keep_alive_handler();
+std::shared_ptr<Handler> make_keep_alive_handler();
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -4,6 +4,8 @@
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/submit_txn.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -11,231 +13,253 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
-constexpr Duration between_looks = std::chrono::seconds(10);
-constexpr Duration own_lease = std::chrono::seconds(60);  // of who brings none
+constexpr Duration watch_timeout = std::chrono::seconds(10);
+constexpr Duration default_lease_ttl = std::chrono::seconds(60);  // of who brings none
 
-KeyRange below(const std::string& name) { return beginning_with(name + "/"); }
+kv::KeyRange waiter_range(const std::string& name) { return kv::prefix_range(name + "/"); }
 
-std::string key_of(const std::string& name, LeaseId lease) {
+std::string waiter_key(const std::string& name, LeaseId lease) {
   std::string hex;
   append_hex(hex, lease.value);
   hex.erase(0, std::min(hex.find_first_not_of('0'), hex.size() - 1));
-  return name + "/" + hex;
+  return fmt::format("{}/{}", name, hex);
 }
 
-Comparison was_created(const std::string& key, std::uint64_t revision) {
-  return {.keys = only(key),
-          .field = KeyField::created,
-          .relation = Relation::equal,
+kv::Comparison create_revision_equals(const std::string& key, std::uint64_t revision) {
+  return {.range = kv::single_key_range(key),
+          .target = kv::CompareTarget::create_revision,
+          .relation = kv::Relation::equal,
           .value = {},
           .number = revision};
 }
 
-bool is_compacted(const Outcome& outcome) {
-  const auto* refused = std::get_if<Refused>(&outcome);
-  return refused != nullptr && refused->code == ErrorCode::compacted;
+bool is_compacted(const kv::Response& body) {
+  const auto* error = std::get_if<kv::Error>(&body);
+  return error != nullptr && error->code == kv::ErrorCode::compacted;
 }
 
 // Null: there is none.
-const Cell* oldest_of(const std::vector<Cell>& cells) {
+const kv::KeyValue* oldest_key(const std::vector<kv::KeyValue>& kvs) {
   const auto found = std::ranges::min_element(
-      cells, {}, [](const Cell& cell) { return cell.versioned.counts.created; });
-  return found == cells.end() ? nullptr : &*found;
+      kvs, {}, [](const kv::KeyValue& kv) { return kv.versioned.metadata.create_revision; });
+  return found == kvs.end() ? nullptr : &*found;
 }
 
 // A key that waits until no older one is left below its name. Nobody waits for it any more: then it
 // goes.
-class Place : public std::enable_shared_from_this<Place> {
+class Waiter : public std::enable_shared_from_this<Waiter> {
  public:
-  using Done = std::function<void(std::variant<Answer, GrpcStatus>)>;
+  using DoneCallback = std::function<void(std::variant<replica::ClientResponse, grpc::Status>)>;
 
-  Place(std::shared_ptr<EtcdStore> store,
-        std::string queue,
-        std::string value,
-        LeaseId wanted,
-        Done done)
-      : name(std::move(queue)),
-        lease(wanted),
-        store_(std::move(store)),
+  Waiter(std::shared_ptr<ServiceContext> context,
+         std::string lock_name,
+         std::string value,
+         LeaseId lease_id,
+         DoneCallback done)
+      : name(std::move(lock_name)),
+        lease(lease_id),
+        context_(std::move(context)),
         value_(std::move(value)),
         done_(std::move(done)) {}
 
-  ~Place() {
-    if (created != Revision{} && done_) {
-      KeyTransaction leave;
-      leave.comparisons.push_back(was_created(key, created.value));
-      leave.then.emplace_back(EraseKeys{.keys = only(key)});
-      store_->ask(TransactionRequest{std::move(leave)}, [](const Answer& /*gone*/) {});
+  ~Waiter() {
+    if (create_revision != Revision{} && done_) {
+      kv::Txn cleanup;
+      cleanup.comparisons.push_back(create_revision_equals(key, create_revision.value));
+      cleanup.then_ops.emplace_back(kv::DeleteRangeOp{.range = kv::single_key_range(key)});
+      context_->submit(kv::TxnRequest{std::move(cleanup)},
+                       [](const replica::ClientResponse& /*response*/) {});
     }
   }
 
-  Place(const Place&) = delete;
-  Place& operator=(const Place&) = delete;
+  Waiter(const Waiter&) = delete;
+  Waiter& operator=(const Waiter&) = delete;
 
-  void begin() {
+  void start() {
     if (lease != LeaseId{}) {
-      return enter();
+      return create_key();
     }
-    TransactionRequest grant;
-    grant.transaction.then.emplace_back(GrantLease{{}, own_lease});
-    ask<Decided>(
-        std::move(grant), EtcdStore::patience, [](Place& self, const Answer&, const Decided& it) {
-          self.lease = std::get<LeaseGranted>(it.decision.results.front()).id;
-          self.enter();
+    kv::TxnRequest grant;
+    grant.txn.then_ops.emplace_back(kv::GrantLeaseOp{{}, default_lease_ttl});
+    submit<kv::TxnResponse>(
+        std::move(grant),
+        ServiceContext::request_timeout,
+        [](Waiter& self, const replica::ClientResponse&, const kv::TxnResponse& granted) {
+          self.lease = std::get<kv::GrantLeaseResult>(granted.result.results.front()).id;
+          self.create_key();
         });
   }
 
   const std::string name;
   std::string key;
   LeaseId lease;
-  Revision created;
+  Revision create_revision;
 
  private:
   // Goes on with the wanted outcome. After a compaction the queue is read again; any other outcome
   // ends the wait.
-  template <class Wanted, class GoOn>
-  void ask(Request request, Duration patience, GoOn go_on) {
-    store_->ask(
-        std::move(request), patience, [weak = weak_from_this(), go_on](const Answer& answer) {
-          const auto self = weak.lock();
-          if (self == nullptr) {
-            return;
-          }
-          if (const auto* wanted = std::get_if<Wanted>(&answer.outcome)) {
-            return go_on(*self, answer, *wanted);
-          }
-          is_compacted(answer.outcome) ? self->look() : self->end(status_of(answer.outcome));
+  template <class Expected, class Callback>
+  void submit(kv::Request request, Duration timeout, Callback on_success) {
+    context_->submit(std::move(request),
+                     timeout,
+                     [weak = weak_from_this(), on_success](const replica::ClientResponse& result) {
+                       const auto self = weak.lock();
+                       if (self == nullptr) {
+                         return;
+                       }
+                       if (const auto* expected = std::get_if<Expected>(&result.body)) {
+                         return on_success(*self, result, *expected);
+                       }
+                       is_compacted(result.body) ? self->read_waiters()
+                                                 : self->finish(to_grpc_status(result.body));
+                     });
+  }
+
+  void finish(std::variant<replica::ClientResponse, grpc::Status> outcome) {
+    if (const DoneCallback done = std::exchange(done_, nullptr)) {
+      done(std::move(outcome));
+    }
+  }
+
+  void create_key() {
+    key = waiter_key(name, lease);
+    kv::Txn txn;
+    txn.comparisons.push_back(create_revision_equals(key, 0));
+    txn.then_ops.emplace_back(kv::PutOp{key, value_, lease});
+    txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
+    submit<kv::TxnResponse>(
+        kv::TxnRequest{std::move(txn)},
+        ServiceContext::request_timeout,
+        [](Waiter& self, const replica::ClientResponse&, const kv::TxnResponse& txn_response) {
+          self.create_revision =
+              txn_response.result.succeeded
+                  ? txn_response.revision
+                  : std::get<kv::RangeResult>(txn_response.result.results.front())
+                        .kvs.front()
+                        .versioned.metadata.create_revision;
+          self.read_waiters();
         });
   }
 
-  void end(std::variant<Answer, GrpcStatus> how) {
-    if (const Done done = std::exchange(done_, nullptr)) {
-      done(std::move(how));
-    }
-  }
-
-  void enter() {
-    key = key_of(name, lease);
-    KeyTransaction transaction;
-    transaction.comparisons.push_back(was_created(key, 0));
-    transaction.then.emplace_back(KeyValue{key, value_, lease});
-    transaction.otherwise.emplace_back(ReadKeys{.keys = only(key)});
-    ask<Decided>(TransactionRequest{std::move(transaction)},
-                 EtcdStore::patience,
-                 [](Place& self, const Answer&, const Decided& it) {
-                   self.created = it.decision.held ? it.revision
-                                                   : std::get<Listing>(it.decision.results.front())
-                                                         .cells.front()
-                                                         .versioned.counts.created;
-                   self.look();
-                 });
-  }
-
-  void look() {
-    ask<Listed>(ListRequest{.keys = below(name)},
-                EtcdStore::patience,
-                [](Place& self, const Answer& answer, const Listed& listed) {
-                  self.judge(answer, listed);
-                });
+  void read_waiters() {
+    submit<kv::RangeResponse>(
+        kv::RangeRequest{.range = waiter_range(name)},
+        ServiceContext::request_timeout,
+        [](Waiter& self, const replica::ClientResponse& result, const kv::RangeResponse& range) {
+          self.on_waiters(result, range);
+        });
   }
 
   // Waits for the one right before it alone, so that each end wakes one.
-  void judge(const Answer& answer, const Listed& listed) {
-    const Cell* before = nullptr;
-    bool is_there = false;
-    for (const Cell& cell : listed.listing.cells) {
-      const Revision made = cell.versioned.counts.created;
-      is_there = is_there || (cell.key == key && made == created);
-      if (made < created && (before == nullptr || made > before->versioned.counts.created)) {
-        before = &cell;
+  void on_waiters(const replica::ClientResponse& result, const kv::RangeResponse& range) {
+    const kv::KeyValue* predecessor = nullptr;
+    bool has_own_key = false;
+    for (const kv::KeyValue& kv : range.result.kvs) {
+      const Revision revision = kv.versioned.metadata.create_revision;
+      has_own_key = has_own_key || (kv.key == key && revision == create_revision);
+      if (revision < create_revision &&
+          (predecessor == nullptr || revision > predecessor->versioned.metadata.create_revision)) {
+        predecessor = &kv;
       }
     }
-    if (!is_there) {
-      return end(GrpcStatus{GrpcCode::unknown, "mutex: session is expired"});
+    if (!has_own_key) {
+      return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
     }
-    before == nullptr ? end(answer) : await_end(before->key, listed.revision.next());
+    predecessor == nullptr ? finish(result) : await_delete(predecessor->key, range.revision.next());
   }
 
-  void await_end(const std::string& other, Revision from) {
-    ask<Watched>(WatchRequest{.keys = only(other), .from = from, .continues = true},
-                 between_looks,
-                 [other](Place& self, const Answer&, const Watched& it) {
-                   const bool is_gone = std::ranges::any_of(
-                       it.told.events, [](const KeyEvent& event) { return !event.now; });
-                   is_gone ? self.look() : self.await_end(other, it.told.next);
-                 });
+  void await_delete(const std::string& predecessor_key, Revision start_revision) {
+    submit<kv::WatchResponse>(
+        kv::WatchRequest{.range = kv::single_key_range(predecessor_key),
+                         .start_revision = start_revision,
+                         .is_continuation = true},
+        watch_timeout,
+        [predecessor_key](
+            Waiter& self, const replica::ClientResponse&, const kv::WatchResponse& watch) {
+          const bool is_deleted = std::ranges::any_of(
+              watch.batch.events, [](const kv::WatchEvent& event) { return !event.current; });
+          is_deleted ? self.read_waiters()
+                     : self.await_delete(predecessor_key, watch.batch.next_revision);
+        });
   }
 
-  std::shared_ptr<EtcdStore> store_;
+  std::shared_ptr<ServiceContext> context_;
   std::string value_;
-  Done done_;
+  DoneCallback done_;
 };
 
-const std::string& value_of(const pb::CampaignRequest& asked) { return asked.value(); }
+const std::string& value_of(const pb::CampaignRequest& request) { return request.value(); }
 
-std::string value_of(const pb::LockRequest& /*asked*/) { return ""; }
+std::string value_of(const pb::LockRequest& /*request*/) { return ""; }
 
-void write_place(pb::LockResponse& told, const Place& place) { told.set_key(place.key); }
+void write_owner_key(pb::LockResponse& response, const Waiter& waiter) {
+  response.set_key(waiter.key);
+}
 
-void write_place(pb::CampaignResponse& told, const Place& place) {
-  pb::LeaderKey& leader = *told.mutable_leader();
-  leader.set_name(place.name);
-  leader.set_key(place.key);
-  leader.set_rev(static_cast<std::int64_t>(place.created.value));
-  leader.set_lease(static_cast<std::int64_t>(place.lease.value));
+void write_owner_key(pb::CampaignResponse& response, const Waiter& waiter) {
+  pb::LeaderKey& leader = *response.mutable_leader();
+  leader.set_name(waiter.name);
+  leader.set_key(waiter.key);
+  leader.set_rev(static_cast<std::int64_t>(waiter.create_revision.value));
+  leader.set_lease(static_cast<std::int64_t>(waiter.lease.value));
 }
 
 // Serves Lock and Campaign. Canceling the call destroys the Place, which deletes the waiting key.
 template <class Request, class Response>
 class AcquireHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
-    place_ = std::make_shared<Place>(
-        this->store().shared_from_this(),
+    waiter_ = std::make_shared<Waiter>(
+        this->context().shared_from_this(),
         request.name(),
         value_of(request),
         LeaseId{static_cast<std::uint64_t>(request.lease())},
-        this->if_alive(
-            [this](const std::variant<Answer, GrpcStatus>& result) { on_wait_over(result); }));
-    place_->begin();
+        this->if_alive([this](const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
+          on_wait_over(outcome);
+        }));
+    waiter_->start();
   }
 
-  void on_wait_over(const std::variant<Answer, GrpcStatus>& result) {
-    if (const auto* error = std::get_if<GrpcStatus>(&result)) {
+  void on_wait_over(const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
+    if (const auto* error = std::get_if<grpc::Status>(&outcome)) {
       return this->respond(*error);
     }
-    const auto& answer = std::get<Answer>(result);
+    const auto& result = std::get<replica::ClientResponse>(outcome);
     Response response;
-    this->store().write_header(
-        *response.mutable_header(), answer, std::get<Listed>(answer.outcome).current);
-    write_place(response, *place_);
+    this->context().write_header(*response.mutable_header(),
+                                 result,
+                                 std::get<kv::RangeResponse>(result.body).current_revision);
+    write_owner_key(response, *waiter_);
     this->respond(std::move(response));
   }
 
-  std::shared_ptr<Place> place_;
+  std::shared_ptr<Waiter> waiter_;
 };
 
 // What only the leader may do.
-template <class Told>
-void act_as_leader(EtcdStore& store,
-                   const pb::LeaderKey& leader,
-                   Operation operation,
-                   const EtcdReply<Told>& reply) {
-  KeyTransaction transaction;
-  transaction.comparisons.push_back(
-      was_created(leader.key(), static_cast<std::uint64_t>(leader.rev())));
-  transaction.then.push_back(std::move(operation));
-  decide(store, std::move(transaction), reply, [reply](Told told, const Decided& decided) {
-    if (!decided.decision.held) {
-      return reply(GrpcStatus{GrpcCode::unknown, "election: not leader"});
-    }
-    reply(std::move(told));
-  });
+template <class ProtoResponse>
+void submit_if_leader(ServiceContext& context,
+                      const pb::LeaderKey& leader,
+                      kv::Operation operation,
+                      const Responder<ProtoResponse>& respond) {
+  kv::Txn txn;
+  txn.comparisons.push_back(
+      create_revision_equals(leader.key(), static_cast<std::uint64_t>(leader.rev())));
+  txn.then_ops.push_back(std::move(operation));
+  submit_txn(context,
+             std::move(txn),
+             respond,
+             [respond](ProtoResponse response, const kv::TxnResponse& txn_response) {
+               if (!txn_response.result.succeeded) {
+                 return respond(grpc::Status{grpc::StatusCode::unknown, "election: not leader"});
+               }
+               respond(std::move(response));
+             });
 }
 
 // Alternates between reading the candidates and watching them for a change. After it has sent a
@@ -243,7 +267,7 @@ void act_as_leader(EtcdStore& store,
 class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderResponse> {
   void on_request(const pb::LeaderRequest& request) override {
     if (!candidates_) {  // The method has one request; any others are ignored.
-      candidates_ = below(request.name());
+      candidates_ = waiter_range(request.name());
       read_candidates();
     }
   }
@@ -257,109 +281,119 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
   // Submits `request` and calls `on_success` if the outcome is an `Expected`. After a compaction
   // the current candidates are read; any other outcome ends the stream.
   template <class Expected, class Callback>
-  void submit(Request request, Duration timeout, Callback on_success) {
+  void submit(kv::Request request, Duration timeout, Callback on_success) {
     is_request_pending_ = true;
-    const auto on_answer = [this, on_success](const Answer& answer) {
+    const auto on_response = [this, on_success](const replica::ClientResponse& result) {
       is_request_pending_ = false;
-      if (const auto* expected = std::get_if<Expected>(&answer.outcome)) {
-        return on_success(answer, *expected);
+      if (const auto* expected = std::get_if<Expected>(&result.body)) {
+        return on_success(result, *expected);
       }
-      is_compacted(answer.outcome) ? read_candidates() : finish(status_of(answer.outcome));
+      is_compacted(result.body) ? read_candidates() : finish(to_grpc_status(result.body));
     };
-    store().ask(std::move(request), timeout, if_alive(on_answer));
+    context().submit(std::move(request), timeout, if_alive(on_response));
   }
 
   // Reads the candidates as of revision `at`, so that no leader and no proclaimed value is skipped.
   // This member has that revision, since its watch reported it. With 0 the current ones are read.
-  void read_candidates(Revision at = {}) {
-    const ReadLevel level = at == Revision{} ? ReadLevel::linearizable : ReadLevel::local;
-    submit<Listed>(
-        ListRequest{.keys = *candidates_, .at = at, .level = level},
-        EtcdStore::patience,
-        [this](const Answer& answer, const Listed& listed) { on_candidates(answer, listed); });
+  void read_candidates(Revision revision = {}) {
+    const kv::ReadConsistency consistency =
+        revision == Revision{} ? kv::ReadConsistency::linearizable : kv::ReadConsistency::local;
+    submit<kv::RangeResponse>(
+        kv::RangeRequest{.range = *candidates_, .revision = revision, .consistency = consistency},
+        ServiceContext::request_timeout,
+        [this](const replica::ClientResponse& result, const kv::RangeResponse& range) {
+          on_candidates(result, range);
+        });
   }
 
-  void on_candidates(const Answer& answer, const Listed& listed) {
-    seen_ = listed.revision;
-    const Cell* leader = oldest_of(listed.listing.cells);
-    if (leader == nullptr || leader->versioned.revision == sent_) {
+  void on_candidates(const replica::ClientResponse& result, const kv::RangeResponse& range) {
+    seen_revision_ = range.revision;
+    const kv::KeyValue* leader = oldest_key(range.result.kvs);
+    if (leader == nullptr || leader->versioned.mod_revision == sent_revision_) {
       return await_change();
     }
-    sent_ = leader->versioned.revision;
+    sent_revision_ = leader->versioned.mod_revision;
     pb::LeaderResponse response;
-    store().write_header(*response.mutable_header(), answer, listed.revision);
+    context().write_header(*response.mutable_header(), result, range.revision);
     write_key_value(*response.mutable_kv(), *leader);
     send(response);
   }
 
   void await_change() {
-    submit<Watched>(WatchRequest{.keys = *candidates_, .from = seen_.next(), .continues = true},
-                    between_looks,
-                    [this](const Answer&, const Watched& watched) {
-                      const KeyEvents& batch = watched.told;
-                      seen_ = batch.next.prev();
-                      batch.events.empty() ? await_change()
-                                           : read_candidates(batch.events.front().at);
-                    });
+    submit<kv::WatchResponse>(
+        kv::WatchRequest{.range = *candidates_,
+                         .start_revision = seen_revision_.next(),
+                         .is_continuation = true},
+        watch_timeout,
+        [this](const replica::ClientResponse&, const kv::WatchResponse& watch) {
+          const kv::WatchBatch& batch = watch.batch;
+          seen_revision_ = batch.next_revision.prev();
+          batch.events.empty() ? await_change() : read_candidates(batch.events.front().revision);
+        });
   }
 
-  std::optional<KeyRange> candidates_;  // The keys of the election; empty before the request.
-  Revision seen_;                       // Changes up to this revision have been examined.
-  Revision sent_;                       // The mod revision of the leader key that was sent last.
+  std::optional<kv::KeyRange> candidates_;  // The keys of the election; empty before the request.
+  Revision seen_revision_;                  // Changes up to this revision have been examined.
+  Revision sent_revision_;  // The mod revision of the leader key that was sent last.
   bool is_request_pending_ = false;
 };
 
 }  // namespace
 
-std::shared_ptr<EtcdHandler> make_lock_handler() {
+std::shared_ptr<Handler> make_lock_handler() {
   return std::make_shared<AcquireHandler<pb::LockRequest, pb::LockResponse>>();
 }
 
-void answer_unlock(EtcdStore& store,
-                   const pb::UnlockRequest& asked,
-                   const EtcdReply<pb::UnlockResponse>& reply) {
-  decide(store, EraseKeys{.keys = only(asked.key())}, reply);
+void handle_unlock(ServiceContext& context,
+                   const pb::UnlockRequest& request,
+                   const Responder<pb::UnlockResponse>& respond) {
+  submit_txn(context, kv::DeleteRangeOp{.range = kv::single_key_range(request.key())}, respond);
 }
 
-std::shared_ptr<EtcdHandler> make_campaign_handler() {
+std::shared_ptr<Handler> make_campaign_handler() {
   return std::make_shared<AcquireHandler<pb::CampaignRequest, pb::CampaignResponse>>();
 }
 
-void answer_proclaim(EtcdStore& store,
-                     const pb::ProclaimRequest& asked,
-                     const EtcdReply<pb::ProclaimResponse>& reply) {
-  act_as_leader(store,
-                asked.leader(),
-                ChangeKey{.key = asked.leader().key(), .value = asked.value(), .lease = {}},
-                reply);
+void handle_proclaim(ServiceContext& context,
+                     const pb::ProclaimRequest& request,
+                     const Responder<pb::ProclaimResponse>& respond) {
+  submit_if_leader(
+      context,
+      request.leader(),
+      kv::UpdateOp{.key = request.leader().key(), .value = request.value(), .lease = {}},
+      respond);
 }
 
-void answer_leader(EtcdStore& store,
-                   const pb::LeaderRequest& asked,
-                   const EtcdReply<pb::LeaderResponse>& reply) {
-  store.ask(ListRequest{.keys = below(asked.name())},
-            [self = store.shared_from_this(), reply](const Answer& answer) {
-              const auto* listed = std::get_if<Listed>(&answer.outcome);
-              if (listed == nullptr) {
-                return reply(status_of(answer.outcome));
-              }
-              const Cell* leader = oldest_of(listed->listing.cells);
-              if (leader == nullptr) {
-                return reply(GrpcStatus{GrpcCode::unknown, "election: no leader"});
-              }
-              pb::LeaderResponse told;
-              self->write_header(*told.mutable_header(), answer, listed->revision);
-              write_key_value(*told.mutable_kv(), *leader);
-              reply(std::move(told));
-            });
+void handle_leader(ServiceContext& context,
+                   const pb::LeaderRequest& request,
+                   const Responder<pb::LeaderResponse>& respond) {
+  context.submit(
+      kv::RangeRequest{.range = waiter_range(request.name())},
+      [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
+        const auto* range = std::get_if<kv::RangeResponse>(&result.body);
+        if (range == nullptr) {
+          return respond(to_grpc_status(result.body));
+        }
+        const kv::KeyValue* leader = oldest_key(range->result.kvs);
+        if (leader == nullptr) {
+          return respond(grpc::Status{grpc::StatusCode::unknown, "election: no leader"});
+        }
+        pb::LeaderResponse response;
+        self->write_header(*response.mutable_header(), result, range->revision);
+        write_key_value(*response.mutable_kv(), *leader);
+        respond(std::move(response));
+      });
 }
 
-void answer_resign(EtcdStore& store,
-                   const pb::ResignRequest& asked,
-                   const EtcdReply<pb::ResignResponse>& reply) {
-  act_as_leader(store, asked.leader(), EraseKeys{.keys = only(asked.leader().key())}, reply);
+void handle_resign(ServiceContext& context,
+                   const pb::ResignRequest& request,
+                   const Responder<pb::ResignResponse>& respond) {
+  submit_if_leader(context,
+                   request.leader(),
+                   kv::DeleteRangeOp{.range = kv::single_key_range(request.leader().key())},
+                   respond);
 }
 
-std::shared_ptr<EtcdHandler> make_observe_handler() { return std::make_shared<ObserveHandler>(); }
+std::shared_ptr<Handler> make_observe_handler() { return std::make_shared<ObserveHandler>(); }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

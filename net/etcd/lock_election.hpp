@@ -4,29 +4,29 @@
 
 #include <memory>
 
-namespace graftd {
+namespace graftd::etcd {
 
 // Etcd's services for locks and elections: whoever has the oldest key below a name holds the lock,
 // or leads. Each key hangs on a lease, so that nobody holds it for longer than he lives.
 
 // Creates a handler for Lock, which responds when the client holds the lock.
-std::shared_ptr<EtcdHandler> make_lock_handler();
-void answer_unlock(EtcdStore& store,
-                   const etcdserverpb::UnlockRequest& asked,
-                   const EtcdReply<etcdserverpb::UnlockResponse>& reply);
+std::shared_ptr<Handler> make_lock_handler();
+void handle_unlock(ServiceContext& context,
+                   const etcdserverpb::UnlockRequest& request,
+                   const Responder<etcdserverpb::UnlockResponse>& respond);
 
 // Creates a handler for Campaign, which responds when the client has been elected.
-std::shared_ptr<EtcdHandler> make_campaign_handler();
-void answer_proclaim(EtcdStore& store,
-                     const etcdserverpb::ProclaimRequest& asked,
-                     const EtcdReply<etcdserverpb::ProclaimResponse>& reply);
-void answer_leader(EtcdStore& store,
-                   const etcdserverpb::LeaderRequest& asked,
-                   const EtcdReply<etcdserverpb::LeaderResponse>& reply);
-void answer_resign(EtcdStore& store,
-                   const etcdserverpb::ResignRequest& asked,
-                   const EtcdReply<etcdserverpb::ResignResponse>& reply);
+std::shared_ptr<Handler> make_campaign_handler();
+void handle_proclaim(ServiceContext& context,
+                     const etcdserverpb::ProclaimRequest& request,
+                     const Responder<etcdserverpb::ProclaimResponse>& respond);
+void handle_leader(ServiceContext& context,
+                   const etcdserverpb::LeaderRequest& request,
+                   const Responder<etcdserverpb::LeaderResponse>& respond);
+void handle_resign(ServiceContext& context,
+                   const etcdserverpb::ResignRequest& request,
+                   const Responder<etcdserverpb::ResignResponse>& respond);
 // Creates a handler for Observe, which streams each leader and each value that it proclaims.
-std::shared_ptr<EtcdHandler> make_observe_handler();
+std::shared_ptr<Handler> make_observe_handler();
 
-}  // namespace graftd
+}  // namespace graftd::etcd

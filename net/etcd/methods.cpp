@@ -14,172 +14,215 @@
 #include <health.pb.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
-void answer_health(EtcdStore& /*store*/,
-                   const grpc::health::v1::HealthCheckRequest& /*asked*/,
-                   const EtcdReply<grpc::health::v1::HealthCheckResponse>& reply) {
-  grpc::health::v1::HealthCheckResponse told;
-  told.set_status(grpc::health::v1::HealthCheckResponse::SERVING);
-  reply(std::move(told));
+void handle_health_check(ServiceContext& /*context*/,
+                         const ::grpc::health::v1::HealthCheckRequest& /*request*/,
+                         const Responder<::grpc::health::v1::HealthCheckResponse>& respond) {
+  ::grpc::health::v1::HealthCheckResponse response;
+  response.set_status(::grpc::health::v1::HealthCheckResponse::SERVING);
+  respond(std::move(response));
 }
 
 // Deduces the message types of a function that implements a unary method.
 template <class Request, class Response>
-std::pair<Request, Response> messages_of(void (*)(EtcdStore&,
+std::pair<Request, Response> messages_of(void (*)(ServiceContext&,
                                                   const Request&,
-                                                  const EtcdReply<Response>&));
+                                                  const Responder<Response>&));
 
 // The handler of a unary method that has no state of its own. `function` implements the method.
 template <class Request, class Response, auto function>
 class FunctionHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
-    function(
-        this->store(), request, this->if_alive([this](std::variant<Response, GrpcStatus>&& result) {
-          this->respond(std::move(result));
-        }));
+    function(this->context(),
+             request,
+             this->if_alive([this](std::variant<Response, grpc::Status>&& result) {
+               this->respond(std::move(result));
+             }));
   }
 };
 
 // Describes a unary method that `function` implements.
 template <auto function>
-constexpr EtcdMethod unary(Need need,
-                           std::string_view name,
-                           std::string_view path = {},
-                           std::string_view also = {}) {
+constexpr Method unary(auth::RequiredPermission required,
+                       std::string_view name,
+                       std::string_view path = {},
+                       std::string_view alias_path = {}) {
   using Request = typename decltype(messages_of(function))::first_type;
   using Response = typename decltype(messages_of(function))::second_type;
-  return {.need = need,
+  return {.required = required,
           .name = name,
           .path = path,
-          .request = []() -> const ProtoMessage& { return Request::default_instance(); },
-          .make_handler = []() -> std::shared_ptr<EtcdHandler> {
+          .request_prototype = []() -> const ProtoMessage& { return Request::default_instance(); },
+          .make_handler = []() -> std::shared_ptr<Handler> {
             return std::make_shared<FunctionHandler<Request, Response, function>>();
           },
-          .also = also};
+          .alias_path = alias_path};
 }
 
 // Describes a method with a stream of responses.
 template <class Request>
-constexpr EtcdMethod stream(Need need,
-                            std::string_view name,
-                            std::string_view path,
-                            std::shared_ptr<EtcdHandler> (*make_handler)()) {
-  return {.need = need,
+constexpr Method stream(auth::RequiredPermission required,
+                        std::string_view name,
+                        std::string_view path,
+                        std::shared_ptr<Handler> (*make_handler)()) {
+  return {.required = required,
           .name = name,
           .path = path,
-          .request = []() -> const ProtoMessage& { return Request::default_instance(); },
+          .request_prototype = []() -> const ProtoMessage& { return Request::default_instance(); },
           .make_handler = make_handler,
-          .streams = true};
+          .is_streaming = true};
 }
 
 // Describes a method, unary or streaming, that can wait indefinitely for a response.
 template <class Request>
-constexpr EtcdMethod wait(Need need,
+constexpr Method blocking(auth::RequiredPermission required,
                           std::string_view name,
                           std::string_view path,
-                          std::shared_ptr<EtcdHandler> (*make_handler)(),
-                          bool streams = false) {
-  EtcdMethod method = stream<Request>(need, name, path, make_handler);
-  method.streams = streams;
-  method.waits = true;
+                          std::shared_ptr<Handler> (*make_handler)(),
+                          bool is_streaming = false) {
+  Method method = stream<Request>(required, name, path, make_handler);
+  method.is_streaming = is_streaming;
+  method.is_blocking = true;
   return method;
 }
 
 constexpr std::array methods = {
-    unary<answer_range>(Need::keys, "/etcdserverpb.KV/Range", "/kv/range"),
-    unary<answer_put>(Need::keys, "/etcdserverpb.KV/Put", "/kv/put"),
-    unary<answer_delete>(Need::keys, "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
-    unary<answer_transaction>(Need::keys, "/etcdserverpb.KV/Txn", "/kv/txn"),
-    unary<answer_compaction>(Need::admin, "/etcdserverpb.KV/Compact", "/kv/compaction"),
-    wait<pb::WatchRequest>(
-        Need::keys, "/etcdserverpb.Watch/Watch", "/watch", make_watch_handler, true),
-    unary<answer_grant>(Need::keys, "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
-    unary<answer_revoke>(
-        Need::keys, "/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke", "/kv/lease/revoke"),
-    stream<pb::LeaseKeepAliveRequest>(Need::keys,
+    unary<handle_range>(auth::RequiredPermission::keys, "/etcdserverpb.KV/Range", "/kv/range"),
+    unary<handle_put>(auth::RequiredPermission::keys, "/etcdserverpb.KV/Put", "/kv/put"),
+    unary<handle_delete_range>(
+        auth::RequiredPermission::keys, "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
+    unary<handle_txn>(auth::RequiredPermission::keys, "/etcdserverpb.KV/Txn", "/kv/txn"),
+    unary<handle_compact>(
+        auth::RequiredPermission::admin, "/etcdserverpb.KV/Compact", "/kv/compaction"),
+    blocking<pb::WatchRequest>(auth::RequiredPermission::keys,
+                               "/etcdserverpb.Watch/Watch",
+                               "/watch",
+                               make_watch_handler,
+                               true),
+    unary<handle_lease_grant>(
+        auth::RequiredPermission::keys, "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
+    unary<handle_lease_revoke>(auth::RequiredPermission::keys,
+                               "/etcdserverpb.Lease/LeaseRevoke",
+                               "/lease/revoke",
+                               "/kv/lease/revoke"),
+    stream<pb::LeaseKeepAliveRequest>(auth::RequiredPermission::keys,
                                       "/etcdserverpb.Lease/LeaseKeepAlive",
                                       "/lease/keepalive",
                                       make_keep_alive_handler),
-    unary<answer_time_to_live>(Need::keys,
-                               "/etcdserverpb.Lease/LeaseTimeToLive",
-                               "/lease/timetolive",
-                               "/kv/lease/timetolive"),
-    unary<answer_leases>(
-        Need::observe, "/etcdserverpb.Lease/LeaseLeases", "/lease/leases", "/kv/lease/leases"),
-    unary<answer_members>(Need::user, "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
-    unary<answer_add>(Need::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
-    unary<answer_remove>(
-        Need::admin, "/etcdserverpb.Cluster/MemberRemove", "/cluster/member/remove"),
-    unary<answer_promote>(
-        Need::admin, "/etcdserverpb.Cluster/MemberPromote", "/cluster/member/promote"),
-    unary<answer_status>(Need::user, "/etcdserverpb.Maintenance/Status", "/maintenance/status"),
-    unary<answer_alarm>(Need::observe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
-    unary<answer_defragment>(
-        Need::admin, "/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment"),
-    unary<answer_hash>(Need::observe, "/etcdserverpb.Maintenance/Hash"),
-    unary<answer_hash_kv>(Need::observe, "/etcdserverpb.Maintenance/HashKV", "/maintenance/hash"),
-    stream<pb::SnapshotRequest>(Need::admin,
+    unary<handle_lease_time_to_live>(auth::RequiredPermission::keys,
+                                     "/etcdserverpb.Lease/LeaseTimeToLive",
+                                     "/lease/timetolive",
+                                     "/kv/lease/timetolive"),
+    unary<handle_lease_leases>(auth::RequiredPermission::observe,
+                               "/etcdserverpb.Lease/LeaseLeases",
+                               "/lease/leases",
+                               "/kv/lease/leases"),
+    unary<handle_member_list>(auth::RequiredPermission::authenticated,
+                              "/etcdserverpb.Cluster/MemberList",
+                              "/cluster/member/list"),
+    unary<handle_member_add>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
+    unary<handle_member_remove>(auth::RequiredPermission::admin,
+                                "/etcdserverpb.Cluster/MemberRemove",
+                                "/cluster/member/remove"),
+    unary<handle_member_promote>(auth::RequiredPermission::admin,
+                                 "/etcdserverpb.Cluster/MemberPromote",
+                                 "/cluster/member/promote"),
+    unary<handle_status>(auth::RequiredPermission::authenticated,
+                         "/etcdserverpb.Maintenance/Status",
+                         "/maintenance/status"),
+    unary<handle_alarm>(
+        auth::RequiredPermission::observe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
+    unary<handle_defragment>(auth::RequiredPermission::admin,
+                             "/etcdserverpb.Maintenance/Defragment",
+                             "/maintenance/defragment"),
+    unary<handle_hash>(auth::RequiredPermission::observe, "/etcdserverpb.Maintenance/Hash"),
+    unary<handle_hash_kv>(
+        auth::RequiredPermission::observe, "/etcdserverpb.Maintenance/HashKV", "/maintenance/hash"),
+    stream<pb::SnapshotRequest>(auth::RequiredPermission::admin,
                                 "/etcdserverpb.Maintenance/Snapshot",
                                 "/maintenance/snapshot",
                                 make_snapshot_handler),
-    unary<answer_move_leader>(
-        Need::admin, "/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership"),
-    wait<pb::LockRequest>(Need::keys, "/v3lockpb.Lock/Lock", "/lock/lock", make_lock_handler),
-    unary<answer_unlock>(Need::keys, "/v3lockpb.Lock/Unlock", "/lock/unlock"),
-    wait<pb::CampaignRequest>(
-        Need::keys, "/v3electionpb.Election/Campaign", "/election/campaign", make_campaign_handler),
-    unary<answer_proclaim>(Need::keys, "/v3electionpb.Election/Proclaim", "/election/proclaim"),
-    unary<answer_leader>(Need::keys, "/v3electionpb.Election/Leader", "/election/leader"),
-    wait<pb::LeaderRequest>(Need::keys,
-                            "/v3electionpb.Election/Observe",
-                            "/election/observe",
-                            make_observe_handler,
-                            true),
-    unary<answer_resign>(Need::keys, "/v3electionpb.Election/Resign", "/election/resign"),
-    unary<answer_auth_enable>(Need::admin, "/etcdserverpb.Auth/AuthEnable", "/auth/enable"),
-    unary<answer_auth_disable>(Need::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
-    unary<answer_auth_status>(Need::user, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
-    unary<answer_authenticate>(
-        Need::nothing, "/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
-    unary<answer_user_add>(Need::admin, "/etcdserverpb.Auth/UserAdd", "/auth/user/add"),
-    unary<answer_user_get>(Need::admin, "/etcdserverpb.Auth/UserGet", "/auth/user/get"),
-    unary<answer_user_list>(Need::admin, "/etcdserverpb.Auth/UserList", "/auth/user/list"),
-    unary<answer_user_delete>(Need::admin, "/etcdserverpb.Auth/UserDelete", "/auth/user/delete"),
-    unary<answer_user_password>(
-        Need::admin, "/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw"),
-    unary<answer_user_grant>(Need::admin, "/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant"),
-    unary<answer_user_revoke>(
-        Need::admin, "/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke"),
-    unary<answer_role_add>(Need::admin, "/etcdserverpb.Auth/RoleAdd", "/auth/role/add"),
-    unary<answer_role_get>(Need::admin, "/etcdserverpb.Auth/RoleGet", "/auth/role/get"),
-    unary<answer_role_list>(Need::admin, "/etcdserverpb.Auth/RoleList", "/auth/role/list"),
-    unary<answer_role_delete>(Need::admin, "/etcdserverpb.Auth/RoleDelete", "/auth/role/delete"),
-    unary<answer_role_grant>(
-        Need::admin, "/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant"),
-    unary<answer_role_revoke>(
-        Need::admin, "/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke"),
-    unary<answer_health>(Need::nothing, "/grpc.health.v1.Health/Check"),
+    unary<handle_move_leader>(auth::RequiredPermission::admin,
+                              "/etcdserverpb.Maintenance/MoveLeader",
+                              "/maintenance/transfer-leadership"),
+    blocking<pb::LockRequest>(
+        auth::RequiredPermission::keys, "/v3lockpb.Lock/Lock", "/lock/lock", make_lock_handler),
+    unary<handle_unlock>(auth::RequiredPermission::keys, "/v3lockpb.Lock/Unlock", "/lock/unlock"),
+    blocking<pb::CampaignRequest>(auth::RequiredPermission::keys,
+                                  "/v3electionpb.Election/Campaign",
+                                  "/election/campaign",
+                                  make_campaign_handler),
+    unary<handle_proclaim>(
+        auth::RequiredPermission::keys, "/v3electionpb.Election/Proclaim", "/election/proclaim"),
+    unary<handle_leader>(
+        auth::RequiredPermission::keys, "/v3electionpb.Election/Leader", "/election/leader"),
+    blocking<pb::LeaderRequest>(auth::RequiredPermission::keys,
+                                "/v3electionpb.Election/Observe",
+                                "/election/observe",
+                                make_observe_handler,
+                                true),
+    unary<handle_resign>(
+        auth::RequiredPermission::keys, "/v3electionpb.Election/Resign", "/election/resign"),
+    unary<handle_auth_enable>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/AuthEnable", "/auth/enable"),
+    unary<handle_auth_disable>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
+    unary<handle_auth_status>(
+        auth::RequiredPermission::authenticated, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
+    unary<handle_authenticate>(
+        auth::RequiredPermission::none, "/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
+    unary<handle_user_add>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/UserAdd", "/auth/user/add"),
+    unary<handle_user_get>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/UserGet", "/auth/user/get"),
+    unary<handle_user_list>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/UserList", "/auth/user/list"),
+    unary<handle_user_delete>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/UserDelete", "/auth/user/delete"),
+    unary<handle_user_change_password>(auth::RequiredPermission::admin,
+                                       "/etcdserverpb.Auth/UserChangePassword",
+                                       "/auth/user/changepw"),
+    unary<handle_user_grant_role>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant"),
+    unary<handle_user_revoke_role>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke"),
+    unary<handle_role_add>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/RoleAdd", "/auth/role/add"),
+    unary<handle_role_get>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/RoleGet", "/auth/role/get"),
+    unary<handle_role_list>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/RoleList", "/auth/role/list"),
+    unary<handle_role_delete>(
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/RoleDelete", "/auth/role/delete"),
+    unary<handle_role_grant_permission>(auth::RequiredPermission::admin,
+                                        "/etcdserverpb.Auth/RoleGrantPermission",
+                                        "/auth/role/grant"),
+    unary<handle_role_revoke_permission>(auth::RequiredPermission::admin,
+                                         "/etcdserverpb.Auth/RoleRevokePermission",
+                                         "/auth/role/revoke"),
+    unary<handle_health_check>(auth::RequiredPermission::none, "/grpc.health.v1.Health/Check"),
 };
 
 }  // namespace
 
-std::span<const EtcdMethod> etcd_methods() { return methods; }
+std::span<const Method> all_methods() { return methods; }
 
-const EtcdMethod* find_etcd_method(std::string_view name) {
-  const auto* found = std::ranges::find(methods, name, &EtcdMethod::name);
+const Method* find_method(std::string_view name) {
+  const auto* found = std::ranges::find(methods, name, &Method::name);
   return found == methods.end() ? nullptr : found;
 }
 
-const EtcdMethod* find_etcd_path(std::string_view path) {
-  const auto* found = std::ranges::find_if(methods, [path](const EtcdMethod& method) {
-    return !path.empty() && (method.path == path || method.also == path);
+const Method* find_method_by_path(std::string_view path) {
+  const auto* found = std::ranges::find_if(methods, [path](const Method& method) {
+    return !path.empty() && (method.path == path || method.alias_path == path);
   });
   return found == methods.end() ? nullptr : found;
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

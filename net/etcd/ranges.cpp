@@ -7,43 +7,48 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
 // The store gives a large range in parts. Together they have so many bytes at most.
-constexpr std::size_t answer_bytes_max = 64 << 20;
+constexpr std::size_t response_bytes_max = 64 << 20;
 
-bool is_sorted(const pb::RangeRequest& asked) {
-  return asked.sort_target() != pb::RangeRequest::KEY ||
-         asked.sort_order() == pb::RangeRequest::DESCEND;
+bool needs_sort(const pb::RangeRequest& request) {
+  return request.sort_target() != pb::RangeRequest::KEY ||
+         request.sort_order() == pb::RangeRequest::DESCEND;
 }
 
-bool is_sifted(const pb::RangeRequest& asked) {
-  return asked.min_mod_revision() != 0 || asked.max_mod_revision() != 0 ||
-         asked.min_create_revision() != 0 || asked.max_create_revision() != 0;
+bool has_revision_filter(const pb::RangeRequest& request) {
+  return request.min_mod_revision() != 0 || request.max_mod_revision() != 0 ||
+         request.min_create_revision() != 0 || request.max_create_revision() != 0;
 }
 
-bool is_within(Revision revision, std::int64_t least, std::int64_t most) {
+bool is_within(Revision revision, std::int64_t min, std::int64_t max) {
   const auto value = static_cast<std::int64_t>(revision.value);
-  return (least == 0 || value >= least) && (most == 0 || value <= most);
+  return (min == 0 || value >= min) && (max == 0 || value <= max);
 }
 
-bool passes(const pb::RangeRequest& asked, const Versioned& it) {
-  return is_within(it.revision, asked.min_mod_revision(), asked.max_mod_revision()) &&
-         is_within(it.counts.created, asked.min_create_revision(), asked.max_create_revision());
+bool matches_revision_filter(const pb::RangeRequest& request, const kv::VersionedValue& versioned) {
+  return is_within(
+             versioned.mod_revision, request.min_mod_revision(), request.max_mod_revision()) &&
+         is_within(versioned.metadata.create_revision,
+                   request.min_create_revision(),
+                   request.max_create_revision());
 }
 
-std::strong_ordering order_of(pb::RangeRequest::SortTarget target, const Cell& a, const Cell& b) {
+std::strong_ordering compare_by(pb::RangeRequest::SortTarget target,
+                                const kv::KeyValue& a,
+                                const kv::KeyValue& b) {
   switch (target) {
     case pb::RangeRequest::VERSION:
-      return a.versioned.counts.version <=> b.versioned.counts.version;
+      return a.versioned.metadata.version <=> b.versioned.metadata.version;
     case pb::RangeRequest::CREATE:
-      return a.versioned.counts.created <=> b.versioned.counts.created;
+      return a.versioned.metadata.create_revision <=> b.versioned.metadata.create_revision;
     case pb::RangeRequest::MOD:
-      return a.versioned.revision <=> b.versioned.revision;
+      return a.versioned.mod_revision <=> b.versioned.mod_revision;
     case pb::RangeRequest::VALUE:
       return a.versioned.value <=> b.versioned.value;
     default:
@@ -51,170 +56,180 @@ std::strong_ordering order_of(pb::RangeRequest::SortTarget target, const Cell& a
   }
 }
 
-void sort(std::vector<Cell>& cells, const pb::RangeRequest& asked) {
-  const bool is_falling = asked.sort_order() == pb::RangeRequest::DESCEND;
-  std::ranges::stable_sort(cells, [&](const Cell& a, const Cell& b) {
-    const std::strong_ordering order = order_of(asked.sort_target(), a, b);
-    return is_falling ? order > 0 : order < 0;
+void sort_kvs(std::vector<kv::KeyValue>& kvs, const pb::RangeRequest& request) {
+  const bool is_descending = request.sort_order() == pb::RangeRequest::DESCEND;
+  std::ranges::stable_sort(kvs, [&](const kv::KeyValue& a, const kv::KeyValue& b) {
+    const std::strong_ordering order = compare_by(request.sort_target(), a, b);
+    return is_descending ? order > 0 : order < 0;
   });
 }
 
 // One range on its way, a part after the other, all of one revision.
-class RangeReading : public std::enable_shared_from_this<RangeReading> {
+class RangeReader : public std::enable_shared_from_this<RangeReader> {
  public:
-  RangeReading(EtcdStore& store, const pb::RangeRequest& asked, EtcdReply<pb::RangeResponse> reply)
-      : store_(store.shared_from_this()),
-        asked_(asked),
-        read_(read_of(asked)),
-        reply_(std::move(reply)) {}
+  RangeReader(ServiceContext& context,
+              const pb::RangeRequest& request,
+              Responder<pb::RangeResponse> respond)
+      : context_(context.shared_from_this()),
+        request_(request),
+        remaining_(to_range_op(request)),
+        respond_(std::move(respond)) {}
 
-  void ask() {
-    ListRequest part{.keys = read_.keys,
-                     .keys_max = read_.keys_max,
-                     .at = read_.at,
-                     .level = asked_.serializable() ? ReadLevel::local : ReadLevel::linearizable,
-                     .extent = read_.extent};
-    store_->ask(std::move(part), [self = shared_from_this()](const Answer& answer) {
-      const auto* listed = std::get_if<Listed>(&answer.outcome);
-      listed != nullptr ? self->take(answer, *listed) : self->fail(answer);
-    });
+  void read_page() {
+    kv::RangeRequest page_request{.range = remaining_.range,
+                                  .limit = remaining_.limit,
+                                  .revision = remaining_.revision,
+                                  .consistency = request_.serializable()
+                                                     ? kv::ReadConsistency::local
+                                                     : kv::ReadConsistency::linearizable,
+                                  .mode = remaining_.mode};
+    context_->submit(std::move(page_request),
+                     [self = shared_from_this()](const replica::ClientResponse& result) {
+                       const auto* page = std::get_if<kv::RangeResponse>(&result.body);
+                       page != nullptr ? self->on_page(result, *page) : self->fail(result);
+                     });
   }
 
  private:
-  void take(const Answer& answer, const Listed& listed) {
-    const std::vector<Cell>& cells = listed.listing.cells;
-    if (!is_begun_) {
-      is_begun_ = true;
-      all_.count = listed.listing.count;
-      revision_ = listed.current;
+  void on_page(const replica::ClientResponse& result, const kv::RangeResponse& page) {
+    const std::vector<kv::KeyValue>& kvs = page.result.kvs;
+    if (!has_first_page_) {
+      has_first_page_ = true;
+      accumulated_.count = page.result.count;
+      revision_ = page.current_revision;
     }
-    all_.more = listed.listing.more;
-    all_.cells.insert(all_.cells.end(), cells.begin(), cells.end());
-    for (const Cell& cell : cells) {
-      bytes_ += cell.key.size() + cell.versioned.value.size();
+    accumulated_.more = page.result.more;
+    accumulated_.kvs.insert(accumulated_.kvs.end(), kvs.begin(), kvs.end());
+    for (const kv::KeyValue& kv : kvs) {
+      bytes_ += kv.key.size() + kv.versioned.value.size();
     }
-    const bool is_cut = listed.listing.more && !cells.empty() &&
-                        (read_.keys_max == 0 || cells.size() < read_.keys_max);
-    if (!is_cut) {
-      return finish(answer);
+    const bool is_truncated = page.result.more && !kvs.empty() &&
+                              (remaining_.limit == 0 || kvs.size() < remaining_.limit);
+    if (!is_truncated) {
+      return finish(result);
     }
-    if (bytes_ > answer_bytes_max) {
-      return reply_(
-          GrpcStatus{GrpcCode::resource_exhausted,
-                     "graftd: the range is larger than 64 MiB; set a limit and read it in pages"});
+    if (bytes_ > response_bytes_max) {
+      return respond_(grpc::Status{
+          grpc::StatusCode::resource_exhausted,
+          "graftd: the range is larger than 64 MiB; set a limit and read it in pages"});
     }
-    read_.keys_max -= read_.keys_max == 0 ? 0 : cells.size();
-    read_.keys.from = *only(cells.back().key).to;
-    read_.at = listed.revision;
-    read_.extent = Extent::keys;
-    ask();
+    remaining_.limit -= remaining_.limit == 0 ? 0 : kvs.size();
+    remaining_.range.from = *kv::single_key_range(kvs.back().key).to;
+    remaining_.revision = page.revision;
+    remaining_.mode = kv::RangeMode::keys;
+    read_page();
   }
 
-  void finish(const Answer& answer) {
+  void finish(const replica::ClientResponse& result) {
     pb::RangeResponse response;
-    store_->write_header(*response.mutable_header(), answer, revision_);
-    write_range_response(response, asked_, std::move(all_));
-    reply_(std::move(response));
+    context_->write_header(*response.mutable_header(), result, revision_);
+    write_range_response(response, request_, std::move(accumulated_));
+    respond_(std::move(response));
   }
 
   // A compaction may remove the revision of the first part. A client that asked for the current
   // revision did nothing wrong, so the read starts again.
-  void fail(const Answer& answer) {
+  void fail(const replica::ClientResponse& result) {
     constexpr int restarts_max = 5;
-    const auto* refused = std::get_if<Refused>(&answer.outcome);
-    if (refused == nullptr || refused->code != ErrorCode::compacted || asked_.revision() > 0 ||
+    const auto* error = std::get_if<kv::Error>(&result.body);
+    if (error == nullptr || error->code != kv::ErrorCode::compacted || request_.revision() > 0 ||
         ++restarts_ > restarts_max) {
-      return reply_(status_of(answer.outcome));
+      return respond_(to_grpc_status(result.body));
     }
-    read_ = read_of(asked_);
-    all_ = {};
+    remaining_ = to_range_op(request_);
+    accumulated_ = {};
     bytes_ = 0;
-    is_begun_ = false;
-    ask();
+    has_first_page_ = false;
+    read_page();
   }
 
-  std::shared_ptr<EtcdStore> store_;
-  const pb::RangeRequest asked_;
-  ReadKeys read_;  // what is not there yet
-  EtcdReply<pb::RangeResponse> reply_;
-  Listing all_;
+  std::shared_ptr<ServiceContext> context_;
+  const pb::RangeRequest request_;
+  kv::RangeOp remaining_;  // what is not there yet
+  Responder<pb::RangeResponse> respond_;
+  kv::RangeResult accumulated_;
   Revision revision_;
   std::size_t bytes_ = 0;
-  bool is_begun_ = false;
+  bool has_first_page_ = false;
   int restarts_ = 0;
 };
 
 }  // namespace
 
-KeyRange etcd_range(const std::string& key, const std::string& end) {
-  return end.empty()                   ? only(key)
-         : end == std::string(1, '\0') ? KeyRange{key, std::nullopt}
-                                       : KeyRange{key, end};
+kv::KeyRange to_key_range(const std::string& key, const std::string& end) {
+  return end.empty()                   ? kv::single_key_range(key)
+         : end == std::string(1, '\0') ? kv::KeyRange{key, std::nullopt}
+                                       : kv::KeyRange{key, end};
 }
 
-void write_key_value(pb::KeyValue& out, const Cell& cell) {
-  const Versioned& it = cell.versioned;
-  out.set_key(cell.key);
-  out.set_value(it.value);
-  out.set_create_revision(static_cast<std::int64_t>(it.counts.created.value));
-  out.set_mod_revision(static_cast<std::int64_t>(it.revision.value));
-  out.set_version(static_cast<std::int64_t>(it.counts.version));
-  out.set_lease(static_cast<std::int64_t>(it.counts.lease.value));
+void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {
+  const kv::VersionedValue& versioned = kv.versioned;
+  out.set_key(kv.key);
+  out.set_value(versioned.value);
+  out.set_create_revision(static_cast<std::int64_t>(versioned.metadata.create_revision.value));
+  out.set_mod_revision(static_cast<std::int64_t>(versioned.mod_revision.value));
+  out.set_version(static_cast<std::int64_t>(versioned.metadata.version));
+  out.set_lease(static_cast<std::int64_t>(versioned.metadata.lease.value));
 }
 
-std::optional<GrpcStatus> flaw_in(const pb::RangeRequest& asked) {
-  if (asked.key().empty()) {
-    return etcd_error(GrpcCode::invalid_argument, "key is not provided");
+std::optional<grpc::Status> validate_range(const pb::RangeRequest& request) {
+  if (request.key().empty()) {
+    return etcd_error(grpc::StatusCode::invalid_argument, "key is not provided");
   }
-  if (!pb::RangeRequest::SortOrder_IsValid(asked.sort_order()) ||
-      !pb::RangeRequest::SortTarget_IsValid(asked.sort_target())) {
-    return etcd_error(GrpcCode::invalid_argument, "invalid sort option");
+  if (!pb::RangeRequest::SortOrder_IsValid(request.sort_order()) ||
+      !pb::RangeRequest::SortTarget_IsValid(request.sort_target())) {
+    return etcd_error(grpc::StatusCode::invalid_argument, "invalid sort option");
   }
   return std::nullopt;
 }
 
-ReadKeys read_of(const pb::RangeRequest& asked) {
-  ReadKeys read{.keys = etcd_range(asked.key(), asked.range_end())};
-  const bool needs_all = asked.sort_order() != pb::RangeRequest::NONE || is_sifted(asked);
-  if (!needs_all && asked.limit() > 0) {
+kv::RangeOp to_range_op(const pb::RangeRequest& request) {
+  kv::RangeOp op{.range = to_key_range(request.key(), request.range_end())};
+  const bool needs_all =
+      request.sort_order() != pb::RangeRequest::NONE || has_revision_filter(request);
+  if (!needs_all && request.limit() > 0) {
     // Without an order, etcd sorts the first of them and one more.
-    read.keys_max = static_cast<std::uint64_t>(asked.limit()) + (is_sorted(asked) ? 1 : 0);
+    op.limit = static_cast<std::uint64_t>(request.limit()) + (needs_sort(request) ? 1 : 0);
   }
-  read.at = {static_cast<std::uint64_t>(std::max<std::int64_t>(asked.revision(), 0))};
-  read.extent = asked.count_only() ? Extent::count : Extent::keys_and_count;
-  return read;
+  op.revision = {static_cast<std::uint64_t>(std::max<std::int64_t>(request.revision(), 0))};
+  op.mode = request.count_only() ? kv::RangeMode::count : kv::RangeMode::keys_and_count;
+  return op;
 }
 
-void write_range_response(pb::RangeResponse& out, const pb::RangeRequest& asked, Listing listing) {
-  out.set_count(static_cast<std::int64_t>(listing.count));
-  out.set_more(listing.more);
-  std::vector<Cell>& cells = listing.cells;
-  if (is_sifted(asked)) {
-    std::erase_if(cells, [&](const Cell& cell) { return !passes(asked, cell.versioned); });
+void write_range_response(pb::RangeResponse& out,
+                          const pb::RangeRequest& request,
+                          kv::RangeResult range) {
+  out.set_count(static_cast<std::int64_t>(range.count));
+  out.set_more(range.more);
+  std::vector<kv::KeyValue>& kvs = range.kvs;
+  if (has_revision_filter(request)) {
+    std::erase_if(kvs, [&](const kv::KeyValue& kv) {
+      return !matches_revision_filter(request, kv.versioned);
+    });
   }
-  if (is_sorted(asked)) {
-    sort(cells, asked);
+  if (needs_sort(request)) {
+    sort_kvs(kvs, request);
   }
-  if (asked.limit() > 0 && cells.size() > static_cast<std::size_t>(asked.limit())) {
-    cells.resize(static_cast<std::size_t>(asked.limit()));
+  if (request.limit() > 0 && kvs.size() > static_cast<std::size_t>(request.limit())) {
+    kvs.resize(static_cast<std::size_t>(request.limit()));
     out.set_more(true);
   }
-  out.mutable_kvs()->Reserve(static_cast<int>(cells.size()));
-  for (Cell& cell : cells) {
-    if (asked.keys_only()) {
-      cell.versioned.value.clear();
+  out.mutable_kvs()->Reserve(static_cast<int>(kvs.size()));
+  for (kv::KeyValue& kv : kvs) {
+    if (request.keys_only()) {
+      kv.versioned.value.clear();
     }
-    write_key_value(*out.add_kvs(), cell);
+    write_key_value(*out.add_kvs(), kv);
   }
 }
 
-void answer_range(EtcdStore& store,
-                  const pb::RangeRequest& asked,
-                  const EtcdReply<pb::RangeResponse>& reply) {
-  if (std::optional<GrpcStatus> flaw = flaw_in(asked)) {
-    return reply(*std::move(flaw));
+void handle_range(ServiceContext& context,
+                  const pb::RangeRequest& request,
+                  const Responder<pb::RangeResponse>& respond) {
+  if (std::optional<grpc::Status> error = validate_range(request)) {
+    return respond(*std::move(error));
   }
-  std::make_shared<RangeReading>(store, asked, reply)->ask();
+  std::make_shared<RangeReader>(context, request, respond)->read_page();
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

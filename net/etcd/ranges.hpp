@@ -7,26 +7,26 @@
 
 // Reads of keys and ranges in etcd's words.
 
-namespace graftd {
+namespace graftd::etcd {
 
 // `end` empty: one key; a single zero byte: all from `key` on; else up to there. The wrong way
 // round it is empty.
-KeyRange etcd_range(const std::string& key, const std::string& end);
+kv::KeyRange to_key_range(const std::string& key, const std::string& end);
 
-void write_key_value(etcdserverpb::KeyValue& out, const Cell& cell);
+void write_key_value(etcdserverpb::KeyValue& out, const kv::KeyValue& kv);
 
 // Nothing: it can be asked.
-std::optional<GrpcStatus> flaw_in(const etcdserverpb::RangeRequest& asked);
+std::optional<grpc::Status> validate_range(const etcdserverpb::RangeRequest& request);
 
 // What the store is asked for: all of a range where etcd sorts or sifts it before its limit.
-ReadKeys read_of(const etcdserverpb::RangeRequest& asked);
+kv::RangeOp to_range_op(const etcdserverpb::RangeRequest& request);
 // Sorted, sifted and cut.
 void write_range_response(etcdserverpb::RangeResponse& out,
-                          const etcdserverpb::RangeRequest& asked,
-                          Listing listing);
+                          const etcdserverpb::RangeRequest& request,
+                          kv::RangeResult range);
 
-void answer_range(EtcdStore& store,
-                  const etcdserverpb::RangeRequest& asked,
-                  const EtcdReply<etcdserverpb::RangeResponse>& reply);
+void handle_range(ServiceContext& context,
+                  const etcdserverpb::RangeRequest& request,
+                  const Responder<etcdserverpb::RangeResponse>& respond);
 
-}  // namespace graftd
+}  // namespace graftd::etcd

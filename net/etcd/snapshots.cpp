@@ -8,17 +8,17 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
 // Pages, and a checksum behind them: no other size is a snapshot to `etcdctl snapshot save`.
-std::string padding_behind(std::size_t bytes) {
-  constexpr std::size_t page = 512;
-  constexpr std::size_t checksum = 32;
-  return std::string((page - bytes % page) % page + checksum, '\0');
+std::string padding_after(std::size_t bytes) {
+  constexpr std::size_t page_bytes = 512;
+  constexpr std::size_t checksum_bytes = 32;
+  return std::string((page_bytes - bytes % page_bytes) % page_bytes + checksum_bytes, '\0');
 }
 
 // Reads the next chunk of the backup only when the client has received the previous one.
@@ -28,14 +28,15 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
       return;  // The method has one request; any others are ignored.
     }
     // The backup can outlive this handler while a read is pending, so it shares the store.
-    const auto submit = [shared = store().shared_from_this()](
-                            Request request, Duration timeout, EtcdStore::Done done) {
-      shared->ask(std::move(request), timeout, std::move(done));
-    };
-    backup_ = std::make_shared<BackupPieces>(submit, 0);
-    backup_->begin(if_alive([this](std::variant<std::string, Answer> header) {
-      if (const auto* error = std::get_if<Answer>(&header)) {
-        return finish(status_of(error->outcome));
+    const auto submit =
+        [shared_context = context().shared_from_this()](
+            kv::Request request, Duration timeout, ServiceContext::ResponseCallback done) {
+          shared_context->submit(std::move(request), timeout, std::move(done));
+        };
+    backup_ = std::make_shared<api::BackupStream>(submit, 0);
+    backup_->start(if_alive([this](std::variant<std::string, replica::ClientResponse> header) {
+      if (const auto* error = std::get_if<replica::ClientResponse>(&header)) {
+        return finish(to_grpc_status(error->body));
       }
       has_sent_header_ = true;
       send_blob(std::get<std::string>(std::move(header)));
@@ -44,18 +45,18 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
 
   void on_writable() override {
     if (has_sent_header_) {
-      backup_->next(
-          if_alive([this](std::optional<HttpPiece> chunk) { on_chunk(std::move(chunk)); }));
+      backup_->next_chunk(
+          if_alive([this](std::optional<http::Chunk> chunk) { on_chunk(std::move(chunk)); }));
     }
   }
 
-  void on_chunk(std::optional<HttpPiece> chunk) {
+  void on_chunk(std::optional<http::Chunk> chunk) {
     if (!chunk) {
-      return finish(
-          {GrpcCode::unavailable, "graftd: the snapshot could not be read completely; try again"});
+      return finish({grpc::StatusCode::unavailable,
+                     "graftd: the snapshot could not be read completely; try again"});
     }
     if (chunk->last) {
-      chunk->bytes += padding_behind(sent_bytes_ + chunk->bytes.size());
+      chunk->bytes += padding_after(sent_bytes_ + chunk->bytes.size());
     }
     send_blob(std::move(chunk->bytes));
     if (chunk->last) {
@@ -70,13 +71,13 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
     send(response);
   }
 
-  std::shared_ptr<BackupPieces> backup_;
+  std::shared_ptr<api::BackupStream> backup_;
   bool has_sent_header_ = false;
   std::size_t sent_bytes_ = 0;
 };
 
 }  // namespace
 
-std::shared_ptr<EtcdHandler> make_snapshot_handler() { return std::make_shared<SnapshotHandler>(); }
+std::shared_ptr<Handler> make_snapshot_handler() { return std::make_shared<SnapshotHandler>(); }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -4,10 +4,10 @@
 
 #include <memory>
 
-namespace graftd {
+namespace graftd::etcd {
 
 // Creates a handler for Snapshot, which streams a graftd backup (core/kv/backup.hpp), padded to a
 // size that etcd clients accept.
-std::shared_ptr<EtcdHandler> make_snapshot_handler();
+std::shared_ptr<Handler> make_snapshot_handler();
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -5,36 +5,39 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::etcd {
 
 // Carries it out, and gives the answer, with its header, to `write(told, decided)`, which replies.
 // What could not be decided is replied here.
-template <class Told, class Write>
-void decide(EtcdStore& store,
-            KeyTransaction transaction,
-            const EtcdReply<Told>& reply,
-            Write write) {
-  store.ask(
-      TransactionRequest{std::move(transaction)},
-      [self = store.shared_from_this(), reply, write = std::move(write)](const Answer& answer) {
-        const auto* decided = std::get_if<Decided>(&answer.outcome);
-        if (decided == nullptr) {
-          return reply(status_of(answer.outcome));
-        }
-        Told told;
-        self->write_header(*told.mutable_header(), answer, decided->revision);
-        write(std::move(told), *decided);
-      });
+template <class ProtoResponse, class Callback>
+void submit_txn(ServiceContext& context,
+                kv::Txn txn,
+                const Responder<ProtoResponse>& respond,
+                Callback on_success) {
+  context.submit(kv::TxnRequest{std::move(txn)},
+                 [self = context.shared_from_this(), respond, on_success = std::move(on_success)](
+                     const replica::ClientResponse& result) {
+                   const auto* txn_response = std::get_if<kv::TxnResponse>(&result.body);
+                   if (txn_response == nullptr) {
+                     return respond(to_grpc_status(result.body));
+                   }
+                   ProtoResponse response;
+                   self->write_header(*response.mutable_header(), result, txn_response->revision);
+                   on_success(std::move(response), *txn_response);
+                 });
 }
 
 // One operation of whose outcome nothing but the header is told.
-template <class Told>
-void decide(EtcdStore& store, Operation operation, const EtcdReply<Told>& reply) {
-  KeyTransaction transaction;
-  transaction.then.push_back(std::move(operation));
-  decide<Told>(store, std::move(transaction), reply, [reply](Told told, const Decided&) {
-    reply(std::move(told));
-  });
+template <class ProtoResponse>
+void submit_txn(ServiceContext& context,
+                kv::Operation operation,
+                const Responder<ProtoResponse>& respond) {
+  kv::Txn txn;
+  txn.then_ops.push_back(std::move(operation));
+  submit_txn<ProtoResponse>(
+      context, std::move(txn), respond, [respond](ProtoResponse response, const kv::TxnResponse&) {
+        respond(std::move(response));
+      });
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -6,104 +6,112 @@
 #include <memory>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
-GrpcStatus read_too_much() {
-  return {GrpcCode::resource_exhausted,
+grpc::Status response_too_large_error() {
+  return {grpc::StatusCode::resource_exhausted,
           "graftd: the request was applied, but the data it read is larger than 4 MiB; read large "
           "ranges in separate requests"};
 }
 
 // Those that are one operation.
-template <class Told, class Asked>
-void decide_one(EtcdStore& store,
-                std::vector<Operation> operations,
-                const Asked& asked,
-                const EtcdReply<Told>& reply) {
-  decide<Told>(store,
-               {.comparisons = {}, .then = std::move(operations), .otherwise = {}},
-               reply,
-               [asked, reply](Told told, const Decided& decided) {
-                 EtcdResults results(decided.decision);
-                 write_result(told, asked, results);
-                 results.is_whole() ? reply(std::move(told)) : reply(read_too_much());
-               });
+template <class ProtoResponse, class ProtoRequest>
+void submit_single_op(ServiceContext& context,
+                      std::vector<kv::Operation> operations,
+                      const ProtoRequest& request,
+                      const Responder<ProtoResponse>& respond) {
+  submit_txn<ProtoResponse>(
+      context,
+      {.comparisons = {}, .then_ops = std::move(operations), .else_ops = {}},
+      respond,
+      [request, respond](ProtoResponse response, const kv::TxnResponse& txn_response) {
+        ResultCursor results(txn_response.result);
+        write_result(response, request, results);
+        results.is_complete() ? respond(std::move(response)) : respond(response_too_large_error());
+      });
 }
 
 // A write that has nothing to decide: it tells its revision.
-template <class Told>
-void apply(EtcdStore& store, Request request, const EtcdReply<Told>& reply) {
-  store.ask(std::move(request), [self = store.shared_from_this(), reply](const Answer& answer) {
-    const auto* applied = std::get_if<Applied>(&answer.outcome);
-    if (applied == nullptr) {
-      return reply(status_of(answer.outcome));
-    }
-    Told told;
-    self->write_header(*told.mutable_header(), answer, applied->revision);
-    reply(std::move(told));
-  });
+template <class ProtoResponse>
+void submit_write(ServiceContext& context,
+                  kv::Request request,
+                  const Responder<ProtoResponse>& respond) {
+  context.submit(
+      std::move(request),
+      [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
+        const auto* applied = std::get_if<kv::AppliedResponse>(&result.body);
+        if (applied == nullptr) {
+          return respond(to_grpc_status(result.body));
+        }
+        ProtoResponse response;
+        self->write_header(*response.mutable_header(), result, applied->revision);
+        respond(std::move(response));
+      });
 }
 
 }  // namespace
 
 // A put without options is sent as a plain write, which costs every member less than a transaction.
-void answer_put(EtcdStore& store,
-                const pb::PutRequest& asked,
-                const EtcdReply<pb::PutResponse>& reply) {
-  std::vector<Operation> operations;
-  if (EtcdFlaw flaw = add_operation(operations, asked, store.options())) {
-    return reply(*std::move(flaw));
+void handle_put(ServiceContext& context,
+                const pb::PutRequest& request,
+                const Responder<pb::PutResponse>& respond) {
+  std::vector<kv::Operation> operations;
+  if (ValidationError error = add_operation(operations, request, context.options())) {
+    return respond(*std::move(error));
   }
-  auto* pair = std::get_if<KeyValue>(&operations.front());
-  if (pair != nullptr && pair->lease == LeaseId{}) {
-    PutRequest put;
-    put.pairs.push_back(std::move(*pair));
-    return apply(store, std::move(put), reply);
+  auto* op = std::get_if<kv::PutOp>(&operations.front());
+  if (op != nullptr && op->lease == LeaseId{}) {
+    kv::PutRequest put;
+    put.pairs.push_back(std::move(*op));
+    return submit_write(context, std::move(put), respond);
   }
-  pb::PutRequest rest;  // what the answer depends on
-  rest.set_prev_kv(asked.prev_kv());
-  decide_one(store, std::move(operations), rest, reply);
+  pb::PutRequest response_options;  // what the answer depends on
+  response_options.set_prev_kv(request.prev_kv());
+  submit_single_op(context, std::move(operations), response_options, respond);
 }
 
-void answer_delete(EtcdStore& store,
-                   const pb::DeleteRangeRequest& asked,
-                   const EtcdReply<pb::DeleteRangeResponse>& reply) {
-  std::vector<Operation> operations;
-  if (EtcdFlaw flaw = add_operation(operations, asked)) {
-    return reply(*std::move(flaw));
+void handle_delete_range(ServiceContext& context,
+                         const pb::DeleteRangeRequest& request,
+                         const Responder<pb::DeleteRangeResponse>& respond) {
+  std::vector<kv::Operation> operations;
+  if (ValidationError error = add_operation(operations, request)) {
+    return respond(*std::move(error));
   }
-  decide_one(store, std::move(operations), asked, reply);
+  submit_single_op(context, std::move(operations), request, respond);
 }
 
-void answer_transaction(EtcdStore& store,
-                        const pb::TxnRequest& asked,
-                        const EtcdReply<pb::TxnResponse>& reply) {
-  KeyTransaction transaction;
-  if (EtcdFlaw flaw = add_transaction(transaction, asked, store.options())) {
-    return reply(*std::move(flaw));
+void handle_txn(ServiceContext& context,
+                const pb::TxnRequest& request,
+                const Responder<pb::TxnResponse>& respond) {
+  kv::Txn txn;
+  if (ValidationError error = convert_txn(txn, request, context.options())) {
+    return respond(*std::move(error));
   }
-  decide<pb::TxnResponse>(store,
-                          std::move(transaction),
-                          reply,
-                          [asked, reply](pb::TxnResponse told, const Decided& decided) {
-                            if (write_result(told, asked, decided.decision, decided.revision)) {
-                              return reply(std::move(told));
-                            }
-                            reply(read_too_much());
-                          });
+  submit_txn<pb::TxnResponse>(
+      context,
+      std::move(txn),
+      respond,
+      [request, respond](pb::TxnResponse response, const kv::TxnResponse& txn_response) {
+        if (write_result(response, request, txn_response.result, txn_response.revision)) {
+          return respond(std::move(response));
+        }
+        respond(response_too_large_error());
+      });
 }
 
-void answer_compaction(EtcdStore& store,
-                       const pb::CompactionRequest& asked,
-                       const EtcdReply<pb::CompactionResponse>& reply) {
-  if (asked.revision() < 0) {
-    return reply(status_of(Refused{ErrorCode::compacted, ""}));
+void handle_compact(ServiceContext& context,
+                    const pb::CompactionRequest& request,
+                    const Responder<pb::CompactionResponse>& respond) {
+  if (request.revision() < 0) {
+    return respond(to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}));
   }
-  apply(store, CompactRequest{Revision{static_cast<std::uint64_t>(asked.revision())}}, reply);
+  submit_write(context,
+               kv::CompactRequest{Revision{static_cast<std::uint64_t>(request.revision())}},
+               respond);
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -4,19 +4,19 @@
 
 // Writes in etcd's words. Each becomes a transaction.
 
-namespace graftd {
+namespace graftd::etcd {
 
-void answer_put(EtcdStore& store,
-                const etcdserverpb::PutRequest& asked,
-                const EtcdReply<etcdserverpb::PutResponse>& reply);
-void answer_delete(EtcdStore& store,
-                   const etcdserverpb::DeleteRangeRequest& asked,
-                   const EtcdReply<etcdserverpb::DeleteRangeResponse>& reply);
-void answer_transaction(EtcdStore& store,
-                        const etcdserverpb::TxnRequest& asked,
-                        const EtcdReply<etcdserverpb::TxnResponse>& reply);
-void answer_compaction(EtcdStore& store,
-                       const etcdserverpb::CompactionRequest& asked,
-                       const EtcdReply<etcdserverpb::CompactionResponse>& reply);
+void handle_put(ServiceContext& context,
+                const etcdserverpb::PutRequest& request,
+                const Responder<etcdserverpb::PutResponse>& respond);
+void handle_delete_range(ServiceContext& context,
+                         const etcdserverpb::DeleteRangeRequest& request,
+                         const Responder<etcdserverpb::DeleteRangeResponse>& respond);
+void handle_txn(ServiceContext& context,
+                const etcdserverpb::TxnRequest& request,
+                const Responder<etcdserverpb::TxnResponse>& respond);
+void handle_compact(ServiceContext& context,
+                    const etcdserverpb::CompactionRequest& request,
+                    const Responder<etcdserverpb::CompactionResponse>& respond);
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -7,84 +7,90 @@
 #include <cstdint>
 #include <utility>
 
-namespace graftd {
+namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
 
-GrpcStatus no_key() { return etcd_error(GrpcCode::invalid_argument, "key is not provided"); }
+grpc::Status missing_key_error() {
+  return etcd_error(grpc::StatusCode::invalid_argument, "key is not provided");
+}
 
-std::int64_t number_in(const pb::Compare& asked) {
-  switch (asked.target()) {
+std::int64_t compare_operand(const pb::Compare& request) {
+  switch (request.target()) {
     case pb::Compare::CREATE:
-      return asked.create_revision();
+      return request.create_revision();
     case pb::Compare::MOD:
-      return asked.mod_revision();
+      return request.mod_revision();
     case pb::Compare::LEASE:
-      return asked.lease();
+      return request.lease();
     default:
-      return asked.version();
+      return request.version();
   }
 }
 
 // No number of a key is negative: a comparison with one always holds, or never.
-void compare_with_negative(Comparison& it) {
-  const bool always = it.relation == Relation::greater || it.relation == Relation::unequal;
-  it.relation = always ? Relation::unequal : Relation::less;
-  it.number = always ? ~std::uint64_t{0} : 0;
+void compare_with_negative(kv::Comparison& comparison) {
+  const bool is_always_true = comparison.relation == kv::Relation::greater ||
+                              comparison.relation == kv::Relation::not_equal;
+  comparison.relation = is_always_true ? kv::Relation::not_equal : kv::Relation::less;
+  comparison.number = is_always_true ? ~std::uint64_t{0} : 0;
 }
 
-Comparison comparison_of(const pb::Compare& asked) {
+kv::Comparison to_comparison(const pb::Compare& request) {
   constexpr std::array relations = {
-      Relation::equal, Relation::greater, Relation::less, Relation::unequal};
-  constexpr std::array fields = {
-      KeyField::version, KeyField::created, KeyField::revision, KeyField::value, KeyField::lease};
-  Comparison it{.keys = etcd_range(asked.key(), asked.range_end()),
-                .field = fields.at(static_cast<std::size_t>(asked.target())),
-                .relation = relations.at(static_cast<std::size_t>(asked.result())),
-                .value = {}};
-  if (it.field == KeyField::value) {
-    it.value = asked.value();
-    return it;
+      kv::Relation::equal, kv::Relation::greater, kv::Relation::less, kv::Relation::not_equal};
+  constexpr std::array targets = {kv::CompareTarget::version,
+                                  kv::CompareTarget::create_revision,
+                                  kv::CompareTarget::mod_revision,
+                                  kv::CompareTarget::value,
+                                  kv::CompareTarget::lease};
+  kv::Comparison comparison{.range = to_key_range(request.key(), request.range_end()),
+                            .target = targets.at(static_cast<std::size_t>(request.target())),
+                            .relation = relations.at(static_cast<std::size_t>(request.result())),
+                            .value = {}};
+  if (comparison.target == kv::CompareTarget::value) {
+    comparison.value = request.value();
+    return comparison;
   }
-  const std::int64_t number = number_in(asked);
-  it.number = static_cast<std::uint64_t>(number);
-  if (number < 0 && it.field != KeyField::lease) {
-    compare_with_negative(it);
+  const std::int64_t number = compare_operand(request);
+  comparison.number = static_cast<std::uint64_t>(number);
+  if (number < 0 && comparison.target != kv::CompareTarget::lease) {
+    compare_with_negative(comparison);
   }
-  return it;
+  return comparison;
 }
 
-EtcdFlaw add_operations(std::vector<Operation>& out,
-                        const google::protobuf::RepeatedPtrField<pb::RequestOp>& all,
-                        const EtcdOptions& options,
-                        int deep) {
-  for (const pb::RequestOp& one : all) {
-    EtcdFlaw flaw;
-    switch (one.request_case()) {
+ValidationError add_operations(std::vector<kv::Operation>& out,
+                               const google::protobuf::RepeatedPtrField<pb::RequestOp>& ops,
+                               const Options& options,
+                               int depth) {
+  for (const pb::RequestOp& op : ops) {
+    ValidationError error;
+    switch (op.request_case()) {
       case pb::RequestOp::kRequestRange:
-        flaw = flaw_in(one.request_range());
-        out.emplace_back(read_of(one.request_range()));
+        error = validate_range(op.request_range());
+        out.emplace_back(to_range_op(op.request_range()));
         break;
       case pb::RequestOp::kRequestPut:
-        flaw = add_operation(out, one.request_put(), options);
+        error = add_operation(out, op.request_put(), options);
         break;
       case pb::RequestOp::kRequestDeleteRange:
-        flaw = add_operation(out, one.request_delete_range());
+        error = add_operation(out, op.request_delete_range());
         break;
       case pb::RequestOp::kRequestTxn: {
-        KeyTransaction inner;
-        flaw = add_transaction(inner, one.request_txn(), options, deep + 1);
-        out.emplace_back(InnerTransaction{{std::move(inner)}});
+        kv::Txn nested;
+        error = convert_txn(nested, op.request_txn(), options, depth + 1);
+        out.emplace_back(kv::NestedTxn{{std::move(nested)}});
         break;
       }
       case pb::RequestOp::REQUEST_NOT_SET:
-        flaw = no_key();
+        error = missing_key_error();
         break;
     }
-    if (flaw) {
-      return flaw;
+    if (error) {
+      return error;
     }
   }
   return std::nullopt;
@@ -92,156 +98,157 @@ EtcdFlaw add_operations(std::vector<Operation>& out,
 
 }  // namespace
 
-EtcdFlaw add_operation(std::vector<Operation>& out,
-                       const pb::PutRequest& asked,
-                       const EtcdOptions& options) {
-  if (asked.key().empty()) {
-    return no_key();
+ValidationError add_operation(std::vector<kv::Operation>& out,
+                              const pb::PutRequest& request,
+                              const Options& options) {
+  if (request.key().empty()) {
+    return missing_key_error();
   }
-  if (asked.ignore_value() && !asked.value().empty()) {
-    return etcd_error(GrpcCode::invalid_argument, "value is provided");
+  if (request.ignore_value() && !request.value().empty()) {
+    return etcd_error(grpc::StatusCode::invalid_argument, "value is provided");
   }
-  if (asked.ignore_lease() && asked.lease() != 0) {
-    return etcd_error(GrpcCode::invalid_argument, "lease is provided");
+  if (request.ignore_lease() && request.lease() != 0) {
+    return etcd_error(grpc::StatusCode::invalid_argument, "lease is provided");
   }
-  if (asked.key().size() > options.key_bytes_max ||
-      asked.value().size() > options.value_bytes_max) {
-    return etcd_error(GrpcCode::invalid_argument, "request is too large");
+  if (request.key().size() > options.key_bytes_max ||
+      request.value().size() > options.value_bytes_max) {
+    return etcd_error(grpc::StatusCode::invalid_argument, "request is too large");
   }
-  const LeaseId lease{static_cast<std::uint64_t>(asked.lease())};
-  if (lease == lease_granted_here) {
-    return etcd_error(GrpcCode::not_found, "requested lease not found");
+  const LeaseId lease{static_cast<std::uint64_t>(request.lease())};
+  if (lease == kv::lease_granted_in_txn) {
+    return etcd_error(grpc::StatusCode::not_found, "requested lease not found");
   }
-  if (asked.prev_kv()) {
-    out.emplace_back(ReadKeys{.keys = only(asked.key())});
+  if (request.prev_kv()) {
+    out.emplace_back(kv::RangeOp{.range = kv::single_key_range(request.key())});
   }
-  if (asked.ignore_value() || asked.ignore_lease()) {
-    ChangeKey change{.key = asked.key(), .value = {}, .lease = {}};
-    change.value = asked.ignore_value() ? std::nullopt : std::optional(asked.value());
-    change.lease = asked.ignore_lease() ? std::nullopt : std::optional(lease);
-    out.emplace_back(std::move(change));
+  if (request.ignore_value() || request.ignore_lease()) {
+    kv::UpdateOp update{.key = request.key(), .value = {}, .lease = {}};
+    update.value = request.ignore_value() ? std::nullopt : std::optional(request.value());
+    update.lease = request.ignore_lease() ? std::nullopt : std::optional(lease);
+    out.emplace_back(std::move(update));
   } else {
-    out.emplace_back(KeyValue{asked.key(), asked.value(), lease});
+    out.emplace_back(kv::PutOp{request.key(), request.value(), lease});
   }
   return std::nullopt;
 }
 
-EtcdFlaw add_operation(std::vector<Operation>& out, const pb::DeleteRangeRequest& asked) {
-  if (asked.key().empty()) {
-    return no_key();
+ValidationError add_operation(std::vector<kv::Operation>& out,
+                              const pb::DeleteRangeRequest& request) {
+  if (request.key().empty()) {
+    return missing_key_error();
   }
-  KeyRange keys = etcd_range(asked.key(), asked.range_end());
-  if (asked.prev_kv()) {
-    out.emplace_back(ReadKeys{.keys = keys});
+  kv::KeyRange range = to_key_range(request.key(), request.range_end());
+  if (request.prev_kv()) {
+    out.emplace_back(kv::RangeOp{.range = range});
   }
-  out.emplace_back(EraseKeys{.keys = std::move(keys)});
+  out.emplace_back(kv::DeleteRangeOp{.range = std::move(range)});
   return std::nullopt;
 }
 
-EtcdFlaw add_transaction(KeyTransaction& out,
-                         const pb::TxnRequest& asked,
-                         const EtcdOptions& options,
-                         int deep) {
-  if (std::max({asked.compare_size(), asked.success_size(), asked.failure_size()}) >
-          etcd_operations_max ||
-      deep >= transactions_deep_max) {
-    return etcd_error(GrpcCode::invalid_argument, "too many operations in txn request");
+ValidationError convert_txn(kv::Txn& out,
+                            const pb::TxnRequest& request,
+                            const Options& options,
+                            int depth) {
+  if (std::max({request.compare_size(), request.success_size(), request.failure_size()}) >
+          txn_ops_max ||
+      depth >= kv::txn_depth_max) {
+    return etcd_error(grpc::StatusCode::invalid_argument, "too many operations in txn request");
   }
-  for (const pb::Compare& one : asked.compare()) {
-    if (one.key().empty()) {
-      return no_key();
+  for (const pb::Compare& compare : request.compare()) {
+    if (compare.key().empty()) {
+      return missing_key_error();
     }
-    if (!pb::Compare::CompareResult_IsValid(one.result()) ||
-        !pb::Compare::CompareTarget_IsValid(one.target())) {
-      return etcd_error(GrpcCode::invalid_argument, "invalid comparison");
+    if (!pb::Compare::CompareResult_IsValid(compare.result()) ||
+        !pb::Compare::CompareTarget_IsValid(compare.target())) {
+      return etcd_error(grpc::StatusCode::invalid_argument, "invalid comparison");
     }
-    out.comparisons.push_back(comparison_of(one));
+    out.comparisons.push_back(to_comparison(compare));
   }
-  if (EtcdFlaw flaw = add_operations(out.then, asked.success(), options, deep)) {
-    return flaw;
+  if (ValidationError error = add_operations(out.then_ops, request.success(), options, depth)) {
+    return error;
   }
-  return add_operations(out.otherwise, asked.failure(), options, deep);
+  return add_operations(out.else_ops, request.failure(), options, depth);
 }
 
 // A listing ends behind some megabytes, whatever was asked for.
-const Listing& EtcdResults::take_listing(std::uint64_t keys_max) {
-  const Listing& listing = take<Listing>();
-  if (listing.more && (keys_max == 0 || listing.cells.size() < keys_max)) {
-    note_missing();
+const kv::RangeResult& ResultCursor::next_range(std::uint64_t limit) {
+  const kv::RangeResult& range = next<kv::RangeResult>();
+  if (range.more && (limit == 0 || range.kvs.size() < limit)) {
+    mark_truncated();
   }
-  return listing;
+  return range;
 }
 
-void write_result(pb::PutResponse& out, const pb::PutRequest& asked, EtcdResults& results) {
-  if (asked.prev_kv()) {
-    for (const Cell& cell : results.take_listing().cells) {
-      write_key_value(*out.mutable_prev_kv(), cell);
+void write_result(pb::PutResponse& out, const pb::PutRequest& request, ResultCursor& results) {
+  if (request.prev_kv()) {
+    for (const kv::KeyValue& kv : results.next_range().kvs) {
+      write_key_value(*out.mutable_prev_kv(), kv);
     }
   }
   results.skip();
 }
 
 void write_result(pb::DeleteRangeResponse& out,
-                  const pb::DeleteRangeRequest& asked,
-                  EtcdResults& results) {
-  if (asked.prev_kv()) {
-    for (const Cell& cell : results.take_listing().cells) {
-      write_key_value(*out.add_prev_kvs(), cell);
+                  const pb::DeleteRangeRequest& request,
+                  ResultCursor& results) {
+  if (request.prev_kv()) {
+    for (const kv::KeyValue& kv : results.next_range().kvs) {
+      write_key_value(*out.add_prev_kvs(), kv);
     }
   }
-  out.set_deleted(static_cast<std::int64_t>(results.take<KeysErased>().keys));
+  out.set_deleted(static_cast<std::int64_t>(results.next<kv::DeleteResult>().deleted));
 }
 
 namespace {
 
-bool changes_keys(const OperationResult& result) {
-  const auto* erased = std::get_if<KeysErased>(&result);
-  const auto* inner = std::get_if<InnerDecision>(&result);
-  return erased != nullptr  ? erased->keys > 0
-         : inner != nullptr ? std::ranges::any_of(inner->one.front().results, changes_keys)
-                            : std::holds_alternative<std::monostate>(result);
+bool changes_keys(const kv::OperationResult& result) {
+  const auto* deletion = std::get_if<kv::DeleteResult>(&result);
+  const auto* nested = std::get_if<kv::NestedTxnResult>(&result);
+  return deletion != nullptr ? deletion->deleted > 0
+         : nested != nullptr ? std::ranges::any_of(nested->result.front().results, changes_keys)
+                             : std::holds_alternative<std::monostate>(result);
 }
 
 // Each operation tells the revision alone: that of the store behind it.
-class TransactionTeller {
+class TxnResponseWriter {
  public:
-  explicit TransactionTeller(Revision revision) : revision_(revision) {}
+  explicit TxnResponseWriter(Revision revision) : revision_(revision) {}
 
-  bool write(pb::TxnResponse& out, const pb::TxnRequest& asked, const Decision& decision) {
-    out.set_succeeded(decision.held);
-    EtcdResults results(decision);
-    for (const pb::RequestOp& one : decision.held ? asked.success() : asked.failure()) {
-      write(*out.add_responses(), one, results);
+  bool write(pb::TxnResponse& out, const pb::TxnRequest& request, const kv::TxnResult& txn_result) {
+    out.set_succeeded(txn_result.succeeded);
+    ResultCursor results(txn_result);
+    for (const pb::RequestOp& op : txn_result.succeeded ? request.success() : request.failure()) {
+      write(*out.add_responses(), op, results);
     }
-    return results.is_whole();
+    return results.is_complete();
   }
 
  private:
-  void write(pb::ResponseOp& out, const pb::RequestOp& asked, EtcdResults& results) {
-    if (asked.has_request_range()) {
+  void write(pb::ResponseOp& out, const pb::RequestOp& request, ResultCursor& results) {
+    if (request.has_request_range()) {
       write_range_response(*out.mutable_response_range(),
-                           asked.request_range(),
-                           results.take_listing(read_of(asked.request_range()).keys_max));
-      out.mutable_response_range()->mutable_header()->set_revision(now());
-    } else if (asked.has_request_put()) {
+                           request.request_range(),
+                           results.next_range(to_range_op(request.request_range()).limit));
+      out.mutable_response_range()->mutable_header()->set_revision(current_revision());
+    } else if (request.has_request_put()) {
       has_changed_ = true;
-      write_result(*out.mutable_response_put(), asked.request_put(), results);
-      out.mutable_response_put()->mutable_header()->set_revision(now());
-    } else if (asked.has_request_delete_range()) {
-      pb::DeleteRangeResponse& told = *out.mutable_response_delete_range();
-      write_result(told, asked.request_delete_range(), results);
-      has_changed_ = has_changed_ || told.deleted() > 0;
-      told.mutable_header()->set_revision(now());
+      write_result(*out.mutable_response_put(), request.request_put(), results);
+      out.mutable_response_put()->mutable_header()->set_revision(current_revision());
+    } else if (request.has_request_delete_range()) {
+      pb::DeleteRangeResponse& response = *out.mutable_response_delete_range();
+      write_result(response, request.request_delete_range(), results);
+      has_changed_ = has_changed_ || response.deleted() > 0;
+      response.mutable_header()->set_revision(current_revision());
     } else {
       out.mutable_response_txn()->mutable_header();
-      const Decision& inner = results.take<InnerDecision>().one.front();
-      if (!write(*out.mutable_response_txn(), asked.request_txn(), inner)) {
-        results.note_missing();
+      const kv::TxnResult& nested = results.next<kv::NestedTxnResult>().result.front();
+      if (!write(*out.mutable_response_txn(), request.request_txn(), nested)) {
+        results.mark_truncated();
       }
     }
   }
 
-  std::int64_t now() const {
+  std::int64_t current_revision() const {
     return static_cast<std::int64_t>((has_changed_ ? revision_ : revision_.prev()).value);
   }
 
@@ -252,11 +259,12 @@ class TransactionTeller {
 }  // namespace
 
 bool write_result(pb::TxnResponse& out,
-                  const pb::TxnRequest& asked,
-                  const Decision& decision,
+                  const pb::TxnRequest& request,
+                  const kv::TxnResult& txn_result,
                   Revision revision) {
-  const bool changes = std::ranges::any_of(decision.results, changes_keys);
-  return TransactionTeller(changes ? revision : revision.next()).write(out, asked, decision);
+  const bool has_changes = std::ranges::any_of(txn_result.results, changes_keys);
+  return TxnResponseWriter(has_changes ? revision : revision.next())
+      .write(out, request, txn_result);
 }
 
-}  // namespace graftd
+}  // namespace graftd::etcd

@@ -4,10 +4,10 @@
 
 #include <memory>
 
-namespace graftd {
+namespace graftd::etcd {
 
 // Creates a handler for Watch, which multiplexes many watches on one stream. Each watch is a cursor
 // into the store's history that advances only as fast as the client reads.
-std::shared_ptr<EtcdHandler> make_watch_handler();
+std::shared_ptr<Handler> make_watch_handler();
 
-}  // namespace graftd
+}  // namespace graftd::etcd

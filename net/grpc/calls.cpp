@@ -8,16 +8,16 @@
 
 // What a connection does for its calls.
 
-namespace graftd {
+namespace graftd::grpc {
 
 namespace {
 
 // The end of a call as header fields, which refer to this. Most ends have no message.
 class StatusFields {
  public:
-  explicit StatusFields(const GrpcStatus& status)
+  explicit StatusFields(const Status& status)
       : code_(std::to_string(static_cast<int>(status.code))),
-        message_(encode_grpc_message(status.message)) {}
+        message_(encode_status_message(status.message)) {}
 
   StatusFields(const StatusFields&) = delete;
   StatusFields& operator=(const StatusFields&) = delete;
@@ -35,220 +35,222 @@ class StatusFields {
 
 }  // namespace
 
-void GrpcConnection::on_head(std::int32_t id) {
-  GrpcStream* const stream = find(id);
+void Connection::on_headers(std::int32_t id) {
+  Stream* const stream = find(id);
   if (stream == nullptr) {
     return;
   }
-  std::optional<GrpcHead> head = std::move(stream->reader).head();
-  if (!head) {
+  std::optional<CallMetadata> metadata = std::move(stream->header_parser).finish();
+  if (!metadata) {
     const std::array fields = {http2_field(":status", "415"), http2_field("content-length", "0")};
     nghttp2_submit_response(session_, id, fields.data(), fields.size(), nullptr);
     return;
   }
-  head->remote = remote_;
-  head->certified = certified_;
-  auto opened = open_(*head);
-  if (auto* refusal = std::get_if<GrpcStatus>(&opened)) {
-    return end_call(*stream, std::move(*refusal));
+  metadata->remote = remote_;
+  metadata->peer_identity = peer_identity_;
+  auto result = call_factory_(*metadata);
+  if (auto* rejection = std::get_if<Status>(&result)) {
+    return finish_call(*stream, std::move(*rejection));
   }
-  stream->answerer = std::move(std::get<GrpcAnswerer>(opened));
-  if (stream->answerer.streams) {
-    ask_for_next(*stream);
+  stream->handler = std::move(std::get<AcceptedCall>(result));
+  if (stream->handler.is_streaming) {
+    pull_output(*stream);
   }
 }
 
-void GrpcConnection::on_data(std::int32_t id, std::string_view bytes) {
-  GrpcStream* const stream = find(id);
-  if (stream == nullptr || stream->answerer.call == nullptr || stream->ended) {
+void Connection::on_data(std::int32_t id, std::string_view bytes) {
+  Stream* const stream = find(id);
+  if (stream == nullptr || stream->handler.call == nullptr || stream->final_status) {
     return;  // nobody listens any more
   }
-  unheard_ -= stream->heard.size();
-  stream->heard.add(bytes);
-  hear(*stream);
-  unheard_ += stream->heard.size();
+  partial_message_bytes_ -= stream->decoder.size();
+  stream->decoder.feed(bytes);
+  deliver_messages(*stream);
+  partial_message_bytes_ += stream->decoder.size();
 }
 
-void GrpcConnection::hear(GrpcStream& stream) {
-  while (!stream.ended) {
-    auto next = stream.heard.next(limits_.message_bytes_max);
-    if (auto* flaw = std::get_if<GrpcStatus>(&next)) {
-      return end_call(stream, std::move(*flaw));
+void Connection::deliver_messages(Stream& stream) {
+  while (!stream.final_status) {
+    auto next = stream.decoder.next(limits_.message_bytes_max);
+    if (auto* error = std::get_if<Status>(&next)) {
+      return finish_call(stream, std::move(*error));
     }
     auto* message = std::get_if<std::string>(&next);
     if (message == nullptr) {
       return;
     }
-    if (stream.answerer.streams) {
-      stream.answerer.call->on_message(*message);
-    } else if (!stream.waiting && !stream.in_work) {
-      stream.waiting = std::move(*message);
-      waiting_.push_back(stream.id);
-      begin_waiting();
+    if (stream.handler.is_streaming) {
+      stream.handler.call->on_message(*message);
+    } else if (!stream.queued_request && !stream.is_active) {
+      stream.queued_request = std::move(*message);
+      queued_calls_.push_back(stream.id);
+      start_queued_calls();
     }
   }
 }
 
-bool GrpcConnection::has_room() const {
-  return in_work_ < limits_.in_work_max && untaken_ < limits_.untaken_bytes_enough;
+bool Connection::can_start_call() const {
+  return active_calls_ < limits_.active_calls_max &&
+         unsent_bytes_ < limits_.unsent_bytes_high_water;
 }
 
-void GrpcConnection::begin_waiting() {
-  while (!ended_ && !waiting_.empty() && has_room()) {
-    GrpcStream& stream = *streams_.at(waiting_.front());
-    waiting_.pop_front();
-    if (!stream.ended) {
-      ++in_work_;
-      stream.in_work = true;
-      stream.answerer.call->on_message(*std::exchange(stream.waiting, std::nullopt));
-      ask_for_next(stream);
+void Connection::start_queued_calls() {
+  while (!is_closed_ && !queued_calls_.empty() && can_start_call()) {
+    Stream& stream = *streams_.at(queued_calls_.front());
+    queued_calls_.pop_front();
+    if (!stream.final_status) {
+      ++active_calls_;
+      stream.is_active = true;
+      stream.handler.call->on_message(*std::exchange(stream.queued_request, std::nullopt));
+      pull_output(stream);
     }
   }
 }
 
-void GrpcConnection::on_end(std::int32_t id) {
-  GrpcStream* const stream = find(id);
-  if (stream == nullptr || stream->answerer.call == nullptr || stream->ended) {
+void Connection::on_end_stream(std::int32_t id) {
+  Stream* const stream = find(id);
+  if (stream == nullptr || stream->handler.call == nullptr || stream->final_status) {
     return;
   }
-  if (stream->answerer.streams) {
-    stream->answerer.call->on_half_close();
-  } else if (!stream->waiting && !stream->in_work) {
-    end_call(*stream, {GrpcCode::invalid_argument, "the request has no message"});
+  if (stream->handler.is_streaming) {
+    stream->handler.call->on_half_close();
+  } else if (!stream->queued_request && !stream->is_active) {
+    finish_call(*stream, {StatusCode::invalid_argument, "the request has no message"});
   }
 }
 
-void GrpcConnection::on_close(std::int32_t id) {
+void Connection::on_stream_close(std::int32_t id) {
   const auto found = streams_.find(id);
   if (found == streams_.end()) {
     return;
   }
-  std::unique_ptr<GrpcStream> stream = std::move(found->second);
+  std::unique_ptr<Stream> stream = std::move(found->second);
   streams_.erase(found);
-  untaken_ -= stream->out.size();
-  unheard_ -= stream->heard.size();
-  in_work_ -= stream->in_work ? 1U : 0U;
+  unsent_bytes_ -= stream->out.size();
+  partial_message_bytes_ -= stream->decoder.size();
+  active_calls_ -= stream->is_active ? 1U : 0U;
   stream->out.clear();
-  if (stream->waiting) {
-    std::erase(waiting_, id);  // else who begins and cancels calls makes it grow without end
+  if (stream->queued_request) {
+    std::erase(queued_calls_, id);  // else who begins and cancels calls makes it grow without end
   }
-  let_go(std::move(stream));
+  destroy_later(std::move(stream));
 }
 
 // Its call may be on the stack: it goes when that has returned.
-void GrpcConnection::let_go(std::unique_ptr<GrpcStream> stream) {
-  if (closed_.empty()) {
+void Connection::destroy_later(std::unique_ptr<Stream> stream) {
+  if (closed_streams_.empty()) {
     boost::asio::post(socket_.get_executor(),
-                      [self = shared_from_this()] { std::exchange(self->closed_, {}); });
+                      [self = shared_from_this()] { std::exchange(self->closed_streams_, {}); });
   }
-  closed_.push_back(std::move(stream));
+  closed_streams_.push_back(std::move(stream));
 }
 
 // The connection owns the call, so it is there whenever that gives something.
-void GrpcConnection::ask_for_next(GrpcStream& stream) {
-  if (stream.awaits_next || stream.ended) {
+void Connection::pull_output(Stream& stream) {
+  if (stream.pull_pending || stream.final_status) {
     return;
   }
-  stream.awaits_next = true;
-  stream.answerer.call->pull([this, id = stream.id](GrpcOutput&& next) {
-    if (GrpcStream* const open = ended_ ? nullptr : find(id)) {
-      on_next(*open, std::move(next));
+  stream.pull_pending = true;
+  stream.handler.call->pull([this, id = stream.id](Output&& output) {
+    if (Stream* const live = is_closed_ ? nullptr : find(id)) {
+      on_output(*live, std::move(output));
     }
   });
 }
 
-void GrpcConnection::on_next(GrpcStream& stream, GrpcOutput&& next) {
-  stream.awaits_next = false;
-  if (auto* status = std::get_if<GrpcStatus>(&next)) {
-    return end_call(stream, std::move(*status));
+void Connection::on_output(Stream& stream, Output&& output) {
+  stream.pull_pending = false;
+  if (auto* status = std::get_if<Status>(&output)) {
+    return finish_call(stream, std::move(*status));
   }
-  stream.out = frame_grpc_message(std::get<std::string>(next));
-  stream.out_taken = 0;
-  untaken_ += stream.out.size();
-  if (untaken_ > limits_.untaken_bytes_max) {
-    return end_because("does not read its responses");
+  stream.out = frame_message(std::get<std::string>(output));
+  stream.out_offset = 0;
+  unsent_bytes_ += stream.out.size();
+  if (unsent_bytes_ > limits_.unsent_bytes_max) {
+    return close_with_reason("does not read its responses");
   }
-  answer(stream);
-  note_sent(stream.out.size());
+  submit_response(stream);
+  record_sent(stream.out.size());
 }
 
-void GrpcConnection::end_call(GrpcStream& stream, GrpcStatus status) {
-  if (stream.ended) {
+void Connection::finish_call(Stream& stream, Status status) {
+  if (stream.final_status) {
     return;
   }
-  stream.ended = std::move(status);
-  answer(stream);
+  stream.final_status = std::move(status);
+  submit_response(stream);
 }
 
-void GrpcConnection::end_streams(const std::string& why) {
+void Connection::finish_streaming_calls(const std::string& reason) {
   for (const auto& [id, stream] : streams_) {
-    if (stream->answerer.streams) {
-      end_call(*stream, {GrpcCode::unavailable, why});
+    if (stream->handler.is_streaming) {
+      finish_call(*stream, {StatusCode::unavailable, reason});
     }
   }
 }
 
 // An end without a message before it is the whole answer.
-void GrpcConnection::answer(GrpcStream& stream) {
-  speak_later();
-  if (stream.has_head) {
+void Connection::submit_response(Stream& stream) {
+  schedule_flush();
+  if (stream.headers_sent) {
     if (std::exchange(stream.is_paused, false)) {
       nghttp2_session_resume_data(session_, stream.id);
     }
     return;
   }
-  stream.has_head = true;
+  stream.headers_sent = true;
   std::array fields = {http2_field(":status", "200"),
                        http2_field("content-type", "application/grpc"),
                        nghttp2_nv{},
                        nghttp2_nv{}};
-  if (stream.ended && stream.out.empty()) {
-    const StatusFields status(*stream.ended);
+  if (stream.final_status && stream.out.empty()) {
+    const StatusFields status(*stream.final_status);
     std::ranges::copy(status.fields(), fields.begin() + 2);
     nghttp2_submit_response(
         session_, stream.id, fields.data(), 2 + status.fields().size(), nullptr);
     return;
   }
-  nghttp2_data_provider source{};
-  source.source.ptr = &stream;
-  source.read_callback = [](nghttp2_session*,
-                            std::int32_t,
-                            std::uint8_t* room,
-                            std::size_t size,
-                            std::uint32_t* flags,
-                            nghttp2_data_source* from,
-                            void* self) {
-    return of(self).fill(*static_cast<GrpcStream*>(from->ptr), {room, size}, *flags);
+  nghttp2_data_provider provider{};
+  provider.source.ptr = &stream;
+  provider.read_callback = [](nghttp2_session*,
+                              std::int32_t,
+                              std::uint8_t* buffer,
+                              std::size_t size,
+                              std::uint32_t* flags,
+                              nghttp2_data_source* data_source,
+                              void* self) {
+    return from_user_data(self).fill_data_frame(
+        *static_cast<Stream*>(data_source->ptr), {buffer, size}, *flags);
   };
-  nghttp2_submit_response(session_, stream.id, fields.data(), 2, &source);
+  nghttp2_submit_response(session_, stream.id, fields.data(), 2, &provider);
 }
 
-std::size_t GrpcConnection::take_out(GrpcStream& stream, std::span<std::uint8_t> room) {
-  const std::size_t size = std::min(room.size(), stream.out.size() - stream.out_taken);
-  std::copy_n(stream.out.data() + stream.out_taken, size, room.data());
-  stream.out_taken += size;
-  if (stream.out_taken == stream.out.size()) {
-    untaken_ -= stream.out.size();
+std::size_t Connection::copy_output(Stream& stream, std::span<std::uint8_t> buffer) {
+  const std::size_t size = std::min(buffer.size(), stream.out.size() - stream.out_offset);
+  std::copy_n(stream.out.data() + stream.out_offset, size, buffer.data());
+  stream.out_offset += size;
+  if (stream.out_offset == stream.out.size()) {
+    unsent_bytes_ -= stream.out.size();
     std::string().swap(stream.out);
-    stream.out_taken = 0;
+    stream.out_offset = 0;
   }
   return size;
 }
 
 // The next message is asked for when this one is taken, and goes along if it is there at once; so
 // does the end.
-ssize_t GrpcConnection::fill(GrpcStream& stream,
-                             std::span<std::uint8_t> room,
-                             std::uint32_t& flags) {
-  std::size_t filled = take_out(stream, room);
-  if (stream.out.empty() && !ended_) {
-    ask_for_next(stream);
+ssize_t Connection::fill_data_frame(Stream& stream,
+                                    std::span<std::uint8_t> buffer,
+                                    std::uint32_t& flags) {
+  std::size_t filled = copy_output(stream, buffer);
+  if (stream.out.empty() && !is_closed_) {
+    pull_output(stream);
   }
-  if (!stream.out.empty() && filled < room.size()) {
-    filled += take_out(stream, room.subspan(filled));
+  if (!stream.out.empty() && filled < buffer.size()) {
+    filled += copy_output(stream, buffer.subspan(filled));
   }
-  if (stream.ended && stream.out.empty()) {
-    const StatusFields status(*stream.ended);
+  if (stream.final_status && stream.out.empty()) {
+    const StatusFields status(*stream.final_status);
     flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
     nghttp2_submit_trailer(session_, stream.id, status.fields().data(), status.fields().size());
   } else if (filled == 0) {
@@ -258,4 +260,4 @@ ssize_t GrpcConnection::fill(GrpcStream& stream,
   return static_cast<ssize_t>(filled);
 }
 
-}  // namespace graftd
+}  // namespace graftd::grpc

@@ -4,15 +4,16 @@
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <fmt/core.h>
 
 #include <array>
 #include <utility>
 
-namespace graftd {
+namespace graftd::grpc {
 
 namespace {
 
-constexpr std::size_t write_bytes_enough = 64 << 10;
+constexpr std::size_t write_batch_bytes = 64 << 10;
 constexpr std::int32_t window_bytes = 1 << 20;  // that all calls together may send unasked
 
 }  // namespace
@@ -25,7 +26,7 @@ nghttp2_nv http2_field(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-void GrpcConnection::start(const std::string& received) {
+void Connection::start(const std::string& received) {
   boost::system::error_code ignored;
   socket_.set_option(boost::asio::socket_base::keep_alive(true), ignored);
   make_session();
@@ -36,12 +37,12 @@ void GrpcConnection::start(const std::string& received) {
                              static_cast<std::uint32_t>(limits_.header_bytes_max)}};
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, window_bytes);
-  take(received);
+  feed(received);
   read();
 }
 
-void GrpcConnection::finish() {
-  if (!ended_) {
+void Connection::drain() {
+  if (!is_closed_) {
     nghttp2_submit_shutdown_notice(session_);
     nghttp2_submit_goaway(session_,
                           NGHTTP2_FLAG_NONE,
@@ -49,31 +50,31 @@ void GrpcConnection::finish() {
                           NGHTTP2_NO_ERROR,
                           nullptr,
                           0);
-    end_streams("this server is shutting down");
-    speak_later();
+    finish_streaming_calls("this server is shutting down");
+    schedule_flush();
   }
 }
 
-void GrpcConnection::end() {
-  if (std::exchange(ended_, true)) {
+void Connection::close() {
+  if (std::exchange(is_closed_, true)) {
     return;
   }
   boost::system::error_code ignored;
   socket_.close(ignored);
-  place_.reset();
-  waiting_.clear();
+  slot_.reset();
+  queued_calls_.clear();
   for (auto& [id, stream] : std::exchange(streams_, {})) {
-    let_go(std::move(stream));
+    destroy_later(std::move(stream));
   }
 }
 
-void GrpcConnection::make_session() {
+void Connection::make_session() {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_session_callbacks_new(&callbacks);
   nghttp2_session_callbacks_set_on_begin_headers_callback(
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
         const std::int32_t id = frame->hd.stream_id;
-        of(self).streams_.emplace(id, std::make_unique<GrpcStream>(id));
+        from_user_data(self).streams_.emplace(id, std::make_unique<Stream>(id));
         return 0;
       });
   nghttp2_session_callbacks_set_on_header_callback(
@@ -86,16 +87,16 @@ void GrpcConnection::make_session() {
          std::size_t value_size,
          std::uint8_t,
          void* self) {
-        GrpcStream* const stream = of(self).find(frame->hd.stream_id);
+        Stream* const stream = from_user_data(self).find(frame->hd.stream_id);
         if (stream == nullptr) {
           return 0;
         }
         stream->header_bytes += name_size + value_size;
-        if (stream->header_bytes > of(self).limits_.header_bytes_max) {
+        if (stream->header_bytes > from_user_data(self).limits_.header_bytes_max) {
           return static_cast<int>(NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE);  // ends the call alone
         }
-        stream->reader.take({reinterpret_cast<const char*>(name), name_size},
-                            {reinterpret_cast<const char*>(value), value_size});
+        stream->header_parser.add({reinterpret_cast<const char*>(name), name_size},
+                                  {reinterpret_cast<const char*>(value), value_size});
         return 0;
       });
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
@@ -106,34 +107,35 @@ void GrpcConnection::make_session() {
          const std::uint8_t* data,
          std::size_t size,
          void* self) {
-        of(self).on_data(id, {reinterpret_cast<const char*>(data), size});
+        from_user_data(self).on_data(id, {reinterpret_cast<const char*>(data), size});
         return 0;
       });
   nghttp2_session_callbacks_set_on_frame_recv_callback(
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
         const std::int32_t id = frame->hd.stream_id;
         if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-          of(self).on_head(id);
+          from_user_data(self).on_headers(id);
         }
         if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
-          of(self).on_ping(frame->ping.opaque_data);
+          from_user_data(self).on_ping(frame->ping.opaque_data);
         }
-        const bool carries = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
-        if (carries && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
-          of(self).on_end(id);
+        const bool may_end_stream =
+            frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
+        if (may_end_stream && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
+          from_user_data(self).on_end_stream(id);
         }
         return 0;
       });
   nghttp2_session_callbacks_set_on_stream_close_callback(
       callbacks, [](nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
-        of(self).on_close(id);
+        from_user_data(self).on_stream_close(id);
         return 0;
       });
   open_session(*callbacks);
   nghttp2_session_callbacks_del(callbacks);
 }
 
-void GrpcConnection::open_session(const nghttp2_session_callbacks& callbacks) {
+void Connection::open_session(const nghttp2_session_callbacks& callbacks) {
   // Some clients in Go give a whole URL as :authority, which nghttp2's own check refuses; what a
   // call needs of its head, GrpcHeadReader looks at.
   nghttp2_option* options = nullptr;
@@ -144,56 +146,56 @@ void GrpcConnection::open_session(const nghttp2_session_callbacks& callbacks) {
   nghttp2_option_del(options);
 }
 
-void GrpcConnection::read() {
+void Connection::read() {
   socket_.async_read_some(
       boost::asio::buffer(in_),
       [self = shared_from_this()](boost::system::error_code ec, std::size_t size) {
         if (ec) {
-          return self->end();
+          return self->close();
         }
-        if (!self->ended_) {
-          self->take({self->in_.data(), size});
+        if (!self->is_closed_) {
+          self->feed({self->in_.data(), size});
         }
-        if (!self->ended_) {
+        if (!self->is_closed_) {
           self->read();
         }
       });
 }
 
 // What is no HTTP/2 ends the connection, with a frame that says why.
-void GrpcConnection::take(std::string_view bytes) {
-  const ssize_t taken = nghttp2_session_mem_recv(
+void Connection::feed(std::string_view bytes) {
+  const ssize_t consumed = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
-  if (taken < 0) {
-    speak();
-    return end();
+  if (consumed < 0) {
+    flush();
+    return close();
   }
-  if (unheard_ > limits_.unheard_bytes_max) {
-    return end_because("sent too much data in incomplete messages");
+  if (partial_message_bytes_ > limits_.partial_message_bytes_max) {
+    return close_with_reason("sent too much data in incomplete messages");
   }
-  speak_later();
+  schedule_flush();
 }
 
-void GrpcConnection::end_because(const std::string& why) {
-  if (limits_.say) {
-    limits_.say("a connection of " + remote_ + " was ended: it " + why);
+void Connection::close_with_reason(const std::string& reason) {
+  if (limits_.logger) {
+    limits_.logger(fmt::format("a connection of {} was ended: it {}", remote_, reason));
   }
-  end();
+  close();
 }
 
 // Once for all answers that one turn of the loop brings.
-void GrpcConnection::speak_later() {
-  if (!std::exchange(speaks_later_, true)) {
+void Connection::schedule_flush() {
+  if (!std::exchange(flush_scheduled_, true)) {
     boost::asio::post(socket_.get_executor(), [self = shared_from_this()] {
-      self->speaks_later_ = false;
-      self->speak();
+      self->flush_scheduled_ = false;
+      self->flush();
     });
   }
 }
 
-void GrpcConnection::speak() {
-  while (!ended_ && !writing_) {
-    while (out_.size() < write_bytes_enough) {
+void Connection::flush() {
+  while (!is_closed_ && !writing_) {
+    while (out_.size() < write_batch_bytes) {
       const std::uint8_t* bytes = nullptr;
       const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
       if (size <= 0) {
@@ -207,22 +209,22 @@ void GrpcConnection::speak() {
     boost::system::error_code ec;
     out_written_ = socket_.write_some(boost::asio::buffer(out_), ec);
     if (ec && ec != boost::asio::error::would_block) {
-      return end();
+      return close();
     }
     if (out_written_ < out_.size()) {
-      return write_on();
+      return write_async();
     }
     out_.clear();
   }
-  begin_waiting();  // there may be room again
-  const bool is_over = !ended_ && !writing_ && nghttp2_session_want_read(session_) == 0 &&
-                       nghttp2_session_want_write(session_) == 0;
-  if (is_over) {
-    end();
+  start_queued_calls();  // there may be room again
+  const bool is_finished = !is_closed_ && !writing_ && nghttp2_session_want_read(session_) == 0 &&
+                           nghttp2_session_want_write(session_) == 0;
+  if (is_finished) {
+    close();
   }
 }
 
-void GrpcConnection::write_on() {
+void Connection::write_async() {
   writing_ = true;
   boost::asio::async_write(socket_,
                            boost::asio::buffer(out_) + out_written_,
@@ -230,20 +232,20 @@ void GrpcConnection::write_on() {
                              self->writing_ = false;
                              self->out_.clear();
                              if (ec) {
-                               return self->end();
+                               return self->close();
                              }
-                             self->speak();
+                             self->flush();
                            });
 }
 
-std::shared_ptr<HttpTenant> serve_grpc(HttpTakeover taken,
-                                       const GrpcLimits& limits,
-                                       GrpcOpen open) {
-  const std::string received = std::exchange(taken.received, {});
+std::shared_ptr<http::UpgradedConnection> serve(http::ConnectionHandoff handoff,
+                                                const Limits& limits,
+                                                CallFactory factory) {
+  const std::string received = std::exchange(handoff.received, {});
   const auto connection =
-      std::make_shared<GrpcConnection>(std::move(taken), limits, std::move(open));
+      std::make_shared<Connection>(std::move(handoff), limits, std::move(factory));
   connection->start(received);
   return connection;
 }
 
-}  // namespace graftd
+}  // namespace graftd::grpc

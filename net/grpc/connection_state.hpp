@@ -17,100 +17,101 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::grpc {
 
 nghttp2_nv http2_field(std::string_view name, std::string_view value);
 
 // Frames and the socket are connection.cpp's, the calls calls.cpp's, pings pings.cpp's.
-class GrpcConnection : public HttpTenant, public std::enable_shared_from_this<GrpcConnection> {
+class Connection : public http::UpgradedConnection,
+                   public std::enable_shared_from_this<Connection> {
  public:
-  GrpcConnection(HttpTakeover taken, const GrpcLimits& limits, GrpcOpen open)
-      : socket_(std::move(taken.socket)),
-        remote_(std::move(taken.remote)),
-        place_(std::move(taken.place)),
-        certified_(std::move(taken.certified)),
+  Connection(http::ConnectionHandoff handoff, const Limits& limits, CallFactory factory)
+      : socket_(std::move(handoff.socket)),
+        remote_(std::move(handoff.remote)),
+        slot_(std::move(handoff.slot)),
+        peer_identity_(std::move(handoff.peer_identity)),
         limits_(limits),
-        open_(std::move(open)) {}
+        call_factory_(std::move(factory)) {}
 
-  ~GrpcConnection() override { nghttp2_session_del(session_); }
+  ~Connection() override { nghttp2_session_del(session_); }
 
-  GrpcConnection(const GrpcConnection&) = delete;
-  GrpcConnection& operator=(const GrpcConnection&) = delete;
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
 
   // What came before it was known to be HTTP/2.
   void start(const std::string& received);
-  void finish() override;
-  void end() override;
+  void drain() override;
+  void close() override;
 
  private:
   void make_session();
   void open_session(const nghttp2_session_callbacks& callbacks);
   void read();
-  void take(std::string_view bytes);
-  void speak_later();
-  void speak();
-  void write_on();
-  void end_because(const std::string& why);
+  void feed(std::string_view bytes);
+  void schedule_flush();
+  void flush();
+  void write_async();
+  void close_with_reason(const std::string& reason);
 
-  void on_head(std::int32_t id);
+  void on_headers(std::int32_t id);
   void on_data(std::int32_t id, std::string_view bytes);
-  void on_end(std::int32_t id);
-  void on_close(std::int32_t id);
-  void let_go(std::unique_ptr<GrpcStream> stream);
+  void on_end_stream(std::int32_t id);
+  void on_stream_close(std::int32_t id);
+  void destroy_later(std::unique_ptr<Stream> stream);
 
   static constexpr std::size_t ping_bytes = 8;
   void on_ping(std::span<const std::uint8_t, ping_bytes> bytes);
-  void echo_ping();
-  void note_sent(std::size_t bytes);
+  void ack_ping();
+  void record_sent(std::size_t bytes);
 
-  void hear(GrpcStream& stream);
-  bool has_room() const;
-  void begin_waiting();
-  void ask_for_next(GrpcStream& stream);
-  void on_next(GrpcStream& stream, GrpcOutput&& next);
-  void end_call(GrpcStream& stream, GrpcStatus status);
-  void end_streams(const std::string& why);
-  void answer(GrpcStream& stream);
-  ssize_t fill(GrpcStream& stream, std::span<std::uint8_t> room, std::uint32_t& flags);
-  std::size_t take_out(GrpcStream& stream, std::span<std::uint8_t> room);
+  void deliver_messages(Stream& stream);
+  bool can_start_call() const;
+  void start_queued_calls();
+  void pull_output(Stream& stream);
+  void on_output(Stream& stream, Output&& output);
+  void finish_call(Stream& stream, Status status);
+  void finish_streaming_calls(const std::string& reason);
+  void submit_response(Stream& stream);
+  ssize_t fill_data_frame(Stream& stream, std::span<std::uint8_t> buffer, std::uint32_t& flags);
+  std::size_t copy_output(Stream& stream, std::span<std::uint8_t> buffer);
 
   // Null: it is closed. Good until the loop's next turn.
-  GrpcStream* find(std::int32_t id) const {
+  Stream* find(std::int32_t id) const {
     const auto found = streams_.find(id);
     return found == streams_.end() ? nullptr : found->second.get();
   }
 
-  static GrpcConnection& of(void* self) { return *static_cast<GrpcConnection*>(self); }
+  static Connection& from_user_data(void* self) { return *static_cast<Connection*>(self); }
 
   static constexpr std::size_t read_bytes = 64 << 10;
 
-  HttpSocket socket_;
+  http::Socket socket_;
   std::string remote_;
-  std::shared_ptr<void> place_;
-  const std::shared_ptr<const Certified> certified_;
-  const GrpcLimits limits_;
-  const GrpcOpen open_;
+  std::shared_ptr<void> slot_;
+  const std::shared_ptr<const net::PeerIdentity> peer_identity_;
+  const Limits limits_;
+  const CallFactory call_factory_;
 
   nghttp2_session* session_ = nullptr;
   // No hash table: the client chooses the numbers.
-  std::map<std::int32_t, std::unique_ptr<GrpcStream>> streams_;
-  std::vector<std::unique_ptr<GrpcStream>> closed_;  // in this turn
-  std::deque<std::int32_t> waiting_;                 // until there is room for their work
-  std::size_t in_work_ = 0;
-  std::size_t untaken_ = 0;
-  std::size_t unheard_ = 0;
+  std::map<std::int32_t, std::unique_ptr<Stream>> streams_;
+  std::vector<std::unique_ptr<Stream>> closed_streams_;  // in this turn
+  std::deque<std::int32_t> queued_calls_;                // until there is room for their work
+  std::size_t active_calls_ = 0;
+  std::size_t unsent_bytes_ = 0;
+  std::size_t partial_message_bytes_ = 0;
 
-  std::optional<std::array<std::uint8_t, ping_bytes>> ping_;  // that waits for its echo
-  HttpTimer echo_timer_{socket_.get_executor()};
-  HttpClock::time_point echo_due_;
-  std::size_t sent_since_echo_ = 0;
+  std::optional<std::array<std::uint8_t, ping_bytes>> pending_ping_;  // that waits for its echo
+  http::Timer ping_ack_timer_{socket_.get_executor()};
+  http::SteadyClock::time_point ping_ack_due_;
+  std::size_t sent_since_ping_ack_ = 0;
 
   std::array<char, read_bytes> in_;
   std::string out_;
   std::size_t out_written_ = 0;
   bool writing_ = false;
-  bool speaks_later_ = false;
-  bool ended_ = false;
+  bool flush_scheduled_ = false;
+  bool is_closed_ = false;
 };
 
-}  // namespace graftd
+}  // namespace graftd::grpc

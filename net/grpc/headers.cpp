@@ -5,17 +5,17 @@
 #include <cstdint>
 #include <utility>
 
-namespace graftd {
+namespace graftd::grpc {
 
-std::optional<Duration> parse_grpc_timeout(std::string_view text) {
+std::optional<Duration> parse_timeout(std::string_view text) {
   constexpr std::size_t digits_max = 8;
   if (text.size() < 2 || text.size() > digits_max + 1) {
     return std::nullopt;
   }
   std::int64_t number = 0;
   const char* end = text.data() + text.size() - 1;
-  const auto [read_to, ec] = std::from_chars(text.data(), end, number);
-  if (ec != std::errc() || read_to != end || number < 0) {
+  const auto [parsed_end, ec] = std::from_chars(text.data(), end, number);
+  if (ec != std::errc() || parsed_end != end || number < 0) {
     return std::nullopt;
   }
   switch (text.back()) {
@@ -36,7 +36,7 @@ std::optional<Duration> parse_grpc_timeout(std::string_view text) {
   }
 }
 
-std::string encode_grpc_message(std::string_view text) {
+std::string encode_status_message(std::string_view text) {
   constexpr std::string_view digits = "0123456789ABCDEF";
   std::string encoded;
   for (const char c : text) {
@@ -50,24 +50,24 @@ std::string encode_grpc_message(std::string_view text) {
   return encoded;
 }
 
-void GrpcHeadReader::take(std::string_view name, std::string_view value) {
+void HeaderParser::add(std::string_view name, std::string_view value) {
   if (name == ":method") {
     is_post_ = value == "POST";
   } else if (name == ":path") {
-    head_.method = value;
+    metadata_.method = value;
   } else if (name == "content-type") {
     is_grpc_ = value.starts_with("application/grpc");
   } else if (name == "grpc-timeout") {
-    head_.timeout = parse_grpc_timeout(value);
+    metadata_.timeout = parse_timeout(value);
   } else if (name == "hasleader") {
-    head_.requires_leader = value == "true";
+    metadata_.requires_leader = value == "true";
   } else if (name == "token" || name == "authorization") {
-    head_.authorization = value;
+    metadata_.authorization = value;
   }
 }
 
-std::optional<GrpcHead> GrpcHeadReader::head() && {
-  return is_post_ && is_grpc_ ? std::optional(std::move(head_)) : std::nullopt;
+std::optional<CallMetadata> HeaderParser::finish() && {
+  return is_post_ && is_grpc_ ? std::optional(std::move(metadata_)) : std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::grpc

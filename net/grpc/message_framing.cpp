@@ -1,8 +1,10 @@
 #include "net/grpc/message_framing.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
-namespace graftd {
+namespace graftd::grpc {
 
 namespace {
 
@@ -10,7 +12,7 @@ constexpr std::size_t prefix_bytes = 5;  // whether it is compressed, and its le
 
 }  // namespace
 
-std::string frame_grpc_message(std::string_view message) {
+std::string frame_message(std::string_view message) {
   std::string frame;
   frame.reserve(prefix_bytes + message.size());
   frame += '\0';
@@ -20,32 +22,32 @@ std::string frame_grpc_message(std::string_view message) {
   return frame.append(message);
 }
 
-std::variant<std::monostate, std::string, GrpcStatus> GrpcMessages::next(std::size_t bytes_max) {
-  if (rest_.size() < prefix_bytes) {
+std::variant<std::monostate, std::string, Status> MessageDecoder::next(std::size_t bytes_max) {
+  if (buffer_.size() < prefix_bytes) {
     return std::monostate{};
   }
-  if (rest_.front() != 0) {
-    return GrpcStatus{GrpcCode::unimplemented, "compressed messages are not supported"};
+  if (buffer_.front() != 0) {
+    return Status{StatusCode::unimplemented, "compressed messages are not supported"};
   }
   std::size_t size = 0;
   for (std::size_t i = 1; i < prefix_bytes; ++i) {
-    size = size << 8U | static_cast<unsigned char>(rest_[i]);
+    size = size << 8U | static_cast<unsigned char>(buffer_[i]);
   }
   if (size > bytes_max) {
-    return GrpcStatus{GrpcCode::resource_exhausted,
-                      "grpc: received message larger than max (" + std::to_string(size) + " vs. " +
-                          std::to_string(bytes_max) + ")"};
+    return Status{
+        StatusCode::resource_exhausted,
+        fmt::format("grpc: received message larger than max ({} vs. {})", size, bytes_max)};
   }
-  if (rest_.size() < prefix_bytes + size) {
+  if (buffer_.size() < prefix_bytes + size) {
     return std::monostate{};
   }
-  if (rest_.size() == prefix_bytes + size) {
-    rest_.erase(0, prefix_bytes);
-    return std::exchange(rest_, {});
+  if (buffer_.size() == prefix_bytes + size) {
+    buffer_.erase(0, prefix_bytes);
+    return std::exchange(buffer_, {});
   }
-  std::string message = rest_.substr(prefix_bytes, size);
-  rest_.erase(0, prefix_bytes + size);
+  std::string message = buffer_.substr(prefix_bytes, size);
+  buffer_.erase(0, prefix_bytes + size);
   return message;
 }
 
-}  // namespace graftd
+}  // namespace graftd::grpc

@@ -11,44 +11,44 @@
 #include <string_view>
 #include <variant>
 
-namespace graftd {
+namespace graftd::grpc {
 
 // A message with its length before it, as gRPC frames it: not compressed.
-std::string frame_grpc_message(std::string_view message);
+std::string frame_message(std::string_view message);
 
 // Puts messages together from the bytes of a stream.
-class GrpcMessages {
+class MessageDecoder {
  public:
-  void add(std::string_view bytes) { rest_ += bytes; }
+  void feed(std::string_view bytes) { buffer_ += bytes; }
 
   // Nothing: the next one is not whole yet; or why it never will be.
-  std::variant<std::monostate, std::string, GrpcStatus> next(std::size_t bytes_max);
+  std::variant<std::monostate, std::string, Status> next(std::size_t bytes_max);
 
-  std::size_t size() const { return rest_.size(); }
+  std::size_t size() const { return buffer_.size(); }
 
  private:
-  std::string rest_;
+  std::string buffer_;
 };
 
 // One call on its connection.
-struct GrpcStream {
-  explicit GrpcStream(std::int32_t number) : id(number) {}
+struct Stream {
+  explicit Stream(std::int32_t stream_id) : id(stream_id) {}
 
   const std::int32_t id;
-  GrpcHeadReader reader;
+  HeaderParser header_parser;
   std::size_t header_bytes = 0;
 
-  GrpcAnswerer answerer;
-  GrpcMessages heard;
-  std::optional<std::string> waiting;  // a request that is not begun yet
+  AcceptedCall handler;
+  MessageDecoder decoder;
+  std::optional<std::string> queued_request;  // a request that is not begun yet
 
   std::string out;  // the message that the client is taking
-  std::size_t out_taken = 0;
-  bool in_work = false;
-  bool awaits_next = false;  // GrpcCall::pull is under way
-  bool has_head = false;     // the answer's header is out
-  bool is_paused = false;    // HTTP/2 asks for no more until it is told that there is some
-  std::optional<GrpcStatus> ended;
+  std::size_t out_offset = 0;
+  bool is_active = false;
+  bool pull_pending = false;  // GrpcCall::pull is under way
+  bool headers_sent = false;  // the answer's header is out
+  bool is_paused = false;     // HTTP/2 asks for no more until it is told that there is some
+  std::optional<Status> final_status;
 };
 
-}  // namespace graftd
+}  // namespace graftd::grpc

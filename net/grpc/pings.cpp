@@ -8,43 +8,44 @@
 // wake-up. So a ping that comes right after an echo waits: until the pause is over, another one
 // comes, or so much was sent that windows matter.
 
-namespace graftd {
+namespace graftd::grpc {
 
-void GrpcConnection::on_ping(std::span<const std::uint8_t, ping_bytes> bytes) {
-  const bool is_second = ping_.has_value();
-  echo_ping();
-  std::ranges::copy(bytes, ping_.emplace().begin());
-  if (is_second || HttpClock::now() >= echo_due_) {
-    return echo_ping();
+void Connection::on_ping(std::span<const std::uint8_t, ping_bytes> bytes) {
+  const bool had_pending_ping = pending_ping_.has_value();
+  ack_ping();
+  std::ranges::copy(bytes, pending_ping_.emplace().begin());
+  if (had_pending_ping || http::SteadyClock::now() >= ping_ack_due_) {
+    return ack_ping();
   }
-  echo_timer_.expires_at(echo_due_);
-  echo_timer_.async_wait([weak = weak_from_this()](boost::system::error_code ec) {
+  ping_ack_timer_.expires_at(ping_ack_due_);
+  ping_ack_timer_.async_wait([weak = weak_from_this()](boost::system::error_code ec) {
     if (const auto self = ec ? nullptr : weak.lock()) {
-      self->echo_ping();
+      self->ack_ping();
     }
   });
 }
 
-void GrpcConnection::echo_ping() {
-  const auto bytes = std::exchange(ping_, std::nullopt);
-  if (!bytes || ended_) {
+void Connection::ack_ping() {
+  const auto bytes = std::exchange(pending_ping_, std::nullopt);
+  if (!bytes || is_closed_) {
     return;
   }
   if (nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, bytes->data()) != 0) {
-    return end_because("sends pings but does not read the acknowledgments");
+    return close_with_reason("sends pings but does not read the acknowledgments");
   }
-  echo_due_ = HttpClock::now() + limits_.echo_pause;
-  sent_since_echo_ = 0;
-  speak_later();
+  ping_ack_due_ = http::SteadyClock::now() + limits_.ping_ack_delay;
+  sent_since_ping_ack_ = 0;
+  schedule_flush();
 }
 
-void GrpcConnection::note_sent(std::size_t bytes) {
-  constexpr std::size_t much = 32 << 10;  // half of the window that a client begins with
-  sent_since_echo_ += bytes;
-  if (sent_since_echo_ >= much) {
-    echo_due_ = {};
-    echo_ping();
+void Connection::record_sent(std::size_t bytes) {
+  constexpr std::size_t ack_threshold_bytes =
+      32 << 10;  // half of the window that a client begins with
+  sent_since_ping_ack_ += bytes;
+  if (sent_since_ping_ack_ >= ack_threshold_bytes) {
+    ping_ack_due_ = {};
+    ack_ping();
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::grpc

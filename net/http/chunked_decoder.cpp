@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
@@ -12,8 +12,8 @@ int hex_digit(char c) {
   if (c >= '0' && c <= '9') {
     return c - '0';
   }
-  const char small = static_cast<char>(c | 0x20);
-  return small >= 'a' && small <= 'f' ? small - 'a' + 10 : no_digit;
+  const char lower = static_cast<char>(c | 0x20);
+  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : no_digit;
 }
 
 // A CR is where a line ends, and what follows it is checked.
@@ -23,94 +23,93 @@ bool is_forbidden(char c) {
 
 }  // namespace
 
-ChunkReader::Verdict ChunkReader::read(std::string_view& bytes, std::string& body) {
+ChunkedDecoder::Status ChunkedDecoder::decode(std::string_view& bytes, std::string& body) {
   while (!bytes.empty()) {
-    if (place_ == Place::data) {
-      const std::size_t size = std::min<std::uint64_t>(size_, bytes.size());
+    if (state_ == State::data) {
+      const std::size_t size = std::min<std::uint64_t>(chunk_remaining_, bytes.size());
       body.append(bytes.substr(0, size));
       bytes.remove_prefix(size);
-      size_ -= size;
-      place_ = size_ == 0 ? Place::data_return : Place::data;
+      chunk_remaining_ -= size;
+      state_ = chunk_remaining_ == 0 ? State::data_cr : State::data;
       continue;
     }
-    const Verdict verdict = take(bytes.front());
+    const Status status = consume(bytes.front());
     bytes.remove_prefix(1);
-    if (verdict != Verdict::incomplete) {
-      return verdict;
+    if (status != Status::incomplete) {
+      return status;
     }
   }
-  return Verdict::incomplete;
+  return Status::incomplete;
 }
 
-ChunkReader::Verdict ChunkReader::take(char c) {
-  switch (place_) {
-    case Place::size_begin:
-    case Place::size:
-    case Place::extension:
-      return take_in_size_line(c);
-    case Place::size_feed:
-      return c == '\n' ? begin_data() : Verdict::malformed;
-    case Place::data:
+ChunkedDecoder::Status ChunkedDecoder::consume(char c) {
+  switch (state_) {
+    case State::size_begin:
+    case State::size:
+    case State::extension:
+      return consume_size_line(c);
+    case State::size_lf:
+      return c == '\n' ? begin_data() : Status::malformed;
+    case State::data:
       break;  // read() takes it whole
-    case Place::data_return:
-      return expect(c, '\r', Place::data_feed);
-    case Place::data_feed:
-      return expect(c, '\n', Place::size_begin);
-    case Place::trailer_begin:
-    case Place::trailer:
-      return take_in_trailers(c);
-    case Place::trailer_feed:
-      return expect(c, '\n', Place::trailer_begin);
-    case Place::last_feed:
-      return c == '\n' ? Verdict::complete : Verdict::malformed;
+    case State::data_cr:
+      return expect(c, '\r', State::data_lf);
+    case State::data_lf:
+      return expect(c, '\n', State::size_begin);
+    case State::trailer_begin:
+    case State::trailer:
+      return consume_trailers(c);
+    case State::trailer_lf:
+      return expect(c, '\n', State::trailer_begin);
+    case State::final_lf:
+      return c == '\n' ? Status::complete : Status::malformed;
   }
-  return Verdict::malformed;
+  return Status::malformed;
 }
 
-ChunkReader::Verdict ChunkReader::take_in_size_line(char c) {
-  if (place_ == Place::extension) {
-    place_ = c == '\r' ? Place::size_feed : Place::extension;
-    return read_over(c);
+ChunkedDecoder::Status ChunkedDecoder::consume_size_line(char c) {
+  if (state_ == State::extension) {
+    state_ = c == '\r' ? State::size_lf : State::extension;
+    return skip(c);
   }
   if (const int digit = hex_digit(c); digit != no_digit) {
-    place_ = Place::size;
-    if (size_ > body_bytes_max_) {
-      return Verdict::too_large;
+    state_ = State::size;
+    if (chunk_remaining_ > body_bytes_max_) {
+      return Status::too_large;
     }
-    size_ = size_ * 16 + static_cast<unsigned>(digit);
-    return size_ == 0 ? read_over(c) : Verdict::incomplete;
+    chunk_remaining_ = chunk_remaining_ * 16 + static_cast<unsigned>(digit);
+    return chunk_remaining_ == 0 ? skip(c) : Status::incomplete;
   }
-  if (place_ == Place::size_begin || (c != ';' && c != '\r')) {
-    return Verdict::malformed;
+  if (state_ == State::size_begin || (c != ';' && c != '\r')) {
+    return Status::malformed;
   }
-  place_ = c == ';' ? Place::extension : Place::size_feed;
-  return Verdict::incomplete;
+  state_ = c == ';' ? State::extension : State::size_lf;
+  return Status::incomplete;
 }
 
-ChunkReader::Verdict ChunkReader::begin_data() {
-  if (size_ > body_bytes_max_ - body_bytes_) {
-    return Verdict::too_large;
+ChunkedDecoder::Status ChunkedDecoder::begin_data() {
+  if (chunk_remaining_ > body_bytes_max_ - body_bytes_) {
+    return Status::too_large;
   }
-  body_bytes_ += size_;
-  place_ = size_ == 0 ? Place::trailer_begin : Place::data;
-  return Verdict::incomplete;
+  body_bytes_ += chunk_remaining_;
+  state_ = chunk_remaining_ == 0 ? State::trailer_begin : State::data;
+  return Status::incomplete;
 }
 
-ChunkReader::Verdict ChunkReader::take_in_trailers(char c) {
-  const Place behind_return =
-      place_ == Place::trailer_begin ? Place::last_feed : Place::trailer_feed;
-  place_ = c == '\r' ? behind_return : Place::trailer;
-  return read_over(c);
+ChunkedDecoder::Status ChunkedDecoder::consume_trailers(char c) {
+  const State after_cr = state_ == State::trailer_begin ? State::final_lf : State::trailer_lf;
+  state_ = c == '\r' ? after_cr : State::trailer;
+  return skip(c);
 }
 
-ChunkReader::Verdict ChunkReader::read_over(char c) {
-  return is_forbidden(c) || ++extras_bytes_ > extras_bytes_max ? Verdict::malformed
-                                                               : Verdict::incomplete;
+ChunkedDecoder::Status ChunkedDecoder::skip(char c) {
+  return is_forbidden(c) || ++overhead_bytes_ > overhead_bytes_max ? Status::malformed
+                                                                   : Status::incomplete;
 }
 
-ChunkReader::Verdict ChunkReader::expect(char c, char expected, Place next) {
-  place_ = next;
-  return c == expected ? Verdict::incomplete : Verdict::malformed;
+ChunkedDecoder::Status ChunkedDecoder::expect(char c, char expected, State next) {
+  state_ = next;
+  return c == expected ? Status::incomplete : Status::malformed;
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -5,52 +5,52 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::http {
 
 // Puts a chunked body together (RFC 9112 §7.1) from bytes that arrive piece by piece. Extensions
 // and trailers are read over. Where a proxy could read another end of the body than we do, the body
 // is refused: after a line break that is not CR and LF, a space around a length, a sign before it.
-class ChunkReader {
+class ChunkedDecoder {
  public:
-  enum class Verdict : std::uint8_t { incomplete, complete, malformed, too_large };
+  enum class Status : std::uint8_t { incomplete, complete, malformed, too_large };
 
   // What extensions, trailers and leading zeros may have together; beyond it a body is malformed.
-  static constexpr std::size_t extras_bytes_max = 8 << 10;
+  static constexpr std::size_t overhead_bytes_max = 8 << 10;
 
-  explicit ChunkReader(std::size_t body_bytes_max = 0) : body_bytes_max_(body_bytes_max) {}
+  explicit ChunkedDecoder(std::size_t body_bytes_max = 0) : body_bytes_max_(body_bytes_max) {}
 
   // Appends to `body` what is in `bytes`, and removes from their front what it has read. When the
   // verdict is `complete`, the rest belongs to the next request. A chunk that would make the body
   // larger than it may be is refused by its announcement.
-  Verdict read(std::string_view& bytes, std::string& body);
+  Status decode(std::string_view& bytes, std::string& body);
 
  private:
-  enum class Place : std::uint8_t {
+  enum class State : std::uint8_t {
     size_begin,
     size,
     extension,
-    size_feed,  // behind the CR
+    size_lf,  // behind the CR
     data,
-    data_return,
-    data_feed,
+    data_cr,
+    data_lf,
     trailer_begin,
     trailer,
-    trailer_feed,
-    last_feed,
+    trailer_lf,
+    final_lf,
   };
 
-  Verdict take(char c);
-  Verdict take_in_size_line(char c);
-  Verdict take_in_trailers(char c);
-  Verdict begin_data();
-  Verdict read_over(char c);
-  Verdict expect(char c, char expected, Place next);
+  Status consume(char c);
+  Status consume_size_line(char c);
+  Status consume_trailers(char c);
+  Status begin_data();
+  Status skip(char c);
+  Status expect(char c, char expected, State next);
 
   std::size_t body_bytes_max_;
-  std::size_t body_bytes_ = 0;  // with the chunk that is read now
-  std::uint64_t size_ = 0;      // what is left of it
-  std::size_t extras_bytes_ = 0;
-  Place place_ = Place::size_begin;
+  std::size_t body_bytes_ = 0;         // with the chunk that is read now
+  std::uint64_t chunk_remaining_ = 0;  // what is left of it
+  std::size_t overhead_bytes_ = 0;
+  State state_ = State::size_begin;
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -8,6 +8,7 @@
 
 #include <boost/asio/error.hpp>
 #include <boost/beast/http/error.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -23,30 +24,30 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-boost::system::result<int, HttpFailure> open_connection(const HostPort& endpoint,
+boost::system::result<int, ClientError> open_connection(const HostPort& endpoint,
                                                         Duration timeout) {
-  const std::string where = "cannot connect to " + to_string(endpoint) + ": ";
+  const std::string prefix = fmt::format("cannot connect to {}: ", to_string(endpoint));
   const Clock::time_point deadline = Clock::now() + timeout;
-  const auto addresses = look_up(endpoint.host, endpoint.port, timeout);
+  const auto addresses = net::resolve_host(endpoint.host, endpoint.port, timeout);
   if (!addresses) {
-    return HttpFailure{false, where + addresses.error().message};
+    return ClientError{false, prefix + addresses.error().message};
   }
-  const boost::system::result<int> socket = connect_tcp(addresses->get(), deadline);
+  const boost::system::result<int> socket = net::connect_tcp(addresses->get(), deadline);
   if (!socket) {
     const bool timed_out = socket.error() == boost::system::errc::timed_out;
-    return HttpFailure{
-        false, where + (timed_out ? "no response before the timeout" : socket.error().message())};
+    return ClientError{
+        false, prefix + (timed_out ? "no response before the timeout" : socket.error().message())};
   }
   return {boost::system::in_place_value, *socket};
 }
 
-Transfer transfer_of(ssize_t size) {
+tls::IoResult to_io_result(ssize_t size) {
   if (size < 0) {
     return {.error = {errno == EINTR ? EAGAIN : errno, boost::system::system_category()}};
   }
@@ -56,49 +57,49 @@ Transfer transfer_of(ssize_t size) {
 }  // namespace
 
 // The bytes of an HttpConnection, in TLS or not. It blocks.
-class HttpWire {
+class BlockingTransport {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
 
-  HttpWire() = default;
-  ~HttpWire();
-  HttpWire(const HttpWire&) = delete;
-  HttpWire& operator=(const HttpWire&) = delete;
+  BlockingTransport() = default;
+  ~BlockingTransport();
+  BlockingTransport(const BlockingTransport&) = delete;
+  BlockingTransport& operator=(const BlockingTransport&) = delete;
 
-  std::optional<HttpFailure> open(const HostPort& endpoint,
+  std::optional<ClientError> open(const HostPort& endpoint,
                                   Duration timeout,
-                                  const HttpCredentials& credentials);
+                                  const Credentials& credentials);
 
   // An idle connection has nothing to read: if it has, the other side has closed it, or talks when
   // it was not asked.
   bool is_stale() const;
 
   // Nothing when all of it is with the kernel.
-  std::optional<HttpFailure> send_all(std::string_view text, Deadline deadline);
+  std::optional<ClientError> send_all(std::string_view text, Deadline deadline);
   // At least a byte, or an error: eof, or would_block at the deadline.
-  Transfer receive(std::span<char> into, Deadline deadline);
+  tls::IoResult receive(std::span<char> buffer, Deadline deadline);
 
   // After an error of that: the server has refused our certificate, and read no request.
-  std::optional<HttpFailure> refusal() const;
+  std::optional<ClientError> certificate_rejection() const;
 
  private:
-  Handshake shake_hands(Deadline deadline);
-  Transfer receive_plain(std::span<char> into, Deadline deadline) const;
+  tls::HandshakeResult tls_handshake(Deadline deadline);
+  tls::IoResult receive_plain(std::span<char> buffer, Deadline deadline) const;
 
   int socket_ = -1;
-  std::unique_ptr<TlsSession> tls_;
+  std::unique_ptr<tls::Session> tls_;
 };
 
-HttpWire::~HttpWire() {
+BlockingTransport::~BlockingTransport() {
   if (socket_ >= 0) {
     ::close(socket_);
   }
 }
 
-std::optional<HttpFailure> HttpWire::open(const HostPort& endpoint,
-                                          Duration timeout,
-                                          const HttpCredentials& credentials) {
-  const boost::system::result<int, HttpFailure> opened = open_connection(endpoint, timeout);
+std::optional<ClientError> BlockingTransport::open(const HostPort& endpoint,
+                                                   Duration timeout,
+                                                   const Credentials& credentials) {
+  const boost::system::result<int, ClientError> opened = open_connection(endpoint, timeout);
   if (!opened) {
     return opened.error();
   }
@@ -106,131 +107,133 @@ std::optional<HttpFailure> HttpWire::open(const HostPort& endpoint,
   if (!credentials.certificates) {
     return std::nullopt;
   }
-  tls_ = std::make_unique<TlsSession>(credentials.certificates, TlsRole::client, endpoint.host);
-  const Handshake handshake = shake_hands(Clock::now() + timeout);
-  if (handshake.end == Handshake::End::secured) {
+  tls_ = std::make_unique<tls::Session>(credentials.certificates, tls::Role::client, endpoint.host);
+  const tls::HandshakeResult handshake = tls_handshake(Clock::now() + timeout);
+  if (handshake.status == tls::HandshakeResult::Status::established) {
     return std::nullopt;
   }
   ::close(std::exchange(socket_, -1));
   tls_.reset();
-  if (handshake.end == Handshake::End::plain && credentials.falls_back) {
+  if (handshake.status == tls::HandshakeResult::Status::plaintext && credentials.allows_plaintext) {
     return open(endpoint, timeout, {});
   }
-  return HttpFailure{.message = "cannot connect to " + to_string(endpoint) + ": " + handshake.why,
-                     .lasts = handshake.end != Handshake::End::broken};
+  return ClientError{
+      .message = fmt::format("cannot connect to {}: {}", to_string(endpoint), handshake.reason),
+      .is_permanent = handshake.status != tls::HandshakeResult::Status::disconnected};
 }
 
-Handshake HttpWire::shake_hands(Deadline deadline) {
+tls::HandshakeResult BlockingTransport::tls_handshake(Deadline deadline) {
   for (;;) {
-    const std::optional<Handshake> done = tls_->shake_hands();
+    const std::optional<tls::HandshakeResult> result = tls_->handshake();
     while (tls_->flush(socket_) == boost::asio::error::would_block &&
-           wait_for_socket(socket_, POLLOUT, deadline)) {
+           net::wait_for_socket(socket_, POLLOUT, deadline)) {
     }
-    if (done) {
-      return *done;
+    if (result) {
+      return *result;
     }
-    const Transfer got = receive_plain(tls_->space(), deadline);
-    if (got.error) {
-      return got.error == boost::asio::error::would_block
-                 ? Handshake{.why = "no response before the timeout"}
-                 : tls_->cut_short();
+    const tls::IoResult received = receive_plain(tls_->input_buffer(), deadline);
+    if (received.error) {
+      return received.error == boost::asio::error::would_block
+                 ? tls::HandshakeResult{.reason = "no response before the timeout"}
+                 : tls_->disconnect_result();
     }
-    tls_->filled(got.size);
+    tls_->commit_input(received.size);
   }
 }
 
-bool HttpWire::is_stale() const {
+bool BlockingTransport::is_stale() const {
   pollfd entry{.fd = socket_, .events = POLLIN, .revents = 0};
   return (tls_ && tls_->has_input()) || ::poll(&entry, 1, 0) != 0;
 }
 
-std::optional<HttpFailure> HttpWire::send_all(std::string_view text, Deadline deadline) {
+std::optional<ClientError> BlockingTransport::send_all(std::string_view text, Deadline deadline) {
   bool sent_some = tls_ != nullptr;  // it does not tell of a part
   while (!text.empty()) {
-    const Transfer sent =
+    const tls::IoResult sent =
         tls_ ? tls_->write(socket_, {&text, 1})
-             : transfer_of(::send(socket_, text.data(), text.size(), MSG_NOSIGNAL));
+             : to_io_result(::send(socket_, text.data(), text.size(), MSG_NOSIGNAL));
     sent_some = sent_some || sent.size > 0;
     text.remove_prefix(sent.size);
     if (sent.error && sent.error != boost::asio::error::would_block) {
-      return HttpFailure{sent_some, "sending the request failed: " + sent.error.message()};
+      return ClientError{sent_some, "sending the request failed: " + sent.error.message()};
     }
-    if (sent.error && !wait_for_socket(socket_, POLLOUT, deadline)) {
-      return HttpFailure{sent_some, "timeout while sending the request"};
+    if (sent.error && !net::wait_for_socket(socket_, POLLOUT, deadline)) {
+      return ClientError{sent_some, "timeout while sending the request"};
     }
   }
   return std::nullopt;
 }
 
-Transfer HttpWire::receive(std::span<char> into, Deadline deadline) {
+tls::IoResult BlockingTransport::receive(std::span<char> buffer, Deadline deadline) {
   if (!tls_) {
-    return receive_plain(into, deadline);
+    return receive_plain(buffer, deadline);
   }
   for (;;) {
-    if (const Transfer read = tls_->read(into); read.error != boost::asio::error::would_block) {
+    if (const tls::IoResult read = tls_->read(buffer);
+        read.error != boost::asio::error::would_block) {
       return read;
     }
-    const Transfer got = receive_plain(tls_->space(), deadline);
-    if (got.error) {
-      return got;
+    const tls::IoResult received = receive_plain(tls_->input_buffer(), deadline);
+    if (received.error) {
+      return received;
     }
-    tls_->filled(got.size);
+    tls_->commit_input(received.size);
   }
 }
 
-Transfer HttpWire::receive_plain(std::span<char> into, Deadline deadline) const {
-  Transfer got{boost::asio::error::would_block};
-  while (got.error == boost::asio::error::would_block &&
-         wait_for_socket(socket_, POLLIN, deadline)) {
-    got = transfer_of(::recv(socket_, into.data(), into.size(), 0));
+tls::IoResult BlockingTransport::receive_plain(std::span<char> buffer, Deadline deadline) const {
+  tls::IoResult received{boost::asio::error::would_block};
+  while (received.error == boost::asio::error::would_block &&
+         net::wait_for_socket(socket_, POLLIN, deadline)) {
+    received = to_io_result(::recv(socket_, buffer.data(), buffer.size(), 0));
   }
-  return got.error || got.size > 0 ? got : Transfer{boost::asio::error::eof};
+  return received.error || received.size > 0 ? received : tls::IoResult{boost::asio::error::eof};
 }
 
-std::optional<HttpFailure> HttpWire::refusal() const {
-  if (!tls_ || tls_->late_refusal().empty()) {
+std::optional<ClientError> BlockingTransport::certificate_rejection() const {
+  if (!tls_ || tls_->late_rejection().empty()) {
     return std::nullopt;
   }
-  return HttpFailure{.message = tls_->late_refusal(), .lasts = true};
+  return ClientError{.message = tls_->late_rejection(), .is_permanent = true};
 }
 
 namespace {
 
-HttpFailure not_sent(std::string message) { return {false, std::move(message)}; }
+ClientError not_sent(std::string message) { return {false, std::move(message)}; }
 
-HttpFailure maybe_handled(std::string message) { return {true, std::move(message)}; }
+ClientError maybe_handled(std::string message) { return {true, std::move(message)}; }
 
-std::string request_text(const HttpRequest& request,
-                         const HostPort& endpoint,
-                         const std::string& token) {
-  std::string text =
-      request.method + " " + request.target + " HTTP/1.1\r\nHost: " + to_string(endpoint) + "\r\n";
+std::string serialize_request(const Request& request,
+                              const HostPort& endpoint,
+                              const std::string& token) {
+  std::string text = fmt::format(
+      "{} {} HTTP/1.1\r\nHost: {}\r\n", request.method, request.target, to_string(endpoint));
   for (const auto& [name, value] : request.headers) {
-    text += name + ": " + value + "\r\n";
+    text += fmt::format("{}: {}\r\n", name, value);
   }
   if (!token.empty() && request.header("authorization") == nullptr) {
-    text += "Authorization: Bearer " + token + "\r\n";
+    text += fmt::format("Authorization: Bearer {}\r\n", token);
   }
-  const bool carries_body =
+  const bool expects_body =
       request.method == "POST" || request.method == "PUT" || request.method == "PATCH";
-  if (carries_body || !request.body.empty()) {
-    text += "Content-Length: " + std::to_string(request.body.size()) + "\r\n";
+  if (expects_body || !request.body.empty()) {
+    text += fmt::format("Content-Length: {}\r\n", request.body.size());
   }
-  return text + "\r\n" + request.body;
+  return fmt::format("{}\r\n{}", text, request.body);
 }
 
-bool has_line_break(const HttpRequest& request) {
-  const auto breaks = [](std::string_view text) {
+bool has_line_break(const Request& request) {
+  const auto contains_break = [](std::string_view text) {
     return text.find_first_of(std::string_view("\r\n\0", 3)) != std::string_view::npos;
   };
-  return breaks(request.method) || !is_printable_ascii(request.target) ||
+  return contains_break(request.method) || !is_printable_ascii(request.target) ||
          std::any_of(request.headers.begin(), request.headers.end(), [&](const auto& pair) {
-           return breaks(pair.first) || breaks(pair.second);
+           return contains_break(pair.first) || contains_break(pair.second);
          });
 }
 
 // Converts the result of ResponseParser::feed(). Returns nullopt if there was no error.
-std::optional<HttpFailure> parse_failure(const boost::system::error_code& error) {
+std::optional<ClientError> to_client_error(const boost::system::error_code& error) {
   if (!error) {
     return std::nullopt;
   }
@@ -242,20 +245,20 @@ std::optional<HttpFailure> parse_failure(const boost::system::error_code& error)
 }
 
 // Waits for the next bytes of the response and parses them. Returns nullopt on success.
-std::optional<HttpFailure> receive_and_parse(HttpWire& wire,
+std::optional<ClientError> receive_and_parse(BlockingTransport& transport,
                                              ResponseParser& parser,
                                              Clock::time_point deadline,
                                              std::string_view timeout_message) {
   std::array<char, 16384> buffer{};
-  const Transfer received = wire.receive(buffer, deadline);
+  const tls::IoResult received = transport.receive(buffer, deadline);
   if (!received.error) {
-    return parse_failure(parser.feed({buffer.data(), received.size}));
+    return to_client_error(parser.feed({buffer.data(), received.size}));
   }
   if (received.error == boost::asio::error::would_block) {
     return maybe_handled(std::string(timeout_message));
   }
   if (received.error != boost::asio::error::eof) {
-    return wire.refusal().value_or(maybe_handled(
+    return transport.certificate_rejection().value_or(maybe_handled(
         "the connection was lost before the response arrived: " + received.error.message()));
   }
   if (!parser.feed_eof()) {
@@ -265,15 +268,15 @@ std::optional<HttpFailure> receive_and_parse(HttpWire& wire,
 }
 
 // Reads until `parser` holds a complete final response, skipping interim (1xx) ones.
-std::optional<HttpFailure> read_response(HttpWire& wire,
+std::optional<ClientError> read_response(BlockingTransport& transport,
                                          ResponseParser& parser,
                                          Clock::time_point deadline) {
-  std::optional<HttpFailure> failure;
+  std::optional<ClientError> failure;
   while (!failure) {
     if (!parser.is_done()) {
-      failure = receive_and_parse(wire, parser, deadline, "no response before the timeout");
+      failure = receive_and_parse(transport, parser, deadline, "no response before the timeout");
     } else if (parser.response().status / 100 == 1) {
-      failure = parse_failure(parser.start_next_response());
+      failure = to_client_error(parser.start_next_response());
     } else {
       break;
     }
@@ -283,18 +286,18 @@ std::optional<HttpFailure> read_response(HttpWire& wire,
 
 // Reads a response until it is complete or `on_body` returns false. Passes the body of a 200
 // response to `on_body` as it arrives, and leaves any other body in `parser`.
-std::optional<HttpFailure> stream_response(HttpWire& wire,
+std::optional<ClientError> stream_response(BlockingTransport& transport,
                                            ResponseParser& parser,
                                            Duration idle_timeout,
-                                           const HttpConnection::Take& on_body) {
+                                           const Client::BodyCallback& on_body) {
   const std::string timeout_message =
-      "no data received for " + std::to_string(idle_timeout / std::chrono::seconds(1)) + " s";
+      fmt::format("no data received for {} s", idle_timeout / std::chrono::seconds(1));
   while (!parser.is_done()) {
     if (auto failure =
-            receive_and_parse(wire, parser, Clock::now() + idle_timeout, timeout_message)) {
+            receive_and_parse(transport, parser, Clock::now() + idle_timeout, timeout_message)) {
       return failure;
     }
-    HttpResponse& response = parser.response();
+    Response& response = parser.response();
     if (response.status == 200 && !response.body.empty() &&
         !on_body(std::exchange(response.body, {}))) {
       break;
@@ -305,81 +308,81 @@ std::optional<HttpFailure> stream_response(HttpWire& wire,
 
 }  // namespace
 
-void throw_exception_from_error(const HttpFailure& failure,
-                                const boost::source_location& /*where*/) {
+void throw_exception_from_error(const ClientError& failure,
+                                const boost::source_location& /*location*/) {
   throw std::runtime_error(failure.message);
 }
 
-HttpConnection::HttpConnection(const HostPort& endpoint,
-                               Duration connect_timeout,
-                               HttpClientLimits limits,
-                               HttpCredentials credentials)
+Client::Client(const HostPort& endpoint,
+               Duration connect_timeout,
+               ClientLimits limits,
+               Credentials credentials)
     : endpoint_(endpoint),
       connect_timeout_(connect_timeout),
       limits_(limits),
       credentials_(std::move(credentials)) {}
 
-HttpConnection::~HttpConnection() = default;
-HttpConnection::HttpConnection(HttpConnection&& other) noexcept = default;
-HttpConnection& HttpConnection::operator=(HttpConnection&& other) noexcept = default;
+Client::~Client() = default;
+Client::Client(Client&& other) noexcept = default;
+Client& Client::operator=(Client&& other) noexcept = default;
 
-void HttpConnection::close() { wire_.reset(); }
+void Client::close() { transport_.reset(); }
 
-std::optional<HttpFailure> HttpConnection::prepare(const HttpRequest& request) {
+std::optional<ClientError> Client::prepare(const Request& request) {
   if (has_line_break(request)) {
     return not_sent("the request contains an illegal line break or space");
   }
-  if (wire_ && !wire_->is_stale()) {
+  if (transport_ && !transport_->is_stale()) {
     return std::nullopt;
   }
-  wire_ = std::make_unique<HttpWire>();
-  std::optional<HttpFailure> failure = wire_->open(endpoint_, connect_timeout_, credentials_);
+  transport_ = std::make_unique<BlockingTransport>();
+  std::optional<ClientError> failure = transport_->open(endpoint_, connect_timeout_, credentials_);
   if (failure) {
     close();
   }
   return failure;
 }
 
-boost::system::result<HttpResponse, HttpFailure> HttpConnection::follow(const HttpRequest& request,
-                                                                        Duration silence_max,
-                                                                        const Take& take) {
-  std::optional<HttpFailure> failure = prepare(request);
+boost::system::result<Response, ClientError> Client::stream(const Request& request,
+                                                            Duration idle_timeout,
+                                                            const BodyCallback& on_body) {
+  std::optional<ClientError> failure = prepare(request);
   if (failure) {
     return *std::move(failure);
   }
   ResponseParser parser({.max_header_bytes = limits_.header_bytes_max});
-  failure = wire_->send_all(request_text(request, endpoint_, credentials_.token),
-                            Clock::now() + silence_max);
+  failure = transport_->send_all(serialize_request(request, endpoint_, credentials_.token),
+                                 Clock::now() + idle_timeout);
   if (!failure) {
-    failure = stream_response(*wire_, parser, silence_max, take);
+    failure = stream_response(*transport_, parser, idle_timeout, on_body);
   }
   close();
   if (failure) {
-    failure->message = to_string(endpoint_) + ": " + failure->message;
+    failure->message = fmt::format("{}: {}", to_string(endpoint_), failure->message);
     return *std::move(failure);
   }
   return std::move(parser.response());
 }
 
-boost::system::result<HttpResponse, HttpFailure> HttpConnection::call(const HttpRequest& request,
-                                                                      Duration timeout) {
-  if (std::optional<HttpFailure> unfit = prepare(request)) {
-    return *std::move(unfit);
+boost::system::result<Response, ClientError> Client::call(const Request& request,
+                                                          Duration timeout) {
+  if (std::optional<ClientError> error = prepare(request)) {
+    return *std::move(error);
   }
   const Clock::time_point deadline = Clock::now() + timeout;
-  const std::string text = request_text(request, endpoint_, credentials_.token);
+  const std::string text = serialize_request(request, endpoint_, credentials_.token);
   ResponseParser parser({.max_header_bytes = limits_.header_bytes_max,
                          .max_body_bytes = limits_.body_bytes_max,
                          .skip_body = request.method == "HEAD"});
-  std::optional<HttpFailure> failure = wire_->send_all(text, deadline);
+  std::optional<ClientError> failure = transport_->send_all(text, deadline);
   // A server that refuses a request early may have answered before it had all of it.
-  std::optional<HttpFailure> silence =
-      read_response(*wire_, parser, failure ? Clock::now() : deadline);
-  if (silence) {
+  std::optional<ClientError> read_failure =
+      read_response(*transport_, parser, failure ? Clock::now() : deadline);
+  if (read_failure) {
     close();
-    HttpFailure& told = failure && !silence->lasts ? *failure : *silence;
-    told.message = to_string(endpoint_) + ": " + told.message;
-    return std::move(told);
+    ClientError& reported = failure && !read_failure->is_permanent ? *failure : *read_failure;
+    reported.message = fmt::format("{}: {}", to_string(endpoint_), reported.message);
+    return std::move(reported);
   }
   if (failure || !parser.can_reuse_connection()) {
     close();
@@ -387,4 +390,4 @@ boost::system::result<HttpResponse, HttpFailure> HttpConnection::call(const Http
   return std::move(parser.response());
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

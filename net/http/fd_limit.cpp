@@ -1,33 +1,36 @@
 #include "net/http/fd_limit.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
 // For all that is no HTTP connection.
-constexpr std::size_t other_files = 256;
+constexpr std::size_t reserved_fds = 256;
 // Of the connections, one of so many is kept for what goes first.
-constexpr std::size_t places_per_reserved = 8;
+constexpr std::size_t slots_per_reserved = 8;
 
 }  // namespace
 
-bool leave_files_free(HttpServerOptions& options, std::size_t files) {
-  const std::size_t places = files - std::min(other_files, files / 2);
-  if (places >= options.connections_max + options.connections_reserved) {
+bool fit_to_fd_limit(ServerOptions& options, std::size_t fd_limit) {
+  const std::size_t slots = fd_limit - std::min(reserved_fds, fd_limit / 2);
+  if (slots >= options.connections_max + options.connections_reserved) {
     return false;
   }
-  options.connections_reserved =
-      std::min(options.connections_reserved, places / places_per_reserved);
-  options.connections_max = places - options.connections_reserved;
+  options.connections_reserved = std::min(options.connections_reserved, slots / slots_per_reserved);
+  options.connections_max = slots - options.connections_reserved;
   return true;
 }
 
-std::string few_connections_sentence(const HttpServerOptions& options, std::size_t files) {
-  return "this process can open " + std::to_string(files) + " files, so it accepts " +
-         std::to_string(options.connections_max) +
-         " HTTP connections at most; raise its hard limit (ulimit -Hn, LimitNOFILE) for more";
+std::string fd_limit_warning(const ServerOptions& options, std::size_t fd_limit) {
+  return fmt::format(
+      "this process can open {} files, so it accepts {} HTTP connections at most; raise its hard "
+      "limit (ulimit -Hn, LimitNOFILE) for more",
+      fd_limit,
+      options.connections_max);
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -5,13 +5,13 @@
 #include <cstddef>
 #include <string>
 
-namespace graftd {
+namespace graftd::http {
 
 // Takes fewer connections where `files` would not suffice for them and for what else the process
 // opens: peers, the disk, its logs. Returns whether it had to.
-bool leave_files_free(HttpServerOptions& options, std::size_t files);
+bool fit_to_fd_limit(ServerOptions& options, std::size_t fd_limit);
 
 // Why there are so few, and what helps, where it had to.
-std::string few_connections_sentence(const HttpServerOptions& options, std::size_t files);
+std::string fd_limit_warning(const ServerOptions& options, std::size_t fd_limit);
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -6,6 +6,7 @@
 
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -17,29 +18,29 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
 namespace beast = boost::beast;
 using beast::http::field;
 
-std::string lower_case(beast::string_view text) { return lower({text.data(), text.size()}); }
+std::string lower_case(beast::string_view text) { return to_lower({text.data(), text.size()}); }
 
 // Beast checks the grammar; what it finds goes straight into our values, and what the rules need
 // to know is counted on the way.
-class HeadParser final : public beast::http::basic_parser<true> {
+class HeaderParser final : public beast::http::basic_parser<true> {
  public:
-  HeadParser() {
+  HeaderParser() {
     header_limit(std::numeric_limits<std::uint32_t>::max());
     body_limit(boost::none);
-    head.request.headers.reserve(8);
+    header.request.headers.reserve(8);
   }
 
-  HttpHead head;
-  unsigned hosts = 0;
-  bool is_of_page = false;
-  unsigned expectations = 0;
+  RequestHeader header;
+  unsigned host_count = 0;
+  bool has_browser_header = false;
+  unsigned expect_count = 0;
   std::optional<std::string> transfer_encoding;
 
  private:
@@ -48,26 +49,26 @@ class HeadParser final : public beast::http::basic_parser<true> {
                        beast::string_view target,
                        int version,
                        beast::error_code& /*ec*/) override {
-    head.request.method.assign(method.data(), method.size());
-    head.request.target.assign(target.data(), target.size());
-    head.http10 = version == 10;
+    header.request.method.assign(method.data(), method.size());
+    header.request.target.assign(target.data(), target.size());
+    header.http10 = version == 10;
   }
 
   void on_field_impl(field name,
                      beast::string_view name_text,
                      beast::string_view value,
                      beast::error_code& /*ec*/) override {
-    hosts += name == field::host ? 1 : 0;
-    expectations += name == field::expect ? 1 : 0;
+    host_count += name == field::host ? 1 : 0;
+    expect_count += name == field::expect ? 1 : 0;
     if (name == field::transfer_encoding) {
       transfer_encoding = lower_case(value);
     }
-    if (name == field::content_length && head.request.header("content-length") != nullptr) {
+    if (name == field::content_length && header.request.header("content-length") != nullptr) {
       return;  // Beast has checked that it says the same
     }
-    const auto& header = head.request.headers.emplace_back(lower_case(name_text),
-                                                           std::string(value.data(), value.size()));
-    is_of_page = is_of_page || tells_of_page(header.first);
+    const auto& added = header.request.headers.emplace_back(
+        lower_case(name_text), std::string(value.data(), value.size()));
+    has_browser_header = has_browser_header || is_browser_header(added.first);
   }
 
   void on_response_impl(int /*code*/,
@@ -97,30 +98,31 @@ class HeadParser final : public beast::http::basic_parser<true> {
   void on_finish_impl(beast::error_code& /*ec*/) override {}
 };
 
-using Refusal = std::optional<HttpResponse>;
+using Rejection = std::optional<Response>;
 
-std::string bytes_text(std::size_t bytes) { return std::to_string(bytes) + " bytes"; }
+std::string format_byte_count(std::size_t bytes) { return fmt::format("{} bytes", bytes); }
 
-HttpResponse refuse_grammar(std::string_view bytes, beast::error_code ec) {
-  if (ec == beast::http::error::bad_version && names_http_version(bytes)) {
+Response syntax_error_response(std::string_view bytes, beast::error_code ec) {
+  if (ec == beast::http::error::bad_version && has_http_version(bytes)) {
     return json_error(505, "http_version_not_supported", "use HTTP/1.1 or HTTP/1.0");
   }
   return bad_request("the request is not valid HTTP: " + ec.message());
 }
 
-Refusal check_method(const HttpRequest& request) {
+Rejection check_method(const Request& request) {
   static constexpr std::array<std::string_view, 7> known = {
       "GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS"};
   if (std::find(known.begin(), known.end(), request.method) != known.end()) {
     return std::nullopt;
   }
-  return json_error(
-      501, "not_implemented", "unknown method \"" + request.method + "\"; methods are uppercase");
+  return json_error(501,
+                    "not_implemented",
+                    fmt::format("unknown method \"{}\"; methods are uppercase", request.method));
 }
 
 // Sets path and query. An absolute target must name the Host: two opinions about whom a request is
 // for are how requests are smuggled past a proxy.
-Refusal take_target(HttpRequest& request) {
+Rejection parse_target(Request& request) {
   if (!is_printable_ascii(request.target) || request.target.find('#') != std::string::npos) {
     return bad_request("the request target contains a byte that must be percent-encoded");
   }
@@ -129,149 +131,150 @@ Refusal take_target(HttpRequest& request) {
     if (host == nullptr || !equal_ignoring_case(absolute->authority, *host)) {
       return bad_request("the host in the request target does not match the Host header");
     }
-    request.target = absolute->rest;
+    request.target = absolute->path_and_query;
   }
   const bool asterisk = request.target == "*" && request.method == "OPTIONS";
   if (!request.target.starts_with('/') && !asterisk) {
     return bad_request("the target must begin with '/'");
   }
-  const std::size_t mark = std::min(request.target.find('?'), request.target.size());
-  request.path = request.target.substr(0, mark);
-  request.query = request.target.substr(std::min(mark + 1, request.target.size()));
-  if (!percent_encoding_is_valid(request.target)) {
+  const std::size_t query_pos = std::min(request.target.find('?'), request.target.size());
+  request.path = request.target.substr(0, query_pos);
+  request.query = request.target.substr(std::min(query_pos + 1, request.target.size()));
+  if (!is_valid_percent_encoding(request.target)) {
     return bad_request("a '%' in the target must be followed by two hex digits");
   }
   return std::nullopt;
 }
 
 // HTTP/1.0 has no Host; the checks of some balancers still use it.
-Refusal check_host(const HeadParser& parser) {
-  if (parser.hosts == 0 && parser.head.http10) {
+Rejection check_host(const HeaderParser& parser) {
+  if (parser.host_count == 0 && parser.header.http10) {
     return std::nullopt;
   }
-  if (parser.hosts != 1) {
-    return bad_request("a request needs exactly one Host header, this one has " +
-                       std::to_string(parser.hosts));
+  if (parser.host_count != 1) {
+    return bad_request(
+        fmt::format("a request needs exactly one Host header, this one has {}", parser.host_count));
   }
-  if (!is_host(*parser.head.request.header("host"))) {
+  if (!is_valid_host(*parser.header.request.header("host"))) {
     return bad_request("the Host header is not a host name or address with an optional port");
   }
   return std::nullopt;
 }
 
-Refusal take_transfer_encoding(HeadParser& parser) {
+Rejection parse_transfer_encoding(HeaderParser& parser) {
   if (!parser.transfer_encoding) {
     return std::nullopt;
   }
-  if (parser.head.http10) {
+  if (parser.header.http10) {
     return bad_request("HTTP/1.0 does not support Transfer-Encoding");
   }
-  if (parser.head.request.header("content-length") != nullptr) {
+  if (parser.header.request.header("content-length") != nullptr) {
     return bad_request("Transfer-Encoding and Content-Length are mutually exclusive");
   }
   if (*parser.transfer_encoding != "chunked") {
     return json_error(501, "not_implemented", "only Transfer-Encoding: chunked is supported");
   }
-  parser.head.chunked = true;
+  parser.header.chunked = true;
   return std::nullopt;
 }
 
-std::size_t body_bytes_max(const HttpRequest& request, const HttpServerOptions& options) {
-  if (options.body_bytes_max_of) {
-    return options.body_bytes_max_of(request.path).value_or(options.body_bytes_max);
+std::size_t body_bytes_max(const Request& request, const ServerOptions& options) {
+  if (options.body_limit_for_path) {
+    return options.body_limit_for_path(request.path).value_or(options.body_bytes_max);
   }
   return options.body_bytes_max;
 }
 
-Refusal check_body(HeadParser& parser, const HttpServerOptions& options) {
-  const HttpRequest& request = parser.head.request;
-  const bool carries_body =
+Rejection check_body(HeaderParser& parser, const ServerOptions& options) {
+  const Request& request = parser.header.request;
+  const bool expects_body =
       request.method == "POST" || request.method == "PUT" || request.method == "PATCH";
-  if (!carries_body && !parser.head.chunked && parser.head.body_bytes == 0) {
+  if (!expects_body && !parser.header.chunked && parser.header.body_bytes == 0) {
     return std::nullopt;
   }
   const std::size_t limit = body_bytes_max(request, options);
-  parser.head.body_bytes_max = limit;
-  if (carries_body && limit > 0 && !parser.head.chunked &&
+  parser.header.body_bytes_max = limit;
+  if (expects_body && limit > 0 && !parser.header.chunked &&
       request.header("content-length") == nullptr) {
     return json_error(
         411,
         "length_required",
         request.method + " requires Content-Length (0 if there is no body) or chunked encoding");
   }
-  if (parser.head.body_bytes > limit) {
+  if (parser.header.body_bytes > limit) {
     return json_error(413,
                       "too_large",
-                      "the body has " + bytes_text(parser.head.body_bytes) + ", the limit is " +
-                          bytes_text(limit));
+                      fmt::format("the body has {}, the limit is {}",
+                                  format_byte_count(parser.header.body_bytes),
+                                  format_byte_count(limit)));
   }
   return std::nullopt;
 }
 
-Refusal take_expectation(HeadParser& parser) {
-  if (parser.expectations == 0 || parser.head.http10) {
+Rejection parse_expect(HeaderParser& parser) {
+  if (parser.expect_count == 0 || parser.header.http10) {
     return std::nullopt;
   }
-  if (parser.expectations > 1 ||
-      !equal_ignoring_case(*parser.head.request.header("expect"), "100-continue")) {
+  if (parser.expect_count > 1 ||
+      !equal_ignoring_case(*parser.header.request.header("expect"), "100-continue")) {
     return json_error(417, "expectation_failed", "only Expect: 100-continue is supported");
   }
-  parser.head.expects_continue = parser.head.body_bytes > 0 || parser.head.chunked;
+  parser.header.expects_continue = parser.header.body_bytes > 0 || parser.header.chunked;
   return std::nullopt;
 }
 
-Refusal check_sizes(const HttpRequest& request, const HttpServerOptions& options) {
+Rejection check_sizes(const Request& request, const ServerOptions& options) {
   if (request.target.size() > options.target_bytes_max) {
-    return json_error(
-        414, "uri_too_long", "the target is longer than " + bytes_text(options.target_bytes_max));
+    return json_error(414,
+                      "uri_too_long",
+                      "the target is longer than " + format_byte_count(options.target_bytes_max));
   }
   if (request.headers.size() > options.headers_max) {
-    return json_error(431,
-                      "headers_too_large",
-                      "more than " + std::to_string(options.headers_max) + " header fields");
+    return json_error(
+        431, "headers_too_large", fmt::format("more than {} header fields", options.headers_max));
   }
   return std::nullopt;
 }
 
-Refusal apply_rules(HeadParser& parser, const HttpServerOptions& options) {
-  if (Refusal refusal = check_sizes(parser.head.request, options)) {
-    return refusal;
+Rejection validate_request(HeaderParser& parser, const ServerOptions& options) {
+  if (Rejection rejection = check_sizes(parser.header.request, options)) {
+    return rejection;
   }
-  if (Refusal refusal = check_method(parser.head.request)) {
-    return refusal;
+  if (Rejection rejection = check_method(parser.header.request)) {
+    return rejection;
   }
-  if (Refusal refusal = check_host(parser)) {
-    return refusal;
+  if (Rejection rejection = check_host(parser)) {
+    return rejection;
   }
-  if (Refusal refusal = take_target(parser.head.request)) {
-    return refusal;
+  if (Rejection rejection = parse_target(parser.header.request)) {
+    return rejection;
   }
-  if (parser.is_of_page || !options.guard.page_paths.empty()) {
-    if (Refusal refusal = refuse_foreign(parser.head.request, options.guard)) {
-      return refusal;
+  if (parser.has_browser_header || !options.origin_check.ui_path_prefix.empty()) {
+    if (Rejection rejection = check_origin(parser.header.request, options.origin_check)) {
+      return rejection;
     }
   }
-  if (Refusal refusal = take_transfer_encoding(parser)) {
-    return refusal;
+  if (Rejection rejection = parse_transfer_encoding(parser)) {
+    return rejection;
   }
-  if (Refusal refusal = check_body(parser, options)) {
-    return refusal;
+  if (Rejection rejection = check_body(parser, options)) {
+    return rejection;
   }
-  return take_expectation(parser);
+  return parse_expect(parser);
 }
 
-bool wants_websocket(const HeadParser& parser) {
-  if (!parser.upgrade() || parser.head.request.method != "GET") {
+bool wants_websocket(const HeaderParser& parser) {
+  if (!parser.upgrade() || parser.header.request.method != "GET") {
     return false;
   }
-  const std::string* upgrade = parser.head.request.header("upgrade");
+  const std::string* upgrade = parser.header.request.header("upgrade");
   return upgrade != nullptr && equal_ignoring_case(*upgrade, "websocket");
 }
 
-char clean(char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == 0x7f ? ' ' : c; }
+char sanitize(char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == 0x7f ? ' ' : c; }
 
 // Room is made once: to append each of the small parts costs more than their bytes.
-void append_headers(std::string& out, const HttpHeaders& headers) {
+void append_headers(std::string& out, const Headers& headers) {
   constexpr std::string_view line_break = "\r\n";
   constexpr std::string_view colon = ": ";
   std::size_t size = 0;
@@ -279,67 +282,67 @@ void append_headers(std::string& out, const HttpHeaders& headers) {
     size += line_break.size() + name.size() + colon.size() + value.size();
   }
   out.resize(out.size() + size);
-  char* at = out.data() + out.size() - size;
+  char* pos = out.data() + out.size() - size;
   for (const auto& [name, value] : headers) {
-    at = std::ranges::copy(line_break, at).out;
-    at = std::ranges::copy(name, at).out;
-    at = std::ranges::copy(colon, at).out;
-    at = std::ranges::transform(value, at, clean).out;
+    pos = std::ranges::copy(line_break, pos).out;
+    pos = std::ranges::copy(name, pos).out;
+    pos = std::ranges::copy(colon, pos).out;
+    pos = std::ranges::transform(value, pos, sanitize).out;
   }
 }
 
 }  // namespace
 
-HeadEnd::Verdict HeadEnd::look(std::string_view bytes) {
+HeaderScanner::Status HeaderScanner::scan(std::string_view bytes) {
   if (lines_ == 0 && !bytes.empty() && !is_token_character(bytes.front())) {
-    return Verdict::malformed;
+    return Status::malformed;
   }
   for (;;) {
-    const std::size_t feed = bytes.find('\n', scanned_);
-    if (feed == std::string_view::npos) {
+    const std::size_t line_feed = bytes.find('\n', scanned_);
+    if (line_feed == std::string_view::npos) {
       scanned_ = bytes.size();
-      return Verdict::incomplete;
+      return Status::incomplete;
     }
-    if (feed == 0 || bytes[feed - 1] != '\r') {
-      return Verdict::malformed;
+    if (line_feed == 0 || bytes[line_feed - 1] != '\r') {
+      return Status::malformed;
     }
-    scanned_ = feed + 1;
-    const bool blank = feed - line_begin_ == 1;
+    scanned_ = line_feed + 1;
+    const bool blank = line_feed - line_begin_ == 1;
     line_begin_ = scanned_;
     ++lines_;
     if (blank) {
-      return Verdict::complete;
+      return Status::complete;
     }
   }
 }
 
-std::variant<HttpHead, HttpResponse> read_head(std::string_view bytes,
-                                               const HttpServerOptions& options) {
+std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,
+                                                           const ServerOptions& options) {
   if (has_forbidden_byte(bytes)) {
     return bad_request("the header has a control character");
   }
   if (has_folded_line(bytes)) {
     return bad_request("folded header lines are not allowed");
   }
-  HeadParser parser;
+  HeaderParser parser;
   beast::error_code ec;
   parser.put(boost::asio::const_buffer(bytes.data(), bytes.size()), ec);
   if (ec) {
-    return refuse_grammar(bytes, ec);
+    return syntax_error_response(bytes, ec);
   }
-  parser.head.body_bytes = parser.content_length().value_or(0);
-  parser.head.keep_alive = parser.keep_alive();
-  if (Refusal refusal = apply_rules(parser, options)) {
-    return *std::move(refusal);
+  parser.header.body_bytes = parser.content_length().value_or(0);
+  parser.header.keep_alive = parser.keep_alive();
+  if (Rejection rejection = validate_request(parser, options)) {
+    return *std::move(rejection);
   }
-  parser.head.wants_websocket = wants_websocket(parser);
-  return std::move(parser.head);
+  parser.header.wants_websocket = wants_websocket(parser);
+  return std::move(parser.header);
 }
 
-void write_answer_head(std::string& out,
-                       const HttpResponse& response,
-                       const HttpHeaders& common,
-                       const AnswerFraming& framing) {
+void write_response_header(std::string& out,
+                           const Response& response,
+                           const Headers& common,
+                           const ResponseFraming& framing) {
   out.assign("HTTP/1.1 ");
   append_number(out, std::uint64_t{response.status});
   out += ' ';
@@ -349,7 +352,7 @@ void write_answer_head(std::string& out,
   if (response.header("Cache-Control") == nullptr) {
     out += "\r\nCache-Control: no-store";  // else a cache may keep it (RFC 9111 §4.2.2)
   }
-  if (response.more) {
+  if (response.next_chunk) {
     out += framing.http10 ? "" : "\r\nTransfer-Encoding: chunked";  // there, the end is the end
   } else if (response.status != 204 && response.status != 304) {
     out += "\r\nContent-Length: ";
@@ -363,4 +366,4 @@ void write_answer_head(std::string& out,
   out += "\r\n\r\n";
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -5,30 +5,30 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
-void HttpTimes::add(std::size_t route, unsigned status, Duration took) {
-  const std::size_t status_class = status / 100 < classes ? status / 100 : 0;
-  const std::size_t place = place_of(route, status_class);
-  times_[place < times_.size() ? place : status_class].add(took);
+void LatencyMetrics::observe(std::size_t route, unsigned status, Duration elapsed) {
+  const std::size_t status_class = status / 100 < status_classes ? status / 100 : 0;
+  const std::size_t position = index_of(route, status_class);
+  histograms_[position < histograms_.size() ? position : status_class].observe(elapsed);
 }
 
-std::vector<Histogram::Reading> HttpTimes::read() const {
-  std::vector<Histogram::Reading> readings;
-  readings.reserve(times_.size());
-  for (const Histogram& one : times_) {
-    readings.push_back(one.read());
+std::vector<net::Histogram::Snapshot> LatencyMetrics::snapshot() const {
+  std::vector<net::Histogram::Snapshot> snapshots;
+  snapshots.reserve(histograms_.size());
+  for (const net::Histogram& histogram : histograms_) {
+    snapshots.push_back(histogram.snapshot());
   }
-  return readings;
+  return snapshots;
 }
 
 // What was ready together stands in the loop's queue already, and this behind it.
-std::chrono::steady_clock::time_point TurnClock::began() {
-  if (!std::exchange(*turning_, true)) {
-    began_ = std::chrono::steady_clock::now();
-    boost::asio::post(loop_, [turning = turning_] { *turning = false; });
+std::chrono::steady_clock::time_point LoopClock::iteration_start() {
+  if (!std::exchange(*in_iteration_, true)) {
+    iteration_start_ = std::chrono::steady_clock::now();
+    boost::asio::post(loop_, [in_iteration = in_iteration_] { *in_iteration = false; });
   }
-  return began_;
+  return iteration_start_;
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -7,7 +7,7 @@
 #include <array>
 #include <cstddef>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
@@ -17,20 +17,20 @@ int hex_value(char c) {
   if (c >= '0' && c <= '9') {
     return c - '0';
   }
-  const char small = lower(c);
-  return small >= 'a' && small <= 'f' ? small - 'a' + 10 : -1;
+  const char lower = to_lower(c);
+  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
 }  // namespace
 
-const std::string* HttpRequest::header(std::string_view name) const {
-  const auto at = std::find_if(
+const std::string* Request::header(std::string_view name) const {
+  const auto it = std::find_if(
       headers.begin(), headers.end(), [name](const auto& pair) { return pair.first == name; });
-  return at == headers.end() ? nullptr : &at->second;
+  return it == headers.end() ? nullptr : &it->second;
 }
 
-std::optional<std::string> HttpRequest::query_value(std::string_view name) const {
-  std::optional<HttpHeaders> pairs = split_query(query);
+std::optional<std::string> Request::query_value(std::string_view name) const {
+  std::optional<Headers> pairs = split_query(query);
   if (!pairs) {
     return std::nullopt;
   }
@@ -42,32 +42,32 @@ std::optional<std::string> HttpRequest::query_value(std::string_view name) const
   return std::nullopt;
 }
 
-const std::string* HttpResponse::header(std::string_view name) const {
-  const auto at = std::find_if(headers.begin(), headers.end(), [name](const auto& pair) {
+const std::string* Response::header(std::string_view name) const {
+  const auto it = std::find_if(headers.begin(), headers.end(), [name](const auto& pair) {
     return equal_ignoring_case(pair.first, name);
   });
-  return at == headers.end() ? nullptr : &at->second;
+  return it == headers.end() ? nullptr : &it->second;
 }
 
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
   std::string out;
   out.reserve(text.size());
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '+' && plus_is_space) {
+  for (std::size_t pos = 0; pos < text.size(); ++pos) {
+    if (text[pos] == '+' && plus_is_space) {
       out.push_back(' ');
       continue;
     }
-    if (text[at] != '%') {
-      out.push_back(text[at]);
+    if (text[pos] != '%') {
+      out.push_back(text[pos]);
       continue;
     }
-    const int high = at + 2 < text.size() ? hex_value(text[at + 1]) : -1;
-    const int low = at + 2 < text.size() ? hex_value(text[at + 2]) : -1;
+    const int high = pos + 2 < text.size() ? hex_value(text[pos + 1]) : -1;
+    const int low = pos + 2 < text.size() ? hex_value(text[pos + 2]) : -1;
     if (high < 0 || low < 0) {
       return std::nullopt;
     }
     out.push_back(static_cast<char>(high * 16 + low));
-    at += 2;
+    pos += 2;
   }
   return out;
 }
@@ -75,9 +75,10 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
 std::string percent_encode(std::string_view text) {
   std::string out;
   for (const char c : text) {
-    const bool plain = (c >= '0' && c <= '9') || (lower(c) >= 'a' && lower(c) <= 'z') ||
-                       std::string_view("-._~").find(c) != std::string_view::npos;
-    if (plain) {
+    const bool is_unreserved = (c >= '0' && c <= '9') ||
+                               (to_lower(c) >= 'a' && to_lower(c) <= 'z') ||
+                               std::string_view("-._~").find(c) != std::string_view::npos;
+    if (is_unreserved) {
       out.push_back(c);
       continue;
     }
@@ -89,8 +90,8 @@ std::string percent_encode(std::string_view text) {
   return out;
 }
 
-std::optional<HttpHeaders> split_query(std::string_view query) {
-  HttpHeaders pairs;
+std::optional<Headers> split_query(std::string_view query) {
+  Headers pairs;
   while (!query.empty()) {
     const std::string_view pair = query.substr(0, query.find('&'));
     query.remove_prefix(std::min(query.size(), pair.size() + 1));
@@ -111,7 +112,7 @@ std::optional<HttpHeaders> split_query(std::string_view query) {
 
 bool equal_ignoring_case(std::string_view a, std::string_view b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char left, char right) {
-    return lower(left) == lower(right);
+    return to_lower(left) == to_lower(right);
   });
 }
 
@@ -158,28 +159,26 @@ std::string_view reason_phrase(unsigned status) {
       Phrase{504, "Gateway Timeout"},
       Phrase{505, "HTTP Version Not Supported"},
   };
-  const auto* at = std::find_if(phrases.begin(), phrases.end(), [status](const Phrase& phrase) {
+  const auto* it = std::find_if(phrases.begin(), phrases.end(), [status](const Phrase& phrase) {
     return phrase.status == status;
   });
-  return at == phrases.end() ? "Unknown" : at->text;
+  return it == phrases.end() ? "Unknown" : it->text;
 }
 
-HttpResponse options_answer(std::string allowed) {
+Response options_response(std::string allowed) {
   return {.status = 204, .headers = {{"Allow", std::move(allowed)}}, .body = {}};
 }
 
-HttpResponse bad_request(std::string_view message) {
-  return json_error(400, "bad_request", message);
-}
+Response bad_request(std::string_view message) { return json_error(400, "bad_request", message); }
 
-HttpResponse busy_error(std::string_view message) {
-  HttpResponse response = json_error(429, "busy", message, {.leader = {}, .retryable = true});
+Response busy_error(std::string_view message) {
+  Response response = json_error(429, "busy", message, {.leader = {}, .retryable = true});
   response.headers.emplace_back("Retry-After", "1");
   return response;
 }
 
-HttpResponse json_response(unsigned status, std::string body) {
-  HttpResponse response;
+Response json_response(unsigned status, std::string body) {
+  Response response;
   response.status = status;
   response.headers.reserve(4);  // whoever answers for a replica adds where that stands
   response.headers.emplace_back("Content-Type", "application/json");
@@ -188,10 +187,10 @@ HttpResponse json_response(unsigned status, std::string body) {
   return response;
 }
 
-HttpResponse json_error(unsigned status,
-                        std::string_view code,
-                        std::string_view message,
-                        const JsonErrorExtras& extras) {
+Response json_error(unsigned status,
+                    std::string_view code,
+                    std::string_view message,
+                    const JsonErrorExtras& extras) {
   std::string body = "{\"error\":{\"code\":";
   append_json_string(body, code);
   body += ",\"message\":";
@@ -204,4 +203,4 @@ HttpResponse json_error(unsigned status,
   return json_response(status, std::move(body));
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

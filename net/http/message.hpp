@@ -12,23 +12,24 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::http {
 
 // In the order in which they came. The server gives names in lower case, without duplicates of
 // Host or Content-Length.
-using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
+using Headers = std::vector<std::pair<std::string, std::string>>;
 
 // Nothing here is percent-decoded: `/key/a%2Fb` is a key with a slash in it, `/key/a/b` a path.
-struct HttpRequest {
+struct Request {
   std::string method;  // upper case
   std::string target;  // as it came: path, '?', query
   std::string path;
   std::string query;  // without the '?'
-  HttpHeaders headers;
+  Headers headers;
   std::string body;
   std::string remote;  // "ip:port" of the client, for events and diagnostics
-  std::chrono::steady_clock::time_point began{};  // when its first byte was there
-  std::shared_ptr<const Certified> certified{};   // null: the client showed no certificate
+  std::chrono::steady_clock::time_point started_at{};  // when its first byte was there
+  std::shared_ptr<const net::PeerIdentity>
+      peer_identity{};  // null: the client showed no certificate
 
   // The first of that name, which must be given in lower case; null when there is none.
   const std::string* header(std::string_view name) const;
@@ -37,30 +38,30 @@ struct HttpRequest {
 };
 
 // Of a body that has no known end.
-struct HttpPiece {
+struct Chunk {
   std::string bytes;
   bool last = false;
 };
 
 // Where the next piece of a body goes, once. Dropped without a call, it ends the connection before
 // the body has ended, so that the client knows.
-using HttpGoOn = std::function<void(HttpPiece)>;
+using ChunkWriter = std::function<void(Chunk)>;
 
 // The server adds Content-Length and Connection.
-struct HttpResponse {
+struct Response {
   unsigned status = 200;
-  HttpHeaders headers;
+  Headers headers;
   std::string body;
   // What was asked for, in the handler's own numbering from 1, for net/http/latency_metrics.hpp; 0:
   // none.
   std::size_t route = 0;
   // Empty: the body is whole. Else it goes on in pieces: this is called whenever the client has
   // taken what there was, so that a slow one has nothing piling up. The connection ends with it.
-  std::function<void(HttpGoOn)> more{};
+  std::function<void(ChunkWriter)> next_chunk{};
   // Not the answer yet, since that may take any time: this is called with where it goes, and
   // dropped when the client leaves, as one does who closes its side. The connection ends with the
   // answer.
-  std::function<void(const std::function<void(HttpResponse)>&)> later{};
+  std::function<void(const std::function<void(Response)>&)> deferred{};
 
   // Case does not matter; null when there is none.
   const std::string* header(std::string_view name) const;
@@ -72,7 +73,7 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
 std::string percent_encode(std::string_view text);
 
 // The pairs of a query, percent-decoded, in order; nothing when one cannot be decoded.
-std::optional<HttpHeaders> split_query(std::string_view query);
+std::optional<Headers> split_query(std::string_view query);
 
 bool equal_ignoring_case(std::string_view a, std::string_view b);
 
@@ -85,20 +86,20 @@ struct JsonErrorExtras {
 };
 
 // {"error":{"code":"busy","message":"...","leader":"node1","retryable":true}}
-HttpResponse json_error(unsigned status,
-                        std::string_view code,
-                        std::string_view message,
-                        const JsonErrorExtras& extras = {});
+Response json_error(unsigned status,
+                    std::string_view code,
+                    std::string_view message,
+                    const JsonErrorExtras& extras = {});
 
 // To OPTIONS, which balancers send to see whether a server lives.
-HttpResponse options_answer(std::string allowed);
+Response options_response(std::string allowed);
 
 // 400 with the code of the same name.
-HttpResponse bad_request(std::string_view message);
+Response bad_request(std::string_view message);
 
 // 429: nothing was done, and the same may be sent again in a second.
-HttpResponse busy_error(std::string_view message);
+Response busy_error(std::string_view message);
 
-HttpResponse json_response(unsigned status, std::string body);  // ends it with a newline
+Response json_response(unsigned status, std::string body);  // ends it with a newline
 
-}  // namespace graftd
+}  // namespace graftd::http

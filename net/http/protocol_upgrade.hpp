@@ -7,27 +7,28 @@
 #include <memory>
 #include <string>
 
-namespace graftd {
+namespace graftd::http {
 
 // A connection of an HttpServer that goes on in another protocol, known by its first line.
-struct HttpTakeover {
-  HttpSocket socket;
-  std::string received;         // has been read already, from its first byte on
-  std::string remote;           // "ip:port"
-  std::shared_ptr<void> place;  // among the connections of the server, for as long as it is held
-  std::shared_ptr<const Certified> certified{};  // null: the client showed no certificate
+struct ConnectionHandoff {
+  Socket socket;
+  std::string received;        // has been read already, from its first byte on
+  std::string remote;          // "ip:port"
+  std::shared_ptr<void> slot;  // among the connections of the server, for as long as it is held
+  std::shared_ptr<const net::PeerIdentity>
+      peer_identity{};  // null: the client showed no certificate
 };
 
 // Whoever has it, as the server sees it. It lives for as long as it has something to do.
-class HttpTenant {
+class UpgradedConnection {
  public:
-  virtual ~HttpTenant() = default;
+  virtual ~UpgradedConnection() = default;
   // Takes no more requests, and ends when those under way are answered.
-  virtual void finish() = 0;
+  virtual void drain() = 0;
   // At once.
-  virtual void end() = 0;
+  virtual void close() = 0;
 };
 
-using HttpTake = std::function<std::shared_ptr<HttpTenant>(HttpTakeover)>;
+using UpgradeHandler = std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)>;
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -1,31 +1,35 @@
 #include "net/http/rejection_log.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
-void Refusals::add(const std::string& why, const Say& say, Clock::time_point now) {
-  std::uint64_t others = 0;
+void RejectionLog::add(const std::string& reason, const Logger& logger, Clock::time_point now) {
+  std::uint64_t suppressed = 0;
   {
     const std::lock_guard lock(mutex_);
     ++count_;
-    if (told_ && now - told_at_ < told_every) {
-      ++since_;
+    if (has_logged_ && now - logged_at_ < log_interval) {
+      ++suppressed_;
       return;
     }
-    told_ = true;
-    told_at_ = now;
-    others = std::exchange(since_, 0);
+    has_logged_ = true;
+    logged_at_ = now;
+    suppressed = std::exchange(suppressed_, 0);
   }
-  if (say) {
-    say("an HTTP client was refused: " + why +
-        (others == 0 ? "" : "; " + std::to_string(others) + " more since the last report"));
+  if (logger) {
+    logger(fmt::format(
+        "an HTTP client was refused: {}{}",
+        reason,
+        suppressed == 0 ? "" : fmt::format("; {} more since the last report", suppressed)));
   }
 }
 
-std::uint64_t Refusals::count() const {
+std::uint64_t RejectionLog::count() const {
   const std::lock_guard lock(mutex_);
   return count_;
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

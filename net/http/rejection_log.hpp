@@ -8,20 +8,20 @@
 #include <mutex>
 #include <string>
 
-namespace graftd {
+namespace graftd::http {
 
 // Says that clients are refused: at once, and then not more than once in a while with the number
 // since. Thousands may be refused in a second, and a log that is full of it hides all else. Any
 // thread may call it.
-class Refusals {
+class RejectionLog {
  public:
   using Clock = std::chrono::steady_clock;
-  using Say = std::function<void(const std::string& sentence)>;
+  using Logger = std::function<void(const std::string& message)>;
 
-  static constexpr Duration told_every = std::chrono::minutes(1);
+  static constexpr Duration log_interval = std::chrono::minutes(1);
 
   // `why` is a sentence without its end.
-  void add(const std::string& why, const Say& say, Clock::time_point now = Clock::now());
+  void add(const std::string& reason, const Logger& logger, Clock::time_point now = Clock::now());
 
   // Since the start.
   std::uint64_t count() const;
@@ -29,9 +29,9 @@ class Refusals {
  private:
   mutable std::mutex mutex_;
   std::uint64_t count_ = 0;
-  bool told_ = false;
-  Clock::time_point told_at_;
-  std::uint64_t since_ = 0;
+  bool has_logged_ = false;
+  Clock::time_point logged_at_;
+  std::uint64_t suppressed_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

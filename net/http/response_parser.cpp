@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
 // Builds an HttpResponse from the callbacks of Beast's parser.
 class ResponseParser::BeastParser : public boost::beast::http::basic_parser<false> {
@@ -24,7 +24,7 @@ class ResponseParser::BeastParser : public boost::beast::http::basic_parser<fals
     skip(options.skip_body);
   }
 
-  HttpResponse& response() { return response_; }
+  Response& response() { return response_; }
 
  private:
   using Text = boost::beast::string_view;
@@ -37,7 +37,7 @@ class ResponseParser::BeastParser : public boost::beast::http::basic_parser<fals
   }
 
   void on_field_impl(boost::beast::http::field, Text name, Text value, ErrorCode&) override {
-    response_.headers.emplace_back(lower(std::string(name)), std::string(value));
+    response_.headers.emplace_back(to_lower(std::string(name)), std::string(value));
   }
 
   void on_header_impl(ErrorCode&) override {}
@@ -49,25 +49,25 @@ class ResponseParser::BeastParser : public boost::beast::http::basic_parser<fals
     }
   }
 
-  std::size_t on_body_impl(Text piece, ErrorCode&) override {
+  std::size_t on_body_impl(Text chunk, ErrorCode&) override {
     if (options_.on_body) {
-      options_.on_body({piece.data(), piece.size()});
+      options_.on_body({chunk.data(), chunk.size()});
     } else {
-      response_.body.append(piece.data(), piece.size());
+      response_.body.append(chunk.data(), chunk.size());
     }
-    return piece.size();
+    return chunk.size();
   }
 
   void on_chunk_header_impl(std::uint64_t, Text, ErrorCode&) override {}
 
-  std::size_t on_chunk_body_impl(std::uint64_t, Text piece, ErrorCode& error) override {
-    return on_body_impl(piece, error);
+  std::size_t on_chunk_body_impl(std::uint64_t, Text chunk, ErrorCode& error) override {
+    return on_body_impl(chunk, error);
   }
 
   void on_finish_impl(ErrorCode&) override {}
 
   const Options& options_;
-  HttpResponse response_;
+  Response response_;
 };
 
 ResponseParser::ResponseParser(Options options)
@@ -106,6 +106,6 @@ bool ResponseParser::can_reuse_connection() const {
   return parser_->keep_alive() && unparsed_.empty() && !saw_eof_;
 }
 
-HttpResponse& ResponseParser::response() { return parser_->response(); }
+Response& ResponseParser::response() { return parser_->response(); }
 
-}  // namespace graftd
+}  // namespace graftd::http

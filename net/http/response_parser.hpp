@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::http {
 
 // Parses an HTTP/1.1 response (RFC 9112) from bytes that arrive in pieces of any size. It does no
 // I/O, so blocking and asynchronous clients can both use it. Not thread-safe.
@@ -55,7 +55,7 @@ class ResponseParser {
 
   // Returns what has been parsed so far, with header names in lower case. The status is valid once
   // is_header_done(). The caller may remove the body between calls to feed().
-  HttpResponse& response();
+  Response& response();
 
  private:
   class BeastParser;
@@ -66,4 +66,4 @@ class ResponseParser {
   bool saw_eof_ = false;
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -6,6 +6,7 @@
 
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -14,14 +15,14 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
 using boost::asio::ip::tcp;
 
 // A deadline is noticed at most this late.
-HttpClock::duration sweep_interval_of(const HttpServerOptions& options) {
+SteadyClock::duration choose_sweep_interval(const ServerOptions& options) {
   const Duration shortest = std::min({options.header_timeout,
                                       options.request_timeout,
                                       options.idle_timeout,
@@ -33,23 +34,25 @@ HttpClock::duration sweep_interval_of(const HttpServerOptions& options) {
 [[noreturn]] void throw_cannot_listen(const std::string& host,
                                       std::uint16_t port,
                                       boost::system::error_code ec) {
-  const std::string where = "cannot listen on " + host + ":" + std::to_string(port) + ": ";
+  const std::string prefix = fmt::format("cannot listen on {}:{}: ", host, port);
   if (ec == boost::asio::error::address_in_use) {
     throw std::runtime_error(
-        where + "address in use; stop the program that is using the port, or choose another one");
+        prefix + "address in use; stop the program that is using the port, or choose another one");
   }
   if (ec == boost::asio::error::access_denied) {
-    throw std::runtime_error(where + "permission denied; choose a port above 1023");
+    throw std::runtime_error(prefix + "permission denied; choose a port above 1023");
   }
   if (ec == boost::system::errc::address_not_available) {
     throw std::runtime_error(
-        where +
+        prefix +
         "this machine has no such address; use a local address, or 0.0.0.0 for all interfaces");
   }
-  throw std::runtime_error(where + ec.message() + "; check the address");
+  throw std::runtime_error(fmt::format("{}{}; check the address", prefix, ec.message()));
 }
 
-tcp::endpoint resolve(boost::asio::io_context& loop, const std::string& host, std::uint16_t port) {
+tcp::endpoint resolve_listen_address(boost::asio::io_context& loop,
+                                     const std::string& host,
+                                     std::uint16_t port) {
   boost::system::error_code ec;
   const auto address = boost::asio::ip::make_address(host.empty() ? "0.0.0.0" : host, ec);
   if (!ec) {
@@ -65,15 +68,15 @@ tcp::endpoint resolve(boost::asio::io_context& loop, const std::string& host, st
 
 // A copy, since who is told to end leaves the set.
 template <class Set>
-std::vector<typename Set::value_type> all_of(const Set& set) {
+std::vector<typename Set::value_type> to_vector(const Set& set) {
   return {set.begin(), set.end()};
 }
 
 // Best effort, since nobody waits for this connection: what the kernel takes at once.
-void turn_away(HttpSocket::Plain& socket, const HttpHeaders& common) {
-  const HttpResponse response = busy_error("too many connections; try again later");
+void reject_connection(Socket::TcpSocket& socket, const Headers& common) {
+  const Response response = busy_error("too many connections; try again later");
   std::string text;
-  write_answer_head(text, response, common, {.close = true, .http10 = false});
+  write_response_header(text, response, common, {.close = true, .http10 = false});
   text += response.body;
   boost::system::error_code ignored;
   socket.write_some(boost::asio::buffer(text), ignored);
@@ -82,24 +85,24 @@ void turn_away(HttpSocket::Plain& socket, const HttpHeaders& common) {
 
 }  // namespace
 
-HttpServer::State::State(boost::asio::io_context& io,
-                         HttpServerOptions chosen,
-                         HttpHandler answerer,
-                         std::shared_ptr<HttpLoad> counted)
+Server::State::State(boost::asio::io_context& io,
+                     ServerOptions server_options,
+                     Handler request_handler,
+                     std::shared_ptr<Load> shared_load)
     : loop(io),
-      options(std::move(chosen)),
-      handler(std::move(answerer)),
+      options(std::move(server_options)),
+      handler(std::move(request_handler)),
       acceptor(io.get_executor()),
       accept_timer(io.get_executor()),
       sweep_timer(io.get_executor()),
       stop_timer(io.get_executor()),
-      sweep_interval(sweep_interval_of(options)),
-      load(std::move(counted)),
-      times(options.routes),
-      turn(io) {}
+      sweep_interval(choose_sweep_interval(options)),
+      load(std::move(shared_load)),
+      latencies(options.routes),
+      loop_clock(io) {}
 
-void HttpServer::State::listen(const std::string& host, std::uint16_t port) {
-  const tcp::endpoint endpoint = resolve(loop, host, port);
+void Server::State::listen(const std::string& host, std::uint16_t port) {
+  const tcp::endpoint endpoint = resolve_listen_address(loop, host, port);
   boost::system::error_code ec;
   acceptor.open(endpoint.protocol(), ec);
   if (!ec) {
@@ -124,9 +127,9 @@ void HttpServer::State::listen(const std::string& host, std::uint16_t port) {
   accept_next();
 }
 
-void HttpServer::State::listen_beside(State& first) {
-  const tcp::endpoint endpoint = first.acceptor.local_endpoint();
-  const int listening = ::fcntl(first.acceptor.native_handle(), F_DUPFD_CLOEXEC, 0);
+void Server::State::share_listener(State& primary) {
+  const tcp::endpoint endpoint = primary.acceptor.local_endpoint();
+  const int listening = ::fcntl(primary.acceptor.native_handle(), F_DUPFD_CLOEXEC, 0);
   boost::system::error_code ec(listening < 0 ? errno : 0, boost::system::system_category());
   if (!ec) {
     acceptor.assign(endpoint.protocol(), listening, ec);
@@ -137,15 +140,15 @@ void HttpServer::State::listen_beside(State& first) {
   accept_next();
 }
 
-void HttpServer::State::accept_next() {
+void Server::State::accept_next() {
   acceptor.async_accept(
       loop.get_executor(),
-      [self = shared_from_this()](boost::system::error_code ec, HttpSocket::Plain socket) {
+      [self = shared_from_this()](boost::system::error_code ec, Socket::TcpSocket socket) {
         self->on_accept(ec, std::move(socket));
       });
 }
 
-void HttpServer::State::on_accept(boost::system::error_code ec, HttpSocket::Plain socket) {
+void Server::State::on_accept(boost::system::error_code ec, Socket::TcpSocket socket) {
   if (!acceptor.is_open()) {
     return;
   }
@@ -154,24 +157,25 @@ void HttpServer::State::on_accept(boost::system::error_code ec, HttpSocket::Plai
                          ec == boost::asio::error::no_buffer_space ||
                          ec == boost::asio::error::no_memory;
   if (exhausted) {
-    load->refusals.add("this process has run out of file descriptors (" + ec.message() +
-                           "); raise its limit (ulimit -n, LimitNOFILE)",
-                       options.say);
+    load->rejections.add(fmt::format("this process has run out of file descriptors ({}); raise its "
+                                     "limit (ulimit -n, LimitNOFILE)",
+                                     ec.message()),
+                         options.logger);
     accept_timer.expires_after(options.accept_backoff);
-    accept_timer.async_wait([self = shared_from_this()](boost::system::error_code stopped) {
-      if (!stopped && self->acceptor.is_open()) {
+    accept_timer.async_wait([self = shared_from_this()](boost::system::error_code canceled) {
+      if (!canceled && self->acceptor.is_open()) {
         self->accept_next();
       }
     });
     return;
   }
   if (!ec) {
-    welcome(std::move(socket));
+    start_session(std::move(socket));
   }
   accept_next();
 }
 
-void HttpServer::State::welcome(HttpSocket::Plain socket) {
+void Server::State::start_session(Socket::TcpSocket socket) {
   boost::system::error_code ec;
   const tcp::endpoint remote = socket.remote_endpoint(ec);
   if (ec) {
@@ -179,71 +183,72 @@ void HttpServer::State::welcome(HttpSocket::Plain socket) {
   }
   socket.non_blocking(true, ec);
   socket.set_option(tcp::no_delay(true), ec);
-  const bool is_guest = load->connections >= options.connections_max && !end_an_idle_one();
-  if (is_guest && !has_room_for_guest()) {
-    load->refusals.add(
-        std::to_string(options.connections_max) + " connections are open, which is the limit",
-        options.say);
+  const bool is_reserved = load->connections >= options.connections_max && !evict_idle_session();
+  if (is_reserved && !acquire_reserved_slot()) {
+    load->rejections.add(
+        fmt::format("{} connections are open, which is the limit", options.connections_max),
+        options.logger);
     // To say it in TLS would cost what a full server has not.
-    return options.certificates ? void() : turn_away(socket, options.answer_headers);
+    return options.certificates ? void() : reject_connection(socket, options.response_headers);
   }
-  const auto session = std::make_shared<HttpSession>(
-      shared_from_this(), HttpSocket(std::move(socket)), address_text(remote), is_guest);
+  const auto session = std::make_shared<Session>(
+      shared_from_this(), Socket(std::move(socket)), tls::format_endpoint(remote), is_reserved);
   sessions.insert(session);
-  if (is_guest) {
-    guests.push_back(session);
+  if (is_reserved) {
+    reserved_sessions.push_back(session);
   }
   session->start();
-  sweep_later();
+  schedule_sweep();
 }
 
-bool HttpServer::State::end_an_idle_one() {
+bool Server::State::evict_idle_session() {
   const auto oldest =
-      std::min_element(sessions.begin(), sessions.end(), [](const auto& one, const auto& other) {
-        return one->idle_since() < other->idle_since();
+      std::min_element(sessions.begin(), sessions.end(), [](const auto& a, const auto& b) {
+        return a->idle_since() < b->idle_since();
       });
   if (oldest == sessions.end() ||
-      HttpClock::now() - options.gives_way_after < (*oldest)->idle_since()) {
+      SteadyClock::now() - options.idle_eviction_after < (*oldest)->idle_since()) {
     return false;
   }
-  const std::shared_ptr<HttpSession> session = *oldest;
+  const std::shared_ptr<Session> session = *oldest;
   session->close();
   return true;
 }
 
-void HttpServer::State::end_the_slowest_reader() {
+void Server::State::evict_slowest_reader() {
   const auto slowest =
-      std::min_element(sessions.begin(), sessions.end(), [](const auto& one, const auto& other) {
-        return one->taking_since() < other->taking_since();
+      std::min_element(sessions.begin(), sessions.end(), [](const auto& a, const auto& b) {
+        return a->stalled_since() < b->stalled_since();
       });
   if (slowest != sessions.end()) {
-    load->refusals.add("unsent responses occupy " +
-                           std::to_string(options.untaken_bytes_max >> 20) +
-                           " MiB, so the slowest clients are disconnected",
-                       options.say);
-    const std::shared_ptr<HttpSession> session = *slowest;
+    load->rejections.add(
+        fmt::format("unsent responses occupy {} MiB, so the slowest clients are disconnected",
+                    options.unsent_bytes_max >> 20),
+        options.logger);
+    const std::shared_ptr<Session> session = *slowest;
     session->close();
   }
 }
 
-bool HttpServer::State::has_room_for_guest() {
-  if (!options.goes_first) {
+bool Server::State::acquire_reserved_slot() {
+  if (!options.is_priority) {
     return false;
   }
   if (load->connections < options.connections_max + options.connections_reserved) {
     return true;
   }
-  const auto found = std::find_if(
-      guests.begin(), guests.end(), [](const auto& guest) { return guest->has_no_request(); });
-  if (found == guests.end()) {
-    return guests.empty();  // servers on other threads have them all
+  const auto found = std::find_if(reserved_sessions.begin(),
+                                  reserved_sessions.end(),
+                                  [](const auto& session) { return session->has_no_request(); });
+  if (found == reserved_sessions.end()) {
+    return reserved_sessions.empty();  // servers on other threads have them all
   }
-  const std::shared_ptr<HttpSession> oldest = *found;
+  const std::shared_ptr<Session> oldest = *found;
   oldest->close();
   return true;
 }
 
-void HttpServer::State::sweep_later() {
+void Server::State::schedule_sweep() {
   if (sweeping) {
     return;
   }
@@ -257,92 +262,91 @@ void HttpServer::State::sweep_later() {
   });
 }
 
-void HttpServer::State::sweep() {
-  const HttpClock::time_point now = HttpClock::now();
-  for (const std::shared_ptr<HttpSession>& session : all_of(sessions)) {
+void Server::State::sweep() {
+  const SteadyClock::time_point now = SteadyClock::now();
+  for (const std::shared_ptr<Session>& session : to_vector(sessions)) {
     session->check_deadline(now);
   }
   if (!sessions.empty() && !closed) {
-    sweep_later();
+    schedule_sweep();
   }
 }
 
-void HttpServer::State::forget(const std::shared_ptr<HttpSession>& session) {
+void Server::State::remove_session(const std::shared_ptr<Session>& session) {
   sessions.erase(session);
-  std::erase(guests, session);
+  std::erase(reserved_sessions, session);
 }
 
-void HttpServer::State::stop(Duration grace, std::function<void()> done) {
+void Server::State::stop(Duration grace, std::function<void()> done) {
   stopping = true;
-  when_drained = std::move(done);
+  on_drained = std::move(done);
   boost::system::error_code ignored;
   acceptor.close(ignored);
   accept_timer.cancel();
-  for (const std::shared_ptr<HttpSession>& session : all_of(sessions)) {
+  for (const std::shared_ptr<Session>& session : to_vector(sessions)) {
     session->close_when_idle();
   }
-  for (const std::weak_ptr<WebSocket::Session>& weak : all_of(websocket_sessions)) {
+  for (const std::weak_ptr<WebSocket::Session>& weak : to_vector(websocket_sessions)) {
     close_websocket(weak);
   }
-  for (const std::shared_ptr<HttpTenant>& tenant : living_tenants()) {
-    tenant->finish();
+  for (const std::shared_ptr<UpgradedConnection>& upgraded : live_upgraded_connections()) {
+    upgraded->drain();
   }
   stop_timer.expires_after(grace);
   stop_timer.async_wait([self = shared_from_this()](boost::system::error_code ec) {
     if (!ec) {
-      self->end_connections();
+      self->close_connections();
     }
   });
   finish_if_drained();
 }
 
-void HttpServer::State::give_to_http2(HttpTakeover connection) {
-  std::erase_if(tenants, [](const auto& tenant) { return tenant.expired(); });
-  tenants.push_back(http2(std::move(connection)));
+void Server::State::hand_off_to_http2(ConnectionHandoff connection) {
+  std::erase_if(upgraded_connections, [](const auto& upgraded) { return upgraded.expired(); });
+  upgraded_connections.push_back(http2_handler(std::move(connection)));
 }
 
-std::vector<std::shared_ptr<HttpTenant>> HttpServer::State::living_tenants() {
-  std::vector<std::shared_ptr<HttpTenant>> living;
-  for (const std::weak_ptr<HttpTenant>& weak : tenants) {
-    if (std::shared_ptr<HttpTenant> tenant = weak.lock()) {
-      living.push_back(std::move(tenant));
+std::vector<std::shared_ptr<UpgradedConnection>> Server::State::live_upgraded_connections() {
+  std::vector<std::shared_ptr<UpgradedConnection>> live;
+  for (const std::weak_ptr<UpgradedConnection>& weak : upgraded_connections) {
+    if (std::shared_ptr<UpgradedConnection> upgraded = weak.lock()) {
+      live.push_back(std::move(upgraded));
     }
   }
-  return living;
+  return live;
 }
 
-void HttpServer::State::finish_if_drained() {
-  if (!stopping || connections > 0 || !when_drained) {
+void Server::State::finish_if_drained() {
+  if (!stopping || connections > 0 || !on_drained) {
     return;
   }
   stop_timer.cancel();
-  boost::asio::post(loop, std::exchange(when_drained, nullptr));
+  boost::asio::post(loop, std::exchange(on_drained, nullptr));
 }
 
-void HttpServer::State::end_connections() {
-  for (const std::shared_ptr<HttpSession>& session : all_of(sessions)) {
+void Server::State::close_connections() {
+  for (const std::shared_ptr<Session>& session : to_vector(sessions)) {
     session->close();
   }
-  for (const std::weak_ptr<WebSocket::Session>& weak : all_of(websocket_sessions)) {
-    end_websocket(weak);
+  for (const std::weak_ptr<WebSocket::Session>& weak : to_vector(websocket_sessions)) {
+    abort_websocket(weak);
   }
-  for (const std::shared_ptr<HttpTenant>& tenant : living_tenants()) {
-    tenant->end();
+  for (const std::shared_ptr<UpgradedConnection>& upgraded : live_upgraded_connections()) {
+    upgraded->close();
   }
 }
 
-void HttpServer::State::close() {
+void Server::State::close() {
   closed = true;
   boost::system::error_code ignored;
   acceptor.close(ignored);
   accept_timer.cancel();
   sweep_timer.cancel();
   stop_timer.cancel();
-  end_connections();
+  close_connections();
 }
 
-ConnectionSlot::ConnectionSlot(std::shared_ptr<HttpServer::State> state)
-    : state_(std::move(state)) {
+ConnectionSlot::ConnectionSlot(std::shared_ptr<Server::State> state) : state_(std::move(state)) {
   ++state_->connections;
   ++state_->load->connections;
 }
@@ -353,42 +357,42 @@ ConnectionSlot::~ConnectionSlot() {
   state_->finish_if_drained();
 }
 
-HttpServer::HttpServer(boost::asio::io_context& loop,
-                       HttpServerOptions options,
-                       HttpHandler handler,
-                       std::shared_ptr<HttpLoad> load)
+Server::Server(boost::asio::io_context& loop,
+               ServerOptions options,
+               Handler handler,
+               std::shared_ptr<Load> load)
     : state_(
           std::make_shared<State>(loop, std::move(options), std::move(handler), std::move(load))) {}
 
-HttpServer::~HttpServer() { close(); }
+Server::~Server() { close(); }
 
-void HttpServer::on_websocket(std::string path,
-                              std::function<void(std::unique_ptr<WebSocket>)> handler) {
-  state_->websockets[std::move(path)] = std::move(handler);
+void Server::on_websocket(std::string path,
+                          std::function<void(std::unique_ptr<WebSocket>)> handler) {
+  state_->websocket_handlers[std::move(path)] = std::move(handler);
 }
 
-void HttpServer::on_http2(HttpTake take) { state_->http2 = std::move(take); }
+void Server::on_http2(UpgradeHandler handler) { state_->http2_handler = std::move(handler); }
 
-void HttpServer::listen(const std::string& host, std::uint16_t port) { state_->listen(host, port); }
+void Server::listen(const std::string& host, std::uint16_t port) { state_->listen(host, port); }
 
-void HttpServer::listen_beside(const HttpServer& first) { state_->listen_beside(*first.state_); }
+void Server::share_listener(const Server& primary) { state_->share_listener(*primary.state_); }
 
-std::uint16_t HttpServer::port() const { return state_->acceptor.local_endpoint().port(); }
+std::uint16_t Server::port() const { return state_->acceptor.local_endpoint().port(); }
 
-void HttpServer::stop(Duration grace, std::function<void()> done) {
+void Server::stop(Duration grace, std::function<void()> done) {
   state_->stop(grace, std::move(done));
 }
 
-void HttpServer::close() { state_->close(); }
+void Server::close() { state_->close(); }
 
-std::size_t HttpServer::connections() const { return state_->load->connections; }
+std::size_t Server::connections() const { return state_->load->connections; }
 
-std::size_t HttpServer::in_flight_requests() const { return state_->load->in_flight_requests; }
+std::size_t Server::in_flight_requests() const { return state_->load->in_flight_requests; }
 
-std::size_t HttpServer::in_flight_bytes() const { return state_->load->in_flight_bytes; }
+std::size_t Server::in_flight_bytes() const { return state_->load->in_flight_bytes; }
 
-std::uint64_t HttpServer::refusals() const { return state_->load->refusals.count(); }
+std::uint64_t Server::rejections() const { return state_->load->rejections.count(); }
 
-const HttpTimes& HttpServer::times() const { return state_->times; }
+const LatencyMetrics& Server::latencies() const { return state_->latencies; }
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -14,16 +14,19 @@
 #include <optional>
 #include <string>
 
+namespace graftd::tls {
+class Certificates;
+}
+
 namespace boost::asio {
 class io_context;
 }
 
-namespace graftd {
+namespace graftd::http {
 
-class Certificates;
 class WebSocket;
-class HttpTenant;
-struct HttpTakeover;
+class UpgradedConnection;
+struct ConnectionHandoff;
 
 struct WebSocketOptions {
   // A longer message ends the connection (code 1009).
@@ -35,13 +38,13 @@ struct WebSocketOptions {
   Duration idle_timeout = std::chrono::seconds(30);
 };
 
-struct TurnedAway {
+struct RejectedClient {
   std::string remote;
-  std::string what;  // "a connection", "a request"
-  std::string why;   // a part of a sentence, in which "it" is the other end
+  std::string subject;  // "a connection", "a request"
+  std::string reason;   // a part of a sentence, in which "it" is the other end
 };
 
-struct HttpServerOptions {
+struct ServerOptions {
   // Request line and headers with the blank line: 431 beyond. Bounds the read buffer as well.
   std::size_t header_bytes_max = 8 << 10;
   // 414 beyond.
@@ -52,39 +55,39 @@ struct HttpServerOptions {
   std::size_t body_bytes_max = 8 << 20;
   // What a client that was refused may still send: many read the answer only when they have sent
   // all. It is thrown away, for at most as long as a request may take; beyond, the connection ends.
-  std::size_t refused_bytes_max = 64 << 20;
+  std::size_t discard_bytes_max = 64 << 20;
   // Another limit for some paths; nothing: the limit above. 0: the path takes no body, and POST and
   // PUT to it need no Content-Length.
-  std::function<std::optional<std::size_t>(const std::string& path)> body_bytes_max_of;
+  std::function<std::optional<std::size_t>(const std::string& path)> body_limit_for_path;
   // WebSockets count. The next one takes the place of the one that has asked nothing for longest,
   // if that is a while; else it is told 429 and closed.
   std::size_t connections_max = 16'384;
-  Duration gives_way_after = std::chrono::seconds(1);
+  Duration idle_eviction_after = std::chrono::seconds(1);
   // From the end of the header until the answer is written: 429 beyond.
   std::size_t in_flight_requests_max = 4096;
   // Bodies received and answers not written yet, over all connections: 429 beyond.
   std::size_t in_flight_bytes_max = 256 << 20;
   // Of answers that clients do not take, over all connections. Beyond it, who has taken nothing for
   // longest is cut off.
-  std::size_t untaken_bytes_max = 64 << 20;
+  std::size_t unsent_bytes_max = 64 << 20;
 
   // What is answered although others are told 429: health checks and administration, so that a
   // crowd hides neither. Empty: nothing is.
-  std::function<bool(const std::string& path)> goes_first;
+  std::function<bool(const std::string& path)> is_priority;
   // Beyond connections_max, for one request each that goes first. At this limit the oldest that has
   // not sent a whole request makes room.
   std::size_t connections_reserved = 64;
   // Beyond in_flight_bytes_max, for the bodies of requests that go first.
   std::size_t bytes_reserved = 4 << 20;
   // Told that clients are refused, at most once a minute; from any thread that serves.
-  std::function<void(const std::string& sentence)> say;
+  std::function<void(const std::string& message)> logger;
 
   // From the first byte (of a new connection: from the start) to the end of the header: 408.
   Duration header_timeout = std::chrono::seconds(5);
   // From the first byte to the end of the body: 408.
   Duration request_timeout = std::chrono::seconds(10);
   // Without a byte of a body that has begun: 408. It holds memory that others want.
-  Duration body_pause_max = std::chrono::seconds(5);
+  Duration body_idle_timeout = std::chrono::seconds(5);
   // Between requests: the connection is closed.
   Duration idle_timeout = std::chrono::seconds(60);
   // For the client to take a whole answer: the connection is closed.
@@ -96,40 +99,40 @@ struct HttpServerOptions {
   std::size_t routes = 0;
 
   // Part of every answer, refusals included.
-  HttpHeaders answer_headers;
+  Headers response_headers;
 
   // Asked before a handler and before an upgrade: 403 or 421.
-  GuardOptions guard;
+  OriginCheckOptions origin_check;
   // Asked next, before the body is read: a refusal, or nothing. Empty: everybody is let in.
-  std::function<std::optional<HttpResponse>(const HttpRequest& head)> admit;
+  std::function<std::optional<Response>(const Request& request)> authenticate;
 
   WebSocketOptions websocket;
 
   // Null: no TLS. The handshake is within header_timeout.
-  std::shared_ptr<Certificates> certificates;
+  std::shared_ptr<tls::Certificates> certificates;
   bool requires_client_certificate = false;  // a TLS handshake without one fails
 
   // For an audit: of those that the guard or TLS has refused, of whom no handler learns. Not of who
   // only hangs up. From any thread that serves; may be empty.
-  std::function<void(const TurnedAway&)> on_turned_away;
+  std::function<void(const RejectedClient&)> on_rejected;
 };
 
 // What counts towards the limits. Servers on one port have it in common; each of them may go over
 // a limit by one request when several look at once.
-struct HttpLoad {
+struct Load {
   std::atomic<std::size_t> connections = 0;
   std::atomic<std::size_t> in_flight_requests = 0;
   std::atomic<std::size_t> in_flight_bytes = 0;
-  std::atomic<std::size_t> untaken_bytes = 0;
-  Refusals refusals;
+  std::atomic<std::size_t> unsent_bytes = 0;
+  RejectionLog rejections;
 };
 
 // Called once, from the loop thread, at once or later. When all copies are gone and none was
 // called, the client gets a 500; a second call does nothing, nor does one after the connection has
 // ended.
-using HttpRespond = std::function<void(HttpResponse)>;
+using Responder = std::function<void(Response)>;
 // Gets only whole requests that keep the rules of HTTP and of the options.
-using HttpHandler = std::function<void(HttpRequest, HttpRespond)>;
+using Handler = std::function<void(Request, Responder)>;
 
 // HTTP/1.1 (and 1.0) on the caller's io_context, which one thread runs; all calls come from that
 // thread, or before it runs. Answers leave in the order of the requests: the next request of a
@@ -138,31 +141,31 @@ using HttpHandler = std::function<void(HttpRequest, HttpRespond)>;
 // What it refuses by itself, and how, is the table in test/net/http/header_parser_test.cpp. A body
 // has a Content-Length or comes in chunks, and both together are answered 400; any other
 // Transfer-Encoding is answered 501.
-class HttpServer {
+class Server {
  public:
   struct State;
 
-  HttpServer(boost::asio::io_context& loop,
-             HttpServerOptions options,
-             HttpHandler handler,
-             std::shared_ptr<HttpLoad> load = std::make_shared<HttpLoad>());
+  Server(boost::asio::io_context& loop,
+         ServerOptions options,
+         Handler handler,
+         std::shared_ptr<Load> load = std::make_shared<Load>());
   // Ends all connections at once.
-  ~HttpServer();
-  HttpServer(const HttpServer&) = delete;
-  HttpServer& operator=(const HttpServer&) = delete;
+  ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
 
   // GET upgrades to this path.
   void on_websocket(std::string path, std::function<void(std::unique_ptr<WebSocket>)> handler);
 
   // Connections that begin as HTTP/2 does (RFC 9113 §3.4), without an upgrade, go to `take`.
-  void on_http2(std::function<std::shared_ptr<HttpTenant>(HttpTakeover)> take);
+  void on_http2(std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)> handler);
 
   // Port 0 takes a free one. Throws std::runtime_error that says where, why and what to do.
   // Resolves names, so it may block; call it before the loop runs.
   void listen(const std::string& host, std::uint16_t port);
   // At the socket at which `first` listens: whichever of them is free takes a connection. Throws
   // std::runtime_error.
-  void listen_beside(const HttpServer& first);
+  void share_listener(const Server& primary);
   // After listen.
   std::uint16_t port() const;
 
@@ -176,13 +179,13 @@ class HttpServer {
   std::size_t connections() const;
   std::size_t in_flight_requests() const;
   std::size_t in_flight_bytes() const;
-  std::uint64_t refusals() const;
+  std::uint64_t rejections() const;
 
   // Of this server alone; any thread may read them.
-  const HttpTimes& times() const;
+  const LatencyMetrics& latencies() const;
 
  private:
   std::shared_ptr<State> state_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

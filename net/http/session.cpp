@@ -8,6 +8,7 @@
 #include <boost/asio/bind_allocator.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -16,7 +17,7 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
@@ -25,144 +26,146 @@ constexpr std::string_view http2_line = "PRI * HTTP/2.0\r\n";
 constexpr std::string_view continue_line = "HTTP/1.1 100 Continue\r\n\r\n";
 
 // What HttpRespond holds: see there for its promises.
-class Ticket {
+class ResponseHandle {
  public:
-  Ticket(std::weak_ptr<HttpSession> session, std::uint64_t number)
-      : session_(std::move(session)), number_(number) {}
+  ResponseHandle(std::weak_ptr<Session> session, std::uint64_t request_id)
+      : session_(std::move(session)), request_id_(request_id) {}
 
-  ~Ticket() {
+  ~ResponseHandle() {
     if (!used_) {
-      answer(json_error(500, "internal", "the server dropped this request without a response"));
+      respond(json_error(500, "internal", "the server dropped this request without a response"));
     }
   }
 
-  Ticket(const Ticket&) = delete;
-  Ticket& operator=(const Ticket&) = delete;
+  ResponseHandle(const ResponseHandle&) = delete;
+  ResponseHandle& operator=(const ResponseHandle&) = delete;
 
-  void answer(HttpResponse response) {
+  void respond(Response response) {
     used_ = true;
-    if (const std::shared_ptr<HttpSession> session = session_.lock()) {
-      session->answer(number_, std::move(response));
+    if (const std::shared_ptr<Session> session = session_.lock()) {
+      session->respond(request_id_, std::move(response));
     }
   }
 
  private:
-  std::weak_ptr<HttpSession> session_;
-  std::uint64_t number_;
+  std::weak_ptr<Session> session_;
+  std::uint64_t request_id_;
   bool used_ = false;
 };
 
-HttpRespond respond_by(const std::shared_ptr<Ticket>& ticket) {
-  return [ticket](HttpResponse response) { ticket->answer(std::move(response)); };
+Responder to_responder(const std::shared_ptr<ResponseHandle>& handle) {
+  return [handle](Response response) { handle->respond(std::move(response)); };
 }
 
 constexpr std::size_t read_bytes_min = 4096;
 
 // A body up to here follows its head in the same buffer: one costs the kernel less than two.
-constexpr std::size_t joined_bytes_max = 1024;
+constexpr std::size_t coalesce_bytes_max = 1024;
 
 // What HttpGoOn holds: see there for its promises.
-class NextPiece {
+class ChunkHandle {
  public:
-  NextPiece(std::weak_ptr<HttpSession> session, std::uint64_t number)
-      : session_(std::move(session)), number_(number) {}
+  ChunkHandle(std::weak_ptr<Session> session, std::uint64_t request_id)
+      : session_(std::move(session)), request_id_(request_id) {}
 
-  ~NextPiece() {
-    if (const std::shared_ptr<HttpSession> session = used_ ? nullptr : session_.lock()) {
+  ~ChunkHandle() {
+    if (const std::shared_ptr<Session> session = used_ ? nullptr : session_.lock()) {
       session->close();
     }
   }
 
-  NextPiece(const NextPiece&) = delete;
-  NextPiece& operator=(const NextPiece&) = delete;
+  ChunkHandle(const ChunkHandle&) = delete;
+  ChunkHandle& operator=(const ChunkHandle&) = delete;
 
-  void take(HttpPiece piece) {
+  void write(Chunk chunk) {
     used_ = true;
-    if (const std::shared_ptr<HttpSession> session = session_.lock()) {
-      session->go_on(number_, std::move(piece));
+    if (const std::shared_ptr<Session> session = session_.lock()) {
+      session->write_chunk(request_id_, std::move(chunk));
     }
   }
 
  private:
-  std::weak_ptr<HttpSession> session_;
-  std::uint64_t number_;
+  std::weak_ptr<Session> session_;
+  std::uint64_t request_id_;
   bool used_ = false;
 };
 
 // RFC 9112 §7.1: a chunk of no bytes would be the end.
-std::string chunk_of(const HttpPiece& piece) {
+std::string encode_chunk(const Chunk& chunk) {
   std::array<char, 16> size{};
   const auto [end, ec] =
-      std::to_chars(size.data(), size.data() + size.size(), piece.bytes.size(), 16);
-  std::string chunk;
-  if (!piece.bytes.empty()) {
-    chunk.reserve(piece.bytes.size() + size.size());
-    chunk.append(size.data(), end).append("\r\n").append(piece.bytes).append("\r\n");
+      std::to_chars(size.data(), size.data() + size.size(), chunk.bytes.size(), 16);
+  std::string encoded;
+  if (!chunk.bytes.empty()) {
+    encoded.reserve(chunk.bytes.size() + size.size());
+    encoded.append(size.data(), end).append("\r\n").append(chunk.bytes).append("\r\n");
   }
-  return piece.last ? chunk + "0\r\n\r\n" : chunk;
+  return chunk.last ? encoded + "0\r\n\r\n" : encoded;
 }
 
 }  // namespace
 
-HttpSession::HttpSession(std::shared_ptr<HttpServer::State> state,
-                         HttpSocket socket,
-                         std::string remote,
-                         bool is_guest)
+Session::Session(std::shared_ptr<Server::State> state,
+                 Socket socket,
+                 std::string remote,
+                 bool is_reserved)
     : state_(std::move(state)),
       slot_(std::make_unique<ConnectionSlot>(state_)),
       socket_(std::move(socket)),
       remote_(std::move(remote)),
-      is_guest_(is_guest),
+      is_reserved_(is_reserved),
       buffer_(state_->options.header_bytes_max) {}
 
-void HttpSession::start() {
-  note_arrivals(socket_.next_layer());
-  expire_in(state_->options.header_timeout);
-  request_deadline_ = HttpClock::now() + state_->options.request_timeout;
+void Session::start() {
+  enable_receive_timestamps(socket_.next_layer());
+  set_timeout(state_->options.header_timeout);
+  request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
   if (!state_->options.certificates) {
     return read();
   }
-  socket_.shake_hands(
+  socket_.async_handshake(
       state_->options.certificates,
-      state_->options.requires_client_certificate ? TlsRole::closed_server : TlsRole::server,
+      state_->options.requires_client_certificate ? tls::Role::mutual_server : tls::Role::server,
       {},
-      [self = shared_from_this()](const Handshake& it) { self->on_handshake(it); });
+      [self = shared_from_this()](const tls::HandshakeResult& handshake) {
+        self->on_handshake(handshake);
+      });
 }
 
-void HttpSession::on_handshake(const Handshake& handshake) {
-  const HttpServerOptions& options = state_->options;
-  if (phase_ == Phase::closed || handshake.end == Handshake::End::broken) {
+void Session::on_handshake(const tls::HandshakeResult& handshake) {
+  const ServerOptions& options = state_->options;
+  if (phase_ == Phase::closed || handshake.status == tls::HandshakeResult::Status::disconnected) {
     return close();
   }
-  const bool is_plain = handshake.end == Handshake::End::plain;
-  if (handshake.end == Handshake::End::secured ||
-      (is_plain && options.certificates->tolerates_plain())) {
-    certified_ = handshake.certified;
+  const bool is_plaintext = handshake.status == tls::HandshakeResult::Status::plaintext;
+  if (handshake.status == tls::HandshakeResult::Status::established ||
+      (is_plaintext && options.certificates->allows_plaintext())) {
+    peer_identity_ = handshake.peer_identity;
     return read();
   }
-  tell_turned_away("a connection", handshake.why);
-  if (!is_plain) {
+  report_rejection("a connection", handshake.reason);
+  if (!is_plaintext) {
     return linger();
   }
-  refuse(json_error(400,
+  reject(json_error(400,
                     "tls_required",
                     "this port requires TLS; pass -certs DIR (a directory created by `graftd cert "
                     "new`) to graftd, or use https:// and DIR/ca.crt with other clients"));
 }
 
-void HttpSession::tell_turned_away(std::string what, std::string why) const {
-  if (const auto& tell = state_->options.on_turned_away) {
-    tell({remote_, std::move(what), std::move(why)});
+void Session::report_rejection(std::string subject, std::string reason) const {
+  if (const auto& callback = state_->options.on_rejected) {
+    callback({remote_, std::move(subject), std::move(reason)});
   }
 }
 
 // Answers all requests that are here and can be answered at once, then reads on.
-void HttpSession::serve() {
+void Session::serve() {
   if (serving_) {
     return;
   }
   serving_ = true;
-  while ((phase_ == Phase::idle || phase_ == Phase::header) && take_head()) {
+  while ((phase_ == Phase::idle || phase_ == Phase::header) && process_header()) {
   }
   serving_ = false;
   if (phase_ == Phase::idle || phase_ == Phase::header || phase_ == Phase::body) {
@@ -171,58 +174,58 @@ void HttpSession::serve() {
 }
 
 // Returns false when more must be read first, or nothing more will be.
-bool HttpSession::take_head() {
+bool Session::process_header() {
   if (buffer_.size() == 0 || !skip_blank_line()) {
     return false;
   }
-  if (!began_) {
-    began_ = state_->turn.began() - state_->waited;
+  if (!request_start_) {
+    request_start_ = state_->loop_clock.iteration_start() - state_->queue_delay;
   }
   if (phase_ == Phase::idle) {
     phase_ = Phase::header;
-    deadline_ = state_->turn.began() + state_->options.header_timeout;
-    request_deadline_ = state_->turn.began() + state_->options.request_timeout;
+    deadline_ = state_->loop_clock.iteration_start() + state_->options.header_timeout;
+    request_deadline_ = state_->loop_clock.iteration_start() + state_->options.request_timeout;
   }
   const std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
-  const HeadEnd::Verdict verdict = head_end_.look(bytes);
-  if (verdict == HeadEnd::Verdict::malformed) {
-    refuse(json_error(
+  const HeaderScanner::Status status = header_scanner_.scan(bytes);
+  if (status == HeaderScanner::Status::malformed) {
+    reject(json_error(
         400,
         "bad_request",
         "invalid HTTP request: it must begin with a method, and lines must end with CRLF"));
     return false;
   }
-  if (verdict == HeadEnd::Verdict::incomplete) {
+  if (status == HeaderScanner::Status::incomplete) {
     if (bytes.size() == buffer_.max_size()) {
-      refuse(head_end_.has_line()
+      reject(header_scanner_.has_request_line()
                  ? json_error(431, "headers_too_large", "the header is too long")
                  : json_error(414, "uri_too_long", "the request line is too long"));
     }
     return false;
   }
-  if (state_->http2 && !is_guest_ && bytes.starts_with(http2_line)) {
-    go_on_as_http2();
+  if (state_->http2_handler && !is_reserved_ && bytes.starts_with(http2_line)) {
+    upgrade_to_http2();
     return false;
   }
-  head_only_ = bytes.starts_with("HEAD ");
-  std::variant<HttpHead, HttpResponse> head =
-      read_head(bytes.substr(0, head_end_.size()), state_->options);
-  buffer_.consume(head_end_.size());
-  head_end_.reset();
+  is_head_request_ = bytes.starts_with("HEAD ");
+  std::variant<RequestHeader, Response> parsed =
+      parse_request_header(bytes.substr(0, header_scanner_.size()), state_->options);
+  buffer_.consume(header_scanner_.size());
+  header_scanner_.reset();
   blank_line_skipped_ = false;
-  if (HttpResponse* refusal = std::get_if<HttpResponse>(&head)) {
-    if (const std::optional<std::string> why = why_foreign(*refusal)) {
-      tell_turned_away("a request", *why);
+  if (Response* rejection = std::get_if<Response>(&parsed)) {
+    if (const std::optional<std::string> reason = origin_rejection_reason(*rejection)) {
+      report_rejection("a request", *reason);
     }
-    refuse(std::move(*refusal));
+    reject(std::move(*rejection));
     return false;
   }
-  on_head(std::move(std::get<HttpHead>(head)));
+  on_header(std::move(std::get<RequestHeader>(parsed)));
   return true;
 }
 
 // Some clients send a line break behind a body (RFC 9112 §2.2); more than one is an error.
-bool HttpSession::skip_blank_line() {
+bool Session::skip_blank_line() {
   const std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
   if (blank_line_skipped_ || bytes.front() != '\r') {
     return true;
@@ -234,76 +237,77 @@ bool HttpSession::skip_blank_line() {
   return bytes.size() > 2;
 }
 
-void HttpSession::on_head(HttpHead&& head) {
-  head_ = std::move(head);
-  head_.request.remote = remote_;
-  close_after_ = is_guest_ || !head_.keep_alive;
-  if (certified_) {
-    head_.request.certified = certified_;
-    close_after_ = close_after_ || socket_.tls()->is_outdated();  // to be judged anew
+void Session::on_header(RequestHeader&& header) {
+  header_ = std::move(header);
+  header_.request.remote = remote_;
+  close_after_response_ = is_reserved_ || !header_.keep_alive;
+  if (peer_identity_) {
+    header_.request.peer_identity = peer_identity_;
+    close_after_response_ =
+        close_after_response_ || socket_.tls()->is_outdated();  // to be judged anew
   }
   if (is_busy()) {
-    return refuse_busy();
+    return reject_busy();
   }
-  if (state_->options.admit) {
-    if (std::optional<HttpResponse> refusal = state_->options.admit(head_.request)) {
-      return refuse(*std::move(refusal));
+  if (state_->options.authenticate) {
+    if (std::optional<Response> rejection = state_->options.authenticate(header_.request)) {
+      return reject(*std::move(rejection));
     }
   }
-  holds_request_ = true;
+  counted_in_flight_ = true;
   ++state_->load->in_flight_requests;
-  if (state_->websockets.contains(head_.request.path)) {
+  if (state_->websocket_handlers.contains(header_.request.path)) {
     return upgrade();
   }
-  if (head_.body_bytes == 0 && !head_.chunked) {
-    return hand_over();
+  if (header_.body_bytes == 0 && !header_.chunked) {
+    return dispatch();
   }
   phase_ = Phase::body;
-  await_body();
+  extend_body_deadline();
   body_received_ = 0;
-  chunks_ = ChunkReader(head_.body_bytes_max);
-  if (head_.expects_continue && buffer_.size() == 0) {
+  chunked_decoder_ = ChunkedDecoder(header_.body_bytes_max);
+  if (header_.expects_continue && buffer_.size() == 0) {
     send_continue();
   }
   if (phase_ == Phase::body) {
-    head_.chunked ? take_chunks() : take_buffered_body();
+    header_.chunked ? decode_chunks() : consume_buffered_body();
   }
 }
 
-bool HttpSession::is_busy() const {
-  const bool is_full = is_guest_ ||
+bool Session::is_busy() const {
+  const bool is_full = is_reserved_ ||
                        state_->load->in_flight_requests >= state_->options.in_flight_requests_max ||
                        state_->load->in_flight_bytes >= state_->options.in_flight_bytes_max;
-  return is_full && !goes_first();
+  return is_full && !is_priority();
 }
 
 // What does is small, and there is never more of it than there are connections.
-bool HttpSession::goes_first() const {
-  return state_->options.goes_first && state_->options.goes_first(head_.request.path);
+bool Session::is_priority() const {
+  return state_->options.is_priority && state_->options.is_priority(header_.request.path);
 }
 
 // Keeps the connection when the request is wholly here: a client that is told to come back should
 // not have to connect again.
-void HttpSession::refuse_busy() {
-  const HttpServerOptions& options = state_->options;
-  const std::string why = is_guest_
-                              ? std::to_string(options.connections_max) + " connections are open"
-                              : "too many requests are in progress";
-  state_->load->refusals.add(why + ", which is the limit", options.say);
-  HttpResponse response = busy_error(why + "; the request was not executed, try again later");
-  if (phase_ != Phase::body && !head_.chunked && head_.body_bytes <= buffer_.size()) {
-    buffer_.consume(static_cast<std::size_t>(head_.body_bytes));
+void Session::reject_busy() {
+  const ServerOptions& options = state_->options;
+  const std::string reason = is_reserved_
+                                 ? fmt::format("{} connections are open", options.connections_max)
+                                 : "too many requests are in progress";
+  state_->load->rejections.add(reason + ", which is the limit", options.logger);
+  Response response = busy_error(reason + "; the request was not executed, try again later");
+  if (phase_ != Phase::body && !header_.chunked && header_.body_bytes <= buffer_.size()) {
+    buffer_.consume(static_cast<std::size_t>(header_.body_bytes));
     return send(std::move(response));
   }
-  refuse(std::move(response));
+  reject(std::move(response));
 }
 
-void HttpSession::await_body() {
-  expire_in(state_->options.body_pause_max);
+void Session::extend_body_deadline() {
+  set_timeout(state_->options.body_idle_timeout);
   deadline_ = std::min(deadline_, request_deadline_);
 }
 
-void HttpSession::send_continue() {
+void Session::send_continue() {
   boost::system::error_code ec;
   const std::size_t sent = socket_.write_some(boost::asio::buffer(continue_line), ec);
   if (ec || sent != continue_line.size()) {
@@ -311,116 +315,116 @@ void HttpSession::send_continue() {
   }
 }
 
-void HttpSession::take_buffered_body() {
+void Session::consume_buffered_body() {
   if (!grow_body()) {
     return;
   }
-  std::string& body = head_.request.body;
-  body_received_ = std::min(buffer_.size(), static_cast<std::size_t>(head_.body_bytes));
+  std::string& body = header_.request.body;
+  body_received_ = std::min(buffer_.size(), static_cast<std::size_t>(header_.body_bytes));
   std::copy_n(static_cast<const char*>(buffer_.data().data()), body_received_, body.data());
   buffer_.consume(body_received_);
-  if (body_received_ == head_.body_bytes) {
-    hand_over();
+  if (body_received_ == header_.body_bytes) {
+    dispatch();
   }
 }
 
-void HttpSession::take_chunks() {
-  const std::size_t size_before = head_.request.body.size();
+void Session::decode_chunks() {
+  const std::size_t size_before = header_.request.body.size();
   std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
-  const ChunkReader::Verdict verdict = chunks_.read(bytes, head_.request.body);
+  const ChunkedDecoder::Status status = chunked_decoder_.decode(bytes, header_.request.body);
   buffer_.consume(buffer_.size() - bytes.size());
-  hold_bytes(head_.request.body.size() - size_before);
+  reserve_bytes(header_.request.body.size() - size_before);
   if (state_->load->in_flight_bytes > state_->options.in_flight_bytes_max) {
-    return refuse_busy();
+    return reject_busy();
   }
-  switch (verdict) {
-    case ChunkReader::Verdict::incomplete:
+  switch (status) {
+    case ChunkedDecoder::Status::incomplete:
       return;
-    case ChunkReader::Verdict::complete:
-      return hand_over();
-    case ChunkReader::Verdict::malformed:
-      return refuse(bad_request("the body has invalid chunked encoding"));
-    case ChunkReader::Verdict::too_large:
-      return refuse(json_error(
+    case ChunkedDecoder::Status::complete:
+      return dispatch();
+    case ChunkedDecoder::Status::malformed:
+      return reject(bad_request("the body has invalid chunked encoding"));
+    case ChunkedDecoder::Status::too_large:
+      return reject(json_error(
           413,
           "too_large",
-          "the body exceeds the limit of " + std::to_string(head_.body_bytes_max) + " bytes"));
+          fmt::format("the body exceeds the limit of {} bytes", header_.body_bytes_max)));
   }
 }
 
 // In steps, so that memory follows what was sent and not what was announced.
-bool HttpSession::grow_body() {
-  std::string& body = head_.request.body;
-  const auto whole = static_cast<std::size_t>(head_.body_bytes);
-  const std::size_t size = std::min(whole, std::max(body_step_bytes_min, body.size() * 2));
-  const std::size_t more = size - body.size();
-  const std::size_t bytes = state_->load->in_flight_bytes + more;
+bool Session::grow_body() {
+  std::string& body = header_.request.body;
+  const auto total = static_cast<std::size_t>(header_.body_bytes);
+  const std::size_t size = std::min(total, std::max(body_step_bytes_min, body.size() * 2));
+  const std::size_t growth = size - body.size();
+  const std::size_t bytes = state_->load->in_flight_bytes + growth;
   const std::size_t bytes_max = state_->options.in_flight_bytes_max;
-  if (bytes > bytes_max && (bytes > bytes_max + state_->options.bytes_reserved || !goes_first())) {
-    refuse_busy();
+  if (bytes > bytes_max && (bytes > bytes_max + state_->options.bytes_reserved || !is_priority())) {
+    reject_busy();
     return false;
   }
-  hold_bytes(more);
+  reserve_bytes(growth);
   body.resize(size);
   return true;
 }
 
-void HttpSession::hand_over() {
-  phase_ = Phase::answering;
-  deadline_ = HttpClock::time_point::max();
-  const auto ticket = std::make_shared<Ticket>(weak_from_this(), ++number_);
-  head_.request.began = *began_;
+void Session::dispatch() {
+  phase_ = Phase::handling;
+  deadline_ = SteadyClock::time_point::max();
+  const auto handle = std::make_shared<ResponseHandle>(weak_from_this(), ++request_id_);
+  header_.request.started_at = *request_start_;
   try {
-    state_->handler(std::move(head_.request), respond_by(ticket));
+    state_->handler(std::move(header_.request), to_responder(handle));
   } catch (const std::exception& error) {
-    ticket->answer(json_error(500, "internal", error.what()));
+    handle->respond(json_error(500, "internal", error.what()));
   }
 }
 
-HttpRespond HttpSession::way_back() {
-  return respond_by(std::make_shared<Ticket>(weak_from_this(), ++number_));
+Responder Session::make_responder() {
+  return to_responder(std::make_shared<ResponseHandle>(weak_from_this(), ++request_id_));
 }
 
-void HttpSession::upgrade() {
-  if (!head_.wants_websocket) {
-    HttpResponse response =
+void Session::upgrade() {
+  if (!header_.wants_websocket) {
+    Response response =
         json_error(426, "upgrade_required", "this path is for WebSocket connections only");
     response.headers.emplace_back("Upgrade", "websocket");
-    return refuse(std::move(response));
+    return reject(std::move(response));
   }
-  if (head_.body_bytes > 0 || head_.chunked || buffer_.size() > 0) {
-    return refuse(
+  if (header_.body_bytes > 0 || header_.chunked || buffer_.size() > 0) {
+    return reject(
         json_error(400, "bad_request", "received data before the WebSocket upgrade completed"));
   }
-  const auto handler = state_->websockets.find(head_.request.path);
-  const std::shared_ptr<HttpSession> self = shared_from_this();
+  const auto handler = state_->websocket_handlers.find(header_.request.path);
+  const std::shared_ptr<Session> self = shared_from_this();
   phase_ = Phase::closed;
   release();
-  accept_websocket(state_, std::move(slot_), std::move(socket_), head_.request, handler->second);
-  state_->forget(self);
+  accept_websocket(state_, std::move(slot_), std::move(socket_), header_.request, handler->second);
+  state_->remove_session(self);
 }
 
-void HttpSession::go_on_as_http2() {
-  const std::shared_ptr<HttpSession> self = shared_from_this();
+void Session::upgrade_to_http2() {
+  const std::shared_ptr<Session> self = shared_from_this();
   phase_ = Phase::closed;
   release();
-  state_->give_to_http2(
+  state_->hand_off_to_http2(
       {.socket = std::move(socket_),
        .received = {static_cast<const char*>(buffer_.data().data()), buffer_.size()},
        .remote = remote_,
-       .place = std::move(slot_),
-       .certified = certified_});
-  state_->forget(self);
+       .slot = std::move(slot_),
+       .peer_identity = peer_identity_});
+  state_->remove_session(self);
 }
 
-void HttpSession::read() {
+void Session::read() {
   if (reading_) {
     return;
   }
   reading_ = true;
-  if (awaits_request() && ++state_->awaited % HttpServer::State::sample_every == 0 &&
+  if (is_awaiting_request() && ++state_->request_reads % Server::State::sample_every == 0 &&
       (socket_.tls() == nullptr || !socket_.tls()->has_input())) {
-    return sample_wait();
+    return sample_queue_delay();
   }
   socket_.async_read_some(
       read_target(),
@@ -433,7 +437,7 @@ void HttpSession::read() {
 
 // Asio tries each read at once, and right behind an answer that finds nothing. Behind all answers
 // of this turn it holds none of them up, and often finds the next request.
-void HttpSession::read_soon() {
+void Session::schedule_read() {
   if (!std::exchange(reading_, true)) {
     boost::asio::post(
         state_->loop,
@@ -442,48 +446,48 @@ void HttpSession::read_soon() {
   }
 }
 
-bool HttpSession::awaits_request() const {
+bool Session::is_awaiting_request() const {
   return (phase_ == Phase::idle || phase_ == Phase::header) && buffer_.size() == 0;
 }
 
-void HttpSession::sample_wait() {
+void Session::sample_queue_delay() {
   socket_.next_layer().async_wait(
-      HttpSocket::Plain::wait_read,
+      Socket::TcpSocket::wait_read,
       boost::asio::bind_allocator(
           read_memory_.allocator(),
           [self = shared_from_this()](boost::system::error_code ec) { self->on_sample(ec); }));
 }
 
-void HttpSession::on_sample(boost::system::error_code ec) {
-  if (ec || !awaits_request()) {
+void Session::on_sample(boost::system::error_code ec) {
+  if (ec || !is_awaiting_request()) {
     return on_read(ec, 0);
   }
-  TlsSession* const tls = socket_.tls();
-  const std::span<char> sealed = tls != nullptr ? tls->space() : std::span<char>();
-  const Arrival arrival =
-      receive(socket_.next_layer(),
-              tls != nullptr ? boost::asio::buffer(sealed.data(), sealed.size()) : read_target());
-  if (arrival.error == boost::asio::error::would_block) {
-    return sample_wait();
+  tls::Session* const tls = socket_.tls();
+  const std::span<char> ciphertext = tls != nullptr ? tls->input_buffer() : std::span<char>();
+  const TimestampedRead received = receive_with_timestamp(
+      socket_.next_layer(),
+      tls != nullptr ? boost::asio::buffer(ciphertext.data(), ciphertext.size()) : read_target());
+  if (received.error == boost::asio::error::would_block) {
+    return sample_queue_delay();
   }
-  if (!arrival.error) {
-    state_->waited = arrival.waited;
+  if (!received.error) {
+    state_->queue_delay = received.queue_delay;
   }
   if (tls != nullptr) {
-    tls->filled(arrival.size);  // for the next read
+    tls->commit_input(received.size);  // for the next read
   }
-  on_read(arrival.error, tls != nullptr ? 0 : arrival.size);
+  on_read(received.error, tls != nullptr ? 0 : received.size);
 }
 
-boost::asio::mutable_buffer HttpSession::read_target() {
-  if (phase_ == Phase::body && !head_.chunked) {
-    return boost::asio::buffer(head_.request.body) + body_received_;
+boost::asio::mutable_buffer Session::read_target() {
+  if (phase_ == Phase::body && !header_.chunked) {
+    return boost::asio::buffer(header_.request.body) + body_received_;
   }
   return buffer_.prepare(
       std::min(buffer_.max_size() - buffer_.size(), std::max(read_bytes_min, buffer_.size())));
 }
 
-void HttpSession::on_read(boost::system::error_code ec, std::size_t size) {
+void Session::on_read(boost::system::error_code ec, std::size_t size) {
   reading_ = false;
   if (phase_ == Phase::closed) {
     return;
@@ -494,33 +498,33 @@ void HttpSession::on_read(boost::system::error_code ec, std::size_t size) {
     }
     return;
   }
-  if (phase_ == Phase::body && head_.chunked) {
+  if (phase_ == Phase::body && header_.chunked) {
     buffer_.commit(size);
-    take_chunks();
+    decode_chunks();
     return phase_ == Phase::body ? read() : void();
   }
   if (phase_ == Phase::body) {
     body_received_ += size;
-    await_body();
-    if (body_received_ == head_.body_bytes) {
-      hand_over();
-    } else if (body_received_ < head_.request.body.size() || grow_body()) {
+    extend_body_deadline();
+    if (body_received_ == header_.body_bytes) {
+      dispatch();
+    } else if (body_received_ < header_.request.body.size() || grow_body()) {
       read();
     }
     return;
   }
-  if (only_listens_ && phase_ != Phase::lingering) {
+  if (discards_input_ && phase_ != Phase::lingering) {
     linger_bytes_ += size;
-    return linger_bytes_ < state_->options.refused_bytes_max ? read() : close();
+    return linger_bytes_ < state_->options.discard_bytes_max ? read() : close();
   }
   if (phase_ == Phase::lingering) {
     const std::size_t steps_before = linger_bytes_ / linger_step_bytes;
     linger_bytes_ += size;
     if (linger_bytes_ / linger_step_bytes > steps_before) {
-      deadline_ = std::min(HttpClock::now() + linger_time, request_deadline_);
+      deadline_ = std::min(SteadyClock::now() + linger_time, request_deadline_);
     }
-    std::string().swap(head_.request.body);  // a read into it may have been under way until now
-    return linger_bytes_ < state_->options.refused_bytes_max ? read() : close();
+    std::string().swap(header_.request.body);  // a read into it may have been under way until now
+    return linger_bytes_ < state_->options.discard_bytes_max ? read() : close();
   }
   if (phase_ == Phase::idle || phase_ == Phase::header) {
     buffer_.commit(size);
@@ -528,194 +532,194 @@ void HttpSession::on_read(boost::system::error_code ec, std::size_t size) {
   }
 }
 
-void HttpSession::refuse(HttpResponse response) {
-  close_after_ = true;
+void Session::reject(Response response) {
+  close_after_response_ = true;
   send(std::move(response));
 }
 
-void HttpSession::answer(std::uint64_t number, HttpResponse response) {
-  if (phase_ == Phase::answering && number == number_) {
-    response.later ? await_answer(std::move(response)) : send(std::move(response));
+void Session::respond(std::uint64_t request_id, Response response) {
+  if (phase_ == Phase::handling && request_id == request_id_) {
+    response.deferred ? defer_response(std::move(response)) : send(std::move(response));
   }
 }
 
-void HttpSession::await_answer(HttpResponse response) {
-  close_after_ = true;
-  later_ = std::move(response.later);
-  listen_for_end();
-  later_(way_back());
+void Session::defer_response(Response response) {
+  close_after_response_ = true;
+  deferred_ = std::move(response.deferred);
+  watch_for_disconnect();
+  deferred_(make_responder());
 }
 
-void HttpSession::listen_for_end() {
-  if (!std::exchange(only_listens_, true)) {
+void Session::watch_for_disconnect() {
+  if (!std::exchange(discards_input_, true)) {
     linger_bytes_ = 0;
     buffer_.clear();
   }
   read();
 }
 
-void HttpSession::send(HttpResponse response) {
-  close_after_ = close_after_ || state_->stopping || response.more;
-  const bool bodiless = head_only_ || response.status == 204 || response.status == 304;
-  write_answer_head(out_head_,
-                    response,
-                    state_->options.answer_headers,
-                    {.close = close_after_, .http10 = head_.http10});
+void Session::send(Response response) {
+  close_after_response_ = close_after_response_ || state_->stopping || response.next_chunk;
+  const bool bodiless = is_head_request_ || response.status == 204 || response.status == 304;
+  write_response_header(out_header_,
+                        response,
+                        state_->options.response_headers,
+                        {.close = close_after_response_, .http10 = header_.http10});
   route_ = response.route;
   status_ = response.status;
-  more_ = bodiless ? nullptr : std::move(response.more);
-  if (more_ && !head_.http10) {
-    response.body = chunk_of({.bytes = std::move(response.body)});
+  next_chunk_ = bodiless ? nullptr : std::move(response.next_chunk);
+  if (next_chunk_ && !header_.http10) {
+    response.body = encode_chunk({.bytes = std::move(response.body)});
   }
   out_body_ = bodiless ? std::string() : std::move(response.body);
-  if (out_body_.size() <= joined_bytes_max) {
-    out_head_ += out_body_;
+  if (out_body_.size() <= coalesce_bytes_max) {
+    out_header_ += out_body_;
     out_body_.clear();
   }
-  out_ = {boost::asio::buffer(out_head_), boost::asio::buffer(out_body_)};
-  hold_bytes(out_body_.size());
+  out_ = {boost::asio::buffer(out_header_), boost::asio::buffer(out_body_)};
+  reserve_bytes(out_body_.size());
   phase_ = Phase::writing;
   write();
 }
 
 // Tries at once, since the kernel nearly always takes a whole answer, and waits for the rest only
 // when it does not.
-void HttpSession::write() {
+void Session::write() {
   boost::system::error_code ec;
   const std::size_t size =
       out_[1].size() == 0 ? socket_.write_some(out_[0], ec) : socket_.write_some(out_, ec);
   if (ec && ec != boost::asio::error::would_block) {
     return close();
   }
-  take_from_answer(size);
+  consume_output(size);
   if (out_[0].size() + out_[1].size() == 0) {
     return on_written();
   }
-  expire_in(state_->options.write_timeout);
-  moved_ = HttpClock::now();
-  note_untaken(out_[0].size() + out_[1].size());
-  write_on();
-  if (state_->load->untaken_bytes > state_->options.untaken_bytes_max) {
-    state_->end_the_slowest_reader();
+  set_timeout(state_->options.write_timeout);
+  last_progress_ = SteadyClock::now();
+  set_unsent_bytes(out_[0].size() + out_[1].size());
+  write_async();
+  if (state_->load->unsent_bytes > state_->options.unsent_bytes_max) {
+    state_->evict_slowest_reader();
   }
 }
 
-void HttpSession::write_on() {
+void Session::write_async() {
   socket_.async_write_some(
-      out_, [self = shared_from_this()](boost::system::error_code failed, std::size_t size) {
-        self->on_write(failed, size);
+      out_, [self = shared_from_this()](boost::system::error_code write_error, std::size_t size) {
+        self->on_write(write_error, size);
       });
 }
 
-void HttpSession::on_write(boost::system::error_code ec, std::size_t size) {
+void Session::on_write(boost::system::error_code ec, std::size_t size) {
   if (phase_ == Phase::closed) {
     return;
   }
   if (ec) {
     return close();
   }
-  moved_ = HttpClock::now();
-  take_from_answer(size);
-  note_untaken(out_[0].size() + out_[1].size());
-  untaken_ > 0 ? write_on() : on_written();
+  last_progress_ = SteadyClock::now();
+  consume_output(size);
+  set_unsent_bytes(out_[0].size() + out_[1].size());
+  unsent_bytes_ > 0 ? write_async() : on_written();
 }
 
 // What the kernel has need not be kept for a slow reader; moving the rest costs half of it at most.
-void HttpSession::take_from_answer(std::size_t size) {
-  const std::size_t from_head = std::min(size, out_[0].size());
-  out_[0] += from_head;
-  out_[1] += size - from_head;
+void Session::consume_output(std::size_t size) {
+  const std::size_t from_header = std::min(size, out_[0].size());
+  out_[0] += from_header;
+  out_[1] += size - from_header;
   if (out_[1].size() > 0 && out_[1].size() < out_body_.size() / 2) {
     out_body_ = std::string(static_cast<const char*>(out_[1].data()), out_[1].size());
     out_[1] = boost::asio::buffer(out_body_);
   }
 }
 
-void HttpSession::note_untaken(std::size_t size) {
-  state_->load->untaken_bytes += size - untaken_;
-  untaken_ = size;
+void Session::set_unsent_bytes(std::size_t size) {
+  state_->load->unsent_bytes += size - unsent_bytes_;
+  unsent_bytes_ = size;
 }
 
-void HttpSession::on_written() {
+void Session::on_written() {
   std::string().swap(out_body_);  // an idle client must not hold the memory of its last answer
   release();
-  const HttpClock::time_point now = HttpClock::now();
-  if (!in_pieces_) {
-    const auto took = now - std::exchange(began_, std::nullopt).value_or(now);
-    state_->times.add(route_, status_, std::chrono::duration_cast<Duration>(took));
+  const SteadyClock::time_point now = SteadyClock::now();
+  if (!is_streaming_) {
+    const auto elapsed = now - std::exchange(request_start_, std::nullopt).value_or(now);
+    state_->latencies.observe(route_, status_, std::chrono::duration_cast<Duration>(elapsed));
   }
-  if (more_ && !had_last_piece_) {
-    return ask_for_more();
+  if (next_chunk_ && !sent_last_chunk_) {
+    return request_next_chunk();
   }
-  if (close_after_ || state_->stopping) {
+  if (close_after_response_ || state_->stopping) {
     return linger();
   }
   phase_ = Phase::idle;
-  moved_ = now;
+  last_progress_ = now;
   deadline_ = now + state_->options.idle_timeout;
-  const bool others_wait = state_->load->in_flight_requests > 0;
-  if (others_wait && buffer_.size() == 0) {
-    return read_soon();
+  const bool has_other_requests = state_->load->in_flight_requests > 0;
+  if (has_other_requests && buffer_.size() == 0) {
+    return schedule_read();
   }
   serve();
 }
 
-void HttpSession::ask_for_more() {
-  in_pieces_ = true;
-  phase_ = Phase::awaiting;
-  deadline_ = HttpClock::time_point::max();
-  ++number_;
+void Session::request_next_chunk() {
+  is_streaming_ = true;
+  phase_ = Phase::awaiting_chunk;
+  deadline_ = SteadyClock::time_point::max();
+  ++request_id_;
   if (state_->stopping) {
-    return go_on(number_, {.bytes = {}, .last = true});
+    return write_chunk(request_id_, {.bytes = {}, .last = true});
   }
-  listen_for_end();
-  const auto next = std::make_shared<NextPiece>(weak_from_this(), number_);
-  more_([next](HttpPiece piece) { next->take(std::move(piece)); });
+  watch_for_disconnect();
+  const auto handle = std::make_shared<ChunkHandle>(weak_from_this(), request_id_);
+  next_chunk_([handle](Chunk chunk) { handle->write(std::move(chunk)); });
 }
 
-void HttpSession::go_on(std::uint64_t number, HttpPiece piece) {
-  if (phase_ != Phase::awaiting || number != number_) {
+void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
+  if (phase_ != Phase::awaiting_chunk || request_id != request_id_) {
     return;
   }
-  had_last_piece_ = piece.last;  // more_ stays: it may be what calls this
-  out_head_.clear();
-  out_body_ = head_.http10 ? std::move(piece.bytes) : chunk_of(piece);
-  out_ = {boost::asio::buffer(out_head_), boost::asio::buffer(out_body_)};
-  hold_bytes(out_body_.size());
+  sent_last_chunk_ = chunk.last;  // more_ stays: it may be what calls this
+  out_header_.clear();
+  out_body_ = header_.http10 ? std::move(chunk.bytes) : encode_chunk(chunk);
+  out_ = {boost::asio::buffer(out_header_), boost::asio::buffer(out_body_)};
+  reserve_bytes(out_body_.size());
   phase_ = Phase::writing;
   write();
 }
 
 // Closing a socket with unread input resets it, and the client may lose the answer (RFC 9112 §9.6).
-void HttpSession::linger() {
+void Session::linger() {
   boost::system::error_code ignored;
-  socket_.shutdown(HttpSocket::Plain::shutdown_send, ignored);
+  socket_.shutdown(Socket::TcpSocket::shutdown_send, ignored);
   phase_ = Phase::lingering;
-  expire_in(linger_time);
-  request_deadline_ = HttpClock::now() + state_->options.request_timeout;
+  set_timeout(linger_time);
+  request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
   buffer_.clear();
   linger_bytes_ = 0;
   read();
 }
 
-void HttpSession::check_deadline(HttpClock::time_point now) {
+void Session::check_deadline(SteadyClock::time_point now) {
   if (now < deadline_) {
     return;
   }
-  const bool request_began =
+  const bool request_started =
       phase_ == Phase::body || (phase_ == Phase::header && buffer_.size() > 0);
-  if (!request_began) {
+  if (!request_started) {
     return close();
   }
-  refuse(json_error(408, "request_timeout", "timed out reading the request"));
+  reject(json_error(408, "request_timeout", "timed out reading the request"));
 }
 
-void HttpSession::close_when_idle() {
-  if (phase_ == Phase::awaiting) {
-    return go_on(number_, {.bytes = {}, .last = true});
+void Session::close_when_idle() {
+  if (phase_ == Phase::awaiting_chunk) {
+    return write_chunk(request_id_, {.bytes = {}, .last = true});
   }
-  if (phase_ == Phase::answering && later_) {
-    return refuse(
+  if (phase_ == Phase::handling && deferred_) {
+    return reject(
         json_error(503, "unavailable", "this server is shutting down; try another endpoint"));
   }
   if (phase_ == Phase::idle || (phase_ == Phase::header && buffer_.size() == 0)) {
@@ -723,21 +727,21 @@ void HttpSession::close_when_idle() {
   }
 }
 
-bool HttpSession::has_no_request() const {
-  return phase_ != Phase::answering && phase_ != Phase::writing;
+bool Session::has_no_request() const {
+  return phase_ != Phase::handling && phase_ != Phase::writing;
 }
 
-HttpClock::time_point HttpSession::idle_since() const {
+SteadyClock::time_point Session::idle_since() const {
   const bool is_idle =
-      phase_ == Phase::idle || (phase_ == Phase::header && buffer_.size() == 0 && !is_guest_);
-  return is_idle ? moved_ : HttpClock::time_point::max();
+      phase_ == Phase::idle || (phase_ == Phase::header && buffer_.size() == 0 && !is_reserved_);
+  return is_idle ? last_progress_ : SteadyClock::time_point::max();
 }
 
-HttpClock::time_point HttpSession::taking_since() const {
-  return untaken_ > 0 ? moved_ : HttpClock::time_point::max();
+SteadyClock::time_point Session::stalled_since() const {
+  return unsent_bytes_ > 0 ? last_progress_ : SteadyClock::time_point::max();
 }
 
-void HttpSession::close() {
+void Session::close() {
   if (phase_ == Phase::closed) {
     return;
   }
@@ -746,24 +750,24 @@ void HttpSession::close() {
   boost::system::error_code ignored;
   socket_.close(ignored);
   slot_.reset();
-  state_->forget(shared_from_this());
+  state_->remove_session(shared_from_this());
 }
 
-void HttpSession::hold_bytes(std::size_t size) {
-  bytes_held_ += size;
+void Session::reserve_bytes(std::size_t size) {
+  reserved_bytes_ += size;
   state_->load->in_flight_bytes += size;
 }
 
-void HttpSession::release() {
-  state_->load->in_flight_bytes -= bytes_held_;
-  bytes_held_ = 0;
-  note_untaken(0);
-  if (holds_request_) {
-    holds_request_ = false;
+void Session::release() {
+  state_->load->in_flight_bytes -= reserved_bytes_;
+  reserved_bytes_ = 0;
+  set_unsent_bytes(0);
+  if (counted_in_flight_) {
+    counted_in_flight_ = false;
     --state_->load->in_flight_requests;
   }
 }
 
-void HttpSession::expire_in(Duration time) { deadline_ = HttpClock::now() + time; }
+void Session::set_timeout(Duration timeout) { deadline_ = SteadyClock::now() + timeout; }
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -10,15 +10,15 @@
 
 #include <chrono>
 
-namespace graftd {
+namespace graftd::http {
 
 // Bound to io_context's own executor: the default one costs an indirect call and a reference count
 // for every operation.
-using HttpExecutor = boost::asio::io_context::executor_type;
-using HttpSocket = TlsSocket<HttpExecutor>;
-using HttpAcceptor = boost::asio::basic_socket_acceptor<boost::asio::ip::tcp, HttpExecutor>;
-using HttpClock = std::chrono::steady_clock;
-using HttpTimer =
-    boost::asio::basic_waitable_timer<HttpClock, boost::asio::wait_traits<HttpClock>, HttpExecutor>;
+using Executor = boost::asio::io_context::executor_type;
+using Socket = tls::Socket<Executor>;
+using Acceptor = boost::asio::basic_socket_acceptor<boost::asio::ip::tcp, Executor>;
+using SteadyClock = std::chrono::steady_clock;
+using Timer =
+    boost::asio::basic_waitable_timer<SteadyClock, boost::asio::wait_traits<SteadyClock>, Executor>;
 
-}  // namespace graftd
+}  // namespace graftd::http

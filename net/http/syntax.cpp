@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <system_error>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
@@ -24,7 +24,7 @@ bool is_name_character(char c) {
   return is_letter(c) || is_digit(c) || c == '.' || c == '-' || c == '_';
 }
 
-bool is_address6_character(char c) { return is_hex_digit(c) || c == ':' || c == '.'; }
+bool is_ipv6_character(char c) { return is_hex_digit(c) || c == ':' || c == '.'; }
 
 bool is_port(std::string_view text) {
   unsigned port = 0;
@@ -44,12 +44,12 @@ bool is_printable_ascii(std::string_view text) {
 }
 
 bool has_forbidden_byte(std::string_view header) {
-  for (std::size_t at = 0; at < header.size(); ++at) {
-    const auto byte = static_cast<std::uint8_t>(header[at]);
+  for (std::size_t pos = 0; pos < header.size(); ++pos) {
+    const auto byte = static_cast<std::uint8_t>(header[pos]);
     if (byte >= 0x20 && byte != 0x7f) {
       continue;
     }
-    const bool carriage_return = byte == '\r' && at + 1 < header.size() && header[at + 1] == '\n';
+    const bool carriage_return = byte == '\r' && pos + 1 < header.size() && header[pos + 1] == '\n';
     if (!carriage_return && byte != '\n' && byte != '\t') {
       return true;
     }
@@ -62,7 +62,7 @@ bool has_folded_line(std::string_view header) {
          header.find("\n\t") != std::string_view::npos;
 }
 
-bool names_http_version(std::string_view header) {
+bool has_http_version(std::string_view header) {
   const std::string_view line = header.substr(0, header.find('\r'));
   if (line.size() < 9 || std::count(line.begin(), line.end(), ' ') != 2) {
     return false;
@@ -72,27 +72,28 @@ bool names_http_version(std::string_view header) {
          is_digit(version[8]);
 }
 
-bool percent_encoding_is_valid(std::string_view text) {
-  for (std::size_t at = text.find('%'); at != std::string_view::npos; at = text.find('%', at + 1)) {
-    if (at + 2 >= text.size() || !is_hex_digit(text[at + 1]) || !is_hex_digit(text[at + 2])) {
+bool is_valid_percent_encoding(std::string_view text) {
+  for (std::size_t pos = text.find('%'); pos != std::string_view::npos;
+       pos = text.find('%', pos + 1)) {
+    if (pos + 2 >= text.size() || !is_hex_digit(text[pos + 1]) || !is_hex_digit(text[pos + 2])) {
       return false;
     }
   }
   return true;
 }
 
-std::string_view without_port(std::string_view host) {
+std::string_view strip_port(std::string_view host) {
   if (host.starts_with('[')) {
     return host.substr(0, std::min(host.find(']'), host.size() - 1) + 1);
   }
   return host.substr(0, host.find(':'));
 }
 
-bool is_host(std::string_view text) {
+bool is_valid_host(std::string_view text) {
   if (text.empty()) {
     return false;
   }
-  const std::string_view name = without_port(text);
+  const std::string_view name = strip_port(text);
   const std::string_view port = text.substr(name.size());
   if (!port.empty() && (!port.starts_with(':') || !is_port(port.substr(1)))) {
     return false;
@@ -100,7 +101,7 @@ bool is_host(std::string_view text) {
   if (name.starts_with('[')) {
     const std::string_view address = name.substr(1, name.size() - 2);
     return name.ends_with(']') && !address.empty() &&
-           std::all_of(address.begin(), address.end(), is_address6_character);
+           std::all_of(address.begin(), address.end(), is_ipv6_character);
   }
   return !name.empty() && std::all_of(name.begin(), name.end(), is_name_character);
 }
@@ -114,10 +115,10 @@ std::optional<SplitTarget> split_absolute_target(std::string_view target) {
   target.remove_prefix(scheme.size());
   const std::size_t end = std::min(target.find_first_of("/?"), target.size());
   SplitTarget split{std::string(target.substr(0, end)), std::string(target.substr(end))};
-  if (!split.rest.starts_with('/')) {
-    split.rest.insert(0, "/");
+  if (!split.path_and_query.starts_with('/')) {
+    split.path_and_query.insert(0, "/");
   }
   return split;
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

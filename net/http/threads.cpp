@@ -11,117 +11,123 @@
 #include <thread>
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace asio = boost::asio;
 
 namespace {
 
 // Of a mailbox that was emptied, for what comes next.
-constexpr std::size_t places_kept_max = 1024;
+constexpr std::size_t spare_capacity_max = 1024;
 
 }  // namespace
 
-struct HttpThreads::Lane {
+struct ServerPool::Shard {
   // Without a loop of its own it is on the caller's.
-  std::optional<asio::io_context> own;
-  std::optional<asio::executor_work_guard<asio::io_context::executor_type>> open;
+  std::optional<asio::io_context> own_loop;
+  std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work_guard;
   asio::io_context& loop;
-  HttpServer server;
+  Server server;
   std::thread thread;
 
   // On `outer`.
-  Lane(asio::io_context& outer, const HttpServerOptions& options, const MakeHandler& make)
-      : loop(outer), server(loop, options, make(loop)) {}
+  Shard(asio::io_context& caller_loop,
+        const ServerOptions& options,
+        const HandlerFactory& make_handler)
+      : loop(caller_loop), server(loop, options, make_handler(loop)) {}
 
   // On a thread of its own.
-  Lane(const HttpServerOptions& options, const MakeHandler& make, std::shared_ptr<HttpLoad> load)
-      : own(std::in_place, 1),
-        open(asio::make_work_guard(*own)),
-        loop(*own),
-        server(loop, options, make(loop), std::move(load)) {}
+  Shard(const ServerOptions& options,
+        const HandlerFactory& make_handler,
+        std::shared_ptr<Load> load)
+      : own_loop(std::in_place, 1),
+        work_guard(asio::make_work_guard(*own_loop)),
+        loop(*own_loop),
+        server(loop, options, make_handler(loop), std::move(load)) {}
 
-  ~Lane() {
-    if (own) {
-      own->stop();
+  ~Shard() {
+    if (own_loop) {
+      own_loop->stop();
     }
     if (thread.joinable()) {
       thread.join();
     }
   }
 
-  Lane(const Lane&) = delete;
-  Lane& operator=(const Lane&) = delete;
+  Shard(const Shard&) = delete;
+  Shard& operator=(const Shard&) = delete;
 };
 
-HttpThreads::HttpThreads(asio::io_context& loop,
-                         const HttpServerOptions& options,
-                         std::size_t threads,
-                         const MakeHandler& make_handler)
+ServerPool::ServerPool(asio::io_context& loop,
+                       const ServerOptions& options,
+                       std::size_t threads,
+                       const HandlerFactory& make_handler)
     : loop_(loop) {
   if (threads == 0) {
-    lanes_.push_back(std::make_unique<Lane>(loop, options, make_handler));
+    shards_.push_back(std::make_unique<Shard>(loop, options, make_handler));
   }
-  const auto load = std::make_shared<HttpLoad>();
-  while (lanes_.size() < threads) {
-    lanes_.push_back(std::make_unique<Lane>(options, make_handler, load));
-  }
-}
-
-HttpThreads::~HttpThreads() = default;
-
-void HttpThreads::on_http2(const std::function<HttpTake(asio::io_context& own)>& make_take) {
-  for (const std::unique_ptr<Lane>& lane : lanes_) {
-    lane->server.on_http2(make_take(lane->loop));
+  const auto load = std::make_shared<Load>();
+  while (shards_.size() < threads) {
+    shards_.push_back(std::make_unique<Shard>(options, make_handler, load));
   }
 }
 
-void HttpThreads::listen(const std::string& host, std::uint16_t port) {
-  HttpServer& first = lanes_.front()->server;
-  first.listen(host, port);
-  for (std::size_t i = 1; i < lanes_.size(); ++i) {
-    lanes_[i]->server.listen_beside(first);
+ServerPool::~ServerPool() = default;
+
+void ServerPool::on_http2(
+    const std::function<UpgradeHandler(asio::io_context& server_loop)>& make_handler) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    shard->server.on_http2(make_handler(shard->loop));
   }
 }
 
-std::uint16_t HttpThreads::port() const { return lanes_.front()->server.port(); }
+void ServerPool::listen(const std::string& host, std::uint16_t port) {
+  Server& primary = shards_.front()->server;
+  primary.listen(host, port);
+  for (std::size_t i = 1; i < shards_.size(); ++i) {
+    shards_[i]->server.share_listener(primary);
+  }
+}
 
-HttpFigures HttpThreads::figures() const {
-  const HttpServer& any = lanes_.front()->server;
-  HttpFigures figures{.connections = any.connections(),
-                      .in_flight_requests = any.in_flight_requests(),
-                      .in_flight_bytes = any.in_flight_bytes(),
-                      .refusals = any.refusals(),
-                      .times = any.times().read()};
-  for (std::size_t i = 1; i < lanes_.size(); ++i) {
-    const std::vector<Histogram::Reading> more = lanes_[i]->server.times().read();
-    for (std::size_t place = 0; place < more.size(); ++place) {
-      figures.times[place] += more[place];
+std::uint16_t ServerPool::port() const { return shards_.front()->server.port(); }
+
+ServerStats ServerPool::stats() const {
+  const Server& primary = shards_.front()->server;
+  ServerStats stats{.connections = primary.connections(),
+                    .in_flight_requests = primary.in_flight_requests(),
+                    .in_flight_bytes = primary.in_flight_bytes(),
+                    .rejections = primary.rejections(),
+                    .latencies = primary.latencies().snapshot()};
+  for (std::size_t i = 1; i < shards_.size(); ++i) {
+    const std::vector<net::Histogram::Snapshot> latencies =
+        shards_[i]->server.latencies().snapshot();
+    for (std::size_t bucket = 0; bucket < latencies.size(); ++bucket) {
+      stats.latencies[bucket] += latencies[bucket];
     }
   }
-  return figures;
+  return stats;
 }
 
-void HttpThreads::start() {
-  for (const std::unique_ptr<Lane>& lane : lanes_) {
-    if (lane->own) {
-      lane->thread = std::thread([&own = *lane->own] {
+void ServerPool::start() {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    if (shard->own_loop) {
+      shard->thread = std::thread([&server_loop = *shard->own_loop] {
         pthread_setname_np(pthread_self(), "graftd-http");
-        own.run();
+        server_loop.run();
       });
     }
   }
 }
 
-void HttpThreads::stop(Duration grace, std::function<void()> done) {
-  when_drained_ = std::move(done);
-  not_drained_ = lanes_.size();
-  for (const std::unique_ptr<Lane>& lane : lanes_) {
-    asio::post(lane->loop, [this, &lane = *lane, grace] {
-      lane.server.stop(grace, [this] {
+void ServerPool::stop(Duration grace, std::function<void()> done) {
+  on_drained_ = std::move(done);
+  draining_count_ = shards_.size();
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    asio::post(shard->loop, [this, &shard = *shard, grace] {
+      shard.server.stop(grace, [this] {
         asio::post(loop_, [this] {
-          if (--not_drained_ == 0) {
-            std::exchange(when_drained_, nullptr)();
+          if (--draining_count_ == 0) {
+            std::exchange(on_drained_, nullptr)();
           }
         });
       });
@@ -131,31 +137,31 @@ void HttpThreads::stop(Duration grace, std::function<void()> done) {
 
 Mailbox::Mailbox(asio::io_context& owner) : owner_(owner) {}
 
-void Mailbox::put(Work work) {
+void Mailbox::post(Task task) {
   bool is_first = false;
   {
     const std::lock_guard lock(mutex_);
-    is_first = waiting_.empty();
-    waiting_.push_back(std::move(work));
+    is_first = pending_.empty();
+    pending_.push_back(std::move(task));
   }
   if (is_first) {
-    asio::post(owner_, [this] { empty(); });
+    asio::post(owner_, [this] { run_pending(); });
   }
 }
 
-void Mailbox::empty() {
-  std::vector<Work> taken = std::exchange(spare_, {});
+void Mailbox::run_pending() {
+  std::vector<Task> tasks = std::exchange(spare_, {});
   {
     const std::lock_guard lock(mutex_);
-    taken.swap(waiting_);
+    tasks.swap(pending_);
   }
-  for (Work& work : taken) {
-    work();
+  for (Task& task : tasks) {
+    task();
   }
-  if (taken.capacity() <= places_kept_max) {
-    taken.clear();
-    spare_ = std::move(taken);
+  if (tasks.capacity() <= spare_capacity_max) {
+    tasks.clear();
+    spare_ = std::move(tasks);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

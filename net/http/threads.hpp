@@ -12,44 +12,45 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::http {
 
 // What people who watch a server want to know: now, and since its start.
-struct HttpFigures {
+struct ServerStats {
   std::size_t connections = 0;
   std::size_t in_flight_requests = 0;
   std::size_t in_flight_bytes = 0;
-  std::uint64_t refusals = 0;             // for want of room
-  std::vector<Histogram::Reading> times;  // see HttpTimes
+  std::uint64_t rejections = 0;                     // for want of room
+  std::vector<net::Histogram::Snapshot> latencies;  // see HttpTimes
 };
 
 // HTTP servers on one port, each on a thread of its own, with limits in common; or, with no such
 // threads, one server on the caller's loop. Who has a connection keeps it. All threads wait at the
 // same listening socket, so that one that is busy leaves new connections to the others.
-class HttpThreads {
+class ServerPool {
  public:
   // The handler of the server on `own`: called there and by no other thread.
-  using MakeHandler = std::function<HttpHandler(boost::asio::io_context& own)>;
+  using HandlerFactory = std::function<Handler(boost::asio::io_context& server_loop)>;
 
-  HttpThreads(boost::asio::io_context& loop,
-              const HttpServerOptions& options,
-              std::size_t threads,
-              const MakeHandler& make_handler);
+  ServerPool(boost::asio::io_context& loop,
+             const ServerOptions& options,
+             std::size_t threads,
+             const HandlerFactory& make_handler);
   // Ends all connections at once.
-  ~HttpThreads();
-  HttpThreads(const HttpThreads&) = delete;
-  HttpThreads& operator=(const HttpThreads&) = delete;
+  ~ServerPool();
+  ServerPool(const ServerPool&) = delete;
+  ServerPool& operator=(const ServerPool&) = delete;
 
   // Who takes what the server on `own` is sent in HTTP/2.
-  void on_http2(const std::function<std::function<std::shared_ptr<HttpTenant>(HttpTakeover)>(
-                    boost::asio::io_context& own)>& make_take);
+  void on_http2(
+      const std::function<std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)>(
+          boost::asio::io_context& server_loop)>& make_handler);
 
   // As HttpServer's; before start().
   void listen(const std::string& host, std::uint16_t port);
   std::uint16_t port() const;
 
   // From any thread.
-  HttpFigures figures() const;
+  ServerStats stats() const;
 
   // Lets the threads run: no handler is called before.
   void start();
@@ -58,12 +59,12 @@ class HttpThreads {
   void stop(Duration grace, std::function<void()> done);
 
  private:
-  struct Lane;
+  struct Shard;
 
   boost::asio::io_context& loop_;
-  std::vector<std::unique_ptr<Lane>> lanes_;
-  std::size_t not_drained_ = 0;
-  std::function<void()> when_drained_;
+  std::vector<std::unique_ptr<Shard>> shards_;
+  std::size_t draining_count_ = 0;
+  std::function<void()> on_drained_;
 };
 
 // What other threads want done by the one that runs an io_context: in the order in which each of
@@ -73,21 +74,21 @@ class HttpThreads {
 // Outlives the run of its io_context.
 class Mailbox {
  public:
-  using Work = std::function<void()>;
+  using Task = std::function<void()>;
 
   explicit Mailbox(boost::asio::io_context& owner);
   Mailbox(const Mailbox&) = delete;
   Mailbox& operator=(const Mailbox&) = delete;
 
-  void put(Work work);
+  void post(Task task);
 
  private:
-  void empty();
+  void run_pending();
 
   boost::asio::io_context& owner_;
   std::mutex mutex_;
-  std::vector<Work> waiting_;
-  std::vector<Work> spare_;  // of the owner's thread alone
+  std::vector<Task> pending_;
+  std::vector<Task> spare_;  // of the owner's thread alone
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

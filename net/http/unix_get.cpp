@@ -15,7 +15,7 @@
 #include <sys/un.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::http {
 
 namespace {
 
@@ -23,16 +23,16 @@ using boost::system::error_code;
 using Local = boost::asio::local::stream_protocol;
 
 // How long an engine may take until the head of an endless answer is here.
-constexpr Duration head_timeout = std::chrono::seconds(20);
+constexpr Duration header_timeout = std::chrono::seconds(20);
 
 }  // namespace
 
-struct UnixGet::State : std::enable_shared_from_this<State> {
-  State(boost::asio::io_context& loop, std::string target, Duration limit, UnixGetHandlers given)
+struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
+  Impl(boost::asio::io_context& loop, std::string target, Duration limit, UnixGetHandlers callbacks)
       : socket(loop),
         timer(loop),
         timeout(limit),
-        handlers(std::move(given)),
+        handlers(std::move(callbacks)),
         request("GET " + target +
                 " HTTP/1.1\r\nHost: docker\r\nUser-Agent: graftd\r\nConnection: close\r\n\r\n"),
         parser({.on_body = [this](std::string_view bytes) {
@@ -44,21 +44,22 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
   void start(const std::string& path) {
     // A path that does not fit into a socket address would throw.
     if (path.size() >= sizeof(sockaddr_un::sun_path)) {
-      boost::asio::post(socket.get_executor(),
-                        [self = shared_from_this()] { self->end("the socket path is too long"); });
+      boost::asio::post(socket.get_executor(), [self = shared_from_this()] {
+        self->finish("the socket path is too long");
+      });
       return;
     }
-    arm(timeout > Duration(0) ? timeout : head_timeout);
+    arm_timer(timeout > Duration(0) ? timeout : header_timeout);
     socket.async_connect(Local::endpoint(path), [self = shared_from_this()](const error_code& ec) {
-      ec ? self->end(ec.message()) : self->send();
+      ec ? self->finish(ec.message()) : self->send();
     });
   }
 
-  void arm(Duration limit) {
+  void arm_timer(Duration limit) {
     timer.expires_after(limit);
     timer.async_wait([self = shared_from_this()](const error_code& ec) {
       if (!ec) {
-        self->end("no response before the timeout");
+        self->finish("no response before the timeout");
       }
     });
   }
@@ -71,7 +72,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
                              boost::asio::buffer(request),
                              [self = shared_from_this()](const error_code& ec, std::size_t) {
                                self->sent = true;
-                               ec ? self->end(ec.message()) : self->read();
+                               ec ? self->finish(ec.message()) : self->read();
                              });
   }
 
@@ -80,23 +81,23 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
       return;
     }
     reading = true;
-    socket.async_read_some(boost::asio::buffer(chunk),
+    socket.async_read_some(boost::asio::buffer(buffer),
                            [self = shared_from_this()](const error_code& ec, std::size_t size) {
                              self->reading = false;
-                             ec ? self->take_end(ec) : self->take(size);
+                             ec ? self->on_read_error(ec) : self->on_read(size);
                            });
   }
 
-  void take(std::size_t size) {
+  void on_read(std::size_t size) {
     if (ended) {
       return;
     }
     const auto self = shared_from_this();  // a handler may let go of the last one
-    if (const error_code ec = parser.feed({chunk.data(), size})) {
-      return end("the response is not valid HTTP: " + ec.message());
+    if (const error_code ec = parser.feed({buffer.data(), size})) {
+      return finish("the response is not valid HTTP: " + ec.message());
     }
     if (parser.is_done()) {
-      return end("");
+      return finish("");
     }
     if (parser.is_header_done() && timeout == Duration(0)) {
       timer.cancel();
@@ -104,20 +105,20 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
     read();
   }
 
-  void take_end(const error_code& why) {
+  void on_read_error(const error_code& error) {
     if (ended) {
       return;
     }
-    const bool whole = why == boost::asio::error::eof && parser.feed_eof();
-    end(whole ? "" : "the connection was lost: " + why.message());
+    const bool is_complete = error == boost::asio::error::eof && parser.feed_eof();
+    finish(is_complete ? "" : "the connection was lost: " + error.message());
   }
 
-  void end(const std::string& why) {
+  void finish(const std::string& reason) {
     if (ended) {
       return;
     }
     stop();
-    handlers.on_end(parser.is_header_done() ? parser.response().status : 0, why);
+    handlers.on_end(parser.is_header_done() ? parser.response().status : 0, reason);
   }
 
   void stop() {
@@ -133,7 +134,7 @@ struct UnixGet::State : std::enable_shared_from_this<State> {
   UnixGetHandlers handlers;
   std::string request;
   ResponseParser parser;
-  std::array<char, 16384> chunk{};
+  std::array<char, 16384> buffer{};
   bool sent = false;
   bool paused = false;
   bool reading = false;
@@ -145,17 +146,17 @@ UnixGet::UnixGet(boost::asio::io_context& loop,
                  std::string target,
                  Duration timeout,
                  UnixGetHandlers handlers)
-    : state_(std::make_shared<State>(loop, std::move(target), timeout, std::move(handlers))) {
-  state_->start(socket_path);
+    : impl_(std::make_shared<Impl>(loop, std::move(target), timeout, std::move(handlers))) {
+  impl_->start(socket_path);
 }
 
-UnixGet::~UnixGet() { state_->stop(); }
+UnixGet::~UnixGet() { impl_->stop(); }
 
-void UnixGet::pause() { state_->paused = true; }
+void UnixGet::pause() { impl_->paused = true; }
 
 void UnixGet::resume() {
-  state_->paused = false;
-  state_->read();
+  impl_->paused = false;
+  impl_->read();
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

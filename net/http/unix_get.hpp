@@ -11,13 +11,13 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace graftd {
+namespace graftd::http {
 
 struct UnixGetHandlers {
   // Bytes of the body as they come, in pieces of any length.
   std::function<void(unsigned status, std::string_view bytes)> on_bytes;
   // Last, and once. `why` is empty when the whole answer is here; status 0: there was none.
-  std::function<void(unsigned status, const std::string& why)> on_end;
+  std::function<void(unsigned status, const std::string& reason)> on_end;
 };
 
 // One GET over a Unix socket, on a connection of its own, with an answer of any length: that is how
@@ -44,8 +44,8 @@ class UnixGet {
   void resume();
 
  private:
-  struct State;
-  std::shared_ptr<State> state_;
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -12,7 +12,19 @@
 #include <deque>
 #include <utility>
 
-namespace graftd {
+namespace graftd::tls {
+
+// Closes the socket of a WebSocket. Beast finds this function by argument-dependent lookup. Both
+// ends have exchanged close frames by then, so no TLS close_notify is needed.
+template <class Handler>
+void async_teardown(boost::beast::role_type role, http::Socket& socket, Handler&& handler) {
+  boost::beast::websocket::async_teardown(
+      role, socket.next_layer(), std::forward<Handler>(handler));
+}
+
+}  // namespace graftd::tls
+
+namespace graftd::http {
 
 namespace {
 
@@ -23,10 +35,10 @@ namespace websocket = boost::beast::websocket;
 // own 4 KiB made ten of most messages.
 constexpr std::size_t frame_bytes_max = 64 << 10;
 
-using Upgrade = beast::http::request<beast::http::empty_body>;
+using UpgradeRequest = beast::http::request<beast::http::empty_body>;
 
-Upgrade to_beast(const HttpRequest& request) {
-  Upgrade upgrade;
+UpgradeRequest to_beast(const Request& request) {
+  UpgradeRequest upgrade;
   upgrade.method(beast::http::verb::get);
   upgrade.target(request.target);
   upgrade.version(11);
@@ -38,25 +50,19 @@ Upgrade to_beast(const HttpRequest& request) {
 
 }  // namespace
 
-// Beast finds it by its name. Both ends have said goodbye by then, so TLS need not.
-template <class Handler>
-void async_teardown(beast::role_type role, HttpSocket& socket, Handler&& handler) {
-  websocket::async_teardown(role, socket.next_layer(), std::forward<Handler>(handler));
-}
-
 struct WebSocket::Session : std::enable_shared_from_this<Session> {
   struct Outgoing {
     std::string text;
     std::function<void(bool)> done;
   };
 
-  Session(std::shared_ptr<HttpServer::State> server,
-          std::unique_ptr<ConnectionSlot> place,
-          HttpSocket socket,
-          const HttpRequest& request)
+  Session(std::shared_ptr<Server::State> server,
+          std::unique_ptr<ConnectionSlot> connection_slot,
+          Socket socket,
+          const Request& request)
       : state(std::move(server)),
-        slot(std::move(place)),
-        opening(request),
+        slot(std::move(connection_slot)),
+        opening_request(request),
         upgrade(to_beast(request)),
         stream(std::move(socket)),
         buffer(state->options.websocket.message_bytes_max) {}
@@ -69,13 +75,13 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
   void on_write(beast::error_code ec);
   void close(websocket::close_code code);
   // The connection is no more; says so to whoever wants to know.
-  void end();
+  void terminate();
 
-  std::shared_ptr<HttpServer::State> state;
+  std::shared_ptr<Server::State> state;
   std::unique_ptr<ConnectionSlot> slot;
-  HttpRequest opening;
-  Upgrade upgrade;
-  websocket::stream<HttpSocket, false> stream;
+  Request opening_request;
+  UpgradeRequest upgrade;
+  websocket::stream<Socket, false> stream;
   beast::flat_buffer buffer;
 
   std::deque<Outgoing> outgoing;  // the first is being written
@@ -83,7 +89,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
   bool accepted = false;
   bool reading = false;
   bool closing = false;
-  bool ended = false;
+  bool terminated = false;
   std::function<void(std::string)> on_text;
   std::function<void()> on_close;
 };
@@ -98,8 +104,8 @@ void WebSocket::Session::accept(std::function<void(std::unique_ptr<WebSocket>)> 
   stream.write_buffer_bytes(frame_bytes_max);
   stream.async_accept(
       upgrade, [self = shared_from_this(), handler = std::move(handler)](beast::error_code ec) {
-        if (ec || self->ended) {
-          return self->end();
+        if (ec || self->terminated) {
+          return self->terminate();
         }
         self->accepted = true;
         handler(std::make_unique<WebSocket>(self));
@@ -107,7 +113,7 @@ void WebSocket::Session::accept(std::function<void(std::unique_ptr<WebSocket>)> 
 }
 
 void WebSocket::Session::read() {
-  if (reading || ended) {
+  if (reading || terminated) {
     return;
   }
   reading = true;
@@ -119,7 +125,7 @@ void WebSocket::Session::read() {
 void WebSocket::Session::on_read(beast::error_code ec) {
   reading = false;
   if (ec) {
-    return end();
+    return terminate();
   }
   if (!stream.got_text()) {
     buffer.consume(buffer.size());
@@ -137,7 +143,7 @@ void WebSocket::Session::on_read(beast::error_code ec) {
 bool WebSocket::Session::send(std::string text, std::function<void(bool)> done) {
   const bool full =
       buffered > 0 && buffered + text.size() > state->options.websocket.buffered_bytes_max;
-  if (ended || closing || full) {
+  if (terminated || closing || full) {
     return false;
   }
   buffered += text.size();
@@ -156,7 +162,7 @@ void WebSocket::Session::write() {
 
 void WebSocket::Session::on_write(beast::error_code ec) {
   if (ec) {
-    return end();
+    return terminate();
   }
   const Outgoing written = std::move(outgoing.front());
   outgoing.pop_front();
@@ -170,29 +176,29 @@ void WebSocket::Session::on_write(beast::error_code ec) {
 }
 
 void WebSocket::Session::close(websocket::close_code code) {
-  if (ended || closing) {
+  if (terminated || closing) {
     return;
   }
   if (!accepted) {
-    return end();  // nobody to say goodbye to yet
+    return terminate();  // nobody to say goodbye to yet
   }
   closing = true;
-  stream.async_close(code, [self = shared_from_this()](beast::error_code) { self->end(); });
+  stream.async_close(code, [self = shared_from_this()](beast::error_code) { self->terminate(); });
 }
 
-void WebSocket::Session::end() {
-  if (ended) {
+void WebSocket::Session::terminate() {
+  if (terminated) {
     return;
   }
-  ended = true;
+  terminated = true;
   beast::error_code ignored;
   beast::get_lowest_layer(stream).close(ignored);
   slot.reset();
   state->websocket_sessions.erase(weak_from_this());
   boost::asio::post(state->loop, [self = shared_from_this()] {
-    for (const Outgoing& one : std::exchange(self->outgoing, {})) {
-      if (one.done) {
-        one.done(false);
+    for (const Outgoing& message : std::exchange(self->outgoing, {})) {
+      if (message.done) {
+        message.done(false);
       }
     }
     if (const auto handler = std::exchange(self->on_close, nullptr)) {
@@ -202,10 +208,10 @@ void WebSocket::Session::end() {
   });
 }
 
-void accept_websocket(const std::shared_ptr<HttpServer::State>& state,
+void accept_websocket(const std::shared_ptr<Server::State>& state,
                       std::unique_ptr<ConnectionSlot> slot,
-                      HttpSocket socket,
-                      const HttpRequest& request,
+                      Socket socket,
+                      const Request& request,
                       std::function<void(std::unique_ptr<WebSocket>)> handler) {
   const auto session =
       std::make_shared<WebSocket::Session>(state, std::move(slot), std::move(socket), request);
@@ -214,14 +220,14 @@ void accept_websocket(const std::shared_ptr<HttpServer::State>& state,
 }
 
 void close_websocket(const std::weak_ptr<WebSocket::Session>& session) {
-  if (const auto open = session.lock()) {
-    open->close(websocket::close_code::going_away);
+  if (const auto live = session.lock()) {
+    live->close(websocket::close_code::going_away);
   }
 }
 
-void end_websocket(const std::weak_ptr<WebSocket::Session>& session) {
-  if (const auto open = session.lock()) {
-    open->end();
+void abort_websocket(const std::weak_ptr<WebSocket::Session>& session) {
+  if (const auto live = session.lock()) {
+    live->terminate();
   }
 }
 
@@ -230,8 +236,8 @@ WebSocket::WebSocket(std::shared_ptr<Session> session) : session_(std::move(sess
 WebSocket::~WebSocket() {
   session_->on_text = nullptr;
   session_->on_close = nullptr;
-  for (Session::Outgoing& one : session_->outgoing) {
-    one.done = nullptr;
+  for (Session::Outgoing& message : session_->outgoing) {
+    message.done = nullptr;
   }
   session_->close(websocket::close_code::going_away);
 }
@@ -251,8 +257,8 @@ std::size_t WebSocket::buffered() const { return session_->buffered; }
 
 void WebSocket::close() { session_->close(websocket::close_code::going_away); }
 
-const std::string& WebSocket::remote() const { return session_->opening.remote; }
+const std::string& WebSocket::remote() const { return session_->opening_request.remote; }
 
-const HttpRequest& WebSocket::request() const { return session_->opening; }
+const Request& WebSocket::request() const { return session_->opening_request; }
 
-}  // namespace graftd
+}  // namespace graftd::http

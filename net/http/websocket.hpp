@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-namespace graftd {
+namespace graftd::http {
 
-struct HttpRequest;
+struct Request;
 
 // One WebSocket connection on the loop thread (RFC 6455, text only, no compression). Whoever gets
 // it from HttpServer::on_websocket owns it; destroying it closes the connection. Handlers are
@@ -41,10 +41,10 @@ class WebSocket {
   // "ip:port" of the other side.
   const std::string& remote() const;
   // With which it was opened.
-  const HttpRequest& request() const;
+  const Request& request() const;
 
  private:
   std::shared_ptr<Session> session_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::http

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::metrics {
 
 namespace {
 
@@ -30,15 +30,15 @@ ProcessStat read_stat() {
   std::string text;
   std::getline(file, text);
   std::istringstream fields(text.substr(std::min(text.rfind(')') + 1, text.size())));
-  const auto ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
+  const auto ticks_per_second = static_cast<double>(sysconf(_SC_CLK_TCK));
   ProcessStat stat;
   std::string field;
   for (int number = 3; fields >> field; ++number) {
     const auto value = [&field] { return std::strtoull(field.c_str(), nullptr, 10); };
     if (number == 14 || number == 15) {
-      stat.cpu_s += static_cast<double>(value()) / ticks;
+      stat.cpu_s += static_cast<double>(value()) / ticks_per_second;
     } else if (number == 22) {
-      stat.start_s = static_cast<double>(value()) / ticks;
+      stat.start_s = static_cast<double>(value()) / ticks_per_second;
     } else if (number == 23) {
       stat.virtual_bytes = value();
     } else if (number == 24) {
@@ -48,34 +48,35 @@ ProcessStat read_stat() {
   return stat;
 }
 
-double seconds_on(clockid_t clock) {
+double clock_seconds(clockid_t clock) {
   timespec now{};
   clock_gettime(clock, &now);
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
 }
 
 // Newer kernels say it as the size of the folder; to count takes 1 ms for some thousands.
-std::uint64_t open_files() {
-  constexpr const char* folder = "/proc/self/fd";
+std::uint64_t count_open_fds() {
+  constexpr const char* directory = "/proc/self/fd";
 
-  struct stat facts {};
+  struct stat info {};
 
-  if (::stat(folder, &facts) == 0 && facts.st_size > 0) {
-    return static_cast<std::uint64_t>(facts.st_size);
+  if (::stat(directory, &info) == 0 && info.st_size > 0) {
+    return static_cast<std::uint64_t>(info.st_size);
   }
-  std::error_code failed;
-  const std::filesystem::directory_iterator files(folder, failed);
+  std::error_code error;
+  const std::filesystem::directory_iterator files(directory, error);
   // One of them is the folder itself.
-  const auto count = failed ? 0 : std::distance(begin(files), end(files)) - 1;
+  const auto count = error ? 0 : std::distance(begin(files), end(files)) - 1;
   return static_cast<std::uint64_t>(count);
 }
 
 }  // namespace
 
 ProcessMetrics::ProcessMetrics()
-    : start_s_(seconds_on(CLOCK_REALTIME) - seconds_on(CLOCK_BOOTTIME) + read_stat().start_s) {}
+    : start_s_(clock_seconds(CLOCK_REALTIME) - clock_seconds(CLOCK_BOOTTIME) +
+               read_stat().start_s) {}
 
-void ProcessMetrics::add_to(MetricsText& out) const {
+void ProcessMetrics::add_to(TextWriter& out) const {
   const ProcessStat stat = read_stat();
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
@@ -86,9 +87,9 @@ void ProcessMetrics::add_to(MetricsText& out) const {
             start_s_);
   out.gauge("process_resident_memory_bytes", "Resident memory size in bytes.", stat.resident_bytes);
   out.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", stat.virtual_bytes);
-  out.gauge("process_open_fds", "Number of open file descriptors.", open_files());
+  out.gauge("process_open_fds", "Number of open file descriptors.", count_open_fds());
   out.gauge(
       "process_max_fds", "Maximum number of open file descriptors.", std::uint64_t{files.rlim_cur});
 }
 
-}  // namespace graftd
+}  // namespace graftd::metrics

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace graftd {
+namespace graftd::metrics {
 
 // What every monitored program tells of its own process, under the names that all of them use.
 class ProcessMetrics {
@@ -12,10 +12,10 @@ class ProcessMetrics {
   // When this process started does not change with the clock, so it is looked up once.
   ProcessMetrics();
 
-  void add_to(MetricsText& out) const;
+  void add_to(TextWriter& out) const;
 
  private:
   double start_s_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::metrics

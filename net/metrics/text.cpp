@@ -6,7 +6,7 @@
 #include <charconv>
 #include <utility>
 
-namespace graftd {
+namespace graftd::metrics {
 
 namespace {
 
@@ -29,7 +29,7 @@ void append_label(std::string& out, std::string_view name, std::string_view valu
 }
 
 // "0.0001", never "1e-04": it is a label, and has to be what people and other programs write.
-std::string end_text(std::int64_t us) {
+std::string format_bound(std::int64_t us) {
   std::array<char, 32> digits;
   const double seconds = static_cast<double>(us) / us_per_s;
   const auto written =
@@ -39,67 +39,71 @@ std::string end_text(std::int64_t us) {
 
 }  // namespace
 
-void MetricsText::begin(std::string_view type, std::string_view name, std::string_view help) {
+void TextWriter::begin_metric(std::string_view type, std::string_view name, std::string_view help) {
   name_ = name;
-  for (const auto& [word, rest] : {std::pair{"# HELP ", help}, std::pair{"# TYPE ", type}}) {
-    text_ += word;
+  for (const auto& [prefix, content] : {std::pair{"# HELP ", help}, std::pair{"# TYPE ", type}}) {
+    text_ += prefix;
     text_ += name_;
     text_ += ' ';
-    text_ += rest;
+    text_ += content;
     text_ += '\n';
   }
 }
 
 // `end` is that of a histogram's bucket.
-void MetricsText::begin_sample(std::string_view suffix, Labels labels, std::string_view end) {
+void TextWriter::begin_sample(std::string_view suffix,
+                              Labels labels,
+                              std::string_view upper_bound) {
   text_ += name_;
   text_ += suffix;
-  char before = '{';
+  char separator = '{';
   for (const auto& [name, value] : labels) {
-    text_ += std::exchange(before, ',');
+    text_ += std::exchange(separator, ',');
     append_label(text_, name, value);
   }
-  if (!end.empty()) {
-    text_ += std::exchange(before, ',');
-    append_label(text_, "le", end);
+  if (!upper_bound.empty()) {
+    text_ += std::exchange(separator, ',');
+    append_label(text_, "le", upper_bound);
   }
-  text_ += before == '{' ? " " : "} ";
+  text_ += separator == '{' ? " " : "} ";
 }
 
-void MetricsText::sample(Labels labels, std::uint64_t value) {
+void TextWriter::sample(Labels labels, std::uint64_t value) {
   begin_sample("", labels);
   append_number(text_, value);
   text_ += '\n';
 }
 
-void MetricsText::sample(Labels labels, double value) {
+void TextWriter::sample(Labels labels, double value) {
   begin_sample("", labels);
   append_number(text_, value);
   text_ += '\n';
 }
 
-void MetricsText::sample(Labels labels, const Histogram::Reading& reading) {
-  std::uint64_t up_to_here = 0;
-  for (std::size_t i = 0; i < reading.counts.size(); ++i) {
-    up_to_here += reading.counts[i];
+void TextWriter::sample(Labels labels, const net::Histogram::Snapshot& snapshot) {
+  std::uint64_t cumulative = 0;
+  for (std::size_t i = 0; i < snapshot.counts.size(); ++i) {
+    cumulative += snapshot.counts[i];
     begin_sample("_bucket",
                  labels,
-                 i < Histogram::ends_us.size() ? end_text(Histogram::ends_us[i]) : "+Inf");
-    append_number(text_, up_to_here);
+                 i < net::Histogram::upper_bounds_us.size()
+                     ? format_bound(net::Histogram::upper_bounds_us[i])
+                     : "+Inf");
+    append_number(text_, cumulative);
     text_ += '\n';
   }
   begin_sample("_sum", labels);
-  append_number(text_, static_cast<double>(reading.sum_us) / us_per_s);
+  append_number(text_, static_cast<double>(snapshot.sum_us) / us_per_s);
   text_ += '\n';
   begin_sample("_count", labels);
-  append_number(text_, up_to_here);
+  append_number(text_, cumulative);
   text_ += '\n';
 }
 
-HttpResponse MetricsText::answer() && {
+http::Response TextWriter::to_response() && {
   return {.status = 200,
           .headers = {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
           .body = std::move(text_)};
 }
 
-}  // namespace graftd
+}  // namespace graftd::metrics

@@ -9,25 +9,29 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::metrics {
 
 // Builds the answer to `GET /metrics` in the text format of Prometheus
 // (prometheus.io/docs/instrumenting/exposition_formats). A metric begins with its name and what it
 // means; its samples follow, and there may be none.
-class MetricsText {
+class TextWriter {
  public:
   using Labels = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 
-  void counter(std::string_view name, std::string_view help) { begin("counter", name, help); }
+  void counter(std::string_view name, std::string_view help) {
+    begin_metric("counter", name, help);
+  }
 
-  void gauge(std::string_view name, std::string_view help) { begin("gauge", name, help); }
+  void gauge(std::string_view name, std::string_view help) { begin_metric("gauge", name, help); }
 
-  void histogram(std::string_view name, std::string_view help) { begin("histogram", name, help); }
+  void histogram(std::string_view name, std::string_view help) {
+    begin_metric("histogram", name, help);
+  }
 
   // Of the metric that began last.
   void sample(Labels labels, std::uint64_t value);
   void sample(Labels labels, double value);
-  void sample(Labels labels, const Histogram::Reading& reading);
+  void sample(Labels labels, const net::Histogram::Snapshot& snapshot);
 
   // With their only sample.
   template <class Value>
@@ -36,9 +40,11 @@ class MetricsText {
     sample({}, value);
   }
 
-  void histogram(std::string_view name, std::string_view help, const Histogram::Reading& reading) {
+  void histogram(std::string_view name,
+                 std::string_view help,
+                 const net::Histogram::Snapshot& snapshot) {
     histogram(name, help);
-    sample({}, reading);
+    sample({}, snapshot);
   }
 
   template <class Value>
@@ -48,14 +54,14 @@ class MetricsText {
   }
 
   // Nothing is added after that.
-  HttpResponse answer() &&;
+  http::Response to_response() &&;
 
  private:
-  void begin(std::string_view type, std::string_view name, std::string_view help);
-  void begin_sample(std::string_view suffix, Labels labels, std::string_view end = {});
+  void begin_metric(std::string_view type, std::string_view name, std::string_view help);
+  void begin_sample(std::string_view suffix, Labels labels, std::string_view upper_bound = {});
 
   std::string name_;
   std::string text_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::metrics

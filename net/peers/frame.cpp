@@ -2,19 +2,20 @@
 
 #include "core/ensure.hpp"
 
+#include <fmt/core.h>
 #include <zlib.h>
 
 #include <algorithm>
 #include <cstring>
 #include <limits>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
 constexpr std::size_t buffer_bytes_min = std::size_t{64} << 10;
 // A buffer that one big frame has grown beyond this is given back once it is empty.
-constexpr std::size_t buffer_bytes_kept = std::size_t{1} << 20;
+constexpr std::size_t retained_buffer_bytes_max = std::size_t{1} << 20;
 constexpr std::size_t space_bytes_min = std::size_t{4} << 10;
 
 void put_u32(std::uint32_t value, char* out) {
@@ -33,7 +34,7 @@ std::uint32_t get_u32(const char* in) {
 
 }  // namespace
 
-std::uint32_t crc32_of(std::string_view bytes) {
+std::uint32_t compute_crc32(std::string_view bytes) {
   const auto* data = reinterpret_cast<const Bytef*>(bytes.data());
   return static_cast<std::uint32_t>(crc32_z(0, data, bytes.size()));
 }
@@ -49,8 +50,8 @@ void finish_frame(std::string& out, std::size_t start) {
   ensure(payload.size() <= std::numeric_limits<std::uint32_t>::max(), "a frame fits its length");
   char* header = out.data() + start;
   put_u32(static_cast<std::uint32_t>(payload.size()), header);
-  put_u32(crc32_of(payload), header + 4);
-  put_u32(crc32_of({header, 8}), header + 8);
+  put_u32(compute_crc32(payload), header + 4);
+  put_u32(compute_crc32({header, 8}), header + 8);
 }
 
 void append_frame(std::string_view payload, std::string& out) {
@@ -59,10 +60,10 @@ void append_frame(std::string_view payload, std::string& out) {
   finish_frame(out, start);
 }
 
-std::span<char> FrameDecoder::space() {
+std::span<char> FrameDecoder::input_buffer() {
   if (begin_ == end_) {
     begin_ = end_ = 0;
-    if (buffer_.size() > buffer_bytes_kept) {
+    if (buffer_.size() > retained_buffer_bytes_max) {
       buffer_ = std::string();
     }
   }
@@ -77,18 +78,18 @@ std::span<char> FrameDecoder::space() {
   return {buffer_.data() + end_, buffer_.size() - end_};
 }
 
-void FrameDecoder::filled(std::size_t bytes) {
+void FrameDecoder::commit_input(std::size_t bytes) {
   ensure(bytes <= buffer_.size() - end_, "no more bytes are filled in than there was space for");
   end_ += bytes;
 }
 
 bool FrameDecoder::check_header() {
   const char* header = buffer_.data() + begin_;
-  if (crc32_of({header, 8}) != get_u32(header + 8)) {
+  if (compute_crc32({header, 8}) != get_u32(header + 8)) {
     error_ = "the stream is damaged: the checksum of a frame's header does not match";
   } else if (get_u32(header) > payload_bytes_max_) {
-    error_ = "a frame of " + std::to_string(get_u32(header)) +
-             " bytes is longer than the limit of " + std::to_string(payload_bytes_max_);
+    error_ = fmt::format(
+        "a frame of {} bytes is longer than the limit of {}", get_u32(header), payload_bytes_max_);
   }
   header_checked_ = error_.empty();
   return header_checked_;
@@ -107,7 +108,7 @@ std::optional<std::string_view> FrameDecoder::next() {
     return std::nullopt;
   }
   const std::string_view payload(header + frame_header_bytes, length);
-  if (crc32_of(payload) != get_u32(header + 4)) {
+  if (compute_crc32(payload) != get_u32(header + 4)) {
     error_ = "the stream is damaged: the checksum of a frame's payload does not match";
     return std::nullopt;
   }
@@ -116,4 +117,4 @@ std::optional<std::string_view> FrameDecoder::next() {
   return payload;
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::peers {
 
 // A peer stream is a sequence of frames:
 //
@@ -22,7 +22,7 @@ constexpr std::size_t frame_header_bytes = 12;
 // Longest payload of a message; a frame that claims more breaks the stream.
 constexpr std::size_t frame_payload_bytes_max = std::size_t{32} << 20;
 
-std::uint32_t crc32_of(std::string_view bytes);
+std::uint32_t compute_crc32(std::string_view bytes);
 
 // Builds a frame in place: the payload is whatever the caller appends to `out` between the two
 // calls.
@@ -39,8 +39,8 @@ class FrameDecoder {
       : payload_bytes_max_(payload_bytes_max) {}
 
   // Where the next bytes of the stream go; never empty. Payloads given before become invalid.
-  std::span<char> space();
-  void filled(std::size_t bytes);
+  std::span<char> input_buffer();
+  void commit_input(std::size_t bytes);
 
   // The next whole payload, valid until space() is called. Nothing: more bytes are needed, or the
   // stream is broken.
@@ -66,7 +66,7 @@ class FrameDecoder {
 };
 
 // Everything the peer links are bounded by.
-struct PeerLimits {
+struct Limits {
   // Longest message. A longer one breaks the stream it comes on.
   std::size_t message_bytes_max = frame_payload_bytes_max;
   // Messages waiting for one peer, beyond the write under way. At either limit a further message
@@ -77,22 +77,22 @@ struct PeerLimits {
   std::size_t write_bytes_max = std::size_t{1} << 20;
   // Inbound links of servers outside the configuration, and those that have not greeted yet. At
   // the limit the oldest that has not greeted is closed; if all have, the new one is.
-  std::size_t strangers_max = 64;
+  std::size_t non_member_links_max = 64;
 
   Duration connect_timeout = std::chrono::seconds(3);
   // From accepted or connected to greeted.
-  Duration greeting_timeout = std::chrono::seconds(5);
+  Duration handshake_timeout = std::chrono::seconds(5);
   // Silent loss (no RST, no FIN) is noticed within this.
-  Duration silence_max = std::chrono::seconds(5);
+  Duration dead_peer_timeout = std::chrono::seconds(5);
   // Between attempts to connect: doubled each time, plus up to half of it by chance.
   Duration redial_min = std::chrono::milliseconds(10);
   Duration redial_max = std::chrono::milliseconds(400);
   // A link that held for this long is redialled at once when it breaks.
-  Duration sound_after = std::chrono::seconds(1);
+  Duration stable_after = std::chrono::seconds(1);
   // A later start of this server has to be heard by the same peer for so long before it counts.
   Duration superseded_after = std::chrono::seconds(3);
   // A peer that left the configuration is sent what is queued for it within this.
-  Duration farewell_max = std::chrono::seconds(1);
+  Duration drain_timeout = std::chrono::seconds(1);
 };
 
-}  // namespace graftd
+}  // namespace graftd::peers

@@ -4,9 +4,11 @@
 #include "core/raft/message.hpp"
 #include "net/discovery/address_selection.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
@@ -14,219 +16,252 @@ constexpr std::string_view magic = "graftd peer ";
 constexpr std::size_t id_bytes_max = 256;
 
 // Foreign text ends up in sentences and events.
-bool is_presentable(std::string_view id) {
+bool is_valid_id(std::string_view id) {
   return !id.empty() && id.size() <= id_bytes_max && std::none_of(id.begin(), id.end(), [](char c) {
     const auto byte = static_cast<unsigned char>(c);
     return byte < 0x20 || byte == 0x7f;
   });
 }
 
-void write_starts(ByteWriter& out,
-                  const std::vector<Incarnation>& starts,
-                  const std::optional<Incarnation>& remembers) {
-  out.number(starts.size());
-  for (const Incarnation start : starts) {
-    out.number(start.value);
+void write_incarnations(ByteWriter& out,
+                        const std::vector<Incarnation>& incarnations,
+                        const std::optional<Incarnation>& your_last_incarnation) {
+  out.varint(incarnations.size());
+  for (const Incarnation incarnation : incarnations) {
+    out.varint(incarnation.value);
   }
-  out.number(remembers.value_or(Incarnation{}).value);
+  out.varint(your_last_incarnation.value_or(Incarnation{}).value);
 }
 
-void read_starts(ByteReader& in,
-                 std::vector<Incarnation>& starts,
-                 std::optional<Incarnation>& remembers) {
-  starts.resize(std::min<std::uint64_t>(in.count(1), starts_told_max));
-  for (Incarnation& start : starts) {
-    start = {in.number()};
+void read_incarnations(ByteReader& in,
+                       std::vector<Incarnation>& incarnations,
+                       std::optional<Incarnation>& your_last_incarnation) {
+  incarnations.resize(std::min<std::uint64_t>(in.list_size(1), raft::incarnation_history_max));
+  for (Incarnation& incarnation : incarnations) {
+    incarnation = {in.varint()};
   }
-  if (const std::uint64_t known = in.number(); known > 0) {
-    remembers = Incarnation{known};
+  if (const std::uint64_t last = in.varint(); last > 0) {
+    your_last_incarnation = Incarnation{last};
   }
 }
 
 // A later version may have more to say.
-bool is_read(const ByteReader& reader, std::uint8_t speaks) {
-  return speaks > wire_version ? reader.ok() : reader.finished();
+bool is_fully_parsed(const ByteReader& reader, std::uint8_t max_version) {
+  return max_version > raft::wire_version ? reader.ok() : reader.finished();
 }
 
 // A sentence of somebody else, for our own log.
-bool is_clean(std::string_view sentence) {
-  return std::none_of(sentence.begin(), sentence.end(), [](char c) {
-    return static_cast<unsigned char>(c) < 0x20;
-  });
+bool has_no_control_characters(std::string_view text) {
+  return std::none_of(
+      text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; });
 }
 
-std::optional<GreetingAnswer> read_answer(std::string_view bytes) {
+std::optional<HelloResponse> parse_hello_response(std::string_view bytes) {
   ByteReader reader(bytes);
-  GreetingAnswer answer;
-  answer.speaks = reader.byte();
-  const std::uint8_t verdict = reader.byte();
-  answer.verdict = Verdict{verdict};
-  answer.refusal = reader.text();
-  answer.cluster.text = reader.text();
-  answer.node.text = reader.text();
-  answer.directory = {reader.fixed64()};
-  read_starts(reader, answer.starts, answer.remembers);
-  answer.addresses = read_address_book(reader);
-  const bool is_sound = answer.speaks >= wire_version_oldest && is_read(reader, answer.speaks) &&
-                        verdict <= static_cast<std::uint8_t>(Verdict::superseded) &&
-                        is_clean(answer.refusal) && answer.accepted() == answer.refusal.empty() &&
-                        is_presentable(answer.node.text);
-  return is_sound ? std::optional(std::move(answer)) : std::nullopt;
+  HelloResponse response;
+  response.max_version = reader.byte();
+  const std::uint8_t status = reader.byte();
+  response.status = HelloStatus{status};
+  response.reason = reader.text();
+  response.cluster.text = reader.text();
+  response.node.text = reader.text();
+  response.storage_id = {reader.fixed64()};
+  read_incarnations(reader, response.incarnations, response.your_last_incarnation);
+  response.addresses = discovery::read_address_book(reader);
+  const bool is_valid = response.max_version >= raft::wire_version_min &&
+                        is_fully_parsed(reader, response.max_version) &&
+                        status <= static_cast<std::uint8_t>(HelloStatus::superseded) &&
+                        has_no_control_characters(response.reason) &&
+                        response.accepted() == response.reason.empty() &&
+                        is_valid_id(response.node.text);
+  return is_valid ? std::optional(std::move(response)) : std::nullopt;
 }
 
 }  // namespace
 
-std::string replaced_sentence(const NodeId& node) {
-  return "the data directory of " + node.text +
-         " was replaced after it became a member; its votes do not count until it has joined again";
+std::string replaced_storage_message(const NodeId& node) {
+  return fmt::format(
+      "the data directory of {} was replaced after it became a member; its votes do not count "
+      "until it has joined again",
+      node.text);
 }
 
-Greeting greeting_from(const Identity& own, const NodeId& to) {
-  return {.cluster = own.cluster,
-          .node = own.node,
-          .directory = own.directory,
-          .incarnation = own.incarnation,
+Hello make_hello(const raft::Identity& self_identity, const NodeId& to) {
+  return {.cluster = self_identity.cluster,
+          .node = self_identity.node,
+          .storage_id = self_identity.storage_id,
+          .incarnation = self_identity.incarnation,
           .to = to,
-          .starts = own.starts};
+          .incarnations = self_identity.incarnations};
 }
 
-Introduction introduction_of(const Greeting& greeting) {
-  return {greeting.node, greeting.directory, greeting.starts, greeting.remembers, greeting.speaks};
+raft::PeerHandshake to_peer_handshake(const Hello& hello) {
+  return {hello.node,
+          hello.storage_id,
+          hello.incarnations,
+          hello.your_last_incarnation,
+          hello.max_version};
 }
 
-Introduction introduction_of(const GreetingAnswer& answer) {
-  return {answer.node, answer.directory, answer.starts, answer.remembers, answer.speaks};
+raft::PeerHandshake to_peer_handshake(const HelloResponse& response) {
+  return {response.node,
+          response.storage_id,
+          response.incarnations,
+          response.your_last_incarnation,
+          response.max_version};
 }
 
-AddressBook own_addresses(const Identity& own) {
-  AddressBook book;
-  book.learn(own.node, {own.directory, own.incarnation, own.raft_address, own.http_address});
+discovery::AddressBook self_addresses(const raft::Identity& self_identity) {
+  discovery::AddressBook book;
+  book.update(self_identity.node,
+              {self_identity.storage_id,
+               self_identity.incarnation,
+               self_identity.raft_address,
+               self_identity.http_address});
   return book;
 }
 
-bool is_answer(std::string_view payload) { return payload.starts_with(magic); }
+bool is_hello_response(std::string_view payload) { return payload.starts_with(magic); }
 
-void encode_greeting(const Greeting& greeting, std::string& out) {
+void encode_hello(const Hello& hello, std::string& out) {
   out.append(magic);
   ByteWriter writer(out);
-  writer.byte(greeting.speaks);
-  writer.text(greeting.cluster.text);
-  writer.text(greeting.node.text);
-  writer.fixed64(greeting.directory.value);
-  writer.number(greeting.incarnation.value);
-  writer.text(greeting.to.text);
-  write_starts(writer, greeting.starts, greeting.remembers);
-  write_address_book(writer, greeting.addresses);
+  writer.byte(hello.max_version);
+  writer.text(hello.cluster.text);
+  writer.text(hello.node.text);
+  writer.fixed64(hello.storage_id.value);
+  writer.varint(hello.incarnation.value);
+  writer.text(hello.to.text);
+  write_incarnations(writer, hello.incarnations, hello.your_last_incarnation);
+  discovery::write_address_book(writer, hello.addresses);
 }
 
-std::variant<Greeting, Refusal> decode_greeting(std::string_view bytes) {
+std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes) {
   if (!bytes.starts_with(magic)) {
-    return Refusal{"this is graftd's peer port, but the data received is not a peer handshake"};
+    return HandshakeError{
+        "this is graftd's peer port, but the data received is not a peer handshake"};
   }
   ByteReader reader(bytes.substr(magic.size()));
-  Greeting greeting;
-  greeting.speaks = reader.byte();
-  if (reader.ok() && greeting.speaks < wire_version_oldest) {
-    return Refusal{"incompatible peer protocol versions: " + std::to_string(greeting.speaks) +
-                   " and " + std::to_string(wire_version_oldest) + " to " +
-                   std::to_string(wire_version) +
-                   "; upgrade the older one through an intermediate version"};
+  Hello hello;
+  hello.max_version = reader.byte();
+  if (reader.ok() && hello.max_version < raft::wire_version_min) {
+    return HandshakeError{
+        fmt::format("incompatible peer protocol versions: {} and {} to {}; upgrade the older one "
+                    "through an intermediate version",
+                    std::to_string(hello.max_version),
+                    std::to_string(raft::wire_version_min),
+                    std::to_string(raft::wire_version))};
   }
-  greeting.cluster.text = reader.text();
-  greeting.node.text = reader.text();
-  greeting.directory.value = reader.fixed64();
-  greeting.incarnation.value = reader.number();
-  greeting.to.text = reader.text();
-  read_starts(reader, greeting.starts, greeting.remembers);
-  greeting.addresses = read_address_book(reader);
-  if (!is_read(reader, greeting.speaks) || greeting.incarnation > start_max ||
-      !is_presentable(greeting.cluster.text) || !is_presentable(greeting.node.text) ||
-      !is_presentable(greeting.to.text)) {
-    return Refusal{"the peer handshake is malformed"};
+  hello.cluster.text = reader.text();
+  hello.node.text = reader.text();
+  hello.storage_id.value = reader.fixed64();
+  hello.incarnation.value = reader.varint();
+  hello.to.text = reader.text();
+  read_incarnations(reader, hello.incarnations, hello.your_last_incarnation);
+  hello.addresses = discovery::read_address_book(reader);
+  if (!is_fully_parsed(reader, hello.max_version) || hello.incarnation > incarnation_max ||
+      !is_valid_id(hello.cluster.text) || !is_valid_id(hello.node.text) ||
+      !is_valid_id(hello.to.text)) {
+    return HandshakeError{"the peer handshake is malformed"};
   }
-  return greeting;
+  return hello;
 }
 
-void encode_answer(const GreetingAnswer& answer, std::string& out) {
+void encode_hello_response(const HelloResponse& response, std::string& out) {
   out.append(magic);
   ByteWriter writer(out);
-  writer.byte(answer.speaks);
-  writer.byte(static_cast<std::uint8_t>(answer.verdict));
-  writer.text(answer.refusal);
-  writer.text(answer.cluster.text);
-  writer.text(answer.node.text);
-  writer.fixed64(answer.directory.value);
-  write_starts(writer, answer.starts, answer.remembers);
-  write_address_book(writer, answer.addresses);
+  writer.byte(response.max_version);
+  writer.byte(static_cast<std::uint8_t>(response.status));
+  writer.text(response.reason);
+  writer.text(response.cluster.text);
+  writer.text(response.node.text);
+  writer.fixed64(response.storage_id.value);
+  write_incarnations(writer, response.incarnations, response.your_last_incarnation);
+  discovery::write_address_book(writer, response.addresses);
 }
 
-std::optional<GreetingAnswer> decode_answer(std::string_view bytes) {
+std::optional<HelloResponse> decode_hello_response(std::string_view bytes) {
   if (!bytes.starts_with(magic)) {
     return std::nullopt;
   }
-  return read_answer(bytes.substr(magic.size()));
+  return parse_hello_response(bytes.substr(magic.size()));
 }
 
-bool counts_for_nothing(const MessageBody& body,
-                        const NodeId& from,
-                        DirectoryId directory,
-                        const Configuration& configuration) {
-  const bool counted =
-      std::holds_alternative<AppendReply>(body) || std::holds_alternative<VoteReply>(body) ||
-      std::holds_alternative<InstallReply>(body) || std::holds_alternative<WriteInProgress>(body);
+bool is_ack_from_replaced_member(const raft::MessageBody& body,
+                                 const NodeId& from,
+                                 StorageId storage_id,
+                                 const Configuration& configuration) {
+  const bool counted = std::holds_alternative<raft::AppendReply>(body) ||
+                       std::holds_alternative<raft::VoteReply>(body) ||
+                       std::holds_alternative<raft::InstallSnapshotReply>(body) ||
+                       std::holds_alternative<raft::WriteInProgress>(body);
   const Member* member = configuration.find(from);
-  return counted && member != nullptr && is_replaced(directory, *member);
+  return counted && member != nullptr && discovery::is_replaced(storage_id, *member);
 }
 
-std::optional<Refusal> refusal_of(const Greeting& greeting, const Identity& own) {
-  if (greeting.cluster != own.cluster && greeting.to == own.node && !own.cluster.text.empty()) {
-    return Refusal{
-        greeting.node.text + " belongs to cluster " + greeting.cluster.text + ", but " +
-        own.node.text + " to cluster " + own.cluster.text + ", and both keep running; if " +
-        own.node.text +
-        " merely reuses the address of a member of the other cluster, give it another -raddr; if "
-        "it is that member, start it with -join and a new, empty data directory"};
+std::optional<HandshakeError> validate_hello(const Hello& hello,
+                                             const raft::Identity& self_identity) {
+  if (hello.cluster != self_identity.cluster && hello.to == self_identity.node &&
+      !self_identity.cluster.text.empty()) {
+    return HandshakeError{fmt::format(
+        "{} belongs to cluster {}, but {} to cluster {}, and both keep running; if {} merely "
+        "reuses the address of a member of the other cluster, give it another -raddr; if it is "
+        "that member, start it with -join and a new, empty data directory",
+        hello.node.text,
+        hello.cluster.text,
+        self_identity.node.text,
+        self_identity.cluster.text,
+        self_identity.node.text)};
   }
-  if (greeting.cluster != own.cluster) {
-    return Refusal{greeting.node.text + " belongs to cluster " + greeting.cluster.text + ", but " +
-                   own.node.text + " to " +
-                   (own.cluster.text.empty() ? "no cluster yet" : "cluster " + own.cluster.text) +
-                   "; check the addresses"};
+  if (hello.cluster != self_identity.cluster) {
+    return HandshakeError{fmt::format("{} belongs to cluster {}, but {} to {}; check the addresses",
+                                      hello.node.text,
+                                      hello.cluster.text,
+                                      self_identity.node.text,
+                                      self_identity.cluster.text.empty()
+                                          ? "no cluster yet"
+                                          : "cluster " + self_identity.cluster.text)};
   }
-  if (greeting.to != own.node) {
-    return Refusal{greeting.node.text + " expected " + greeting.to.text + ", but found " +
-                       own.node.text + " at its address",
-                   Verdict::elsewhere};
+  if (hello.to != self_identity.node) {
+    return HandshakeError{fmt::format("{} expected {}, but found {} at its address",
+                                      hello.node.text,
+                                      hello.to.text,
+                                      self_identity.node.text),
+                          HelloStatus::wrong_node};
   }
-  if (greeting.node == own.node) {
-    return Refusal{"two servers have the ID " + own.node.text + "; give each its own -id"};
+  if (hello.node == self_identity.node) {
+    return HandshakeError{
+        fmt::format("two servers have the ID {}; give each its own -id", self_identity.node.text)};
   }
   return std::nullopt;
 }
 
-std::optional<Refusal> refusal_beside(const Greeting& linked,
-                                      const Greeting& newcomer,
-                                      std::optional<Incarnation> remembered) {
-  const bool is_earlier = newcomer.incarnation < linked.incarnation;
-  const Greeting& earlier = is_earlier ? newcomer : linked;
-  const Greeting& later = is_earlier ? linked : newcomer;
-  const bool have_parted =
-      !earlier.starts.empty() && !later.starts.empty() && !knows(later.starts, earlier.incarnation);
-  if (have_parted) {
-    if (remembered && knows(newcomer.starts, *remembered) && !knows(linked.starts, *remembered)) {
+std::optional<HandshakeError> check_duplicate_process(const Hello& connected,
+                                                      const Hello& newcomer,
+                                                      std::optional<Incarnation> last_known) {
+  const bool is_earlier = newcomer.incarnation < connected.incarnation;
+  const Hello& earlier = is_earlier ? newcomer : connected;
+  const Hello& later = is_earlier ? connected : newcomer;
+  const bool have_diverged = !earlier.incarnations.empty() && !later.incarnations.empty() &&
+                             !raft::includes_incarnation(later.incarnations, earlier.incarnation);
+  if (have_diverged) {
+    if (last_known && raft::includes_incarnation(newcomer.incarnations, *last_known) &&
+        !raft::includes_incarnation(connected.incarnations, *last_known)) {
       return std::nullopt;
     }
-    return Refusal{newcomer.node.text +
-                   " is already running with another copy of this data directory and remains the "
-                   "member; stop the process with the older copy"};
+    return HandshakeError{
+        newcomer.node.text +
+        " is already running with another copy of this data directory and remains the "
+        "member; stop the process with the older copy"};
   }
   if (is_earlier) {
-    return Refusal{newcomer.node.text +
-                       " has since been restarted with this data directory or a copy of it; this "
-                       "process is superseded",
-                   Verdict::superseded};
+    return HandshakeError{
+        newcomer.node.text +
+            " has since been restarted with this data directory or a copy of it; this "
+            "process is superseded",
+        HelloStatus::superseded};
   }
   return std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

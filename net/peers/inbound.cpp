@@ -3,164 +3,170 @@
 #include "core/raft/message.hpp"
 #include "net/tls/certificates.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <stdexcept>
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
 using boost::asio::ip::tcp;
 using boost::system::error_code;
 
-constexpr auto accept_pause = std::chrono::milliseconds(100);
+constexpr auto accept_backoff = std::chrono::milliseconds(100);
 
-bool is_same_process(const Greeting& a, const Greeting& b) {
-  return a.directory == b.directory && a.incarnation == b.incarnation;
+bool is_same_process(const Hello& a, const Hello& b) {
+  return a.storage_id == b.storage_id && a.incarnation == b.incarnation;
 }
 
 }  // namespace
 
-InboundLink::InboundLink(tcp::socket socket, Identity own, const PeerLimits& limits)
-    : own_(std::move(own)),
+InboundLink::InboundLink(tcp::socket socket, raft::Identity self_identity, const Limits& limits)
+    : identity_(std::move(self_identity)),
       limits_(limits),
       queue_(limits.queue_messages_max, limits.queue_bytes_max),
       timer_(socket.get_executor()),
-      stream_(std::make_shared<PeerStream>(std::move(socket), limits)) {}
+      stream_(std::make_shared<Stream>(std::move(socket), limits)) {}
 
 void InboundLink::start(InboundHandlers handlers,
-                        const std::shared_ptr<Certificates>& certificates) {
+                        const std::shared_ptr<tls::Certificates>& certificates) {
   handlers_ = std::move(handlers);
-  timer_.expires_after(limits_.greeting_timeout);
+  timer_.expires_after(limits_.handshake_timeout);
   timer_.async_wait([self = shared_from_this()](const error_code& error) {
     if (!error && self->state_ != State::accepted && self->state_ != State::closed) {
-      self->broke("peer handshake timeout");
+      self->on_broken("peer handshake timeout");
     }
   });
   if (!certificates) {
-    return listen();
+    return start_reading();
   }
-  stream_->shake_hands(certificates, TlsRole::called_member, [this, certificates](const auto& it) {
-    took_handshake(it, certificates->tolerates_plain());
-  });
+  stream_->tls_handshake(
+      certificates, tls::Role::peer_server, [this, certificates](const auto& handshake) {
+        on_tls_handshake(handshake, certificates->allows_plaintext());
+      });
 }
 
-void InboundLink::took_handshake(const Handshake& handshake, bool tolerates_plain) {
-  using End = Handshake::End;
-  if (handshake.end == End::secured || (handshake.end == End::plain && tolerates_plain)) {
-    return listen();
+void InboundLink::on_tls_handshake(const tls::HandshakeResult& handshake, bool allows_plaintext) {
+  using Status = tls::HandshakeResult::Status;
+  if (handshake.status == Status::established ||
+      (handshake.status == Status::plaintext && allows_plaintext)) {
+    return start_reading();
   }
-  if (handshake.end != End::broken) {
-    handlers_.on_unproven(handshake.why);
+  if (handshake.status != Status::disconnected) {
+    handlers_.on_auth_failure(handshake.reason);
   }
-  broke(handshake.why);
+  on_broken(handshake.reason);
 }
 
-void InboundLink::listen() {
+void InboundLink::start_reading() {
   stream_->start({
-      .on_frame = [this](std::string_view payload) { took_frame(payload); },
-      .on_written = [this] { pump(); },
-      .on_broken = [this](const std::string& why) { broke(why); },
+      .on_frame = [this](std::string_view payload) { on_frame(payload); },
+      .on_written = [this] { flush(); },
+      .on_broken = [this](const std::string& reason) { on_broken(reason); },
   });
 }
 
-void InboundLink::took_frame(std::string_view payload) {
+void InboundLink::on_frame(std::string_view payload) {
   const auto self = shared_from_this();  // a handler may let this link go
-  if (state_ == State::silent) {
-    return took_greeting(payload);
+  if (state_ == State::awaiting_hello) {
+    return on_hello(payload);
   }
-  if (state_ == State::refused) {
+  if (state_ == State::rejected) {
     return;
   }
-  if (is_answer(payload)) {
-    if (const auto news = decode_answer(payload)) {
-      handlers_.on_news(news->addresses);
+  if (is_hello_response(payload)) {
+    if (const auto update = decode_hello_response(payload)) {
+      handlers_.on_address_update(update->addresses);
     }
     return;
   }
-  auto message = decode_message(payload, greeting_.node, own_.node);
+  auto message = raft::decode_message(payload, hello_.node, identity_.node);
   if (!message) {
-    return broke("the peer sent an invalid message");
+    return on_broken("the peer sent an invalid message");
   }
   handlers_.on_message(*this, std::move(*message));
 }
 
-void InboundLink::took_greeting(std::string_view payload) {
-  auto decoded = decode_greeting(payload);
-  if (const auto* refusal = std::get_if<Refusal>(&decoded)) {
-    return answer({.verdict = refusal->verdict,
-                   .refusal = refusal->why,
-                   .cluster = own_.cluster,
-                   .node = own_.node,
-                   .directory = own_.directory});
+void InboundLink::on_hello(std::string_view payload) {
+  auto decoded = decode_hello(payload);
+  if (const auto* rejection = std::get_if<HandshakeError>(&decoded)) {
+    return respond({.status = rejection->status,
+                    .reason = rejection->reason,
+                    .cluster = identity_.cluster,
+                    .node = identity_.node,
+                    .storage_id = identity_.storage_id});
   }
-  const auto& greeting = std::get<Greeting>(decoded);
-  if (const std::string doubt = stream_->doubt_of(greeting.node); !doubt.empty()) {
-    handlers_.on_unproven(doubt);
-    return answer({.verdict = Verdict::refused, .refusal = doubt, .node = own_.node});
+  const auto& hello = std::get<Hello>(decoded);
+  if (const std::string identity_error = stream_->verify_identity(hello.node);
+      !identity_error.empty()) {
+    handlers_.on_auth_failure(identity_error);
+    return respond(
+        {.status = HelloStatus::rejected, .reason = identity_error, .node = identity_.node});
   }
-  const GreetingAnswer reply = handlers_.on_greeting(greeting);
-  if (!reply.accepted()) {
-    return answer(reply);
+  const HelloResponse response = handlers_.on_hello(hello);
+  if (!response.accepted()) {
+    return respond(response);
   }
-  greeting_ = greeting;
+  hello_ = hello;
   timer_.cancel();
   stream_->set_payload_bytes_max(limits_.message_bytes_max);
-  answer(reply);
+  respond(response);
   handlers_.on_accepted(*this);
 }
 
-void InboundLink::answer(const GreetingAnswer& answer) {
+void InboundLink::respond(const HelloResponse& response) {
   if (state_ == State::closed) {
     return;
   }
-  state_ = answer.accepted() ? State::accepted : State::refused;
+  state_ = response.accepted() ? State::accepted : State::rejected;
   const std::size_t start = begin_frame(frames_);
-  encode_answer(answer, frames_);
+  encode_hello_response(response, frames_);
   finish_frame(frames_, start);
   stream_->write(frames_);
 }
 
-void InboundLink::send(Message message) {
+void InboundLink::send(raft::Message message) {
   if (state_ != State::accepted) {
     return handlers_.on_drop(message, "closed");
   }
-  if (weight_of(message) > limits_.message_bytes_max) {
+  if (approximate_message_bytes(message) > limits_.message_bytes_max) {
     return handlers_.on_drop(message, "too-long");
   }
   if (!queue_.push(message)) {
     return handlers_.on_drop(message, "queue-full");
   }
-  pump();
+  flush();
 }
 
-void InboundLink::tell(std::string news) {
+void InboundLink::send_address_update(std::string update) {
   if (state_ == State::accepted) {
-    queue_.set_news(std::move(news));
-    pump();
+    queue_.set_address_update(std::move(update));
+    flush();
   }
 }
 
-void InboundLink::pump() {
-  if (state_ == State::refused && !stream_->writing()) {
-    return broke("refused");
+void InboundLink::flush() {
+  if (state_ == State::rejected && !stream_->is_writing()) {
+    return on_broken("refused");
   }
-  if (state_ == State::accepted && !stream_->writing()) {
+  if (state_ == State::accepted && !stream_->is_writing()) {
     queue_.encode(frames_, limits_.write_bytes_max);
     stream_->write(frames_);
   }
 }
 
-void InboundLink::broke(const std::string& why) {
+void InboundLink::on_broken(const std::string& reason) {
   const auto self = shared_from_this();
-  const auto unsent = queue_.take();
+  const auto unsent = queue_.drain();
   close();
-  for (const Message& message : unsent) {
+  for (const raft::Message& message : unsent) {
     handlers_.on_drop(message, "closed");
   }
-  handlers_.on_broken(*this, why);
+  handlers_.on_broken(*this, reason);
 }
 
 void InboundLink::close() {
@@ -169,19 +175,19 @@ void InboundLink::close() {
   stream_->close();
 }
 
-PeerAcceptor::PeerAcceptor(boost::asio::io_context& loop,
-                           const Identity& own,
-                           const PeerLimits& limits,
-                           std::shared_ptr<Certificates> certificates,
-                           AcceptorHandlers handlers)
-    : own_(own),
+Acceptor::Acceptor(boost::asio::io_context& loop,
+                   const raft::Identity& self_identity,
+                   const Limits& limits,
+                   std::shared_ptr<tls::Certificates> certificates,
+                   AcceptorHandlers handlers)
+    : identity_(self_identity),
       limits_(limits),
       certificates_(std::move(certificates)),
       handlers_(std::move(handlers)),
       acceptor_(loop),
       timer_(loop) {}
 
-void PeerAcceptor::listen(const std::string& host, std::uint16_t port) {
+void Acceptor::listen(const std::string& host, std::uint16_t port) {
   try {
     tcp::resolver resolver(acceptor_.get_executor());
     const auto flags = tcp::resolver::passive | tcp::resolver::numeric_service;
@@ -192,26 +198,28 @@ void PeerAcceptor::listen(const std::string& host, std::uint16_t port) {
     acceptor_.bind(endpoint);
     acceptor_.listen();
   } catch (const boost::system::system_error& error) {
-    throw std::runtime_error("cannot listen for peers on " + host + ":" + std::to_string(port) +
-                             ": " + error.code().message() +
-                             "; set -raddr to an unused local address");
+    throw std::runtime_error(
+        fmt::format("cannot listen for peers on {}:{}: {}; set -raddr to an unused local address",
+                    host,
+                    port,
+                    error.code().message()));
   }
   accept();
 }
 
-std::uint16_t PeerAcceptor::port() const { return acceptor_.local_endpoint().port(); }
+std::uint16_t Acceptor::port() const { return acceptor_.local_endpoint().port(); }
 
-void PeerAcceptor::accept() {
+void Acceptor::accept() {
   acceptor_.async_accept([self = shared_from_this()](const error_code& error, tcp::socket socket) {
     if (self->closed_) {
       return;
     }
     if (!error) {
-      self->accepted(std::move(socket));
+      self->on_accept(std::move(socket));
       return self->accept();
     }
     // Out of descriptors or memory: others may give some back.
-    self->timer_.expires_after(accept_pause);
+    self->timer_.expires_after(accept_backoff);
     self->timer_.async_wait([self](const error_code&) {
       if (!self->closed_) {
         self->accept();
@@ -221,129 +229,133 @@ void PeerAcceptor::accept() {
 }
 
 // Connections that never greet cannot keep peers out: the oldest of them gives way.
-void PeerAcceptor::accepted(tcp::socket socket) {
-  if (silent_.size() >= limits_.strangers_max) {
-    ++turned_away_;
-    silent_.front()->close();
-    silent_.pop_front();
+void Acceptor::on_accept(tcp::socket socket) {
+  if (pending_.size() >= limits_.non_member_links_max) {
+    ++rejected_connections_;
+    pending_.front()->close();
+    pending_.pop_front();
   }
   error_code ignored;
   const tcp::endpoint remote = socket.remote_endpoint(ignored);
-  const auto link = std::make_shared<InboundLink>(std::move(socket), own_, limits_);
-  silent_.push_back(link);
+  const auto link = std::make_shared<InboundLink>(std::move(socket), identity_, limits_);
+  pending_.push_back(link);
   InboundHandlers handlers{
-      .on_greeting = [this](const Greeting& greeting) { return answer(greeting); },
-      .on_accepted = [this](InboundLink& from) { admit(from); },
+      .on_hello = [this](const Hello& hello) { return handle_hello(hello); },
+      .on_accepted = [this](InboundLink& from) { register_link(from); },
       .on_message =
-          [this](InboundLink& from, Message message) {
-            handlers_.on_message(std::move(message), from.greeting().directory);
+          [this](InboundLink& from, raft::Message message) {
+            handlers_.on_message(std::move(message), from.hello().storage_id);
           },
-      .on_news = [this](const AddressBook& news) { handlers_.on_news(news); },
-      .on_drop = [this](const Message& message,
-                        const std::string& why) { handlers_.on_drop(message, why); },
-      .on_broken = [this](InboundLink& from, const std::string& why) { broke(from, why); },
-      .on_unproven =
-          [this, remote](const std::string& why) {
-            if (handlers_.on_unproven) {
-              handlers_.on_unproven(address_text(remote), why);
+      .on_address_update =
+          [this](const discovery::AddressBook& update) { handlers_.on_address_update(update); },
+      .on_drop = [this](const raft::Message& message,
+                        const std::string& reason) { handlers_.on_drop(message, reason); },
+      .on_broken = [this](InboundLink& from,
+                          const std::string& reason) { on_broken(from, reason); },
+      .on_auth_failure =
+          [this, remote](const std::string& reason) {
+            if (handlers_.on_auth_failure) {
+              handlers_.on_auth_failure(tls::format_endpoint(remote), reason);
             }
           },
   };
   link->start(std::move(handlers), certificates_);
 }
 
-GreetingAnswer PeerAcceptor::answer(const Greeting& greeting) {
-  const std::optional<Refusal> refusal = judge(greeting);
-  if (!refusal) {
-    return handlers_.on_greeting(greeting);
+HelloResponse Acceptor::handle_hello(const Hello& hello) {
+  const std::optional<HandshakeError> rejection = validate(hello);
+  if (!rejection) {
+    return handlers_.on_hello(hello);
   }
-  if (greeting.cluster != own_.cluster && greeting.to == own_.node) {
-    handlers_.on_foreign_call(greeting);
+  if (hello.cluster != identity_.cluster && hello.to == identity_.node) {
+    handlers_.on_cluster_mismatch(hello);
   }
-  if (refusal->verdict != Verdict::elsewhere) {
-    handlers_.on_refused(greeting.node, refusal->why);
+  if (rejection->status != HelloStatus::wrong_node) {
+    handlers_.on_rejected(hello.node, rejection->reason);
   }
-  return {.verdict = refusal->verdict,
-          .refusal = refusal->why,
-          .cluster = own_.cluster,
-          .node = own_.node,
-          .directory = own_.directory,
-          .addresses = own_addresses(own_)};
+  return {.status = rejection->status,
+          .reason = rejection->reason,
+          .cluster = identity_.cluster,
+          .node = identity_.node,
+          .storage_id = identity_.storage_id,
+          .addresses = self_addresses(identity_)};
 }
 
-std::optional<Refusal> PeerAcceptor::judge(const Greeting& greeting) const {
-  if (auto refusal = refusal_of(greeting, own_)) {
-    return refusal;
+std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
+  if (auto rejection = validate_hello(hello, identity_)) {
+    return rejection;
   }
-  const InboundLink* old = find(greeting.node);
-  if (old != nullptr && greeting.directory == old->greeting().directory) {
-    return refusal_beside(old->greeting(), greeting, handlers_.last_start_of(greeting));
+  const InboundLink* old = find(hello.node);
+  if (old != nullptr && hello.storage_id == old->hello().storage_id) {
+    return check_duplicate_process(old->hello(), hello, handlers_.last_incarnation_of(hello));
   }
-  const Member* member = configuration_.find(greeting.node);
-  if (old != nullptr && member != nullptr && is_replaced(greeting.directory, *member) &&
-      !is_replaced(old->greeting().directory, *member)) {
-    return Refusal{"the name " + greeting.node.text +
-                   " belongs to a running member; give each server its own -id"};
+  const Member* member = configuration_.find(hello.node);
+  if (old != nullptr && member != nullptr && discovery::is_replaced(hello.storage_id, *member) &&
+      !discovery::is_replaced(old->hello().storage_id, *member)) {
+    return HandshakeError{fmt::format(
+        "the name {} belongs to a running member; give each server its own -id", hello.node.text)};
   }
-  if (old == nullptr && is_full_for(greeting.node)) {
-    return Refusal{own_.node.text + " already has " + std::to_string(limits_.strangers_max) +
-                   " connections from non-members"};
+  if (old == nullptr && is_full_for(hello.node)) {
+    return HandshakeError{fmt::format("{} already has {} connections from non-members",
+                                      identity_.node.text,
+                                      limits_.non_member_links_max)};
   }
   return std::nullopt;
 }
 
-bool PeerAcceptor::is_full_for(const NodeId& peer) const {
-  const auto strangers = std::count_if(accepted_.begin(), accepted_.end(), [&](const auto& link) {
+bool Acceptor::is_full_for(const NodeId& peer) const {
+  const auto non_members = std::count_if(accepted_.begin(), accepted_.end(), [&](const auto& link) {
     return !configuration_.contains(link.first);
   });
   return !configuration_.contains(peer) &&
-         static_cast<std::size_t>(strangers) >= limits_.strangers_max;
+         static_cast<std::size_t>(non_members) >= limits_.non_member_links_max;
 }
 
-void PeerAcceptor::admit(InboundLink& link) {
+void Acceptor::register_link(InboundLink& link) {
   const auto shared = link.shared_from_this();
   const NodeId peer = link.peer();
-  silent_.remove(shared);
-  link.count_for(handlers_.traffic_with(peer));
+  pending_.remove(shared);
+  link.set_traffic_counter(handlers_.traffic_counter(peer));
   const auto old = std::exchange(accepted_[peer], shared);
   if (old) {
     old->close();
-    if (is_same_process(old->greeting(), link.greeting())) {
+    if (is_same_process(old->hello(), link.hello())) {
       return;  // the same life of the peer has dialled again: its stream goes on
     }
     handlers_.on_down(peer, "the peer was started again");
   }
   handlers_.on_up(peer);
   if (const Member* member = configuration_.find(peer);
-      member != nullptr && is_replaced(link.greeting().directory, *member)) {
-    handlers_.on_refused(peer, replaced_sentence(peer));
+      member != nullptr && discovery::is_replaced(link.hello().storage_id, *member)) {
+    handlers_.on_rejected(peer, replaced_storage_message(peer));
   }
 }
 
-void PeerAcceptor::broke(InboundLink& link, const std::string& why) {
+void Acceptor::on_broken(InboundLink& link, const std::string& reason) {
   const auto shared = link.shared_from_this();
-  silent_.remove(shared);
+  pending_.remove(shared);
   if (link.peer().text.empty()) {
-    ++turned_away_;
+    ++rejected_connections_;
   }
   const auto found = accepted_.find(link.peer());
   if (found != accepted_.end() && found->second == shared) {
     const NodeId peer = found->first;
     accepted_.erase(found);
-    handlers_.on_down(peer, why);
+    handlers_.on_down(peer, reason);
   }
 }
 
-void PeerAcceptor::set_configuration(const Configuration& next) {
+void Acceptor::set_configuration(const Configuration& next) {
   const Configuration old = std::exchange(configuration_, next);
-  std::vector<NodeId> over;
+  std::vector<NodeId> obsolete;
   for (const auto& [peer, link] : accepted_) {
     const Member* member = configuration_.find(peer);
-    if (member == nullptr ? old.contains(peer) : is_replaced(link->greeting().directory, *member)) {
-      over.push_back(peer);
+    if (member == nullptr ? old.contains(peer)
+                          : discovery::is_replaced(link->hello().storage_id, *member)) {
+      obsolete.push_back(peer);
     }
   }
-  for (const NodeId& peer : over) {
+  for (const NodeId& peer : obsolete) {
     const auto link = accepted_.extract(peer);
     if (!link.empty()) {
       link.mapped()->close();
@@ -354,18 +366,18 @@ void PeerAcceptor::set_configuration(const Configuration& next) {
   }
 }
 
-void PeerAcceptor::tell(const std::string& news) {
+void Acceptor::send_address_update(const std::string& update) {
   for (const auto& [peer, link] : accepted_) {
-    link->tell(news);
+    link->send_address_update(update);
   }
 }
 
-InboundLink* PeerAcceptor::find(const NodeId& peer) const {
+InboundLink* Acceptor::find(const NodeId& peer) const {
   const auto found = accepted_.find(peer);
   return found == accepted_.end() ? nullptr : found->second.get();
 }
 
-void PeerAcceptor::close() {
+void Acceptor::close() {
   closed_ = true;
   error_code ignored;
   acceptor_.close(ignored);
@@ -373,11 +385,11 @@ void PeerAcceptor::close() {
   for (const auto& [peer, link] : accepted_) {
     link->close();
   }
-  for (const auto& link : silent_) {
+  for (const auto& link : pending_) {
     link->close();
   }
   accepted_.clear();
-  silent_.clear();
+  pending_.clear();
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

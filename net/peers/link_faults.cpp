@@ -5,68 +5,70 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
 bool matches(const LinkFault& fault, LinkDirection direction, const NodeId& peer) {
-  const bool same_way = fault.direction == LinkDirection::both || fault.direction == direction;
-  return same_way && (fault.peer == peer || fault.peer.text == "*");
+  const bool same_direction =
+      fault.direction == LinkDirection::both || fault.direction == direction;
+  return same_direction && (fault.peer == peer || fault.peer.text == "*");
 }
 
-bool matches(RpcFilter rpc, const MessageBody& body) {
+bool matches(RpcFilter rpc, const raft::MessageBody& body) {
   switch (rpc) {
     case RpcFilter::any:
       return true;
     case RpcFilter::append:
-      return std::holds_alternative<AppendRequest>(body) ||
-             std::holds_alternative<AppendReply>(body);
+      return std::holds_alternative<raft::AppendRequest>(body) ||
+             std::holds_alternative<raft::AppendReply>(body);
     case RpcFilter::vote:
-      return std::holds_alternative<VoteRequest>(body) || std::holds_alternative<VoteReply>(body);
+      return std::holds_alternative<raft::VoteRequest>(body) ||
+             std::holds_alternative<raft::VoteReply>(body);
   }
   return false;
 }
 
-bool happens(double probability, Random& random) {
+bool sample_probability(double probability, Random& random) {
   constexpr double steps = 9007199254740992.0;  // 2^53
   return static_cast<double>(random.next() >> 11) / steps < probability;
 }
 
 // Chance is drawn for everything each time, so that one message's fate does not shift the next's.
-LinkVerdict judge(const LinkFault& fault, Random& random) {
-  const bool lost = happens(fault.drop, random);
-  LinkVerdict verdict;
-  verdict.duplicate = happens(fault.duplicate, random);
-  verdict.reorder = happens(fault.reorder, random);
+FaultDecision sample_fault(const LinkFault& fault, Random& random) {
+  const bool lost = sample_probability(fault.drop, random);
+  FaultDecision decision;
+  decision.duplicate = sample_probability(fault.duplicate, random);
+  decision.reorder = sample_probability(fault.reorder, random);
   const Duration shift = random.between(-fault.jitter, fault.jitter);
-  verdict.delay = std::max(Duration::zero(), fault.delay + shift);
-  verdict.drop_why = fault.cut ? "partition" : lost ? "loss" : "";
-  return verdict;
+  decision.delay = std::max(Duration::zero(), fault.delay + shift);
+  decision.drop_reason = fault.partition ? "partition" : lost ? "loss" : "";
+  return decision;
 }
 
-void count(LinkFaultCounts& counts, const LinkVerdict& verdict) {
+void count_decision(LinkFaultCounts& counts, const FaultDecision& decision) {
   ++counts.seen;
-  if (!verdict.drop_why.empty()) {
+  if (!decision.drop_reason.empty()) {
     ++counts.dropped;
     return;
   }
-  counts.delayed += verdict.delay > Duration::zero() && !verdict.reorder ? 1U : 0U;
-  counts.duplicated += verdict.duplicate ? 1U : 0U;
+  counts.delayed += decision.delay > Duration::zero() && !decision.reorder ? 1U : 0U;
+  counts.duplicated += decision.duplicate ? 1U : 0U;
 }
 
-event::FaultBegin begin_of(const std::string& id, const LinkFault& fault) {
-  event::FaultBegin begin{.id = id, .kind = std::string(kind_of(fault)), .params = {}};
+event::FaultBegin make_begin_event(const std::string& id, const LinkFault& fault) {
+  event::FaultBegin begin{.id = id, .kind = std::string(fault_kind(fault)), .params = {}};
   begin.params.emplace_back("peer", fault.peer.text);
   begin.params.emplace_back("direction", name_of(fault.direction));
   begin.params.emplace_back("rpc", name_of(fault.rpc));
-  const auto add_share = [&](const char* name, double share) {
-    if (share > 0) {
-      begin.params.emplace_back(name, std::to_string(share));
+  const auto add_probability = [&](const char* name, double probability) {
+    if (probability > 0) {
+      begin.params.emplace_back(name, std::to_string(probability));
     }
   };
-  add_share("drop", fault.cut ? 1.0 : fault.drop);
-  add_share("duplicate", fault.duplicate);
-  add_share("reorder", fault.reorder);
+  add_probability("drop", fault.partition ? 1.0 : fault.drop);
+  add_probability("duplicate", fault.duplicate);
+  add_probability("reorder", fault.reorder);
   const auto add_time = [&](const char* name, Duration time) {
     if (time > Duration::zero()) {
       begin.params.emplace_back(name, std::to_string(time.count()));
@@ -83,17 +85,19 @@ event::FaultBegin begin_of(const std::string& id, const LinkFault& fault) {
 
 bool LinkFaults::put(const std::string& id, const LinkFault& fault, Instant now) {
   if (const auto old = faults_.find(id); old != faults_.end()) {
-    end(old);
+    end_fault(old);
   } else if (faults_.size() >= faults_max) {
     return false;
   }
-  std::optional<Instant> expires;
+  std::optional<Instant> expires_at;
   if (fault.ttl) {
-    expires = now + *fault.ttl;
+    expires_at = now + *fault.ttl;
   }
   faults_.emplace(
-      id, Armed{.fault = fault, .expires = expires, .counts = {}, .random = Random(fault.seed)});
-  tell(begin_of(id, fault));
+      id,
+      Installed{
+          .fault = fault, .expires_at = expires_at, .counts = {}, .random = Random(fault.seed)});
+  emit(make_begin_event(id, fault));
   if (listeners_.on_change) {
     listeners_.on_change(fault.peer);
   }
@@ -105,35 +109,35 @@ bool LinkFaults::remove(const std::string& id) {
   if (found == faults_.end()) {
     return false;
   }
-  end(found);
+  end_fault(found);
   return true;
 }
 
 std::size_t LinkFaults::clear() {
   const std::size_t count = faults_.size();
   while (!faults_.empty()) {
-    end(faults_.begin());
+    end_fault(faults_.begin());
   }
   return count;
 }
 
 void LinkFaults::expire(Instant now) {
-  std::vector<std::string> over;
-  for (const auto& [id, armed] : faults_) {
-    if (armed.expires && *armed.expires <= now) {
-      over.push_back(id);
+  std::vector<std::string> expired;
+  for (const auto& [id, installed] : faults_) {
+    if (installed.expires_at && *installed.expires_at <= now) {
+      expired.push_back(id);
     }
   }
-  for (const std::string& id : over) {
+  for (const std::string& id : expired) {
     remove(id);
   }
 }
 
 std::optional<Instant> LinkFaults::next_deadline() const {
   std::optional<Instant> next;
-  for (const auto& [id, armed] : faults_) {
-    if (armed.expires && (!next || *armed.expires < *next)) {
-      next = armed.expires;
+  for (const auto& [id, installed] : faults_) {
+    if (installed.expires_at && (!next || *installed.expires_at < *next)) {
+      next = installed.expires_at;
     }
   }
   return next;
@@ -141,51 +145,53 @@ std::optional<Instant> LinkFaults::next_deadline() const {
 
 std::vector<ActiveLinkFault> LinkFaults::list() const {
   std::vector<ActiveLinkFault> active;
-  for (const auto& [id, armed] : faults_) {
-    active.push_back(
-        {.id = id, .fault = armed.fault, .expires = armed.expires, .counts = armed.counts});
+  for (const auto& [id, installed] : faults_) {
+    active.push_back({.id = id,
+                      .fault = installed.fault,
+                      .expires_at = installed.expires_at,
+                      .counts = installed.counts});
   }
   return active;
 }
 
-LinkVerdict LinkFaults::decide(LinkDirection direction,
-                               const NodeId& peer,
-                               const MessageBody& body) {
-  LinkVerdict sum;
-  for (auto& [id, armed] : faults_) {
-    if (!matches(armed.fault, direction, peer) || !matches(armed.fault.rpc, body)) {
+FaultDecision LinkFaults::evaluate(LinkDirection direction,
+                                   const NodeId& peer,
+                                   const raft::MessageBody& body) {
+  FaultDecision combined;
+  for (auto& [id, installed] : faults_) {
+    if (!matches(installed.fault, direction, peer) || !matches(installed.fault.rpc, body)) {
       continue;
     }
-    const LinkVerdict verdict = judge(armed.fault, armed.random);
-    count(armed.counts, verdict);
-    if (sum.drop_why.empty()) {
-      sum.drop_why = verdict.drop_why;
+    const FaultDecision decision = sample_fault(installed.fault, installed.random);
+    count_decision(installed.counts, decision);
+    if (combined.drop_reason.empty()) {
+      combined.drop_reason = decision.drop_reason;
     }
-    sum.duplicate = sum.duplicate || verdict.duplicate;
-    sum.reorder = sum.reorder || verdict.reorder;
-    sum.delay += verdict.delay;
+    combined.duplicate = combined.duplicate || decision.duplicate;
+    combined.reorder = combined.reorder || decision.reorder;
+    combined.delay += decision.delay;
   }
-  return sum;
+  return combined;
 }
 
-void LinkFaults::end(Faults::iterator position) {
+void LinkFaults::end_fault(Faults::iterator position) {
   const std::string id = position->first;
   const LinkFault fault = position->second.fault;
   faults_.erase(position);
-  tell(event::FaultEnd{.id = id, .kind = std::string(kind_of(fault))});
+  emit(event::FaultEnd{.id = id, .kind = std::string(fault_kind(fault))});
   if (listeners_.on_change) {
     listeners_.on_change(fault.peer);
   }
 }
 
-void LinkFaults::tell(EventBody body) {
+void LinkFaults::emit(event::Body body) {
   if (listeners_.on_event) {
     listeners_.on_event(std::move(body));
   }
 }
 
-std::string_view kind_of(const LinkFault& fault) {
-  if (fault.cut || fault.drop >= 1) {
+std::string_view fault_kind(const LinkFault& fault) {
+  if (fault.partition || fault.drop >= 1) {
     return "partition";
   }
   if (fault.delay > Duration::zero() || fault.jitter > Duration::zero()) {
@@ -221,57 +227,60 @@ std::string_view name_of(RpcFilter rpc) {
   return "";
 }
 
-bool DelayedMessages::holds(LinkDirection direction, const NodeId& peer) const {
-  return lines_.contains({direction, peer});
+bool DelayedMessages::has_pending(LinkDirection direction, const NodeId& peer) const {
+  return links_.contains({direction, peer});
 }
 
-bool DelayedMessages::hold(
-    LinkDirection direction, const NodeId& peer, Message& message, Instant due, DirectoryId from) {
-  const std::size_t bytes = weight_of(message);
-  if (held_.size() >= messages_max_ || bytes_ + bytes > bytes_max_) {
+bool DelayedMessages::push(LinkDirection direction,
+                           const NodeId& peer,
+                           raft::Message& message,
+                           Instant due,
+                           StorageId from) {
+  const std::size_t bytes = approximate_message_bytes(message);
+  if (messages_.size() >= messages_max_ || bytes_ + bytes > bytes_max_) {
     return false;
   }
-  Line& line = lines_[{direction, peer}];
-  line.last_due = line.messages == 0 ? due : std::max(line.last_due, due);
-  ++line.messages;
+  LinkQueue& link = links_[{direction, peer}];
+  link.last_due = link.messages == 0 ? due : std::max(link.last_due, due);
+  ++link.messages;
   bytes_ += bytes;
-  held_.emplace(
-      line.last_due,
-      HeldMessage{
+  messages_.emplace(
+      link.last_due,
+      DelayedMessage{
           .direction = direction, .peer = peer, .message = std::move(message), .from = from});
   return true;
 }
 
 std::optional<Instant> DelayedMessages::next_due() const {
-  return held_.empty() ? std::nullopt : std::optional(held_.begin()->first);
+  return messages_.empty() ? std::nullopt : std::optional(messages_.begin()->first);
 }
 
-std::vector<HeldMessage> DelayedMessages::take_due(Instant now) {
-  std::vector<HeldMessage> due;
-  while (!held_.empty() && held_.begin()->first <= now) {
-    take(held_.begin(), due);
+std::vector<DelayedMessage> DelayedMessages::extract_due(Instant now) {
+  std::vector<DelayedMessage> due;
+  while (!messages_.empty() && messages_.begin()->first <= now) {
+    extract(messages_.begin(), due);
   }
   return due;
 }
 
-std::vector<HeldMessage> DelayedMessages::take_all(const NodeId& peer) {
-  std::vector<HeldMessage> all;
-  for (auto it = held_.begin(); it != held_.end();) {
-    const bool asked_for = peer.text == "*" || it->second.peer == peer;
-    it = asked_for ? take(it, all) : std::next(it);
+std::vector<DelayedMessage> DelayedMessages::extract_all(const NodeId& peer) {
+  std::vector<DelayedMessage> result;
+  for (auto it = messages_.begin(); it != messages_.end();) {
+    const bool selected = peer.text == "*" || it->second.peer == peer;
+    it = selected ? extract(it, result) : std::next(it);
   }
-  return all;
+  return result;
 }
 
-DelayedMessages::Held::iterator DelayedMessages::take(Held::iterator position,
-                                                      std::vector<HeldMessage>& out) {
-  const auto line = lines_.find({position->second.direction, position->second.peer});
-  if (--line->second.messages == 0) {
-    lines_.erase(line);
+DelayedMessages::MessageMap::iterator DelayedMessages::extract(MessageMap::iterator position,
+                                                               std::vector<DelayedMessage>& out) {
+  const auto link = links_.find({position->second.direction, position->second.peer});
+  if (--link->second.messages == 0) {
+    links_.erase(link);
   }
-  bytes_ -= weight_of(position->second.message);
+  bytes_ -= approximate_message_bytes(position->second.message);
   out.push_back(std::move(position->second));
-  return held_.erase(position);
+  return messages_.erase(position);
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

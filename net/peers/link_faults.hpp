@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::peers {
 
 enum class LinkDirection : std::uint8_t { out, in, both };
 
@@ -26,10 +26,10 @@ struct LinkFault {
   NodeId peer;  // "*": every peer
   LinkDirection direction = LinkDirection::both;
   RpcFilter rpc = RpcFilter::any;
-  bool cut = false;      // nothing passes
-  double drop = 0;       // probabilities from 0 to 1
-  double duplicate = 0;  // the copy follows its original
-  double reorder = 0;    // leaves at once, past those that are delayed
+  bool partition = false;  // nothing passes
+  double drop = 0;         // probabilities from 0 to 1
+  double duplicate = 0;    // the copy follows its original
+  double reorder = 0;      // leaves at once, past those that are delayed
   Duration delay{};
   Duration jitter{};  // plus or minus up to this much; the order stays
   std::optional<Duration> ttl;
@@ -38,8 +38,8 @@ struct LinkFault {
 };
 
 // What happens to one message.
-struct LinkVerdict {
-  std::string_view drop_why;  // partition, loss; empty: it passes
+struct FaultDecision {
+  std::string_view drop_reason;  // partition, loss; empty: it passes
   bool duplicate = false;
   bool reorder = false;
   Duration delay{};
@@ -55,12 +55,12 @@ struct LinkFaultCounts {
 struct ActiveLinkFault {
   std::string id;
   LinkFault fault;
-  std::optional<Instant> expires;
+  std::optional<Instant> expires_at;
   LinkFaultCounts counts;
 };
 
 struct LinkFaultListeners {
-  std::function<void(EventBody)> on_event;  // event::FaultBegin, event::FaultEnd
+  std::function<void(event::Body)> on_event;  // event::FaultBegin, event::FaultEnd
   // A fault on this peer ("*": on all) began, changed or ended.
   std::function<void(const NodeId& peer)> on_change;
 };
@@ -87,36 +87,38 @@ class LinkFaults {
   std::vector<ActiveLinkFault> list() const;
 
   // Several faults on one message add up. `direction` is out or in.
-  LinkVerdict decide(LinkDirection direction, const NodeId& peer, const MessageBody& body);
+  FaultDecision evaluate(LinkDirection direction,
+                         const NodeId& peer,
+                         const raft::MessageBody& body);
 
  private:
-  struct Armed {
+  struct Installed {
     LinkFault fault;
-    std::optional<Instant> expires;
+    std::optional<Instant> expires_at;
     LinkFaultCounts counts;
     Random random;
   };
 
-  using Faults = std::map<std::string, Armed>;
+  using Faults = std::map<std::string, Installed>;
 
-  void end(Faults::iterator position);
-  void tell(EventBody body);
+  void end_fault(Faults::iterator position);
+  void emit(event::Body body);
 
   Faults faults_;
   LinkFaultListeners listeners_;
 };
 
 // "partition", "delay", "loss", "dup" or "reorder": the gravest thing the fault does.
-std::string_view kind_of(const LinkFault& fault);
+std::string_view fault_kind(const LinkFault& fault);
 
 std::string_view name_of(LinkDirection direction);
 std::string_view name_of(RpcFilter rpc);
 
-struct HeldMessage {
+struct DelayedMessage {
   LinkDirection direction = LinkDirection::out;  // out or in
   NodeId peer;
-  Message message;
-  DirectoryId from;  // of a message that came in
+  raft::Message message;
+  StorageId from;  // of a message that came in
 };
 
 // Messages that a fault delays, over all links together. Bounded in number and bytes: beyond it a
@@ -127,41 +129,41 @@ class DelayedMessages {
                            std::size_t bytes_max = std::size_t{64} << 20)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
 
-  bool empty() const { return held_.empty(); }
+  bool empty() const { return messages_.empty(); }
 
   // True while messages of this link wait that a further one must not overtake.
-  bool holds(LinkDirection direction, const NodeId& peer) const;
+  bool has_pending(LinkDirection direction, const NodeId& peer) const;
 
   // Keeps the order of the link: nothing becomes due before what was held earlier. False, and the
   // message untouched: no room.
-  bool hold(LinkDirection direction,
+  bool push(LinkDirection direction,
             const NodeId& peer,
-            Message& message,
+            raft::Message& message,
             Instant due,
-            DirectoryId from = {});
+            StorageId from = {});
 
   std::optional<Instant> next_due() const;
 
   // Those whose time has come, in order.
-  std::vector<HeldMessage> take_due(Instant now);
+  std::vector<DelayedMessage> extract_due(Instant now);
   // All of one peer ("*": of all), in order: the fault that held them is gone or changed.
-  std::vector<HeldMessage> take_all(const NodeId& peer);
+  std::vector<DelayedMessage> extract_all(const NodeId& peer);
 
  private:
-  struct Line {
+  struct LinkQueue {
     std::size_t messages = 0;
     Instant last_due{};
   };
 
-  using Held = std::multimap<Instant, HeldMessage>;
+  using MessageMap = std::multimap<Instant, DelayedMessage>;
 
-  Held::iterator take(Held::iterator position, std::vector<HeldMessage>& out);
+  MessageMap::iterator extract(MessageMap::iterator position, std::vector<DelayedMessage>& out);
 
   std::size_t messages_max_;
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
-  Held held_;  // equal times keep the order of arrival
-  std::map<std::pair<LinkDirection, NodeId>, Line> lines_;
+  MessageMap messages_;  // equal times keep the order of arrival
+  std::map<std::pair<LinkDirection, NodeId>, LinkQueue> links_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::peers

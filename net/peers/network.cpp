@@ -17,207 +17,215 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
 using boost::system::error_code;
 
 Instant steady_now() {
-  const auto since = std::chrono::steady_clock::now().time_since_epoch();
-  return Instant(std::chrono::duration_cast<Duration>(since));
+  const auto elapsed = std::chrono::steady_clock::now().time_since_epoch();
+  return Instant(std::chrono::duration_cast<Duration>(elapsed));
 }
 
 }  // namespace
 
-struct PeerNetwork::State : std::enable_shared_from_this<PeerNetwork::State> {
-  State(boost::asio::io_context& loop_used,
-        Identity identity,
-        PeerLimits bounds,
-        PeerCallbacks told,
-        std::shared_ptr<Certificates> shown);
+struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
+  Impl(boost::asio::io_context& io,
+       raft::Identity self_identity,
+       Limits peer_limits,
+       Callbacks peer_callbacks,
+       std::shared_ptr<tls::Certificates> tls_certificates);
 
   void set_configuration(const Configuration& next);
-  void let_go_of_members();
+  void drain_removed_members();
   void dial_members();
   std::shared_ptr<OutboundLink> make_outbound(const NodeId& peer);
 
-  std::optional<Incarnation> last_start_of(const NodeId& peer, DirectoryId directory) const;
-  Greeting greeting_for(const NodeId& peer) const;
-  GreetingAnswer answer_to(const Greeting& greeting);
-  void took_answer(const NodeId& peer, const GreetingAnswer& answer);
-  void hear_superseded(const NodeId& by, const std::string& why);
-  void foreign_call(const Greeting& greeting) const;
-  void learn(const AddressBook& news, const NodeId& teller = {});
+  std::optional<Incarnation> last_incarnation_of(const NodeId& peer, StorageId storage_id) const;
+  Hello hello_for(const NodeId& peer) const;
+  HelloResponse handle_hello(const Hello& hello);
+  void on_hello_response(const NodeId& peer, const HelloResponse& response);
+  void on_superseded(const NodeId& by, const std::string& reason);
+  void report_cluster_mismatch(const Hello& hello) const;
+  void update_addresses(const discovery::AddressBook& update, const NodeId& sender = {});
 
-  void receive(Message message, DirectoryId from);
-  void pass(LinkDirection direction, Message message, DirectoryId from);
-  void deliver(LinkDirection direction, Message message, DirectoryId from);
-  void deliver_all(std::vector<HeldMessage> messages);
-  void faults_changed(const NodeId& peer);
+  void receive(raft::Message message, StorageId from);
+  void apply_faults(LinkDirection direction, raft::Message message, StorageId from);
+  void deliver(LinkDirection direction, raft::Message message, StorageId from);
+  void deliver_all(std::vector<DelayedMessage> messages);
+  void on_faults_changed(const NodeId& peer);
   void arm_fault_timer();
 
-  void came_up(const NodeId& peer);
-  void heard_on_dialled(const NodeId& peer);
-  void dialled_broke(const NodeId& peer, const std::string& why);
-  void tell_trouble(const NodeId& peer, PeerLinkState state, const std::string& why);
-  std::shared_ptr<PeerTraffic> traffic_with(const NodeId& peer);
-  PeerFigures figures() const;
+  void on_inbound_up(const NodeId& peer);
+  void on_outbound_message(const NodeId& peer);
+  void on_outbound_broken(const NodeId& peer, const std::string& reason);
+  void report_link_error(const NodeId& peer, LinkState state, const std::string& reason);
+  std::shared_ptr<Traffic> traffic_counter(const NodeId& peer);
+  Stats stats() const;
   void close();
 
   boost::asio::io_context& loop;
-  Identity own;
-  PeerLimits limits;
-  PeerCallbacks callbacks;
-  std::shared_ptr<Certificates> certificates;  // null: no TLS
+  raft::Identity identity;
+  Limits limits;
+  Callbacks callbacks;
+  std::shared_ptr<tls::Certificates> certificates;  // null: no TLS
   bool closed = false;
 
-  std::shared_ptr<PeerAcceptor> acceptor;
+  std::shared_ptr<Acceptor> acceptor;
   Configuration configuration;
-  AddressBook addresses;
+  discovery::AddressBook addresses;
   std::map<NodeId, std::shared_ptr<OutboundLink>> outbound;
-  std::map<NodeId, std::shared_ptr<OutboundLink>> leaving;  // saying farewell
-  std::set<NodeId> heard_there;  // peers that have only the stream that was dialled here to send on
-  std::map<NodeId, std::string> told;  // the last trouble told of each peer
+  std::map<NodeId, std::shared_ptr<OutboundLink>> draining;  // saying farewell
+  std::set<NodeId>
+      outbound_only_peers;  // peers that have only the stream that was dialled here to send on
+  std::map<NodeId, std::string> reported_errors;  // the last trouble told of each peer
   // By whom a later start of this server is heard.
   std::map<NodeId, std::chrono::steady_clock::time_point> superseded_since;
-  std::map<NodeId, std::shared_ptr<PeerTraffic>> traffic;
+  std::map<NodeId, std::shared_ptr<Traffic>> traffic;
 
   LinkFaults faults;
   DelayedMessages delayed;
   boost::asio::steady_timer fault_timer;
 };
 
-std::string_view name_of(PeerLinkState state) {
+std::string_view name_of(LinkState state) {
   switch (state) {
-    case PeerLinkState::up:
+    case LinkState::up:
       return "up";
-    case PeerLinkState::down:
+    case LinkState::down:
       return "down";
-    case PeerLinkState::refused:
+    case LinkState::rejected:
       return "refused";
-    case PeerLinkState::unreachable:
+    case LinkState::unreachable:
       return "unreachable";
   }
   return "";
 }
 
-PeerNetwork::State::State(boost::asio::io_context& loop_used,
-                          Identity identity,
-                          PeerLimits bounds,
-                          PeerCallbacks to_tell,
-                          std::shared_ptr<Certificates> shown)
-    : loop(loop_used),
-      own(std::move(identity)),
-      limits(bounds),
-      callbacks(std::move(to_tell)),
-      certificates(std::move(shown)),
-      fault_timer(loop_used) {
-  acceptor = std::make_shared<PeerAcceptor>(
+Network::Impl::Impl(boost::asio::io_context& io,
+                    raft::Identity self_identity,
+                    Limits peer_limits,
+                    Callbacks peer_callbacks,
+                    std::shared_ptr<tls::Certificates> tls_certificates)
+    : loop(io),
+      identity(std::move(self_identity)),
+      limits(peer_limits),
+      callbacks(std::move(peer_callbacks)),
+      certificates(std::move(tls_certificates)),
+      fault_timer(io) {
+  acceptor = std::make_shared<Acceptor>(
       loop,
-      own,
+      identity,
       limits,
       certificates,
       AcceptorHandlers{
-          .on_message = [this](Message message,
-                               DirectoryId from) { receive(std::move(message), from); },
-          .on_greeting = [this](const Greeting& greeting) { return answer_to(greeting); },
-          .last_start_of =
-              [this](const Greeting& it) { return last_start_of(it.node, it.directory); },
-          .on_foreign_call = [this](const Greeting& greeting) { foreign_call(greeting); },
-          .on_news = [this](const AddressBook& news) { learn(news); },
+          .on_message = [this](raft::Message message,
+                               StorageId from) { receive(std::move(message), from); },
+          .on_hello = [this](const Hello& hello) { return handle_hello(hello); },
+          .last_incarnation_of =
+              [this](const Hello& hello) {
+                return last_incarnation_of(hello.node, hello.storage_id);
+              },
+          .on_cluster_mismatch = [this](const Hello& hello) { report_cluster_mismatch(hello); },
+          .on_address_update =
+              [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_drop = callbacks.on_drop,
-          .on_up = [this](const NodeId& peer) { came_up(peer); },
+          .on_up = [this](const NodeId& peer) { on_inbound_up(peer); },
           .on_down =
-              [this](const NodeId& peer, const std::string& why) {
-                callbacks.on_link(peer, PeerLinkState::down, why);
+              [this](const NodeId& peer, const std::string& reason) {
+                callbacks.on_link(peer, LinkState::down, reason);
               },
-          .on_refused =
-              [this](const NodeId& peer, const std::string& why) {
-                tell_trouble(peer, PeerLinkState::refused, why);
+          .on_rejected =
+              [this](const NodeId& peer, const std::string& reason) {
+                report_link_error(peer, LinkState::rejected, reason);
               },
-          .traffic_with = [this](const NodeId& peer) { return traffic_with(peer); },
-          .on_unproven = callbacks.on_refused_handshake,
+          .traffic_counter = [this](const NodeId& peer) { return traffic_counter(peer); },
+          .on_auth_failure = callbacks.on_auth_failure,
       });
-  addresses = own_addresses(own);
+  addresses = self_addresses(identity);
   faults.set_listeners({
       .on_event = callbacks.on_fault,
-      .on_change = [this](const NodeId& peer) { faults_changed(peer); },
+      .on_change = [this](const NodeId& peer) { on_faults_changed(peer); },
   });
 }
 
 // ---- the configuration ----
 
-void PeerNetwork::State::set_configuration(const Configuration& next) {
+void Network::Impl::set_configuration(const Configuration& next) {
   if (closed || next == configuration) {
     return;
   }
   configuration = next;
-  let_go_of_members();
+  drain_removed_members();
   dial_members();
   acceptor->set_configuration(next);
 }
 
-void PeerNetwork::State::let_go_of_members() {
-  std::erase_if(leaving, [](const auto& link) { return link.second->is_closed(); });
-  std::vector<NodeId> gone;
+void Network::Impl::drain_removed_members() {
+  std::erase_if(draining, [](const auto& link) { return link.second->is_closed(); });
+  std::vector<NodeId> removed;
   for (const auto& [peer, link] : outbound) {
     if (!configuration.contains(peer)) {
-      gone.push_back(peer);
+      removed.push_back(peer);
     }
   }
-  for (const NodeId& peer : gone) {
+  for (const NodeId& peer : removed) {
     const auto link = outbound.extract(peer);
     if (!link.empty()) {
-      leaving[peer] = link.mapped();
-      link.mapped()->finish();
-      dialled_broke(peer, "no longer a member");
+      draining[peer] = link.mapped();
+      link.mapped()->drain();
+      on_outbound_broken(peer, "no longer a member");
     }
   }
 }
 
-void PeerNetwork::State::dial_members() {
+void Network::Impl::dial_members() {
   for (const auto& [peer, member] : configuration.members) {
-    if (peer == own.node) {
+    if (peer == identity.node) {
       continue;
     }
     std::shared_ptr<OutboundLink>& link = outbound[peer];
     if (!link) {
       link = make_outbound(peer);
     }
-    link->set_target(places_of(peer, own.node, configuration, addresses), member.directory);
+    link->set_target(discovery::dial_addresses(peer, identity.node, configuration, addresses),
+                     member.storage_id);
   }
 }
 
-std::shared_ptr<OutboundLink> PeerNetwork::State::make_outbound(const NodeId& peer) {
-  if (const auto old = leaving.extract(peer)) {
+std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
+  if (const auto old = draining.extract(peer)) {
     old.mapped()->close();
   }
   return std::make_shared<OutboundLink>(
       loop,
-      own,
+      identity,
       peer,
       limits,
       certificates,
       OutboundHandlers{
           .on_message =
-              [this, peer](Message message, DirectoryId from) {
-                heard_on_dialled(peer);
+              [this, peer](raft::Message message, StorageId from) {
+                on_outbound_message(peer);
                 receive(std::move(message), from);
               },
-          .greeting = [this, peer] { return greeting_for(peer); },
-          .on_answer = [this, peer](const GreetingAnswer& answer) { took_answer(peer, answer); },
-          .on_news = [this](const AddressBook& news) { learn(news); },
-          .on_up = [this, peer] { told.erase(peer); },
-          .on_broken = [this, peer](const std::string& why) { dialled_broke(peer, why); },
+          .make_hello = [this, peer] { return hello_for(peer); },
+          .on_hello_response =
+              [this, peer](const HelloResponse& response) { on_hello_response(peer, response); },
+          .on_address_update =
+              [this](const discovery::AddressBook& update) { update_addresses(update); },
+          .on_up = [this, peer] { reported_errors.erase(peer); },
+          .on_broken = [this,
+                        peer](const std::string& reason) { on_outbound_broken(peer, reason); },
           .on_failure =
-              [this, peer](bool refused, const std::string& why) {
-                dialled_broke(peer, why);
-                const auto state = refused ? PeerLinkState::refused : PeerLinkState::unreachable;
-                tell_trouble(peer, state, why);
+              [this, peer](bool rejected, const std::string& reason) {
+                on_outbound_broken(peer, reason);
+                const auto state = rejected ? LinkState::rejected : LinkState::unreachable;
+                report_link_error(peer, state, reason);
               },
           .on_drop = callbacks.on_drop,
-          .traffic = traffic_with(peer),
+          .traffic = traffic_counter(peer),
       });
 }
 
@@ -225,10 +233,10 @@ std::shared_ptr<OutboundLink> PeerNetwork::State::make_outbound(const NodeId& pe
 
 // From now on a break of the stream that the peer opened tells of its death, and it can be dialled:
 // at once, because on that stream it learns as soon that this server died.
-void PeerNetwork::State::came_up(const NodeId& peer) {
-  told.erase(peer);
-  heard_there.erase(peer);
-  callbacks.on_link(peer, PeerLinkState::up, "");
+void Network::Impl::on_inbound_up(const NodeId& peer) {
+  reported_errors.erase(peer);
+  outbound_only_peers.erase(peer);
+  callbacks.on_link(peer, LinkState::up, "");
   if (const auto link = outbound.find(peer); link != outbound.end()) {
     link->second->dial_now();
   }
@@ -236,97 +244,98 @@ void PeerNetwork::State::came_up(const NodeId& peer) {
 
 // A peer that cannot dial this server, because one of the two has moved, sends on the stream that
 // was dialled here: then a break of that one tells of its death (catalogue M17).
-void PeerNetwork::State::heard_on_dialled(const NodeId& peer) {
+void Network::Impl::on_outbound_message(const NodeId& peer) {
   if (acceptor->find(peer) == nullptr && outbound.contains(peer)) {
-    heard_there.insert(peer);
+    outbound_only_peers.insert(peer);
   }
 }
 
-void PeerNetwork::State::dialled_broke(const NodeId& peer, const std::string& why) {
-  if (heard_there.erase(peer) > 0) {
-    callbacks.on_link(peer, PeerLinkState::down, why);
+void Network::Impl::on_outbound_broken(const NodeId& peer, const std::string& reason) {
+  if (outbound_only_peers.erase(peer) > 0) {
+    callbacks.on_link(peer, LinkState::down, reason);
   }
 }
 
 // A peer that is refused, or away, keeps trying: people need to hear of it once.
-void PeerNetwork::State::tell_trouble(const NodeId& peer,
-                                      PeerLinkState state,
-                                      const std::string& why) {
-  if (told.size() > limits.strangers_max && !told.contains(peer)) {
-    told.clear();
+void Network::Impl::report_link_error(const NodeId& peer,
+                                      LinkState state,
+                                      const std::string& reason) {
+  if (reported_errors.size() > limits.non_member_links_max && !reported_errors.contains(peer)) {
+    reported_errors.clear();
   }
-  if (std::exchange(told[peer], why) != why) {
-    callbacks.on_link(peer, state, why);
+  if (std::exchange(reported_errors[peer], reason) != reason) {
+    callbacks.on_link(peer, state, reason);
   }
 }
 
 // ---- messages ----
 
-void PeerNetwork::State::receive(Message message, DirectoryId from) {
-  if (counts_for_nothing(message.body, message.from, from, configuration)) {
+void Network::Impl::receive(raft::Message message, StorageId from) {
+  if (is_ack_from_replaced_member(message.body, message.from, from, configuration)) {
     return callbacks.on_drop(message, "replaced");
   }
-  pass(LinkDirection::in, std::move(message), from);
+  apply_faults(LinkDirection::in, std::move(message), from);
 }
 
-void PeerNetwork::State::pass(LinkDirection direction, Message message, DirectoryId from) {
+void Network::Impl::apply_faults(LinkDirection direction, raft::Message message, StorageId from) {
   if (closed || (faults.empty() && delayed.empty())) {
     return deliver(direction, std::move(message), from);
   }
   const NodeId peer = direction == LinkDirection::out ? message.to : message.from;
-  const LinkVerdict verdict = faults.decide(direction, peer, message.body);
-  if (!verdict.drop_why.empty()) {
-    return callbacks.on_drop(message, std::string(verdict.drop_why));
+  const FaultDecision decision = faults.evaluate(direction, peer, message.body);
+  if (!decision.drop_reason.empty()) {
+    return callbacks.on_drop(message, std::string(decision.drop_reason));
   }
-  const bool waits = verdict.delay > Duration::zero() || delayed.holds(direction, peer);
-  for (int copies = verdict.duplicate ? 2 : 1; copies > 0; --copies) {
-    Message copy = copies > 1 ? message : std::move(message);
-    if (!waits || verdict.reorder) {
+  const bool must_wait = decision.delay > Duration::zero() || delayed.has_pending(direction, peer);
+  for (int copies = decision.duplicate ? 2 : 1; copies > 0; --copies) {
+    raft::Message copy = copies > 1 ? message : std::move(message);
+    if (!must_wait || decision.reorder) {
       deliver(direction, std::move(copy), from);
-    } else if (!delayed.hold(direction, peer, copy, steady_now() + verdict.delay, from)) {
+    } else if (!delayed.push(direction, peer, copy, steady_now() + decision.delay, from)) {
       callbacks.on_drop(copy, "queue-full");
     }
   }
-  if (waits) {
+  if (must_wait) {
     arm_fault_timer();
   }
 }
 
-void PeerNetwork::State::deliver(LinkDirection direction, Message message, DirectoryId from) {
+void Network::Impl::deliver(LinkDirection direction, raft::Message message, StorageId from) {
   if (direction == LinkDirection::in) {
-    return callbacks.on_message(Received{std::move(message), from});
+    return callbacks.on_message(raft::ReceivedMessage{std::move(message), from});
   }
-  const auto dialled = outbound.find(message.to);
-  InboundLink* opened = acceptor->find(message.to);
+  const auto outbound_link = outbound.find(message.to);
+  InboundLink* inbound_link = acceptor->find(message.to);
   // A member that has moved is not where the configuration says until the cluster, whose leader it
   // can only learn from us, has taken its new address (catalogue M17).
-  if (dialled != outbound.end() && (opened == nullptr || !dialled->second->misses_peer())) {
-    return dialled->second->send(std::move(message));
+  if (outbound_link != outbound.end() &&
+      (inbound_link == nullptr || !outbound_link->second->is_unreachable())) {
+    return outbound_link->second->send(std::move(message));
   }
-  if (opened != nullptr) {
-    return opened->send(std::move(message));
+  if (inbound_link != nullptr) {
+    return inbound_link->send(std::move(message));
   }
   callbacks.on_drop(message, "closed");
 }
 
-void PeerNetwork::State::deliver_all(std::vector<HeldMessage> messages) {
-  for (HeldMessage& held : messages) {
+void Network::Impl::deliver_all(std::vector<DelayedMessage> messages) {
+  for (DelayedMessage& message : messages) {
     if (closed) {
       return;
     }
-    deliver(held.direction, std::move(held.message), held.from);
+    deliver(message.direction, std::move(message.message), message.from);
   }
 }
 
 // ---- faults ----
 
 // What an ended fault still holds back leaves now, before anything newer.
-void PeerNetwork::State::faults_changed(const NodeId& peer) {
-  deliver_all(delayed.take_all(peer));
+void Network::Impl::on_faults_changed(const NodeId& peer) {
+  deliver_all(delayed.extract_all(peer));
   arm_fault_timer();
 }
 
-void PeerNetwork::State::arm_fault_timer() {
+void Network::Impl::arm_fault_timer() {
   std::optional<Instant> next = delayed.next_due();
   if (const auto expiry = faults.next_deadline(); expiry && (!next || *expiry < *next)) {
     next = expiry;
@@ -341,16 +350,16 @@ void PeerNetwork::State::arm_fault_timer() {
       return;
     }
     self->faults.expire(steady_now());
-    self->deliver_all(self->delayed.take_due(steady_now()));
+    self->deliver_all(self->delayed.extract_due(steady_now()));
     self->arm_fault_timer();
   });
 }
 
-void PeerNetwork::State::close() {
+void Network::Impl::close() {
   closed = true;
   fault_timer.cancel();
   acceptor->close();
-  for (auto* links : {&outbound, &leaving}) {
+  for (auto* links : {&outbound, &draining}) {
     for (const auto& [peer, link] : *links) {
       link->close();
     }
@@ -360,158 +369,161 @@ void PeerNetwork::State::close() {
 
 // ---- the seam ----
 
-PeerNetwork::PeerNetwork(boost::asio::io_context& loop,
-                         Identity own,
-                         PeerLimits limits,
-                         PeerCallbacks callbacks,
-                         std::shared_ptr<Certificates> certificates)
-    : state_(std::make_shared<State>(
-          loop, std::move(own), limits, std::move(callbacks), std::move(certificates))) {}
+Network::Network(boost::asio::io_context& loop,
+                 raft::Identity self_identity,
+                 Limits limits,
+                 Callbacks callbacks,
+                 std::shared_ptr<tls::Certificates> certificates)
+    : impl_(std::make_shared<Impl>(
+          loop, std::move(self_identity), limits, std::move(callbacks), std::move(certificates))) {}
 
-PeerNetwork::~PeerNetwork() { close(); }
+Network::~Network() { close(); }
 
-void PeerNetwork::listen(const std::string& host, std::uint16_t port) {
-  state_->acceptor->listen(host, port);
+void Network::listen(const std::string& host, std::uint16_t port) {
+  impl_->acceptor->listen(host, port);
 }
 
-std::uint16_t PeerNetwork::port() const { return state_->acceptor->port(); }
+std::uint16_t Network::port() const { return impl_->acceptor->port(); }
 
-void PeerNetwork::set_configuration(const Configuration& configuration) {
-  state_->set_configuration(configuration);
+void Network::set_configuration(const Configuration& configuration) {
+  impl_->set_configuration(configuration);
 }
 
-void PeerNetwork::learn_addresses(const Configuration& members) {
-  AddressBook hints;
+void Network::learn_addresses(const Configuration& members) {
+  discovery::AddressBook hints;
   for (const auto& [id, member] : members.members) {
-    hints.learn(id, {member.directory, {}, member.raft_address, member.http_address});
+    hints.update(id, {member.storage_id, {}, member.raft_address, member.http_address});
   }
-  state_->learn(hints);
+  impl_->update_addresses(hints);
 }
 
-void PeerNetwork::send(Message message) {
-  state_->pass(LinkDirection::out, std::move(message), {});
+void Network::send(raft::Message message) {
+  impl_->apply_faults(LinkDirection::out, std::move(message), {});
 }
 
-PeerFigures PeerNetwork::figures() const { return state_->figures(); }
+Stats Network::stats() const { return impl_->stats(); }
 
-LinkFaults& PeerNetwork::faults() { return state_->faults; }
+LinkFaults& Network::faults() { return impl_->faults; }
 
-void PeerNetwork::close() { state_->close(); }
+void Network::close() { impl_->close(); }
 
-std::optional<Incarnation> PeerNetwork::State::last_start_of(const NodeId& peer,
-                                                             DirectoryId directory) const {
-  return callbacks.last_start_of ? callbacks.last_start_of(peer, directory) : std::nullopt;
+std::optional<Incarnation> Network::Impl::last_incarnation_of(const NodeId& peer,
+                                                              StorageId storage_id) const {
+  return callbacks.last_incarnation_of ? callbacks.last_incarnation_of(peer, storage_id)
+                                       : std::nullopt;
 }
 
-Greeting PeerNetwork::State::greeting_for(const NodeId& peer) const {
-  Greeting greeting = greeting_from(own, peer);
+Hello Network::Impl::hello_for(const NodeId& peer) const {
+  Hello hello = make_hello(identity, peer);
   if (const Member* member = configuration.find(peer)) {
-    greeting.remembers = last_start_of(peer, member->directory);
+    hello.your_last_incarnation = last_incarnation_of(peer, member->storage_id);
   }
-  greeting.addresses = addresses;
-  return greeting;
+  hello.addresses = addresses;
+  return hello;
 }
 
-GreetingAnswer PeerNetwork::State::answer_to(const Greeting& greeting) {
-  learn(greeting.addresses, greeting.node);
-  GreetingAnswer answer{.cluster = own.cluster,
-                        .node = own.node,
-                        .directory = own.directory,
-                        .starts = own.starts,
-                        .remembers = last_start_of(greeting.node, greeting.directory),
-                        .addresses = addresses};
-  if (callbacks.on_meet) {
-    callbacks.on_meet(introduction_of(greeting));
+HelloResponse Network::Impl::handle_hello(const Hello& hello) {
+  update_addresses(hello.addresses, hello.node);
+  HelloResponse response{.cluster = identity.cluster,
+                         .node = identity.node,
+                         .storage_id = identity.storage_id,
+                         .incarnations = identity.incarnations,
+                         .your_last_incarnation = last_incarnation_of(hello.node, hello.storage_id),
+                         .addresses = addresses};
+  if (callbacks.on_handshake) {
+    callbacks.on_handshake(to_peer_handshake(hello));
   }
-  return answer;
+  return response;
 }
 
 // Also a server that was not looked for tells where it is: two may have exchanged their addresses.
-void PeerNetwork::State::took_answer(const NodeId& peer, const GreetingAnswer& answer) {
-  if (answer.cluster == own.cluster) {
-    learn(answer.addresses, answer.node);
+void Network::Impl::on_hello_response(const NodeId& peer, const HelloResponse& response) {
+  if (response.cluster == identity.cluster) {
+    update_addresses(response.addresses, response.node);
   }
-  if (answer.accepted() && answer.node == peer && callbacks.on_meet) {
-    callbacks.on_meet(introduction_of(answer));
+  if (response.accepted() && response.node == peer && callbacks.on_handshake) {
+    callbacks.on_handshake(to_peer_handshake(response));
   }
-  if (answer.verdict == Verdict::superseded) {
-    hear_superseded(peer, answer.refusal);
+  if (response.status == HelloStatus::superseded) {
+    on_superseded(peer, response.reason);
   } else {
     superseded_since.erase(peer);
   }
 }
 
 // Anybody can greet once in our name. Whoever has our place goes on speaking there.
-void PeerNetwork::State::hear_superseded(const NodeId& by, const std::string& why) {
+void Network::Impl::on_superseded(const NodeId& by, const std::string& reason) {
   const auto now = std::chrono::steady_clock::now();
   const auto [since, is_first] = superseded_since.try_emplace(by, now);
   if (!is_first && now - since->second >= limits.superseded_after && callbacks.on_superseded) {
-    callbacks.on_superseded(why);
+    callbacks.on_superseded(reason);
   }
 }
 
-void PeerNetwork::State::foreign_call(const Greeting& greeting) const {
-  if (!callbacks.on_foreign_call) {
+void Network::Impl::report_cluster_mismatch(const Hello& hello) const {
+  if (!callbacks.on_cluster_mismatch) {
     return;
   }
-  ForeignCall call{.cluster = greeting.cluster, .caller = greeting.node, .http_addresses = {}};
-  for (const auto& [id, seen] : greeting.addresses.entries()) {
-    if (id != own.node && !seen.http_address.empty()) {
-      const auto at = id == greeting.node ? call.http_addresses.begin() : call.http_addresses.end();
-      call.http_addresses.insert(at, seen.http_address);
+  ClusterMismatch mismatch{.cluster = hello.cluster, .sender = hello.node, .http_addresses = {}};
+  for (const auto& [id, address] : hello.addresses.entries()) {
+    if (id != identity.node && !address.http_address.empty()) {
+      const auto pos =
+          id == hello.node ? mismatch.http_addresses.begin() : mismatch.http_addresses.end();
+      mismatch.http_addresses.insert(pos, address.http_address);
     }
   }
-  callbacks.on_foreign_call(call);
+  callbacks.on_cluster_mismatch(mismatch);
 }
 
 // What is news here is news to those that are linked with us.
-void PeerNetwork::State::learn(const AddressBook& news, const NodeId& teller) {
-  const bool learned =
-      take_news(addresses, news, teller, {own.node, configuration, [this](const NodeId& peer) {
-                                            const auto link = outbound.find(peer);
-                                            return link != outbound.end() && link->second->is_up();
-                                          }});
-  if (!learned || closed) {
+void Network::Impl::update_addresses(const discovery::AddressBook& update, const NodeId& sender) {
+  const bool changed = discovery::merge_addresses(
+      addresses, update, sender, {identity.node, configuration, [this](const NodeId& peer) {
+                                    const auto link = outbound.find(peer);
+                                    return link != outbound.end() && link->second->is_up();
+                                  }});
+  if (!changed || closed) {
     return;
   }
   std::string frame;
   const std::size_t start = begin_frame(frame);
-  encode_answer({.cluster = own.cluster, .node = own.node, .addresses = addresses}, frame);
+  encode_hello_response(
+      {.cluster = identity.cluster, .node = identity.node, .addresses = addresses}, frame);
   finish_frame(frame, start);
   for (const auto& [peer, link] : outbound) {
-    link->tell(frame);
+    link->send_address_update(frame);
   }
-  acceptor->tell(frame);
+  acceptor->send_address_update(frame);
   dial_members();
 }
 
 // Who is no member and has no link is forgotten, so that names which nobody has cost no memory.
-std::shared_ptr<PeerTraffic> PeerNetwork::State::traffic_with(const NodeId& peer) {
-  std::erase_if(traffic, [this](const auto& one) {
-    return one.second.use_count() == 1 && !configuration.contains(one.first);
+std::shared_ptr<Traffic> Network::Impl::traffic_counter(const NodeId& peer) {
+  std::erase_if(traffic, [this](const auto& entry) {
+    return entry.second.use_count() == 1 && !configuration.contains(entry.first);
   });
-  std::shared_ptr<PeerTraffic>& shared = traffic[peer];
+  std::shared_ptr<Traffic>& shared = traffic[peer];
   if (!shared) {
-    shared = std::make_shared<PeerTraffic>();
+    shared = std::make_shared<Traffic>();
   }
   return shared;
 }
 
-PeerFigures PeerNetwork::State::figures() const {
-  PeerFigures figures{.traffic = {},
-                      .turned_away = acceptor->turned_away(),
-                      .queue_messages_max = limits.queue_messages_max,
-                      .queue_bytes_max = limits.queue_bytes_max};
+Stats Network::Impl::stats() const {
+  Stats stats{.traffic = {},
+              .rejected_connections = acceptor->rejected_connections(),
+              .queue_messages_max = limits.queue_messages_max,
+              .queue_bytes_max = limits.queue_bytes_max};
   for (const auto& [peer, bytes] : traffic) {
-    if (peer != own.node && configuration.contains(peer)) {
-      figures.traffic.emplace(peer, *bytes);
+    if (peer != identity.node && configuration.contains(peer)) {
+      stats.traffic.emplace(peer, *bytes);
     }
   }
   for (const auto& [peer, link] : outbound) {
-    figures.queue_messages = std::max(figures.queue_messages, link->queue().messages());
-    figures.queue_bytes = std::max(figures.queue_bytes, link->queue().bytes());
+    stats.queue_messages = std::max(stats.queue_messages, link->queue().messages());
+    stats.queue_bytes = std::max(stats.queue_bytes, link->queue().bytes());
   }
-  return figures;
+  return stats;
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

@@ -7,12 +7,13 @@
 #include "net/tls/certificates.hpp"
 
 #include <boost/asio/connect.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstring>
 #include <utility>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
@@ -23,77 +24,78 @@ using Clock = std::chrono::steady_clock;
 }  // namespace
 
 OutboundLink::OutboundLink(boost::asio::io_context& loop,
-                           const Identity& own,
+                           const raft::Identity& self_identity,
                            NodeId peer,
-                           const PeerLimits& limits,
-                           std::shared_ptr<Certificates> certificates,
+                           const Limits& limits,
+                           std::shared_ptr<tls::Certificates> certificates,
                            OutboundHandlers handlers)
     : loop_(loop),
-      own_(own),
+      identity_(self_identity),
       peer_(std::move(peer)),
       limits_(limits),
       certificates_(std::move(certificates)),
       handlers_(std::move(handlers)),
       queue_(limits.queue_messages_max, limits.queue_bytes_max),
       timer_(loop),
-      lookup_(loop),
+      resolver_(loop),
       socket_(loop),
-      random_(digest_of(own.node.text + peer_.text).value ^ own.directory.value) {}
+      random_(digest_of(self_identity.node.text + peer_.text).value ^
+              self_identity.storage_id.value) {}
 
-void OutboundLink::set_target(std::vector<std::string> addresses, DirectoryId directory) {
-  if (state_ == State::closed || (addresses == addresses_ && directory == directory_)) {
+void OutboundLink::set_target(std::vector<std::string> addresses, StorageId storage_id) {
+  if (state_ == State::closed || (addresses == addresses_ && storage_id == expected_storage_id_)) {
     return;
   }
-  const bool is_other = std::exchange(directory_, directory) != directory;
+  const bool storage_changed = std::exchange(expected_storage_id_, storage_id) != storage_id;
   addresses_ = std::move(addresses);
-  if (state_ == State::up && !is_other && addresses_.front() == linked_to_) {
+  if (state_ == State::up && !storage_changed && addresses_.front() == connected_address_) {
     return;
   }
-  tried_ = 0;
+  failed_attempts_ = 0;
   failures_.clear();
   redial_delay_ = Duration::zero();
   dial();
 }
 
-void OutboundLink::tell(std::string news) {
-  if (state_ == State::up && !finishing_) {
-    queue_.set_news(std::move(news));
-    pump();
+void OutboundLink::send_address_update(std::string update) {
+  if (state_ == State::up && !draining_) {
+    queue_.set_address_update(std::move(update));
+    flush();
   }
 }
 
-void OutboundLink::send(Message message) {
-  if (state_ == State::closed || finishing_) {
+void OutboundLink::send(raft::Message message) {
+  if (state_ == State::closed || draining_) {
     return handlers_.on_drop(message, "closed");
   }
-  if (weight_of(message) > limits_.message_bytes_max) {
+  if (approximate_message_bytes(message) > limits_.message_bytes_max) {
     return handlers_.on_drop(message, "too-long");
   }
   if (!queue_.push(message)) {
     return handlers_.on_drop(message, "queue-full");
   }
-  pump();
+  flush();
 }
 
 void OutboundLink::dial_now() {
-  if (state_ == State::waiting && !finishing_) {
+  if (state_ == State::backoff && !draining_) {
     dial();
   }
 }
 
-void OutboundLink::finish() {
-  if (state_ == State::closed || finishing_) {
+void OutboundLink::drain() {
+  if (state_ == State::closed || draining_) {
     return;
   }
-  finishing_ = true;
-  if (state_ == State::waiting) {
-    return give_up();
+  draining_ = true;
+  if (state_ == State::backoff) {
+    return close_and_drop();
   }
-  after(limits_.farewell_max, [](OutboundLink& link) { link.give_up(); });
-  pump();
+  schedule(limits_.drain_timeout, [](OutboundLink& link) { link.close_and_drop(); });
+  flush();
 }
 
-void OutboundLink::give_up() {
+void OutboundLink::close_and_drop() {
   close();
   drop_queue("closed");
 }
@@ -108,7 +110,7 @@ void OutboundLink::stop_attempt() {
   ++attempt_;
   error_code ignored;
   timer_.cancel();
-  lookup_.forget();
+  resolver_.cancel();
   socket_.close(ignored);
   if (stream_) {
     stream_->close();
@@ -116,44 +118,45 @@ void OutboundLink::stop_attempt() {
   }
 }
 
-void OutboundLink::after(Duration delay, void (*then)(OutboundLink&)) {
+void OutboundLink::schedule(Duration delay, void (*action)(OutboundLink&)) {
   timer_.expires_after(delay);
-  timer_.async_wait([self = shared_from_this(), attempt = attempt_, then](const error_code& error) {
-    if (!error && attempt == self->attempt_) {
-      then(*self);
-    }
-  });
+  timer_.async_wait(
+      [self = shared_from_this(), attempt = attempt_, action](const error_code& error) {
+        if (!error && attempt == self->attempt_) {
+          action(*self);
+        }
+      });
 }
 
 void OutboundLink::dial() {
   stop_attempt();
-  state_ = State::dialling;
-  after(limits_.connect_timeout, [](OutboundLink& link) { link.fail("connection timeout"); });
+  state_ = State::dialing;
+  schedule(limits_.connect_timeout, [](OutboundLink& link) { link.fail("connection timeout"); });
   resolve();
 }
 
 void OutboundLink::resolve() {
-  const auto read = read_host_port(address());
-  const HostPort* address = std::get_if<HostPort>(&read);
+  const auto parsed = parse_host_port(address());
+  const HostPort* address = std::get_if<HostPort>(&parsed);
   if (address == nullptr) {
     return fail("the address is not host:port");
   }
-  lookup_.begin(address->host, address->port, [this](NameLookup::Found found) {
+  resolver_.resolve(address->host, address->port, [this](net::AsyncResolver::Result result) {
     const auto self = shared_from_this();  // a handler may let this link go
-    if (!found) {
-      return fail(found.error().message);
+    if (!result) {
+      return fail(result.error().message);
     }
     std::vector<tcp::endpoint> endpoints;
-    for (const addrinfo* it = found->get(); it != nullptr; it = it->ai_next) {
+    for (const addrinfo* info = result->get(); info != nullptr; info = info->ai_next) {
       tcp::endpoint& endpoint = endpoints.emplace_back();
-      endpoint.resize(it->ai_addrlen);
-      std::memcpy(endpoint.data(), it->ai_addr, it->ai_addrlen);
+      endpoint.resize(info->ai_addrlen);
+      std::memcpy(endpoint.data(), info->ai_addr, info->ai_addrlen);
     }
     connect(endpoints);
   });
 }
 
-void OutboundLink::connect(const Results& endpoints) {
+void OutboundLink::connect(const Endpoints& endpoints) {
   boost::asio::async_connect(socket_,
                              endpoints,
                              [self = shared_from_this(), attempt = attempt_](
@@ -164,160 +167,166 @@ void OutboundLink::connect(const Results& endpoints) {
                                if (error) {
                                  return self->fail(error.message());
                                }
-                               self->shake_hands();
+                               self->tls_handshake();
                              });
 }
 
-void OutboundLink::shake_hands() {
-  stream_ = std::make_shared<PeerStream>(std::exchange(socket_, tcp::socket(loop_)), limits_);
-  stream_->count_for(handlers_.traffic);
-  if (!certificates_ || falls_back_) {
-    return greet();
+void OutboundLink::tls_handshake() {
+  stream_ = std::make_shared<Stream>(std::exchange(socket_, tcp::socket(loop_)), limits_);
+  stream_->set_traffic_counter(handlers_.traffic);
+  if (!certificates_ || use_plaintext_) {
+    return send_hello();
   }
-  stream_->shake_hands(
-      certificates_, TlsRole::calling_member, [this](const Handshake& it) { took_handshake(it); });
+  stream_->tls_handshake(
+      certificates_, tls::Role::peer_client, [this](const tls::HandshakeResult& handshake) {
+        on_tls_handshake(handshake);
+      });
 }
 
-void OutboundLink::took_handshake(const Handshake& handshake) {
+void OutboundLink::on_tls_handshake(const tls::HandshakeResult& handshake) {
   const auto self = shared_from_this();  // a handler may let this link go
-  if (handshake.end == Handshake::End::secured) {
-    return greet();
+  if (handshake.status == tls::HandshakeResult::Status::established) {
+    return send_hello();
   }
-  if (handshake.end == Handshake::End::plain && certificates_->tolerates_plain()) {
-    falls_back_ = true;
+  if (handshake.status == tls::HandshakeResult::Status::plaintext &&
+      certificates_->allows_plaintext()) {
+    use_plaintext_ = true;
     return dial();
   }
-  fail(handshake.why, handshake.end == Handshake::End::refused);
+  fail(handshake.reason, handshake.status == tls::HandshakeResult::Status::rejected);
 }
 
-void OutboundLink::greet() {
-  state_ = State::greeting;
+void OutboundLink::send_hello() {
+  state_ = State::awaiting_response;
   stream_->start({
-      .on_frame = [this](std::string_view payload) { took_frame(payload); },
-      .on_written = [this] { pump(); },
-      .on_broken = [this](const std::string& why) { broke(why); },
+      .on_frame = [this](std::string_view payload) { on_frame(payload); },
+      .on_written = [this] { flush(); },
+      .on_broken = [this](const std::string& reason) { on_broken(reason); },
   });
   std::string frames;
   const std::size_t start = begin_frame(frames);
-  encode_greeting(handlers_.greeting(), frames);
+  encode_hello(handlers_.make_hello(), frames);
   finish_frame(frames, start);
   stream_->write(frames);
-  after(limits_.greeting_timeout, [](OutboundLink& link) { link.fail("peer handshake timeout"); });
+  schedule(limits_.handshake_timeout,
+           [](OutboundLink& link) { link.fail("peer handshake timeout"); });
 }
 
-void OutboundLink::took_frame(std::string_view payload) {
+void OutboundLink::on_frame(std::string_view payload) {
   const auto self = shared_from_this();  // a handler may let this link go
-  if (state_ == State::greeting) {
-    return took_answer(payload);
+  if (state_ == State::awaiting_response) {
+    return on_hello_response(payload);
   }
-  if (is_answer(payload)) {
-    if (const auto news = decode_answer(payload)) {
-      handlers_.on_news(news->addresses);
+  if (is_hello_response(payload)) {
+    if (const auto update = decode_hello_response(payload)) {
+      handlers_.on_address_update(update->addresses);
     }
     return;
   }
-  auto message = decode_message(payload, peer_, own_.node);
+  auto message = raft::decode_message(payload, peer_, identity_.node);
   if (!message) {
-    return broke("the peer sent an invalid message");
+    return on_broken("the peer sent an invalid message");
   }
-  handlers_.on_message(std::move(*message), peer_directory_);
+  handlers_.on_message(std::move(*message), peer_storage_id_);
 }
 
-void OutboundLink::took_answer(std::string_view payload) {
-  auto answer = decode_answer(payload);
-  if (!answer) {
+void OutboundLink::on_hello_response(std::string_view payload) {
+  auto response = decode_hello_response(payload);
+  if (!response) {
     return fail("the remote server is not a graftd peer");
   }
   // Another member may be at this address now, and say so in its own name; no more than that.
-  std::string doubt = stream_->doubt_of(answer->node);
-  if (doubt.empty() && (answer->accepted() || answer->verdict == Verdict::superseded)) {
-    doubt = stream_->doubt_of(peer_);
+  std::string identity_error = stream_->verify_identity(response->node);
+  if (identity_error.empty() &&
+      (response->accepted() || response->status == HelloStatus::superseded)) {
+    identity_error = stream_->verify_identity(peer_);
   }
-  if (!doubt.empty()) {
-    return fail(doubt, true);
+  if (!identity_error.empty()) {
+    return fail(identity_error, true);
   }
-  if (!answer->accepted()) {
+  if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;
-    handlers_.on_answer(*answer);
+    handlers_.on_hello_response(*response);
     if (attempt == attempt_) {  // else what it told sent us elsewhere
-      fail(answer->refusal, answer->verdict != Verdict::elsewhere);
+      fail(response->reason, response->status != HelloStatus::wrong_node);
     }
     return;
   }
-  if (!finishing_) {
+  if (!draining_) {
     timer_.cancel();
   }
-  peer_directory_ = answer->directory;
+  peer_storage_id_ = response->storage_id;
   state_ = State::up;
-  falls_back_ = false;
+  use_plaintext_ = false;
   up_since_ = Clock::now();
-  linked_to_ = address();
-  tried_ = 0;
+  connected_address_ = address();
+  failed_attempts_ = 0;
   failures_.clear();
   stream_->set_payload_bytes_max(limits_.message_bytes_max);
-  handlers_.on_answer(*answer);
+  handlers_.on_hello_response(*response);
   if (state_ != State::up) {
     return;
   }
   handlers_.on_up();
-  pump();
+  flush();
 }
 
 // Everything queued leaves in one write; what comes meanwhile leaves in the next.
-void OutboundLink::pump() {
-  if (state_ != State::up || stream_->writing()) {
+void OutboundLink::flush() {
+  if (state_ != State::up || stream_->is_writing()) {
     return;
   }
-  if (finishing_ && queue_.empty()) {
+  if (draining_ && queue_.empty()) {
     return close();
   }
   queue_.encode(frames_, limits_.write_bytes_max);
   stream_->write(frames_);
 }
 
-void OutboundLink::broke(const std::string& why) {
+void OutboundLink::on_broken(const std::string& reason) {
   const auto self = shared_from_this();
-  if (finishing_ || state_ != State::up) {
-    return fail(why);
+  if (draining_ || state_ != State::up) {
+    return fail(reason);
   }
-  if (Clock::now() - up_since_ < limits_.sound_after) {
-    redial_later();
+  if (Clock::now() - up_since_ < limits_.stable_after) {
+    schedule_redial();
   } else {
     redial_delay_ = Duration::zero();
     dial();
   }
   if (state_ != State::closed) {
-    handlers_.on_broken(why);
+    handlers_.on_broken(reason);
   }
 }
 
 // What is queued would be stale by the time the peer is back.
-void OutboundLink::fail(std::string why, bool refused) {
-  if (finishing_) {
-    return give_up();
+void OutboundLink::fail(std::string reason, bool rejected) {
+  if (draining_) {
+    return close_and_drop();
   }
-  failures_ += (failures_.empty() ? "" : "; ") + (refused ? why : address() + ": " + why);
-  const bool is_last = ++tried_ % addresses_.size() == 0;
-  redial_later();
+  failures_ += (failures_.empty() ? "" : "; ") +
+               (rejected ? reason : fmt::format("{}: {}", address(), reason));
+  const bool is_last = ++failed_attempts_ % addresses_.size() == 0;
+  schedule_redial();
   drop_queue("down");
   if (is_last) {
-    handlers_.on_failure(refused, std::exchange(failures_, {}));
+    handlers_.on_failure(rejected, std::exchange(failures_, {}));
   }
 }
 
-void OutboundLink::redial_later() {
+void OutboundLink::schedule_redial() {
   stop_attempt();
-  falls_back_ = false;
-  state_ = State::waiting;
+  use_plaintext_ = false;
+  state_ = State::backoff;
   redial_delay_ = std::clamp(redial_delay_ * 2, limits_.redial_min, limits_.redial_max);
   const Duration jitter = random_.between(Duration::zero(), redial_delay_ / 2);
-  after(redial_delay_ + jitter, [](OutboundLink& link) { link.dial(); });
+  schedule(redial_delay_ + jitter, [](OutboundLink& link) { link.dial(); });
 }
 
-void OutboundLink::drop_queue(const std::string& why) {
-  for (const Message& message : queue_.take()) {
-    handlers_.on_drop(message, why);
+void OutboundLink::drop_queue(const std::string& reason) {
+  for (const raft::Message& message : queue_.drain()) {
+    handlers_.on_drop(message, reason);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

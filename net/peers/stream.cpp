@@ -10,11 +10,12 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <fmt/core.h>
 
 #include <netinet/tcp.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::peers {
 
 namespace {
 
@@ -22,9 +23,9 @@ using boost::asio::ip::tcp;
 using boost::system::error_code;
 
 // A write buffer that one big message has grown beyond this is given back.
-constexpr std::size_t outgoing_bytes_kept = std::size_t{4} << 20;
+constexpr std::size_t retained_outgoing_bytes_max = std::size_t{4} << 20;
 
-std::string sentence_for(const error_code& error, bool at_boundary) {
+std::string describe_stream_error(const error_code& error, bool at_boundary) {
   if (error == boost::asio::error::eof) {
     return at_boundary ? "the peer closed the stream" : "the peer closed the stream in mid-message";
   }
@@ -42,18 +43,18 @@ using IntegerOption = boost::asio::detail::socket_option::integer<Level, Name>;
 
 constexpr std::size_t message_overhead_bytes = 128;
 
-std::size_t body_weight(const AppendRequest& it) {
+std::size_t entries_bytes(const raft::AppendRequest& request) {
   std::size_t bytes = 0;
-  for (const Entry& entry : it.entries) {
-    bytes += weight_of(entry);
+  for (const Entry& entry : request.entries) {
+    bytes += approximate_bytes(entry);
   }
   return bytes;
 }
 
 }  // namespace
 
-void tune_peer_socket(tcp::socket& socket, Duration silence_max) {
-  const auto ms = static_cast<int>(silence_max.count() / 1000);
+void configure_socket(tcp::socket& socket, Duration dead_peer_timeout) {
+  const auto ms = static_cast<int>(dead_peer_timeout.count() / 1000);
   const int seconds = ms < 4000 ? 1 : ms / 4000;
   error_code ignored;  // a socket that the peer has already reset refuses options
   socket.set_option(tcp::no_delay(true), ignored);
@@ -64,46 +65,50 @@ void tune_peer_socket(tcp::socket& socket, Duration silence_max) {
   socket.set_option(IntegerOption<IPPROTO_TCP, TCP_USER_TIMEOUT>(ms), ignored);
 }
 
-PeerStream::PeerStream(tcp::socket socket, const PeerLimits& limits)
-    : socket_(std::move(socket)), decoder_(greeting_bytes_max) {
-  tune_peer_socket(socket_.next_layer(), limits.silence_max);
+Stream::Stream(tcp::socket socket, const Limits& limits)
+    : socket_(std::move(socket)), decoder_(hello_bytes_max) {
+  configure_socket(socket_.next_layer(), limits.dead_peer_timeout);
 }
 
-void PeerStream::shake_hands(std::shared_ptr<Certificates> certificates,
-                             TlsRole role,
-                             std::function<void(const Handshake&)> done) {
-  socket_.shake_hands(std::move(certificates),
-                      role,
-                      {},
-                      [self = shared_from_this(), done = std::move(done)](const Handshake& it) {
-                        ensure((it.end == Handshake::End::secured) == (it.certified != nullptr),
-                               "only members with a name pass the handshake");
-                        self->certified_ = it.certified;
-                        if (!self->closed_) {
-                          done(it);
-                        }
-                      });
+void Stream::tls_handshake(std::shared_ptr<tls::Certificates> certificates,
+                           tls::Role role,
+                           std::function<void(const tls::HandshakeResult&)> done) {
+  socket_.async_handshake(
+      std::move(certificates),
+      role,
+      {},
+      [self = shared_from_this(), done = std::move(done)](const tls::HandshakeResult& handshake) {
+        ensure((handshake.status == tls::HandshakeResult::Status::established) ==
+                   (handshake.peer_identity != nullptr),
+               "only members with a name pass the handshake");
+        self->peer_identity_ = handshake.peer_identity;
+        if (!self->closed_) {
+          done(handshake);
+        }
+      });
 }
 
-std::string PeerStream::doubt_of(const NodeId& claimed) const {
-  return !certified_ || certified_->name == claimed.text
+std::string Stream::verify_identity(const NodeId& claimed) const {
+  return !peer_identity_ || peer_identity_->name == claimed.text
              ? ""
-             : "the certificate of " + certified_->name + " is not valid for node " + claimed.text;
+             : fmt::format("the certificate of {} is not valid for node {}",
+                           peer_identity_->name,
+                           claimed.text);
 }
 
-void PeerStream::start(PeerStreamHandlers handlers) {
+void Stream::start(StreamHandlers handlers) {
   handlers_ = std::move(handlers);
   read();
 }
 
-void PeerStream::count_for(std::shared_ptr<PeerTraffic> traffic) {
+void Stream::set_traffic_counter(std::shared_ptr<Traffic> traffic) {
   traffic->received_bytes += traffic_->received_bytes;
   traffic->sent_bytes += traffic_->sent_bytes;
   traffic_ = std::move(traffic);
 }
 
-void PeerStream::write(std::string& frames) {
-  ensure(!writing(), "one write of a peer stream at a time");
+void Stream::write(std::string& frames) {
+  ensure(!is_writing(), "one write of a peer stream at a time");
   if (closed_ || frames.empty()) {
     return;
   }
@@ -116,33 +121,34 @@ void PeerStream::write(std::string& frames) {
                                return;
                              }
                              if (error) {
-                               return self->broke(sentence_for(error, true));
+                               return self->on_broken(describe_stream_error(error, true));
                              }
                              self->outgoing_.clear();
-                             if (self->outgoing_.capacity() > outgoing_bytes_kept) {
+                             if (self->outgoing_.capacity() > retained_outgoing_bytes_max) {
                                self->outgoing_ = std::string();
                              }
                              self->handlers_.on_written();
                            });
 }
 
-void PeerStream::read() {
-  const std::span<char> space = decoder_.space();
-  socket_.async_read_some(boost::asio::buffer(space.data(), space.size()),
-                          [self = shared_from_this()](const error_code& error, std::size_t bytes) {
-                            if (self->closed_) {
-                              return;
-                            }
-                            if (error) {
-                              return self->broke(sentence_for(error, self->decoder_.at_boundary()));
-                            }
-                            self->took_bytes(bytes);
-                          });
+void Stream::read() {
+  const std::span<char> space = decoder_.input_buffer();
+  socket_.async_read_some(
+      boost::asio::buffer(space.data(), space.size()),
+      [self = shared_from_this()](const error_code& error, std::size_t bytes) {
+        if (self->closed_) {
+          return;
+        }
+        if (error) {
+          return self->on_broken(describe_stream_error(error, self->decoder_.at_boundary()));
+        }
+        self->on_read(bytes);
+      });
 }
 
-void PeerStream::took_bytes(std::size_t bytes) {
+void Stream::on_read(std::size_t bytes) {
   traffic_->received_bytes += bytes;
-  decoder_.filled(bytes);
+  decoder_.commit_input(bytes);
   while (const auto payload = decoder_.next()) {
     handlers_.on_frame(*payload);
     if (closed_) {
@@ -150,13 +156,13 @@ void PeerStream::took_bytes(std::size_t bytes) {
     }
   }
   if (!decoder_.error().empty()) {
-    return broke(decoder_.error());
+    return on_broken(decoder_.error());
   }
-  read_soon();
+  schedule_read();
 }
 
 // After the answers to what was read have left: a read that finds nothing is a system call, too.
-void PeerStream::read_soon() {
+void Stream::schedule_read() {
   boost::asio::post(socket_.get_executor(), [self = shared_from_this()] {
     if (!self->closed_) {
       self->read();
@@ -164,35 +170,35 @@ void PeerStream::read_soon() {
   });
 }
 
-void PeerStream::broke(std::string why) {
-  if (socket_.tls() != nullptr && !socket_.tls()->late_refusal().empty()) {
-    why = socket_.tls()->late_refusal();
+void Stream::on_broken(std::string reason) {
+  if (socket_.tls() != nullptr && !socket_.tls()->late_rejection().empty()) {
+    reason = socket_.tls()->late_rejection();
   }
   close();
-  handlers_.on_broken(std::move(why));
+  handlers_.on_broken(std::move(reason));
 }
 
-void PeerStream::close() {
+void Stream::close() {
   closed_ = true;
   error_code ignored;
   socket_.shutdown(tcp::socket::shutdown_both, ignored);
   socket_.close(ignored);
 }
 
-std::size_t weight_of(const Message& message) {
+std::size_t approximate_message_bytes(const raft::Message& message) {
   return message_overhead_bytes +
          std::visit(overloaded{
-                        [](const AppendRequest& it) { return body_weight(it); },
-                        [](const InstallRequest& it) { return it.data.size(); },
-                        [](const ForwardRequest& it) { return it.data.size(); },
-                        [](const ForwardReply& it) { return it.data.size(); },
+                        [](const raft::AppendRequest& body) { return entries_bytes(body); },
+                        [](const raft::InstallSnapshotRequest& body) { return body.data.size(); },
+                        [](const raft::ForwardRequest& body) { return body.data.size(); },
+                        [](const raft::ForwardReply& body) { return body.data.size(); },
                         [](const auto&) { return std::size_t{0}; },
                     },
                     message.body);
 }
 
-bool PeerQueue::push(Message& message) {
-  const std::size_t bytes = weight_of(message);
+bool SendQueue::push(raft::Message& message) {
+  const std::size_t bytes = approximate_message_bytes(message);
   const bool fits = messages_.size() < messages_max_ && bytes_ + bytes <= bytes_max_;
   if (!fits && !messages_.empty()) {
     return false;
@@ -202,20 +208,20 @@ bool PeerQueue::push(Message& message) {
   return true;
 }
 
-void PeerQueue::encode(std::string& out, std::size_t bytes_max) {
-  out += std::exchange(news_, {});
+void SendQueue::encode(std::string& out, std::size_t bytes_max) {
+  out += std::exchange(address_update_, {});
   while (!messages_.empty() && out.size() < bytes_max) {
     const std::size_t start = begin_frame(out);
-    encode_message(messages_.front(), out);
+    raft::encode_message(messages_.front(), out);
     finish_frame(out, start);
-    bytes_ -= weight_of(messages_.front());
+    bytes_ -= approximate_message_bytes(messages_.front());
     messages_.pop_front();
   }
 }
 
-std::deque<Message> PeerQueue::take() {
+std::deque<raft::Message> SendQueue::drain() {
   bytes_ = 0;
   return std::exchange(messages_, {});
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

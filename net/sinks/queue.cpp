@@ -4,23 +4,23 @@
 
 #include <utility>
 
-namespace graftd {
+namespace graftd::sinks {
 
 namespace {
 
 constexpr std::size_t text_bytes = 64;  // a short string or a small list, on the heap
 
-std::size_t body_weight(const event::LogAppend& it) {
+std::size_t body_bytes(const event::LogAppend& body) {
   std::size_t bytes = 0;
-  for (const event::EntrySummary& entry : it.entries) {
+  for (const event::EntrySummary& entry : body.entries) {
     bytes += sizeof(entry) + entry.key.size() + entry.value.size() + entry.op_id.size();
   }
   return bytes;
 }
 
-std::size_t body_weight(const event::LogLine& it) {
-  std::size_t bytes = it.message.size();
-  for (const auto& [name, value] : it.details) {
+std::size_t body_bytes(const event::LogLine& body) {
+  std::size_t bytes = body.message.size();
+  for (const auto& [name, value] : body.fields) {
     bytes += name.size() + value.size() + text_bytes;
   }
   return bytes;
@@ -28,20 +28,23 @@ std::size_t body_weight(const event::LogLine& it) {
 
 }  // namespace
 
-std::size_t weight_of(const Event& event) {
-  return sizeof(Event) + text_bytes +
-         std::visit(overloaded{
-                        [](const event::LogAppend& it) { return body_weight(it); },
-                        [](const event::LogLine& it) { return body_weight(it); },
-                        [](const event::Apply& it) { return it.chains.size() * sizeof(Digest); },
-                        [](const event::ClientAsk& it) { return it.key.size() + it.value.size(); },
-                        [](const event::ClientAnswer& it) { return it.value.size(); },
-                        [](const event::ConfigurationChange& it) {
-                          return it.configuration.members.size() * sizeof(Member) * 2;
-                        },
-                        [](const auto&) { return std::size_t{0}; },
-                    },
-                    event.body);
+std::size_t approximate_event_bytes(const event::Event& event) {
+  return sizeof(event::Event) + text_bytes +
+         std::visit(
+             overloaded{
+                 [](const event::LogAppend& body) { return body_bytes(body); },
+                 [](const event::LogLine& body) { return body_bytes(body); },
+                 [](const event::Apply& body) { return body.log_hashes.size() * sizeof(Digest); },
+                 [](const event::ClientRequest& body) {
+                   return body.key.size() + body.value.size();
+                 },
+                 [](const event::ClientResponse& body) { return body.value.size(); },
+                 [](const event::ConfigurationChange& body) {
+                   return body.configuration.members.size() * sizeof(Member) * 2;
+                 },
+                 [](const auto&) { return std::size_t{0}; },
+             },
+             event.body);
 }
 
 void LostEvents::add(std::uint64_t first, std::uint64_t last, std::uint64_t events) {
@@ -53,13 +56,13 @@ void LostEvents::add(std::uint64_t first, std::uint64_t last, std::uint64_t even
   count += events;
 }
 
-void EventQueue::offer(std::vector<Event>&& events) {
+void Queue::push(std::vector<event::Event>&& events) {
   if (events.empty()) {
     return;
   }
   Batch batch{.events = std::move(events), .bytes = 0};
-  for (const Event& event : batch.events) {
-    batch.bytes += weight_of(event);
+  for (const event::Event& event : batch.events) {
+    batch.bytes += approximate_event_bytes(event);
   }
   const std::scoped_lock lock(mutex_);
   events_ += batch.events.size();
@@ -71,23 +74,23 @@ void EventQueue::offer(std::vector<Event>&& events) {
   changed_.notify_one();
 }
 
-void EventQueue::drop_oldest() {
+void Queue::drop_oldest() {
   const Batch& batch = batches_.front();
   lost_.add(batch.events.front().seq, batch.events.back().seq, batch.events.size());
-  lost_ever_ += batch.events.size();
+  total_lost_ += batch.events.size();
   events_ -= batch.events.size();
   bytes_ -= batch.bytes;
   batches_.pop_front();
 }
 
-void EventQueue::close() {
+void Queue::close() {
   const std::scoped_lock lock(mutex_);
   closed_ = true;
   changed_.notify_one();
 }
 
-EventQueue::Taken EventQueue::take() {
-  Taken taken;
+Queue::Drained Queue::drain() {
+  Drained drained;
   std::deque<Batch> batches;
   {
     std::unique_lock lock(mutex_);
@@ -95,23 +98,23 @@ EventQueue::Taken EventQueue::take() {
     batches.swap(batches_);
     events_ = 0;
     bytes_ = 0;
-    taken.lost = std::exchange(lost_, {});
-    taken.closed = closed_;
+    drained.lost = std::exchange(lost_, {});
+    drained.closed = closed_;
   }
   for (Batch& batch : batches) {
-    taken.batches.push_back(std::move(batch.events));
+    drained.batches.push_back(std::move(batch.events));
   }
-  return taken;
+  return drained;
 }
 
-std::size_t EventQueue::size() const {
+std::size_t Queue::size() const {
   const std::scoped_lock lock(mutex_);
   return events_;
 }
 
-std::uint64_t EventQueue::lost() const {
+std::uint64_t Queue::lost() const {
   const std::scoped_lock lock(mutex_);
-  return lost_ever_;
+  return total_lost_;
 }
 
-}  // namespace graftd
+}  // namespace graftd::sinks

@@ -9,10 +9,10 @@
 #include <mutex>
 #include <vector>
 
-namespace graftd {
+namespace graftd::sinks {
 
 // Bytes an event takes in memory, near enough for limits.
-std::size_t weight_of(const Event& event);
+std::size_t approximate_event_bytes(const event::Event& event);
 
 // Events of one incarnation that were lost: from <= seq <= to.
 struct LostEvents {
@@ -27,29 +27,29 @@ struct LostEvents {
 
 // Hands events from the loop thread to the thread that encodes them. Offering never waits for
 // more than the moment that taking holds the lock. At its limits the oldest are lost.
-class EventQueue {
+class Queue {
  public:
-  EventQueue(std::size_t events_max, std::size_t bytes_max)
+  Queue(std::size_t events_max, std::size_t bytes_max)
       : events_max_(events_max), bytes_max_(bytes_max) {}
 
-  void offer(std::vector<Event>&& events);
+  void push(std::vector<event::Event>&& events);
   void close();
 
-  struct Taken {
-    std::deque<std::vector<Event>> batches;
+  struct Drained {
+    std::deque<std::vector<event::Event>> batches;
     LostEvents lost;  // all before the batches
     bool closed = false;
   };
 
   // Waits until there is something, or the queue is closed.
-  Taken take();
+  Drained drain();
 
   std::size_t size() const;
   std::uint64_t lost() const;
 
  private:
   struct Batch {
-    std::vector<Event> events;
+    std::vector<event::Event> events;
     std::size_t bytes = 0;
   };
 
@@ -63,8 +63,8 @@ class EventQueue {
   std::size_t events_ = 0;
   std::size_t bytes_ = 0;
   LostEvents lost_;
-  std::uint64_t lost_ever_ = 0;
+  std::uint64_t total_lost_ = 0;
   bool closed_ = false;
 };
 
-}  // namespace graftd
+}  // namespace graftd::sinks

@@ -6,6 +6,7 @@
 #include "net/url_userinfo.hpp"
 
 #include <climits>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>
@@ -20,7 +21,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::sinks {
 
 namespace {
 
@@ -28,9 +29,9 @@ using Clock = std::chrono::steady_clock;
 
 constexpr int poll_ms = 100;  // how soon the end of the time is noticed
 
-std::string message_of(int error) { return std::system_category().message(error); }
+std::string errno_message(int error) { return std::system_category().message(error); }
 
-class DescriptorSink : public EventSink {
+class DescriptorSink : public Sink {
  public:
   DescriptorSink(int descriptor, bool owned) : descriptor_(descriptor), owned_(owned) {}
 
@@ -43,17 +44,17 @@ class DescriptorSink : public EventSink {
   DescriptorSink(const DescriptorSink&) = delete;
   DescriptorSink& operator=(const DescriptorSink&) = delete;
 
-  Delivery deliver(std::string_view lines, const std::function<bool()>& out_of_time) override {
+  Delivery deliver(std::string_view lines, const std::function<bool()>& is_past_deadline) override {
     while (written_ < lines.size()) {
       if (!writable()) {
-        if (out_of_time()) {
-          return {.result = Delivery::Result::again, .why = "no process is reading the output"};
+        if (is_past_deadline()) {
+          return {.result = Delivery::Result::retry, .reason = "no process is reading the output"};
         }
         continue;
       }
-      if (const Delivery problem = write_some(lines.substr(written_));
-          problem.result != Delivery::Result::done) {
-        return problem;
+      if (const Delivery result = write_some(lines.substr(written_));
+          result.result != Delivery::Result::delivered) {
+        return result;
       }
     }
     written_ = 0;
@@ -62,15 +63,15 @@ class DescriptorSink : public EventSink {
 
  private:
   bool writable() const {
-    pollfd waiting{.fd = descriptor_, .events = POLLOUT, .revents = 0};
-    return ::poll(&waiting, 1, poll_ms) > 0;
+    pollfd entry{.fd = descriptor_, .events = POLLOUT, .revents = 0};
+    return ::poll(&entry, 1, poll_ms) > 0;
   }
 
   // A pipe that polls as writable takes PIPE_BUF bytes without blocking, and surely no more. The
   // descriptor is not made non-blocking, because others share it.
-  Delivery write_some(std::string_view rest) {
-    const std::size_t bytes = std::min(rest.size(), std::size_t{PIPE_BUF});
-    const ssize_t written = ::write(descriptor_, rest.data(), bytes);
+  Delivery write_some(std::string_view remaining) {
+    const std::size_t bytes = std::min(remaining.size(), std::size_t{PIPE_BUF});
+    const ssize_t written = ::write(descriptor_, remaining.data(), bytes);
     if (written >= 0) {
       written_ += static_cast<std::size_t>(written);
       return {};
@@ -78,9 +79,9 @@ class DescriptorSink : public EventSink {
     if (errno == EINTR || errno == EAGAIN) {
       return {};
     }
-    const bool for_ever = errno == EPIPE || errno == EBADF;
-    return {.result = for_ever ? Delivery::Result::closed : Delivery::Result::again,
-            .why = message_of(errno)};
+    const bool is_permanent = errno == EPIPE || errno == EBADF;
+    return {.result = is_permanent ? Delivery::Result::closed : Delivery::Result::retry,
+            .reason = errno_message(errno)};
   }
 
   int descriptor_;
@@ -93,120 +94,123 @@ int open_event_file(const std::string& path) {
 }
 
 // How often files were to be opened anew.
-std::atomic<unsigned> renewals = 0;
+std::atomic<unsigned> reopen_requests = 0;
 static_assert(std::atomic<unsigned>::is_always_lock_free, "a signal handler writes it");
 
-class FileSink : public EventSink {
+class FileSink : public Sink {
  public:
-  FileSink(std::string path, int descriptor) : path_(std::move(path)), renewal_(renewals) {
-    lines_.emplace(descriptor, true);
+  FileSink(std::string path, int descriptor)
+      : path_(std::move(path)), reopen_requests_seen_(reopen_requests) {
+    sink_.emplace(descriptor, true);
   }
 
-  Delivery deliver(std::string_view lines, const std::function<bool()>& out_of_time) override {
-    if (complete_ && renewal_ != renewals) {
-      open_anew();
+  Delivery deliver(std::string_view lines, const std::function<bool()>& is_past_deadline) override {
+    if (complete_ && reopen_requests_seen_ != reopen_requests) {
+      reopen();
     }
-    const Delivery delivery = lines_->deliver(lines, out_of_time);
-    complete_ = delivery.result == Delivery::Result::done;
+    const Delivery delivery = sink_->deliver(lines, is_past_deadline);
+    complete_ = delivery.result == Delivery::Result::delivered;
     return delivery;
   }
 
  private:
-  void open_anew() {
-    const unsigned renewal = renewals;
+  void reopen() {
+    const unsigned requests = reopen_requests;
     const int descriptor = open_event_file(path_);
     if (descriptor >= 0) {
-      lines_.emplace(descriptor, true);
-      renewal_ = renewal;
+      sink_.emplace(descriptor, true);
+      reopen_requests_seen_ = requests;
     }
   }
 
   std::string path_;
-  unsigned renewal_;
-  std::optional<DescriptorSink> lines_;
+  unsigned reopen_requests_seen_;
+  std::optional<DescriptorSink> sink_;
   bool complete_ = true;  // no line is cut in two by another file
 };
 
 constexpr Duration connect_timeout = std::chrono::seconds(1);
-constexpr Duration answer_timeout = std::chrono::seconds(2);
-constexpr HttpClientLimits answer_limits{.header_bytes_max = 8 << 10, .body_bytes_max = 64 << 10};
+constexpr Duration response_timeout = std::chrono::seconds(2);
+constexpr http::ClientLimits response_limits{.header_bytes_max = 8 << 10,
+                                             .body_bytes_max = 64 << 10};
 
-class VizorSink : public EventSink {
+class VizorSink : public Sink {
  public:
-  VizorSink(const HostPort& endpoint, const HttpCredentials& credentials)
-      : connection_(endpoint, connect_timeout, answer_limits, credentials) {}
+  VizorSink(const HostPort& endpoint, const http::Credentials& credentials)
+      : client_(endpoint, connect_timeout, response_limits, credentials) {}
 
   Delivery deliver(std::string_view lines, const std::function<bool()>&) override {
-    HttpRequest request;
+    http::Request request;
     request.method = "POST";
     request.target = "/ingest";
     request.path = request.target;
     request.headers = {{"content-type", "application/x-ndjson"}};
     request.body = lines;
-    const auto response = connection_.call(request, answer_timeout);
+    const auto response = client_.call(request, response_timeout);
     if (!response) {
-      return {.result = Delivery::Result::again, .why = response.error().message};
+      return {.result = Delivery::Result::retry, .reason = response.error().message};
     }
-    return judge(response->status);
+    return classify_status(response->status);
   }
 
  private:
   // Lines that vizor cannot read will not become readable; anything else may pass.
-  static Delivery judge(unsigned status) {
+  static Delivery classify_status(unsigned status) {
     if (status >= 200 && status < 300) {
       return {};
     }
     if (status == 401 || status == 403) {
-      return {.result = Delivery::Result::again, .why = std::string(vizor_wants_token)};
+      return {.result = Delivery::Result::retry,
+              .reason = std::string(vizor_token_required_message)};
     }
-    const bool unreadable = status == 400 || status == 413 || status == 422;
-    return {.result = unreadable ? Delivery::Result::refused : Delivery::Result::again,
-            .why = "HTTP status " + std::to_string(status)};
+    const bool is_malformed = status == 400 || status == 413 || status == 422;
+    return {.result = is_malformed ? Delivery::Result::rejected : Delivery::Result::retry,
+            .reason = fmt::format("HTTP status {}", status)};
   }
 
-  HttpConnection connection_;
+  http::Client client_;
 };
 
 }  // namespace
 
-EventSinkRunner::EventSinkRunner(std::string name,
-                                 std::unique_ptr<EventSink> sink,
-                                 EventSinkLimits limits,
-                                 OnGap on_gap)
+Runner::Runner(std::string name,
+               std::unique_ptr<Sink> sink,
+               RunnerLimits limits,
+               GapCallback on_gap)
     : name_(std::move(name)),
       sink_(std::move(sink)),
       limits_(limits),
       on_gap_(std::move(on_gap)),
-      thread_(start_background_thread("graftd-" + name_, [this] { run(); })) {}
+      thread_(net::start_background_thread("graftd-" + name_, [this] { run(); })) {}
 
-EventSinkRunner::~EventSinkRunner() {
+Runner::~Runner() {
   finish(Clock::now());
   join();
 }
 
-void EventSinkRunner::push(const EventLines& lines) {
+void Runner::push(const Lines& lines) {
   const std::scoped_lock lock(mutex_);
   if (closed_) {
-    lost_ever_ += lines.count;
+    total_lost_ += lines.count;
     return;
   }
-  waiting_.push_back(lines);
-  waiting_bytes_ += lines.text.size();
-  while (waiting_bytes_ > limits_.buffer_bytes_max && waiting_.size() > 1) {
+  pending_.push_back(lines);
+  pending_bytes_ += lines.text.size();
+  while (pending_bytes_ > limits_.buffer_bytes_max && pending_.size() > 1) {
     drop_oldest();
   }
   changed_.notify_one();
 }
 
-void EventSinkRunner::drop_oldest() {
-  const EventLines& oldest = waiting_.front();
-  gap_.add(oldest.first, oldest.last, oldest.count);
-  lost_ever_ += oldest.count;
-  waiting_bytes_ -= oldest.text.size();
-  waiting_.pop_front();
+void Runner::drop_oldest() {
+  const Lines& oldest = pending_.front();
+  gap_.add(oldest.first_seq, oldest.last_seq, oldest.count);
+  total_lost_ += oldest.count;
+  pending_bytes_ -= oldest.text.size();
+  pending_.pop_front();
 }
 
-void EventSinkRunner::finish(TimePoint deadline) {
+void Runner::finish(TimePoint deadline) {
   const std::scoped_lock lock(mutex_);
   if (!deadline_) {
     deadline_ = deadline;
@@ -214,93 +218,94 @@ void EventSinkRunner::finish(TimePoint deadline) {
   changed_.notify_one();
 }
 
-bool EventSinkRunner::join() {
+bool Runner::join() {
   if (thread_.joinable()) {
     thread_.join();
   }
   return !closed_;
 }
 
-std::uint64_t EventSinkRunner::lost() const {
+std::uint64_t Runner::lost() const {
   const std::scoped_lock lock(mutex_);
-  return lost_ever_;
+  return total_lost_;
 }
 
-std::optional<HeldEvents> EventSinkRunner::held() const {
+std::optional<Stall> Runner::stall() const {
   const std::scoped_lock lock(mutex_);
-  return held_;
+  return stall_;
 }
 
-bool EventSinkRunner::out_of_time() const {
+bool Runner::is_past_deadline() const {
   const std::scoped_lock lock(mutex_);
   return deadline_ && Clock::now() >= *deadline_;
 }
 
-void EventSinkRunner::run() {
-  while (const auto batch = take()) {
+void Runner::run() {
+  while (const auto batch = next_batch()) {
     deliver(*batch);
   }
 }
 
 // The next lines, together up to a batch; nothing when there will be none.
-std::optional<EventLines> EventSinkRunner::take() {
+std::optional<Lines> Runner::next_batch() {
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return closed_ || deadline_ || !waiting_.empty(); });
-  if (closed_ || waiting_.empty()) {
+  changed_.wait(lock, [this] { return closed_ || deadline_ || !pending_.empty(); });
+  if (closed_ || pending_.empty()) {
     return std::nullopt;
   }
-  EventLines batch = std::move(waiting_.front());
-  waiting_bytes_ -= batch.text.size();
-  waiting_.pop_front();
-  while (!waiting_.empty() &&
-         batch.text.size() + waiting_.front().text.size() <= limits_.batch_bytes_max) {
-    const EventLines& next = waiting_.front();
+  Lines batch = std::move(pending_.front());
+  pending_bytes_ -= batch.text.size();
+  pending_.pop_front();
+  while (!pending_.empty() &&
+         batch.text.size() + pending_.front().text.size() <= limits_.batch_bytes_max) {
+    const Lines& next = pending_.front();
     batch.text += next.text;
-    batch.last = next.last;
+    batch.last_seq = next.last_seq;
     batch.count += next.count;
-    waiting_bytes_ -= next.text.size();
-    waiting_.pop_front();
+    pending_bytes_ -= next.text.size();
+    pending_.pop_front();
   }
   const LostEvents gap = std::exchange(gap_, {});
   lock.unlock();
-  tell(gap, "the reader was too slow");
+  report_gap(gap, "the reader was too slow");
   return batch;
 }
 
-void EventSinkRunner::deliver(const EventLines& batch) {
+void Runner::deliver(const Lines& batch) {
   auto delay = limits_.retry_min;
   while (true) {
-    const Delivery delivery = sink_->deliver(batch.text, [this] { return out_of_time(); });
-    note_attempt(delivery);
+    const Delivery delivery = sink_->deliver(batch.text, [this] { return is_past_deadline(); });
+    record_attempt(delivery);
     switch (delivery.result) {
-      case Delivery::Result::done:
+      case Delivery::Result::delivered:
         return;
-      case Delivery::Result::refused:
-        return lose(batch, delivery.why);
+      case Delivery::Result::rejected:
+        return drop_batch(batch, delivery.reason);
       case Delivery::Result::closed:
-        return lose_the_rest(batch, delivery.why);
-      case Delivery::Result::again:
+        return drop_remaining(batch, delivery.reason);
+      case Delivery::Result::retry:
         break;
     }
-    if (out_of_time()) {
-      return lose_the_rest(batch, "it could not be delivered before shutdown");
+    if (is_past_deadline()) {
+      return drop_remaining(batch, "it could not be delivered before shutdown");
     }
     wait_for_retry(delay);
     delay = std::min(delay * 2, limits_.retry_max);
   }
 }
 
-void EventSinkRunner::note_attempt(const Delivery& delivery) {
+void Runner::record_attempt(const Delivery& delivery) {
   const std::scoped_lock lock(mutex_);
-  if (delivery.result == Delivery::Result::done) {
-    held_.reset();
+  if (delivery.result == Delivery::Result::delivered) {
+    stall_.reset();
   } else {
-    held_ = {.why = name_ + ": " + delivery.why, .since = held_ ? held_->since : Clock::now()};
+    stall_ = {.reason = fmt::format("{}: {}", name_, delivery.reason),
+              .since = stall_ ? stall_->since : Clock::now()};
   }
 }
 
 // Being asked to finish cuts the wait short once; then the deadline bounds it.
-void EventSinkRunner::wait_for_retry(std::chrono::milliseconds delay) {
+void Runner::wait_for_retry(std::chrono::milliseconds delay) {
   std::unique_lock lock(mutex_);
   const bool finishing = deadline_.has_value();
   const auto until = Clock::now() + delay;
@@ -310,67 +315,71 @@ void EventSinkRunner::wait_for_retry(std::chrono::milliseconds delay) {
 }
 
 // Waits afterwards: what refuses lines, refuses the next ones too, as a rule.
-void EventSinkRunner::lose(const EventLines& batch, const std::string& why) {
+void Runner::drop_batch(const Lines& batch, const std::string& reason) {
   {
     const std::scoped_lock lock(mutex_);
-    lost_ever_ += batch.count;
+    total_lost_ += batch.count;
   }
   LostEvents lost;
-  lost.add(batch.first, batch.last, batch.count);
-  tell(lost, why);
+  lost.add(batch.first_seq, batch.last_seq, batch.count);
+  report_gap(lost, reason);
   wait_for_retry(limits_.retry_max);
 }
 
-void EventSinkRunner::lose_the_rest(const EventLines& batch, const std::string& why) {
+void Runner::drop_remaining(const Lines& batch, const std::string& reason) {
   LostEvents lost;
   {
     const std::scoped_lock lock(mutex_);
     closed_ = true;
-    lost.add(batch.first, batch.last, batch.count);
-    lost_ever_ += batch.count;
+    lost.add(batch.first_seq, batch.last_seq, batch.count);
+    total_lost_ += batch.count;
     lost.add(gap_.from, gap_.to, gap_.count);
     gap_ = {};
-    for (const EventLines& lines : waiting_) {
-      lost.add(lines.first, lines.last, lines.count);
-      lost_ever_ += lines.count;
+    for (const Lines& lines : pending_) {
+      lost.add(lines.first_seq, lines.last_seq, lines.count);
+      total_lost_ += lines.count;
     }
-    waiting_.clear();
-    waiting_bytes_ = 0;
+    pending_.clear();
+    pending_bytes_ = 0;
   }
-  tell(lost, why);
+  report_gap(lost, reason);
 }
 
-void EventSinkRunner::tell(const LostEvents& lost, const std::string& why) const {
+void Runner::report_gap(const LostEvents& lost, const std::string& reason) const {
   if (lost.any() && on_gap_) {
-    on_gap_({.from = lost.from, .to = lost.to, .why = name_ + ": " + why});
+    on_gap_({.from = lost.from, .to = lost.to, .reason = fmt::format("{}: {}", name_, reason)});
   }
 }
 
-std::unique_ptr<EventSink> make_descriptor_sink(int descriptor) {
+std::unique_ptr<Sink> make_descriptor_sink(int descriptor) {
   return std::make_unique<DescriptorSink>(descriptor, false);
 }
 
-std::unique_ptr<EventSink> make_file_sink(const std::string& path) {
+std::unique_ptr<Sink> make_file_sink(const std::string& path) {
   const int descriptor = open_event_file(path);
   if (descriptor < 0) {
-    throw std::runtime_error("cannot write events to " + path + ": " + message_of(errno) +
-                             "; choose another file with -events");
+    throw std::runtime_error(
+        fmt::format("cannot write events to {}: {}; choose another file with -events",
+                    path,
+                    errno_message(errno)));
   }
   return std::make_unique<FileSink>(path, descriptor);
 }
 
-void open_event_files_anew() noexcept { ++renewals; }
+void request_reopen() noexcept { ++reopen_requests; }
 
-std::unique_ptr<EventSink> make_vizor_sink(const std::string& url,
-                                           const HttpCredentials& credentials) {
-  const std::string address = without_login(url);
-  const auto vizor = read_endpoint(address);
+std::unique_ptr<Sink> make_vizor_sink(const std::string& url,
+                                      const http::Credentials& credentials) {
+  const std::string address = net::strip_userinfo(url);
+  const auto vizor = parse_endpoint(address);
   if (!std::holds_alternative<HostPort>(vizor)) {
-    throw std::runtime_error("cannot send events to " + address + ": \"" + address +
-                             "\" is not a valid address; expected host:port, such as node0:11000 "
-                             "or [::1]:11000; use -vizor http://HOST:PORT");
+    throw std::runtime_error(
+        fmt::format("cannot send events to {}: \"{}\" is not a valid address; expected host:port, "
+                    "such as node0:11000 or [::1]:11000; use -vizor http://HOST:PORT",
+                    address,
+                    address));
   }
   return std::make_unique<VizorSink>(std::get<HostPort>(vizor), credentials);
 }
 
-}  // namespace graftd
+}  // namespace graftd::sinks

@@ -18,37 +18,38 @@
 #include <string_view>
 #include <thread>
 
-namespace graftd {
+namespace graftd::sinks {
 
 // Whole lines, one event each.
-struct EventLines {
-  std::uint64_t first = 0;  // seq
-  std::uint64_t last = 0;
+struct Lines {
+  std::uint64_t first_seq = 0;  // seq
+  std::uint64_t last_seq = 0;
   std::uint64_t count = 0;
   std::string text;
 };
 
 struct Delivery {
   enum class Result : std::uint8_t {
-    done,
-    again,    // the same lines later; what was written of them is remembered by the sink
-    refused,  // these lines never, the next ones perhaps
-    closed,   // nothing any more
+    delivered,
+    retry,     // the same lines later; what was written of them is remembered by the sink
+    rejected,  // these lines never, the next ones perhaps
+    closed,    // nothing any more
   };
-  Result result = Result::done;
-  std::string why;
+  Result result = Result::delivered;
+  std::string reason;
 };
 
 // Where lines go: stdout, a file, vizor. Used by one thread, which may wait in it.
-class EventSink {
+class Sink {
  public:
-  virtual ~EventSink() = default;
+  virtual ~Sink() = default;
 
   // Gives up with `again` when `out_of_time` says so.
-  virtual Delivery deliver(std::string_view lines, const std::function<bool()>& out_of_time) = 0;
+  virtual Delivery deliver(std::string_view lines,
+                           const std::function<bool()>& is_past_deadline) = 0;
 };
 
-struct EventSinkLimits {
+struct RunnerLimits {
   std::size_t buffer_bytes_max = std::size_t{16} << 20;  // beyond it the oldest lines are lost
   std::size_t batch_bytes_max = std::size_t{64} << 10;
   std::chrono::milliseconds retry_min{100};
@@ -57,21 +58,18 @@ struct EventSinkLimits {
 
 // A sink, the lines that wait for it, and the thread that carries them. Each contiguous loss is
 // told once: when the first line after it is on its way.
-class EventSinkRunner {
+class Runner {
  public:
-  using OnGap = std::function<void(event::TraceGap)>;
+  using GapCallback = std::function<void(event::TraceGap)>;
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  EventSinkRunner(std::string name,
-                  std::unique_ptr<EventSink> sink,
-                  EventSinkLimits limits,
-                  OnGap on_gap);
-  ~EventSinkRunner();
-  EventSinkRunner(const EventSinkRunner&) = delete;
-  EventSinkRunner& operator=(const EventSinkRunner&) = delete;
+  Runner(std::string name, std::unique_ptr<Sink> sink, RunnerLimits limits, GapCallback on_gap);
+  ~Runner();
+  Runner(const Runner&) = delete;
+  Runner& operator=(const Runner&) = delete;
 
   // Never waits for the sink.
-  void push(const EventLines& lines);
+  void push(const Lines& lines);
 
   // No more will be pushed; the thread ends when all is delivered, or at the deadline.
   void finish(TimePoint deadline);
@@ -80,32 +78,32 @@ class EventSinkRunner {
 
   std::uint64_t lost() const;
   // Nothing while lines are taken.
-  std::optional<HeldEvents> held() const;
+  std::optional<Stall> stall() const;
 
  private:
   void run();
-  std::optional<EventLines> take();
-  void deliver(const EventLines& batch);
-  void note_attempt(const Delivery& delivery);
+  std::optional<Lines> next_batch();
+  void deliver(const Lines& batch);
+  void record_attempt(const Delivery& delivery);
   void wait_for_retry(std::chrono::milliseconds delay);
-  void lose(const EventLines& batch, const std::string& why);
-  void lose_the_rest(const EventLines& batch, const std::string& why);
+  void drop_batch(const Lines& batch, const std::string& reason);
+  void drop_remaining(const Lines& batch, const std::string& reason);
   void drop_oldest();
-  bool out_of_time() const;
-  void tell(const LostEvents& lost, const std::string& why) const;
+  bool is_past_deadline() const;
+  void report_gap(const LostEvents& lost, const std::string& reason) const;
 
   std::string name_;
-  std::unique_ptr<EventSink> sink_;
-  EventSinkLimits limits_;
-  OnGap on_gap_;
+  std::unique_ptr<Sink> sink_;
+  RunnerLimits limits_;
+  GapCallback on_gap_;
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<EventLines> waiting_;
-  std::size_t waiting_bytes_ = 0;
+  std::deque<Lines> pending_;
+  std::size_t pending_bytes_ = 0;
   LostEvents gap_;  // between what was taken and what waits
-  std::uint64_t lost_ever_ = 0;
-  std::optional<HeldEvents> held_;
+  std::uint64_t total_lost_ = 0;
+  std::optional<Stall> stall_;
   std::optional<TimePoint> deadline_;
   bool closed_ = false;
   std::thread thread_;
@@ -113,23 +111,23 @@ class EventSinkRunner {
 
 // Lines to a descriptor that somebody else owns, such as stdout. A pipe that nobody reads blocks
 // nothing but this sink.
-std::unique_ptr<EventSink> make_descriptor_sink(int descriptor);
+std::unique_ptr<Sink> make_descriptor_sink(int descriptor);
 
 // Lines to the end of a file. Throws std::runtime_error with a sentence when it cannot be opened.
-std::unique_ptr<EventSink> make_file_sink(const std::string& path);
+std::unique_ptr<Sink> make_file_sink(const std::string& path);
 
 // Has every file sink open its file again before the next line, since somebody has renamed it. As
 // long as that fails, lines go to the old one. A signal handler may call this.
-void open_event_files_anew() noexcept;
+void request_reopen() noexcept;
 
-constexpr std::string_view vizor_wants_token =
+constexpr std::string_view vizor_token_required_message =
     "vizor accepts events only with a member certificate or an ingest token: -vizor "
     "https://NAME:TOKEN@HOST:PORT";
 
 // Lines to vizor: POST /ingest on one connection that is kept, a batch at a time, resent until it
 // was answered. A batch may arrive twice; vizor knows events by their numbers. Throws
 // std::runtime_error with a sentence when the URL is not http://host:port.
-std::unique_ptr<EventSink> make_vizor_sink(const std::string& url,
-                                           const HttpCredentials& credentials = {});
+std::unique_ptr<Sink> make_vizor_sink(const std::string& url,
+                                      const http::Credentials& credentials = {});
 
-}  // namespace graftd
+}  // namespace graftd::sinks

@@ -8,43 +8,43 @@
 #include <thread>
 #include <utility>
 
-namespace graftd {
+namespace graftd::sinks {
 
 namespace {
 
 // Lines travel and are lost in pieces of about this size.
-constexpr std::size_t piece_bytes = std::size_t{16} << 10;
+constexpr std::size_t chunk_bytes = std::size_t{16} << 10;
 
 }  // namespace
 
-struct EventStream::State {
-  State(const EventStreamOptions& options, Encode encoding, OnGap told_gap);
+struct EventStream::Impl {
+  Impl(const Options& options, Encoder event_encoder, GapCallback gap_callback);
 
-  void add_sink(std::string name, std::unique_ptr<EventSink> sink, EventSinkLimits limits);
+  void add_sink(std::string name, std::unique_ptr<Sink> sink, RunnerLimits limits);
   void run();
-  void encode_batches(const EventQueue::Taken& taken);
-  void add_line(const Event& event);
-  void push_piece();
+  void encode_batches(const Queue::Drained& drained);
+  void add_line(const event::Event& event);
+  void push_chunk();
   bool stop(std::chrono::steady_clock::time_point deadline);
 
-  EventQueue queue;
-  std::chrono::milliseconds gathering;
-  Encode encode;
-  OnGap on_gap;
-  std::vector<std::unique_ptr<EventSinkRunner>> sinks;
-  EventLines piece;  // being filled
-  std::thread encoder;
+  Queue queue;
+  std::chrono::milliseconds batch_delay;
+  Encoder encode;
+  GapCallback on_gap;
+  std::vector<std::unique_ptr<Runner>> sinks;
+  Lines chunk;  // being filled
+  std::thread encoder_thread;
 };
 
-EventStream::State::State(const EventStreamOptions& options, Encode encoding, OnGap told_gap)
+EventStream::Impl::Impl(const Options& options, Encoder event_encoder, GapCallback gap_callback)
     : queue(options.queue_events_max, options.queue_bytes_max),
-      gathering(options.gathering),
-      encode(std::move(encoding)),
-      on_gap(std::move(told_gap)) {
-  EventSinkLimits limits{.buffer_bytes_max = options.sink_bytes_max,
-                         .batch_bytes_max = options.batch_bytes_max,
-                         .retry_min = options.retry_min,
-                         .retry_max = options.retry_max};
+      batch_delay(options.batch_delay),
+      encode(std::move(event_encoder)),
+      on_gap(std::move(gap_callback)) {
+  RunnerLimits limits{.buffer_bytes_max = options.sink_bytes_max,
+                      .batch_bytes_max = options.batch_bytes_max,
+                      .retry_min = options.retry_min,
+                      .retry_max = options.retry_max};
   if (options.descriptor >= 0) {
     add_sink("stdout", make_descriptor_sink(options.descriptor), limits);
   }
@@ -52,76 +52,76 @@ EventStream::State::State(const EventStreamOptions& options, Encode encoding, On
     add_sink("file", make_file_sink(options.file), limits);
   }
   if (!options.vizor.empty()) {
-    add_sink("vizor",
-             make_vizor_sink(options.vizor, {options.certificates, token_in_url(options.vizor)}),
-             limits);
+    add_sink(
+        "vizor",
+        make_vizor_sink(options.vizor, {options.certificates, net::token_from_url(options.vizor)}),
+        limits);
   }
-  encoder = start_background_thread("graftd-events", [this] { run(); });
+  encoder_thread = net::start_background_thread("graftd-events", [this] { run(); });
 }
 
-void EventStream::State::add_sink(std::string name,
-                                  std::unique_ptr<EventSink> sink,
-                                  EventSinkLimits limits) {
-  sinks.push_back(
-      std::make_unique<EventSinkRunner>(std::move(name), std::move(sink), limits, on_gap));
+void EventStream::Impl::add_sink(std::string name,
+                                 std::unique_ptr<Sink> sink,
+                                 RunnerLimits limits) {
+  sinks.push_back(std::make_unique<Runner>(std::move(name), std::move(sink), limits, on_gap));
 }
 
-void EventStream::State::run() {
+void EventStream::Impl::run() {
   for (bool closed = false; !closed;) {
-    const EventQueue::Taken taken = queue.take();
-    closed = taken.closed;
-    if (taken.lost.any() && on_gap) {
-      on_gap({.from = taken.lost.from,
-              .to = taken.lost.to,
-              .why = "queue: events were produced faster than they could be written"});
+    const Queue::Drained drained = queue.drain();
+    closed = drained.closed;
+    if (drained.lost.any() && on_gap) {
+      on_gap({.from = drained.lost.from,
+              .to = drained.lost.to,
+              .reason = "queue: events were produced faster than they could be written"});
     }
-    encode_batches(taken);
+    encode_batches(drained);
     if (!closed) {
-      std::this_thread::sleep_for(gathering);
+      std::this_thread::sleep_for(batch_delay);
     }
   }
 }
 
-void EventStream::State::encode_batches(const EventQueue::Taken& taken) {
-  for (const std::vector<Event>& batch : taken.batches) {
-    for (const Event& event : batch) {
+void EventStream::Impl::encode_batches(const Queue::Drained& drained) {
+  for (const std::vector<event::Event>& batch : drained.batches) {
+    for (const event::Event& event : batch) {
       add_line(event);
     }
   }
-  push_piece();
+  push_chunk();
 }
 
-void EventStream::State::add_line(const Event& event) {
-  const std::size_t before = piece.text.size();
-  encode(event, piece.text);
-  if (piece.text.size() == before) {
+void EventStream::Impl::add_line(const event::Event& event) {
+  const std::size_t old_size = chunk.text.size();
+  encode(event, chunk.text);
+  if (chunk.text.size() == old_size) {
     return;
   }
-  if (piece.text.back() != '\n') {
-    piece.text.push_back('\n');
+  if (chunk.text.back() != '\n') {
+    chunk.text.push_back('\n');
   }
-  piece.first = piece.count == 0 ? event.seq : piece.first;
-  piece.last = event.seq;
-  ++piece.count;
-  if (piece.text.size() >= piece_bytes) {
-    push_piece();
+  chunk.first_seq = chunk.count == 0 ? event.seq : chunk.first_seq;
+  chunk.last_seq = event.seq;
+  ++chunk.count;
+  if (chunk.text.size() >= chunk_bytes) {
+    push_chunk();
   }
 }
 
-void EventStream::State::push_piece() {
-  if (piece.count > 0) {
+void EventStream::Impl::push_chunk() {
+  if (chunk.count > 0) {
     for (const auto& sink : sinks) {
-      sink->push(piece);
+      sink->push(chunk);
     }
   }
-  piece.text.clear();
-  piece.count = 0;
+  chunk.text.clear();
+  chunk.count = 0;
 }
 
-bool EventStream::State::stop(std::chrono::steady_clock::time_point deadline) {
+bool EventStream::Impl::stop(std::chrono::steady_clock::time_point deadline) {
   queue.close();
-  if (encoder.joinable()) {
-    encoder.join();
+  if (encoder_thread.joinable()) {
+    encoder_thread.join();
   }
   for (const auto& sink : sinks) {
     sink->finish(deadline);
@@ -133,24 +133,24 @@ bool EventStream::State::stop(std::chrono::steady_clock::time_point deadline) {
   return complete;
 }
 
-EventStream::EventStream(const EventStreamOptions& options, Encode encode, OnGap on_gap)
-    : state_(std::make_unique<State>(options, std::move(encode), std::move(on_gap))) {}
+EventStream::EventStream(const Options& options, Encoder encode, GapCallback on_gap)
+    : impl_(std::make_unique<Impl>(options, std::move(encode), std::move(on_gap))) {}
 
-EventStream::~EventStream() { state_->stop(std::chrono::steady_clock::now()); }
+EventStream::~EventStream() { impl_->stop(std::chrono::steady_clock::now()); }
 
-void EventStream::offer(std::vector<Event>&& events) { state_->queue.offer(std::move(events)); }
+void EventStream::push(std::vector<event::Event>&& events) { impl_->queue.push(std::move(events)); }
 
 bool EventStream::flush_and_stop(std::chrono::steady_clock::time_point deadline) {
-  return state_->stop(deadline);
+  return impl_->stop(deadline);
 }
 
-EventStreamStats EventStream::stats() const {
-  EventStreamStats stats{.queued = state_->queue.size(), .dropped = state_->queue.lost()};
-  for (const auto& sink : state_->sinks) {
+Stats EventStream::stats() const {
+  Stats stats{.queued = impl_->queue.size(), .dropped = impl_->queue.lost()};
+  for (const auto& sink : impl_->sinks) {
     stats.dropped += sink->lost();
-    stats.held = stats.held ? stats.held : sink->held();
+    stats.stall = stats.stall ? stats.stall : sink->stall();
   }
   return stats;
 }
 
-}  // namespace graftd
+}  // namespace graftd::sinks

@@ -3,6 +3,7 @@
 #include "core/time_format.hpp"
 #include "net/tls/openssl.hpp"
 
+#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -11,57 +12,55 @@
 #include <array>
 #include <cctype>
 
-namespace graftd {
+namespace graftd::tls {
 namespace {
 
-using openssl::Owned;
-using openssl::require;
-
-constexpr std::time_t day_s = 24 * 60 * 60;
+constexpr std::time_t seconds_per_day = 24 * 60 * 60;
 constexpr std::time_t warning_days = 30;
 
 std::uint64_t random_serial() {
-  openssl::start();
+  openssl::initialize();
   std::uint64_t number = 0;
-  require(RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof(number)) == 1,
-          "cannot generate random numbers");
+  openssl::require(RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof(number)) == 1,
+                   "cannot generate random numbers");
   return number | 1;
 }
 
 template <class Write>
-std::string written(Write write) {
-  const Owned<BIO> out(BIO_new(BIO_s_mem()));
-  require(write(out.get()) == 1, "cannot write PEM");
+std::string write_to_string(Write write) {
+  const openssl::Owned<BIO> out(BIO_new(BIO_s_mem()));
+  openssl::require(write(out.get()) == 1, "cannot write PEM");
   std::string text(BIO_ctrl_pending(out.get()), '\0');
   BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
   return text;
 }
 
-std::string pem_of(const X509& certificate) {
-  return written([&](BIO* out) { return PEM_write_bio_X509(out, &certificate); });
+std::string to_pem(const X509& certificate) {
+  return write_to_string([&](BIO* out) { return PEM_write_bio_X509(out, &certificate); });
 }
 
-void add_to_subject(X509& certificate, int kind, std::string_view text) {
-  require(X509_NAME_add_entry_by_NID(X509_get_subject_name(&certificate),
-                                     kind,
-                                     MBSTRING_UTF8,
-                                     reinterpret_cast<const unsigned char*>(text.data()),
-                                     static_cast<int>(text.size()),
-                                     -1,
-                                     0) == 1,
-          "\"" + std::string(text) + "\" is not a valid certificate name");
+void add_to_subject(X509& certificate, int nid, std::string_view text) {
+  openssl::require(X509_NAME_add_entry_by_NID(X509_get_subject_name(&certificate),
+                                              nid,
+                                              MBSTRING_UTF8,
+                                              reinterpret_cast<const unsigned char*>(text.data()),
+                                              static_cast<int>(text.size()),
+                                              -1,
+                                              0) == 1,
+                   fmt::format("\"{}\" is not a valid certificate name", text));
 }
 
-void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
+void add_extensions(X509& certificate, X509& issuer, const Subject& subject) {
   X509V3_CTX context{};
   X509V3_set_ctx(&context, &issuer, &certificate, nullptr, nullptr, 0);
-  const auto add = [&](int kind, const std::string& value) {
-    const Owned<X509_EXTENSION> one(X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str()));
-    require(one && X509_add_ext(&certificate, one.get(), -1) == 1,
-            "cannot add certificate extension " + value);
+  const auto add = [&](int nid, const std::string& value) {
+    const openssl::Owned<X509_EXTENSION> extension(
+        X509V3_EXT_conf_nid(nullptr, &context, nid, value.c_str()));
+    openssl::require(extension && X509_add_ext(&certificate, extension.get(), -1) == 1,
+                     "cannot add certificate extension " + value);
   };
   add(NID_subject_key_identifier, "hash");
-  if (holder.kind == Holder::Kind::authority) {
+  if (subject.kind == Subject::Kind::ca) {
     add(NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     return add(NID_key_usage, "critical,keyCertSign,cRLSign");
   }
@@ -69,11 +68,12 @@ void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
   add(NID_basic_constraints, "critical,CA:FALSE");
   add(NID_key_usage, "critical,digitalSignature");
   add(NID_ext_key_usage,
-      holder.kind == Holder::Kind::client ? "clientAuth" : "serverAuth,clientAuth");
+      subject.kind == Subject::Kind::client ? "clientAuth" : "serverAuth,clientAuth");
   std::string hosts;
-  for (const std::string& host : holder.hosts) {
-    require(is_certifiable_host(host), "\"" + host + "\" is not a valid host name or IP address");
-    hosts += (openssl::is_address(host) ? ",IP:" : ",DNS:") + host;
+  for (const std::string& host : subject.hosts) {
+    openssl::require(is_valid_san(host),
+                     fmt::format("\"{}\" is not a valid host name or IP address", host));
+    hosts += (openssl::is_ip_address(host) ? ",IP:" : ",DNS:") + host;
   }
   if (!hosts.empty()) {
     add(NID_subject_alt_name, hosts.substr(1));
@@ -81,87 +81,91 @@ void add_extensions(X509& certificate, X509& issuer, const Holder& holder) {
 }
 
 // Without an issuer it signs itself. P-256 is the fastest kind of key that browsers take.
-Issued make(const Holder& holder, X509* issuer, EVP_PKEY* issuer_key, int days) {
-  const Owned<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
-  const Owned<X509> made(X509_new());
-  require(key && made && X509_set_pubkey(made.get(), key.get()) == 1, "cannot generate a key");
-  X509& signer = issuer != nullptr ? *issuer : *made;
-  X509_set_version(made.get(), X509_VERSION_3);
-  ASN1_INTEGER_set_uint64(X509_get_serialNumber(made.get()), random_serial());
+KeyPair create_certificate(const Subject& subject, X509* issuer, EVP_PKEY* issuer_key, int days) {
+  const openssl::Owned<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+  const openssl::Owned<X509> certificate(X509_new());
+  openssl::require(key && certificate && X509_set_pubkey(certificate.get(), key.get()) == 1,
+                   "cannot generate a key");
+  X509& signer = issuer != nullptr ? *issuer : *certificate;
+  X509_set_version(certificate.get(), X509_VERSION_3);
+  ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate.get()), random_serial());
   // It begins a day early, for machines whose clock is behind.
-  X509_time_adj_ex(X509_getm_notBefore(made.get()), std::min(days, 0) - 1, 0, nullptr);
-  X509_time_adj_ex(X509_getm_notAfter(made.get()), days, 0, nullptr);
-  if (ASN1_TIME_compare(X509_get0_notAfter(&signer), X509_get0_notAfter(made.get())) < 0) {
-    X509_set1_notAfter(made.get(), X509_get0_notAfter(&signer));
+  X509_time_adj_ex(X509_getm_notBefore(certificate.get()), std::min(days, 0) - 1, 0, nullptr);
+  X509_time_adj_ex(X509_getm_notAfter(certificate.get()), days, 0, nullptr);
+  if (ASN1_TIME_compare(X509_get0_notAfter(&signer), X509_get0_notAfter(certificate.get())) < 0) {
+    X509_set1_notAfter(certificate.get(), X509_get0_notAfter(&signer));
   }
-  if (holder.kind == Holder::Kind::member) {
-    add_to_subject(*made, NID_organizationalUnitName, member_unit);
+  if (subject.kind == Subject::Kind::member) {
+    add_to_subject(*certificate, NID_organizationalUnitName, member_ou);
   }
-  add_to_subject(*made, NID_commonName, holder.name);
-  X509_set_issuer_name(made.get(), X509_get_subject_name(&signer));
-  add_extensions(*made, signer, holder);
-  require(X509_sign(made.get(), issuer != nullptr ? issuer_key : key.get(), EVP_sha256()) > 0,
-          "cannot sign the certificate of " + holder.name);
-  return {.certificate = pem_of(*made),
-          .key = written([&](BIO* out) {
+  add_to_subject(*certificate, NID_commonName, subject.name);
+  X509_set_issuer_name(certificate.get(), X509_get_subject_name(&signer));
+  add_extensions(*certificate, signer, subject);
+  openssl::require(
+      X509_sign(certificate.get(), issuer != nullptr ? issuer_key : key.get(), EVP_sha256()) > 0,
+      "cannot sign the certificate of " + subject.name);
+  return {.certificate = to_pem(*certificate),
+          .key = write_to_string([&](BIO* out) {
             return PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
           })};
 }
 
 }  // namespace
 
-Issued make_authority(int days) {
-  const std::string name = "graftd-authority-" + std::to_string(random_serial() >> 36);
-  return make({.name = name, .kind = Holder::Kind::authority}, nullptr, nullptr, days);
+KeyPair create_ca(int days) {
+  const std::string name = fmt::format("graftd-authority-{}", random_serial() >> 36);
+  return create_certificate({.name = name, .kind = Subject::Kind::ca}, nullptr, nullptr, days);
 }
 
-Issued issue(const Holder& holder, const Issued& authority, int days) {
-  return make(holder,
-              openssl::certificates_in(authority.certificate, "ca.crt").front().get(),
-              openssl::key_in(authority.key, "ca.key").get(),
-              days);
+KeyPair issue_certificate(const Subject& subject, const KeyPair& ca, int days) {
+  return create_certificate(subject,
+                            openssl::parse_pem_certificates(ca.certificate, "ca.crt").front().get(),
+                            openssl::parse_pem_key(ca.key, "ca.key").get(),
+                            days);
 }
 
-std::vector<CertificateFacts> read_certificates(std::string_view text, const std::string& file) {
-  std::vector<CertificateFacts> all;
-  for (const Owned<X509>& one : openssl::certificates_in(text, file)) {
-    all.push_back(openssl::facts_of(*one));
+std::vector<CertificateInfo> parse_certificates(std::string_view text, const std::string& file) {
+  std::vector<CertificateInfo> result;
+  for (const openssl::Owned<X509>& certificate : openssl::parse_pem_certificates(text, file)) {
+    result.push_back(openssl::certificate_info(*certificate));
   }
-  return all;
+  return result;
 }
 
-std::string certificate_of_key(std::string_view certificates, std::string_view key) {
-  const Owned<EVP_PKEY> wanted = openssl::key_in(key, "ca.key");
-  for (const Owned<X509>& one : openssl::certificates_in(certificates, "ca.crt")) {
-    if (X509_check_private_key(one.get(), wanted.get()) == 1) {
-      return pem_of(*one);
+std::string find_certificate_for_key(std::string_view certificates, std::string_view key) {
+  const openssl::Owned<EVP_PKEY> private_key = openssl::parse_pem_key(key, "ca.key");
+  for (const openssl::Owned<X509>& certificate :
+       openssl::parse_pem_certificates(certificates, "ca.crt")) {
+    if (X509_check_private_key(certificate.get(), private_key.get()) == 1) {
+      return to_pem(*certificate);
     }
     ERR_clear_error();
   }
   return "";
 }
 
-bool is_certifiable_host(const std::string& host) {
+bool is_valid_san(const std::string& host) {
   const std::string name = host.starts_with("*.") ? host.substr(2) : host;
-  const auto belongs = [](unsigned char c) {
+  const auto is_host_character = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
   };
-  return openssl::is_address(host) ||
-         (!name.empty() && !name.starts_with('.') && std::ranges::all_of(name, belongs));
+  return openssl::is_ip_address(host) ||
+         (!name.empty() && !name.starts_with('.') && std::ranges::all_of(name, is_host_character));
 }
 
-std::string day_of(std::time_t time) { return format_date(time); }
+std::string format_day(std::time_t time) { return format_date(time); }
 
-std::string near_end(std::time_t end, std::time_t now) {
-  if (end <= now) {
-    return "expired on " + day_of(end);
+std::string expiry_warning(std::time_t not_after, std::time_t now) {
+  if (not_after <= now) {
+    return "expired on " + format_day(not_after);
   }
-  const std::time_t days = (end - now + day_s - 1) / day_s;
+  const std::time_t days = (not_after - now + seconds_per_day - 1) / seconds_per_day;
   if (days > warning_days) {
     return "";
   }
-  return (days == 1 ? "expires within a day" : "expires in " + std::to_string(days) + " days") +
-         ", on " + day_of(end);
+  return fmt::format("{}, on {}",
+                     days == 1 ? "expires within a day" : fmt::format("expires in {} days", days),
+                     format_day(not_after));
 }
 
-}  // namespace graftd
+}  // namespace graftd::tls

@@ -3,6 +3,8 @@
 #include "net/thread.hpp"
 #include "net/tls/openssl.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -15,45 +17,43 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::tls {
 namespace {
 
-using openssl::Owned;
-using openssl::require;
 using Clock = std::chrono::steady_clock;
 
-constexpr auto look_every = std::chrono::seconds(1);
+constexpr auto reload_interval = std::chrono::seconds(1);
 constexpr std::size_t file_bytes_max = 4 << 20;
 
-std::atomic<unsigned> hangups = 0;
+std::atomic<unsigned> reload_requests = 0;
 
-struct Files {
-  std::optional<std::string> authorities;
+struct PemFiles {
+  std::optional<std::string> ca_bundle;
   std::optional<std::string> certificate;
   std::optional<std::string> key;
-  bool operator==(const Files&) const = default;
+  bool operator==(const PemFiles&) const = default;
 };
 
-struct Loaded {
-  Files files;
-  std::shared_ptr<TlsContext> context;
-  std::vector<CertificateFacts> authorities{};
-  std::optional<CertificateFacts> own{};
+struct LoadedCertificates {
+  PemFiles files;
+  std::shared_ptr<Context> context;
+  std::vector<CertificateInfo> cas{};
+  std::optional<CertificateInfo> own_certificate{};
 };
 
 // HTTP/2 is for gRPC alone, whose clients offer nothing else; curl and browsers offer both.
-int choose_protocol(SSL* /*ssl*/,
-                    const unsigned char** chosen,
-                    unsigned char* chosen_size,
-                    const unsigned char* offered,
-                    unsigned size,
-                    void* /*own*/) {
-  for (const std::string_view wanted : {"http/1.1", "h2"}) {
-    for (unsigned at = 0; at < size && at + offered[at] < size; at += 1U + offered[at]) {
-      if (wanted ==
-          std::string_view(reinterpret_cast<const char*>(offered + at + 1), offered[at])) {
-        *chosen = offered + at + 1;
-        *chosen_size = offered[at];
+int select_alpn_protocol(SSL* /*ssl*/,
+                         const unsigned char** chosen,
+                         unsigned char* chosen_size,
+                         const unsigned char* offered,
+                         unsigned size,
+                         void* /*user_data*/) {
+  for (const std::string_view protocol : {"http/1.1", "h2"}) {
+    for (unsigned pos = 0; pos < size && pos + offered[pos] < size; pos += 1U + offered[pos]) {
+      if (protocol ==
+          std::string_view(reinterpret_cast<const char*>(offered + pos + 1), offered[pos])) {
+        *chosen = offered + pos + 1;
+        *chosen_size = offered[pos];
         return SSL_TLSEXT_ERR_OK;
       }
     }
@@ -63,100 +63,106 @@ int choose_protocol(SSL* /*ssl*/,
 
 // No session is ever resumed: each connection is judged by the authorities and the time of now.
 // Larger curves would let any stranger make a handshake several times as dear.
-Owned<SSL_CTX> strict_context() {
-  openssl::start();
-  Owned<SSL_CTX> context(SSL_CTX_new(TLS_method()));
-  SSL_CTX* it = context.get();
-  require(
-      it != nullptr && SSL_CTX_set_min_proto_version(it, TLS1_2_VERSION) == 1 &&
-          SSL_CTX_set_cipher_list(it, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+openssl::Owned<SSL_CTX> make_strict_context() {
+  openssl::initialize();
+  openssl::Owned<SSL_CTX> context(SSL_CTX_new(TLS_method()));
+  SSL_CTX* native = context.get();
+  openssl::require(
+      native != nullptr && SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION) == 1 &&
+          SSL_CTX_set_cipher_list(native, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
           SSL_CTX_set_ciphersuites(
-              it, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") ==
-              1 &&
-          SSL_CTX_set1_groups_list(it, "X25519:P-256") == 1,
+              native,
+              "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") == 1 &&
+          SSL_CTX_set1_groups_list(native, "X25519:P-256") == 1,
       "cannot initialize TLS");
-  SSL_CTX_set_security_level(it, 2);
-  SSL_CTX_set_options(it,
+  SSL_CTX_set_security_level(native, 2);
+  SSL_CTX_set_options(native,
                       SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
                           SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
-  SSL_CTX_set_session_cache_mode(it, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_num_tickets(it, 0);
-  SSL_CTX_set_mode(it, SSL_MODE_NO_AUTO_CHAIN);
-  SSL_CTX_set_read_ahead(it, 1);
-  SSL_CTX_set_alpn_select_cb(it, choose_protocol, nullptr);
+  SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(native, 0);
+  SSL_CTX_set_mode(native, SSL_MODE_NO_AUTO_CHAIN);
+  SSL_CTX_set_read_ahead(native, 1);
+  SSL_CTX_set_alpn_select_cb(native, select_alpn_protocol, nullptr);
   // The authority of a cluster may be below that of a company, which is not trusted for that.
-  X509_STORE_set_flags(SSL_CTX_get_cert_store(it), X509_V_FLAG_PARTIAL_CHAIN);
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(native), X509_V_FLAG_PARTIAL_CHAIN);
   return context;
 }
 
-CertificateFacts show_own(SSL_CTX* context, const Files& files) {
+CertificateInfo use_own_certificate(SSL_CTX* context, const PemFiles& files) {
   if (!files.certificate || !files.key) {
     throw std::runtime_error(std::string("the directory has no ") +
                              (files.certificate ? "tls.key" : "tls.crt"));
   }
-  const std::vector<Owned<X509>> chain = openssl::certificates_in(*files.certificate, "tls.crt");
-  require(SSL_CTX_use_certificate(context, chain.front().get()) == 1, "tls.crt cannot be used");
+  const std::vector<openssl::Owned<X509>> chain =
+      openssl::parse_pem_certificates(*files.certificate, "tls.crt");
+  openssl::require(SSL_CTX_use_certificate(context, chain.front().get()) == 1,
+                   "tls.crt cannot be used");
   for (std::size_t i = 1; i < chain.size(); ++i) {
-    require(SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1, "tls.crt cannot be used");
+    openssl::require(SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1,
+                     "tls.crt cannot be used");
   }
-  require(SSL_CTX_use_PrivateKey(context, openssl::key_in(*files.key, "tls.key").get()) == 1 &&
-              SSL_CTX_check_private_key(context) == 1,
-          "tls.key does not match tls.crt");
-  return openssl::facts_of(*chain.front());
+  openssl::require(
+      SSL_CTX_use_PrivateKey(context, openssl::parse_pem_key(*files.key, "tls.key").get()) == 1 &&
+          SSL_CTX_check_private_key(context) == 1,
+      "tls.key does not match tls.crt");
+  return openssl::certificate_info(*chain.front());
 }
 
 // As the other members will, who have the same authorities.
-void judge_member(SSL_CTX* context, const Holder& own, const std::string& id) {
-  if (own.kind != Holder::Kind::member) {
-    throw std::runtime_error("tls.crt is not a member certificate (OU=" + std::string(member_unit) +
-                             ")");
+void verify_member_certificate(SSL_CTX* context, const Subject& own, const std::string& id) {
+  if (own.kind != Subject::Kind::member) {
+    throw std::runtime_error(fmt::format("tls.crt is not a member certificate (OU={})", member_ou));
   }
   if (own.name != id) {
-    throw std::runtime_error("tls.crt was issued to " + own.name + ", but this node is " + id);
+    throw std::runtime_error(
+        fmt::format("tls.crt was issued to {}, but this node is {}", own.name, id));
   }
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    const Owned<X509_STORE_CTX> trial(X509_STORE_CTX_new());
-    require(trial && X509_STORE_CTX_init(trial.get(),
-                                         SSL_CTX_get_cert_store(context),
-                                         SSL_CTX_get0_certificate(context),
-                                         chain) == 1,
-            "cannot verify tls.crt");
-    X509_STORE_CTX_set_purpose(trial.get(), purpose);
-    if (X509_verify_cert(trial.get()) != 1) {
-      throw std::runtime_error(
-          std::string(
-              "tls.crt fails verification against ca.crt, so other members would reject it (") +
-          X509_verify_cert_error_string(X509_STORE_CTX_get_error(trial.get())) + ")");
+    const openssl::Owned<X509_STORE_CTX> verify_context(X509_STORE_CTX_new());
+    openssl::require(verify_context && X509_STORE_CTX_init(verify_context.get(),
+                                                           SSL_CTX_get_cert_store(context),
+                                                           SSL_CTX_get0_certificate(context),
+                                                           chain) == 1,
+                     "cannot verify tls.crt");
+    X509_STORE_CTX_set_purpose(verify_context.get(), purpose);
+    if (X509_verify_cert(verify_context.get()) != 1) {
+      throw std::runtime_error(fmt::format(
+          "tls.crt fails verification against ca.crt, so other members would reject it ({})",
+          X509_verify_cert_error_string(X509_STORE_CTX_get_error(verify_context.get()))));
     }
   }
 }
 
-Loaded load(const Files& files, const CertificatesOptions& options, bool needs_own) {
-  if (!files.authorities) {
+LoadedCertificates load_certificates(const PemFiles& files,
+                                     const CertificatesOptions& options,
+                                     bool needs_own) {
+  if (!files.ca_bundle) {
     throw std::runtime_error("the directory has no ca.crt, or does not exist");
   }
-  Loaded loaded{.files = files, .context = std::make_shared<TlsContext>()};
-  loaded.context->native = strict_context();
+  LoadedCertificates loaded{.files = files, .context = std::make_shared<Context>()};
+  loaded.context->native = make_strict_context();
   SSL_CTX* context = loaded.context->native.get();
-  for (const Owned<X509>& one : openssl::certificates_in(*files.authorities, "ca.crt")) {
+  for (const openssl::Owned<X509>& ca :
+       openssl::parse_pem_certificates(*files.ca_bundle, "ca.crt")) {
     // A browser that is told the authorities asks its user only when it has a certificate of one.
-    require(X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one.get()) == 1 &&
-                SSL_CTX_add_client_CA(context, one.get()) == 1,
-            "ca.crt cannot be used");
-    loaded.authorities.push_back(openssl::facts_of(*one));
+    openssl::require(X509_STORE_add_cert(SSL_CTX_get_cert_store(context), ca.get()) == 1 &&
+                         SSL_CTX_add_client_CA(context, ca.get()) == 1,
+                     "ca.crt cannot be used");
+    loaded.cas.push_back(openssl::certificate_info(*ca));
   }
   if (!needs_own && !files.certificate && !files.key) {
     return loaded;
   }
-  const CertificateFacts& own = loaded.own.emplace(show_own(context, files));
-  if (options.serves && own.end <= std::time(nullptr)) {
-    throw std::runtime_error("tls.crt expired on " + day_of(own.end));
+  const CertificateInfo& own = loaded.own_certificate.emplace(use_own_certificate(context, files));
+  if (options.is_server && own.not_after <= std::time(nullptr)) {
+    throw std::runtime_error("tls.crt expired on " + format_day(own.not_after));
   }
-  if (!options.member.empty()) {
-    judge_member(context, own.holder, options.member);
-  } else if (options.serves && own.holder.kind == Holder::Kind::client) {
+  if (!options.member_id.empty()) {
+    verify_member_certificate(context, own.subject, options.member_id);
+  } else if (options.is_server && own.subject.kind == Subject::Kind::client) {
     throw std::runtime_error("tls.crt is a client certificate, not a server certificate");
   }
   return loaded;
@@ -164,124 +170,134 @@ Loaded load(const Files& files, const CertificatesOptions& options, bool needs_o
 
 }  // namespace
 
-struct Certificates::State {
-  explicit State(CertificatesOptions given) : options(std::move(given)) {}
+struct Certificates::Impl {
+  explicit Impl(CertificatesOptions initial_options) : options(std::move(initial_options)) {}
 
-  std::string about(const std::string& it) const { return "-certs " + options.folder + ": " + it; }
-
-  Files read() const {
-    return {read_small_file(options.folder + "/ca.crt"),
-            read_small_file(options.folder + "/tls.crt"),
-            read_small_file(options.folder + "/tls.key")};
+  std::string with_prefix(const std::string& message) const {
+    return fmt::format("-certs {}: {}", options.directory, message);
   }
 
-  void look_if_due() {
-    const unsigned asked = hangups;
-    if (std::exchange(hangups_seen, asked) != asked || Clock::now() - looked >= look_every) {
-      look();
+  PemFiles read_files() const {
+    return {read_small_file(options.directory + "/ca.crt"),
+            read_small_file(options.directory + "/tls.crt"),
+            read_small_file(options.directory + "/tls.key")};
+  }
+
+  void reload_if_due() {
+    const unsigned requests = reload_requests;
+    if (std::exchange(reload_requests_seen, requests) != requests ||
+        Clock::now() - last_reload >= reload_interval) {
+      reload();
     }
   }
 
   // By what the files hold: Kubernetes exchanges a link above them, and copies keep their times.
-  void look() {
-    looked = Clock::now();
+  void reload() {
+    last_reload = Clock::now();
     try {
-      if (const Files files = read(); files != loaded.files) {
-        std::exchange(loaded, load(files, options, loaded.own.has_value())).context->replaced =
-            true;
-        options.tell(about("reloaded certificates; " + summary()));
+      if (const PemFiles files = read_files(); files != loaded.files) {
+        std::exchange(loaded, load_certificates(files, options, loaded.own_certificate.has_value()))
+            .context->replaced = true;
+        options.log_info(with_prefix("reloaded certificates; " + summary()));
       }
-      flaw_told.clear();
-    } catch (const std::runtime_error& flaw) {
-      if (std::exchange(flaw_told, flaw.what()) != flaw.what()) {
-        options.warn(about(flaw_told + "; the previous certificates remain in use"));
+      logged_error.clear();
+    } catch (const std::runtime_error& error) {
+      if (std::exchange(logged_error, error.what()) != error.what()) {
+        options.log_warning(
+            with_prefix(logged_error + "; the previous certificates remain in use"));
       }
     }
-    warn_of_end();
+    warn_if_expiring();
   }
 
   std::string summary() const {
-    const std::size_t count = loaded.authorities.size();
-    return (count == 1 ? "1 CA is" : std::to_string(count) + " CAs are") + " trusted" +
-           (loaded.own ? ", tls.crt was issued by " + loaded.own->issuer + " and expires on " +
-                             day_of(loaded.own->end)
-                       : "");
+    const std::size_t count = loaded.cas.size();
+    return fmt::format("{} trusted{}",
+                       count == 1 ? "1 CA is" : fmt::format("{} CAs are", count),
+                       loaded.own_certificate
+                           ? fmt::format(", tls.crt was issued by {} and expires on {}",
+                                         loaded.own_certificate->issuer,
+                                         format_day(loaded.own_certificate->not_after))
+                           : "");
   }
 
   // Once a day, since the sentence counts them.
-  void warn_of_end() {
+  void warn_if_expiring() {
     const std::time_t now = std::time(nullptr);
-    const std::string last =
-        near_end(std::ranges::max(loaded.authorities, {}, &CertificateFacts::end).end, now);
-    const std::string own = loaded.own ? near_end(loaded.own->end, now) : "";
-    const std::string end = !last.empty() ? "ca.crt " + last : !own.empty() ? "tls.crt " + own : "";
-    if (std::exchange(end_told, end) != end && !end.empty()) {
-      options.warn(about(end + "; `graftd cert renew` issues a new one"));
+    const std::string ca_warning = expiry_warning(
+        std::ranges::max(loaded.cas, {}, &CertificateInfo::not_after).not_after, now);
+    const std::string own_warning =
+        loaded.own_certificate ? expiry_warning(loaded.own_certificate->not_after, now) : "";
+    const std::string warning = !ca_warning.empty()    ? "ca.crt " + ca_warning
+                                : !own_warning.empty() ? "tls.crt " + own_warning
+                                                       : "";
+    if (std::exchange(logged_expiry, warning) != warning && !warning.empty()) {
+      options.log_warning(with_prefix(warning + "; `graftd cert renew` issues a new one"));
     }
   }
 
   void watch() {
     std::unique_lock lock(mutex);
-    while (!ended.wait_for(lock, look_every, [this] { return is_over; })) {
-      look();
+    while (!wakeup.wait_for(lock, reload_interval, [this] { return stopping; })) {
+      reload();
     }
   }
 
   const CertificatesOptions options;
   std::mutex mutex;
-  Loaded loaded;
-  Clock::time_point looked = Clock::now();
-  unsigned hangups_seen = hangups;
-  std::string flaw_told;
-  std::string end_told;
-  bool is_over = false;
-  std::condition_variable ended;
+  LoadedCertificates loaded;
+  Clock::time_point last_reload = Clock::now();
+  unsigned reload_requests_seen = reload_requests;
+  std::string logged_error;
+  std::string logged_expiry;
+  bool stopping = false;
+  std::condition_variable wakeup;
   std::thread watcher;  // of a server: its people are told also while nobody connects
 };
 
 Certificates::Certificates(CertificatesOptions options)
-    : state_(std::make_unique<State>(std::move(options))) {
-  State& state = *state_;
+    : impl_(std::make_unique<Impl>(std::move(options))) {
+  Impl& impl = *impl_;
   try {
-    state.loaded =
-        load(state.read(), state.options, state.options.serves || !state.options.member.empty());
-  } catch (const std::runtime_error& flaw) {
-    throw std::runtime_error(state.about(flaw.what()) +
+    impl.loaded = load_certificates(
+        impl.read_files(), impl.options, impl.options.is_server || !impl.options.member_id.empty());
+  } catch (const std::runtime_error& error) {
+    throw std::runtime_error(impl.with_prefix(error.what()) +
                              "; set -certs or GRAFTD_CERTS to a directory DIR/NAME created by "
                              "`graftd cert new`, or renew it with `graftd cert`");
   }
-  state.warn_of_end();
-  if (state.options.serves) {
-    state.watcher = start_background_thread("graftd-certs", [&state] { state.watch(); });
+  impl.warn_if_expiring();
+  if (impl.options.is_server) {
+    impl.watcher = net::start_background_thread("graftd-certs", [&impl] { impl.watch(); });
   }
 }
 
 Certificates::~Certificates() {
-  if (state_->watcher.joinable()) {
+  if (impl_->watcher.joinable()) {
     {
-      const std::scoped_lock lock(state_->mutex);
-      state_->is_over = true;
+      const std::scoped_lock lock(impl_->mutex);
+      impl_->stopping = true;
     }
-    state_->ended.notify_one();
-    state_->watcher.join();
+    impl_->wakeup.notify_one();
+    impl_->watcher.join();
   }
 }
 
-bool Certificates::tolerates_plain() const { return state_->options.tolerates_plain; }
+bool Certificates::allows_plaintext() const { return impl_->options.allows_plaintext; }
 
-std::shared_ptr<const TlsContext> Certificates::context() {
-  const std::scoped_lock lock(state_->mutex);
-  state_->look_if_due();
-  return state_->loaded.context;
+std::shared_ptr<const Context> Certificates::context() {
+  const std::scoped_lock lock(impl_->mutex);
+  impl_->reload_if_due();
+  return impl_->loaded.context;
 }
 
-std::optional<CertificateFacts> Certificates::own() {
-  const std::scoped_lock lock(state_->mutex);
-  state_->look_if_due();
-  return state_->loaded.own;
+std::optional<CertificateInfo> Certificates::own_certificate() {
+  const std::scoped_lock lock(impl_->mutex);
+  impl_->reload_if_due();
+  return impl_->loaded.own_certificate;
 }
 
-void read_certificates_anew() noexcept { ++hangups; }
+void request_reload() noexcept { ++reload_requests; }
 
 std::optional<std::string> read_small_file(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -289,11 +305,11 @@ std::optional<std::string> read_small_file(const std::string& path) {
     return std::nullopt;
   }
   std::string text;
-  std::array<char, 4096> part;
+  std::array<char, 4096> buffer;
   ssize_t size = -1;
   while (file >= 0 && text.size() < file_bytes_max &&
-         (size = ::read(file, part.data(), part.size())) > 0) {
-    text.append(part.data(), static_cast<std::size_t>(size));
+         (size = ::read(file, buffer.data(), buffer.size())) > 0) {
+    text.append(buffer.data(), static_cast<std::size_t>(size));
   }
   const int error = size > 0 ? EFBIG : errno;
   if (file >= 0) {
@@ -305,4 +321,4 @@ std::optional<std::string> read_small_file(const std::string& path) {
   return text;
 }
 
-}  // namespace graftd
+}  // namespace graftd::tls

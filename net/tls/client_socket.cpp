@@ -17,12 +17,12 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::tls {
 
 // OpenSSL reads from and writes to memory, so that only this class makes system calls and a closed
 // connection raises no SIGPIPE.
-struct ClientSocket::State {
-  ~State() {
+struct ClientSocket::Impl {
+  ~Impl() {
     SSL_free(ssl);
     if (socket >= 0) {
       ::close(socket);
@@ -34,8 +34,9 @@ struct ClientSocket::State {
   }
 
   void connect(const HostPort& server, Deadline deadline) {
-    const auto addresses = look_up(server.host, server.port, time_left(deadline));
-    const boost::system::result<int> connected = connect_tcp(addresses.value().get(), deadline);
+    const auto addresses = net::resolve_host(server.host, server.port, time_left(deadline));
+    const boost::system::result<int> connected =
+        net::connect_tcp(addresses.value().get(), deadline);
     if (!connected) {
       throw std::system_error(connected.error().value(), std::generic_category(), "cannot connect");
     }
@@ -48,12 +49,13 @@ struct ClientSocket::State {
     SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     SSL_set_connect_state(ssl);
     SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
-    const std::string offer = static_cast<char>(protocol.size()) + std::string(protocol);
-    openssl::require(openssl::expect_host(ssl, host) &&
-                         SSL_set_alpn_protos(ssl,
-                                             reinterpret_cast<const unsigned char*>(offer.data()),
-                                             static_cast<unsigned>(offer.size())) == 0,
-                     "cannot start TLS");
+    const std::string alpn_list = static_cast<char>(protocol.size()) + std::string(protocol);
+    openssl::require(
+        openssl::expect_host(ssl, host) &&
+            SSL_set_alpn_protos(ssl,
+                                reinterpret_cast<const unsigned char*>(alpn_list.data()),
+                                static_cast<unsigned>(alpn_list.size())) == 0,
+        "cannot start TLS");
     ERR_clear_error();
     for (int result = 0; (result = SSL_do_handshake(ssl)) != 1;) {
       openssl::require(SSL_get_error(ssl, result) == SSL_ERROR_WANT_READ, "TLS handshake failed");
@@ -83,7 +85,8 @@ struct ClientSocket::State {
 
   // The result points into `buffer`, and is empty at the deadline.
   std::string_view receive_raw(Deadline deadline) {
-    for (flush(); wait_for_socket(socket, unsent.empty() ? POLLIN : POLLIN | POLLOUT, deadline);
+    for (flush();
+         net::wait_for_socket(socket, unsent.empty() ? POLLIN : POLLIN | POLLOUT, deadline);
          flush()) {
       const ssize_t size = ::recv(socket, buffer.data(), buffer.size(), 0);
       if (size > 0) {
@@ -108,7 +111,7 @@ struct ClientSocket::State {
   }
 
   int socket = -1;
-  std::shared_ptr<const TlsContext> context;
+  std::shared_ptr<const Context> context;
   SSL* ssl = nullptr;
   std::string unsent;
   std::array<char, 16 << 10> buffer{};
@@ -118,40 +121,40 @@ ClientSocket::ClientSocket(const HostPort& server,
                            const std::shared_ptr<Certificates>& certificates,
                            std::string_view protocol,
                            Deadline deadline)
-    : state_(std::make_unique<State>()) {
-  state_->connect(server, deadline);
+    : impl_(std::make_unique<Impl>()) {
+  impl_->connect(server, deadline);
   if (certificates != nullptr) {
-    state_->context = certificates->context();
-    state_->handshake(server.host, protocol, deadline);
+    impl_->context = certificates->context();
+    impl_->handshake(server.host, protocol, deadline);
   }
 }
 
 ClientSocket::~ClientSocket() = default;
 
 void ClientSocket::send(std::string_view bytes) {
-  if (state_->ssl == nullptr) {
-    state_->unsent += bytes;
+  if (impl_->ssl == nullptr) {
+    impl_->unsent += bytes;
   } else if (std::size_t size = 0; !bytes.empty()) {
-    openssl::require(SSL_write_ex(state_->ssl, bytes.data(), bytes.size(), &size) == 1,
+    openssl::require(SSL_write_ex(impl_->ssl, bytes.data(), bytes.size(), &size) == 1,
                      "TLS write failed");
   }
-  state_->flush();
+  impl_->flush();
 }
 
 std::string ClientSocket::receive(Deadline deadline) {
-  State& state = *state_;
-  if (state.ssl == nullptr) {
-    return std::string(state.receive_raw(deadline));
+  Impl& impl = *impl_;
+  if (impl.ssl == nullptr) {
+    return std::string(impl.receive_raw(deadline));
   }
   do {
     std::size_t size = 0;
     ERR_clear_error();
-    if (SSL_read_ex(state.ssl, state.buffer.data(), state.buffer.size(), &size) == 1) {
-      return {state.buffer.data(), size};
+    if (SSL_read_ex(impl.ssl, impl.buffer.data(), impl.buffer.size(), &size) == 1) {
+      return {impl.buffer.data(), size};
     }
-    openssl::require(SSL_get_error(state.ssl, 0) == SSL_ERROR_WANT_READ, "TLS connection ended");
-  } while (state.receive_ciphertext(deadline));
+    openssl::require(SSL_get_error(impl.ssl, 0) == SSL_ERROR_WANT_READ, "TLS connection ended");
+  } while (impl.receive_ciphertext(deadline));
   return {};
 }
 
-}  // namespace graftd
+}  // namespace graftd::tls

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::tls {
 
 class Certificates;
 
@@ -35,8 +35,8 @@ class ClientSocket {
   std::string receive(Deadline deadline);
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  struct Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::tls

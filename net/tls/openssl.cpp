@@ -1,5 +1,6 @@
 #include "net/tls/openssl.hpp"
 
+#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
@@ -8,21 +9,23 @@
 #include <array>
 #include <stdexcept>
 
-namespace graftd::openssl {
+namespace graftd::tls::openssl {
 namespace {
 
-Owned<BIO> reader_of(std::string_view text) {
-  start();
+Owned<BIO> make_memory_bio(std::string_view text) {
+  initialize();
   ERR_clear_error();
   return Owned<BIO>(
       BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
 }
 
 // Without it OpenSSL would ask at the terminal.
-int no_password(char* /*into*/, int /*size*/, int /*writes*/, void* /*own*/) { return -1; }
+int no_password(char* /*buffer*/, int /*size*/, int /*for_writing*/, void* /*user_data*/) {
+  return -1;
+}
 
 // Empty when it has control characters: it ends up in sentences and events.
-std::string text_of(const ASN1_STRING* string) {
+std::string to_utf8(const ASN1_STRING* string) {
   unsigned char* bytes = nullptr;
   const int size = ASN1_STRING_to_UTF8(&bytes, string);
   const std::string text(bytes, bytes + std::max(size, 0));
@@ -31,28 +34,28 @@ std::string text_of(const ASN1_STRING* string) {
                                                                                           : text;
 }
 
-std::vector<std::string> parts_of(const X509_NAME* name, int kind) {
-  std::vector<std::string> parts;
-  for (int at = -1; (at = X509_NAME_get_index_by_NID(name, kind, at)) >= 0;) {
-    parts.push_back(text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at))));
+std::vector<std::string> name_entries(const X509_NAME* name, int nid) {
+  std::vector<std::string> entries;
+  for (int pos = -1; (pos = X509_NAME_get_index_by_NID(name, nid, pos)) >= 0;) {
+    entries.push_back(to_utf8(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, pos))));
   }
-  return parts;
+  return entries;
 }
 
 // Of two, an authority may have looked at the other.
 std::string common_name(const X509_NAME* name) {
-  const std::vector<std::string> all = parts_of(name, NID_commonName);
-  return all.size() == 1 ? all.front() : "";
+  const std::vector<std::string> names = name_entries(name, NID_commonName);
+  return names.size() == 1 ? names.front() : "";
 }
 
-std::vector<std::string> hosts_of(const X509& certificate) {
+std::vector<std::string> subject_alt_names(const X509& certificate) {
   const Owned<GENERAL_NAMES> names(static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
   std::vector<std::string> hosts;
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const GENERAL_NAME& name = *sk_GENERAL_NAME_value(names.get(), i);
     if (name.type == GEN_DNS) {
-      hosts.push_back(text_of(name.d.dNSName));
+      hosts.push_back(to_utf8(name.d.dNSName));
     } else if (name.type == GEN_IPADD && (name.d.ip->length == 4 || name.d.ip->length == 16)) {
       std::array<char, INET6_ADDRSTRLEN> text{};
       inet_ntop(
@@ -63,72 +66,75 @@ std::vector<std::string> hosts_of(const X509& certificate) {
   return hosts;
 }
 
-Holder::Kind kind_of(X509& certificate) {
+Subject::Kind subject_kind(X509& certificate) {
   if (X509_check_ca(&certificate) != 0) {
-    return Holder::Kind::authority;
+    return Subject::Kind::ca;
   }
-  const auto units = parts_of(X509_get_subject_name(&certificate), NID_organizationalUnitName);
-  if (std::ranges::find(units, member_unit) != units.end()) {
-    return Holder::Kind::member;
+  const auto units = name_entries(X509_get_subject_name(&certificate), NID_organizationalUnitName);
+  if (std::ranges::find(units, member_ou) != units.end()) {
+    return Subject::Kind::member;
   }
-  const bool serves = (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
-  return serves ? Holder::Kind::server : Holder::Kind::client;
+  const bool is_server = (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
+  return is_server ? Subject::Kind::server : Subject::Kind::client;
 }
 
 }  // namespace
 
 // The machine's openssl.cnf may be of another version than the one that is linked in, and threads
 // may still shake hands while the process ends.
-void start() { OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, nullptr); }
+void initialize() {
+  OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
-std::string take_reason() {
+std::string pop_error_reason() {
   const char* reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
   return reason == nullptr ? "unknown error" : reason;
 }
 
-void require(bool done, const std::string& what) {
-  if (!done) {
-    throw std::runtime_error(what + " (" + take_reason() + ")");
+void require(bool ok, const std::string& message) {
+  if (!ok) {
+    throw std::runtime_error(fmt::format("{} ({})", message, pop_error_reason()));
   }
 }
 
-std::vector<Owned<X509>> certificates_in(std::string_view pem, const std::string& file) {
-  const Owned<BIO> reader = reader_of(pem);
-  std::vector<Owned<X509>> all;
-  while (X509* one = PEM_read_bio_X509(reader.get(), nullptr, no_password, nullptr)) {
-    all.emplace_back(one);
+std::vector<Owned<X509>> parse_pem_certificates(std::string_view pem, const std::string& file) {
+  const Owned<BIO> reader = make_memory_bio(pem);
+  std::vector<Owned<X509>> certificates;
+  while (X509* certificate = PEM_read_bio_X509(reader.get(), nullptr, no_password, nullptr)) {
+    certificates.emplace_back(certificate);
   }
-  require(!all.empty() && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE,
+  require(!certificates.empty() && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE,
           file + " does not contain valid PEM certificates");
   ERR_clear_error();
-  return all;
+  return certificates;
 }
 
-Owned<EVP_PKEY> key_in(std::string_view pem, const std::string& file) {
-  Owned<EVP_PKEY> key(PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_password, nullptr));
+Owned<EVP_PKEY> parse_pem_key(std::string_view pem, const std::string& file) {
+  Owned<EVP_PKEY> key(
+      PEM_read_bio_PrivateKey(make_memory_bio(pem).get(), nullptr, no_password, nullptr));
   require(key != nullptr, file + " does not contain an unencrypted PEM key");
   return key;
 }
 
-CertificateFacts facts_of(X509& certificate) {
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &end);
-  return {.holder = {.name = common_name(X509_get_subject_name(&certificate)),
-                     .kind = kind_of(certificate),
-                     .hosts = hosts_of(certificate)},
+CertificateInfo certificate_info(X509& certificate) {
+  std::tm not_after{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &not_after);
+  return {.subject = {.name = common_name(X509_get_subject_name(&certificate)),
+                      .kind = subject_kind(certificate),
+                      .hosts = subject_alt_names(certificate)},
           .issuer = common_name(X509_get_issuer_name(&certificate)),
-          .end = timegm(&end)};
+          .not_after = timegm(&not_after)};
 }
 
-bool is_address(const std::string& host) {
-  in6_addr any{};
-  return inet_pton(AF_INET, host.c_str(), &any) == 1 ||
-         inet_pton(AF_INET6, host.c_str(), &any) == 1;
+bool is_ip_address(const std::string& host) {
+  in6_addr address{};
+  return inet_pton(AF_INET, host.c_str(), &address) == 1 ||
+         inet_pton(AF_INET6, host.c_str(), &address) == 1;
 }
 
 bool expect_host(SSL* ssl, std::string& host) {
-  if (is_address(host)) {
+  if (is_ip_address(host)) {
     return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1;
   }
   SSL_set_hostflags(ssl,
@@ -137,4 +143,4 @@ bool expect_host(SSL* ssl, std::string& host) {
          SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data()) == 1;
 }
 
-}  // namespace graftd::openssl
+}  // namespace graftd::tls::openssl

@@ -12,55 +12,55 @@
 #include <vector>
 
 // What the sources of this room share of OpenSSL; nobody else includes it.
-namespace graftd::openssl {
+namespace graftd::tls::openssl {
 
 struct Free {
-  void operator()(BIO* it) const { BIO_free(it); }
+  void operator()(BIO* object) const { BIO_free(object); }
 
-  void operator()(EVP_PKEY* it) const { EVP_PKEY_free(it); }
+  void operator()(EVP_PKEY* object) const { EVP_PKEY_free(object); }
 
-  void operator()(GENERAL_NAMES* it) const { GENERAL_NAMES_free(it); }
+  void operator()(GENERAL_NAMES* object) const { GENERAL_NAMES_free(object); }
 
-  void operator()(SSL_CTX* it) const { SSL_CTX_free(it); }
+  void operator()(SSL_CTX* object) const { SSL_CTX_free(object); }
 
-  void operator()(X509* it) const { X509_free(it); }
+  void operator()(X509* object) const { X509_free(object); }
 
-  void operator()(X509_EXTENSION* it) const { X509_EXTENSION_free(it); }
+  void operator()(X509_EXTENSION* object) const { X509_EXTENSION_free(object); }
 
-  void operator()(X509_STORE_CTX* it) const { X509_STORE_CTX_free(it); }
+  void operator()(X509_STORE_CTX* object) const { X509_STORE_CTX_free(object); }
 };
 
 template <class T>
 using Owned = std::unique_ptr<T, Free>;
 
 // Before anything else of OpenSSL; as often as one likes.
-void start();
+void initialize();
 
 // Why the last call of this thread failed; then it is forgotten.
-std::string take_reason();
+std::string pop_error_reason();
 // Throws std::runtime_error with `what` and that reason.
-void require(bool done, const std::string& what);
+void require(bool ok, const std::string& message);
 
 // At least one, and all of them whole; else these throw std::runtime_error that names `file`.
-std::vector<Owned<X509>> certificates_in(std::string_view pem, const std::string& file);
-Owned<EVP_PKEY> key_in(std::string_view pem, const std::string& file);
+std::vector<Owned<X509>> parse_pem_certificates(std::string_view pem, const std::string& file);
+Owned<EVP_PKEY> parse_pem_key(std::string_view pem, const std::string& file);
 
-CertificateFacts facts_of(X509& certificate);
+CertificateInfo certificate_info(X509& certificate);
 
-bool is_address(const std::string& host);
+bool is_ip_address(const std::string& host);
 
 // Makes the handshake fail unless the server's certificate is valid for `host`, and sends the name
 // through SNI. Returns false if `host` cannot be used.
 bool expect_host(SSL* ssl, std::string& host);
 
-}  // namespace graftd::openssl
+}  // namespace graftd::tls::openssl
 
-namespace graftd {
+namespace graftd::tls {
 
 // A folder as it was at one time. A connection keeps the one with which it began.
-struct TlsContext {
+struct Context {
   openssl::Owned<SSL_CTX> native;
   std::atomic<bool> replaced = false;
 };
 
-}  // namespace graftd
+}  // namespace graftd::tls

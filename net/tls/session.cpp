@@ -4,6 +4,7 @@
 #include "net/tls/openssl.hpp"
 
 #include <boost/asio/error.hpp>
+#include <fmt/core.h>
 #include <openssl/err.h>
 
 #include <algorithm>
@@ -13,82 +14,85 @@
 #include <sys/socket.h>
 #include <utility>
 
-namespace graftd {
+namespace graftd::tls {
 namespace {
 
 using boost::system::error_code;
 
 // Of one recv and one send. What is received begins small, and grows when it was filled.
-constexpr std::size_t piece_bytes_min = 2 << 10;
-constexpr std::size_t piece_bytes_max = 64 << 10;
+constexpr std::size_t io_bytes_min = 2 << 10;
+constexpr std::size_t io_bytes_max = 64 << 10;
 
 // Between OpenSSL and the socket, so that many records make one system call.
-struct Bytes {
+struct BioBuffers {
   std::string in;
   std::size_t in_begin = 0;
   std::size_t in_end = 0;
   std::string out;
 };
 
-int take_in(BIO* bio, char* into, std::size_t size, std::size_t* taken) {
-  Bytes& bytes = *static_cast<Bytes*>(BIO_get_data(bio));
-  *taken = std::min(size, bytes.in_end - bytes.in_begin);
-  if (*taken == 0) {
+int bio_read(BIO* bio, char* buffer, std::size_t size, std::size_t* bytes_read) {
+  BioBuffers& io = *static_cast<BioBuffers*>(BIO_get_data(bio));
+  *bytes_read = std::min(size, io.in_end - io.in_begin);
+  if (*bytes_read == 0) {
     BIO_set_retry_read(bio);
     return 0;
   }
-  std::memcpy(into, bytes.in.data() + bytes.in_begin, *taken);
-  bytes.in_begin += *taken;
+  std::memcpy(buffer, io.in.data() + io.in_begin, *bytes_read);
+  io.in_begin += *bytes_read;
   return 1;
 }
 
 // Who provokes alerts and reads none is at its end here.
-int give_out(BIO* bio, const char* from, std::size_t size, std::size_t* given) {
-  std::string& out = static_cast<Bytes*>(BIO_get_data(bio))->out;
-  *given = out.size() < 4 * piece_bytes_max ? size : 0;
-  out.append(from, *given);
-  return *given == size ? 1 : 0;
+int bio_write(BIO* bio, const char* data, std::size_t size, std::size_t* bytes_written) {
+  std::string& out = static_cast<BioBuffers*>(BIO_get_data(bio))->out;
+  *bytes_written = out.size() < 4 * io_bytes_max ? size : 0;
+  out.append(data, *bytes_written);
+  return *bytes_written == size ? 1 : 0;
 }
 
-BIO* bio_of(Bytes& bytes) {
+BIO* make_bio(BioBuffers& io) {
   static const BIO_METHOD* const method = [] {
-    BIO_METHOD* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "graftd");
-    BIO_meth_set_read_ex(made, take_in);
-    BIO_meth_set_write_ex(made, give_out);
-    BIO_meth_set_ctrl(made,
-                      [](BIO*, int what, long, void*) { return what == BIO_CTRL_FLUSH ? 1L : 0L; });
-    return made;
+    BIO_METHOD* created = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "graftd");
+    BIO_meth_set_read_ex(created, bio_read);
+    BIO_meth_set_write_ex(created, bio_write);
+    BIO_meth_set_ctrl(created, [](BIO*, int command, long, void*) {
+      return command == BIO_CTRL_FLUSH ? 1L : 0L;
+    });
+    return created;
   }();
   BIO* bio = BIO_new(method);
   if (bio != nullptr) {
-    BIO_set_data(bio, &bytes);
+    BIO_set_data(bio, &io);
     BIO_set_init(bio, 1);
   }
   return bio;
 }
 
-int only_members(int is_good, X509_STORE_CTX* trial) {
-  if (is_good != 1 || X509_STORE_CTX_get_error_depth(trial) > 0) {
-    return is_good;
+int verify_member(int preverify_ok, X509_STORE_CTX* verify_context) {
+  if (preverify_ok != 1 || X509_STORE_CTX_get_error_depth(verify_context) > 0) {
+    return preverify_ok;
   }
-  const Holder holder = openssl::facts_of(*X509_STORE_CTX_get0_cert(trial)).holder;
-  if (holder.kind == Holder::Kind::member && !holder.name.empty()) {
+  const Subject subject =
+      openssl::certificate_info(*X509_STORE_CTX_get0_cert(verify_context)).subject;
+  if (subject.kind == Subject::Kind::member && !subject.name.empty()) {
     return 1;
   }
-  X509_STORE_CTX_set_error(trial, X509_V_ERR_CERT_REJECTED);
+  X509_STORE_CTX_set_error(verify_context, X509_V_ERR_CERT_REJECTED);
   return 0;
 }
 
-std::string our_refusal(long verdict, const std::string& host) {
-  switch (verdict) {
+std::string describe_verify_error(long verify_result, const std::string& host) {
+  switch (verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return "its certificate has expired";
     case X509_V_ERR_CERT_REJECTED:
       return "its certificate is not a member certificate";
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "its certificate is not valid for " + host +
-             "; connect with a name that `graftd cert show` lists";
+      return fmt::format(
+          "its certificate is not valid for {}; connect with a name that `graftd cert show` lists",
+          host);
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
@@ -96,12 +100,13 @@ std::string our_refusal(long verdict, const std::string& host) {
       return "its certificate was issued by a CA that is not in ca.crt; both sides need -certs "
              "from the same cluster";
     default:
-      return std::string("its certificate was rejected: ") + X509_verify_cert_error_string(verdict);
+      return std::string("its certificate was rejected: ") +
+             X509_verify_cert_error_string(verify_result);
   }
 }
 
 // Empty when the last error is no alert about a certificate.
-std::string their_refusal() {
+std::string describe_peer_alert() {
   switch (ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET) {
     case SSL_AD_CERTIFICATE_EXPIRED:
       return "the remote side reports that tls.crt in -certs has expired; `graftd cert renew` "
@@ -123,138 +128,141 @@ std::string their_refusal() {
 
 }  // namespace
 
-struct TlsSession::State {
-  bool begin() {
+struct Session::Impl {
+  bool initialize() {
     context = certificates->context();
     ssl = SSL_new(context->native.get());
-    BIO* bio = ssl == nullptr ? nullptr : bio_of(bytes);
+    BIO* bio = ssl == nullptr ? nullptr : make_bio(io);
     if (bio == nullptr) {
       return false;
     }
     SSL_set_bio(ssl, bio, bio);
-    calls(role) ? SSL_set_connect_state(ssl) : SSL_set_accept_state(ssl);
-    SSL_set_verify(
-        ssl,
-        SSL_VERIFY_PEER | (role == TlsRole::server ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
-        is_between_members(role) ? only_members : nullptr);
-    if (is_between_members(role)) {
+    is_client(role) ? SSL_set_connect_state(ssl) : SSL_set_accept_state(ssl);
+    SSL_set_verify(ssl,
+                   SSL_VERIFY_PEER | (role == Role::server ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
+                   is_peer_role(role) ? verify_member : nullptr);
+    if (is_peer_role(role)) {
       return SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1;
     }
-    return role != TlsRole::client || openssl::expect_host(ssl, host);
+    return role != Role::client || openssl::expect_host(ssl, host);
   }
 
-  Handshake secured() {
-    Handshake done{.end = Handshake::End::secured};
-    if (X509* shown = SSL_get0_peer_certificate(ssl)) {
-      const CertificateFacts facts = openssl::facts_of(*shown);
-      good_until = facts.end;
-      if (!facts.holder.name.empty()) {
-        done.certified = std::make_shared<const Certified>(
-            Certified{.name = facts.holder.name,
-                      .member = facts.holder.kind == Holder::Kind::member,
-                      .server = facts.holder.kind == Holder::Kind::server});
+  HandshakeResult complete_handshake() {
+    HandshakeResult result{.status = HandshakeResult::Status::established};
+    if (X509* certificate = SSL_get0_peer_certificate(ssl)) {
+      const CertificateInfo info = openssl::certificate_info(*certificate);
+      peer_not_after = info.not_after;
+      if (!info.subject.name.empty()) {
+        result.peer_identity = std::make_shared<const net::PeerIdentity>(
+            net::PeerIdentity{.name = info.subject.name,
+                              .is_member = info.subject.kind == Subject::Kind::member,
+                              .is_server = info.subject.kind == Subject::Kind::server});
       }
     }
-    return done;
+    return result;
   }
 
-  Handshake refused() const {
-    const long verdict = SSL_get_verify_result(ssl);
-    const std::string known = verdict != X509_V_OK ? our_refusal(verdict, host) : their_refusal();
-    const std::string other = "the TLS handshake failed: " + openssl::take_reason();
-    return {.end = Handshake::End::refused, .why = known.empty() ? other : known};
+  HandshakeResult rejection_result() const {
+    const long verify_result = SSL_get_verify_result(ssl);
+    const std::string specific = verify_result != X509_V_OK
+                                     ? describe_verify_error(verify_result, host)
+                                     : describe_peer_alert();
+    const std::string generic = "the TLS handshake failed: " + openssl::pop_error_reason();
+    return {.status = HandshakeResult::Status::rejected,
+            .reason = specific.empty() ? generic : specific};
   }
 
-  void note_failure() {
-    const bool is_goodbye =
+  void record_failure() {
+    const bool is_close_notify =
         ERR_peek_error() == 0 && (SSL_get_shutdown(ssl) & SSL_RECEIVED_SHUTDOWN) != 0;
-    failure = is_goodbye ? error_code(boost::asio::error::eof)
-                         : error_code(EPROTO, boost::system::system_category());
-    late_refusal = their_refusal();
+    failure = is_close_notify ? error_code(boost::asio::error::eof)
+                              : error_code(EPROTO, boost::system::system_category());
+    late_rejection = describe_peer_alert();
     ERR_clear_error();
   }
 
-  bool seal(std::span<const std::string_view> parts, std::size_t skip) {
-    for (const std::string_view whole : parts) {
-      const std::size_t skipped = std::min(skip, whole.size());
+  bool encrypt(std::span<const std::string_view> buffers, std::size_t skip) {
+    for (const std::string_view buffer : buffers) {
+      const std::size_t skipped = std::min(skip, buffer.size());
       skip -= skipped;
-      const std::string_view part = whole.substr(skipped, piece_bytes_max - sealed);
+      const std::string_view chunk = buffer.substr(skipped, io_bytes_max - encrypted_bytes);
       std::size_t size = 0;
-      if (!part.empty() && SSL_write_ex(ssl, part.data(), part.size(), &size) != 1) {
+      if (!chunk.empty() && SSL_write_ex(ssl, chunk.data(), chunk.size(), &size) != 1) {
         ERR_clear_error();
         return false;
       }
-      sealed += size;
+      encrypted_bytes += size;
     }
     return true;
   }
 
   std::shared_ptr<Certificates> certificates;
-  TlsRole role;
+  Role role;
   std::string host;
-  std::shared_ptr<const TlsContext> context{};
+  std::shared_ptr<const Context> context{};
   SSL* ssl = nullptr;
-  Bytes bytes{};
-  std::size_t sealed = 0;  // of the owner's bytes: encrypted, and not told as written yet
-  bool has_heard = false;
-  std::time_t good_until = std::numeric_limits<std::time_t>::max();
+  BioBuffers io{};
+  std::size_t encrypted_bytes = 0;  // of the owner's bytes: encrypted, and not told as written yet
+  bool has_received = false;
+  std::time_t peer_not_after = std::numeric_limits<std::time_t>::max();
   error_code failure{};  // of all reads from now on
-  std::string late_refusal{};
+  std::string late_rejection{};
 };
 
-TlsSession::TlsSession(std::shared_ptr<Certificates> certificates, TlsRole role, std::string host)
-    : state_(std::make_unique<State>(State{std::move(certificates), role, std::move(host)})) {}
+Session::Session(std::shared_ptr<Certificates> certificates, Role role, std::string host)
+    : impl_(std::make_unique<Impl>(Impl{std::move(certificates), role, std::move(host)})) {}
 
-TlsSession::~TlsSession() { SSL_free(state_->ssl); }
+Session::~Session() { SSL_free(impl_->ssl); }
 
-std::span<char> TlsSession::space() {
-  Bytes& bytes = state_->bytes;
-  if (bytes.in_end == bytes.in.size()) {
-    bytes.in.resize(std::clamp(4 * bytes.in.size(), piece_bytes_min, piece_bytes_max));
+std::span<char> Session::input_buffer() {
+  BioBuffers& io = impl_->io;
+  if (io.in_end == io.in.size()) {
+    io.in.resize(std::clamp(4 * io.in.size(), io_bytes_min, io_bytes_max));
   }
-  if (bytes.in_begin == bytes.in_end) {
-    bytes.in_begin = bytes.in_end = 0;
+  if (io.in_begin == io.in_end) {
+    io.in_begin = io.in_end = 0;
   }
-  return std::span(bytes.in).subspan(bytes.in_end);
+  return std::span(io.in).subspan(io.in_end);
 }
 
-void TlsSession::filled(std::size_t bytes) { state_->bytes.in_end += bytes; }
+void Session::commit_input(std::size_t bytes) { impl_->io.in_end += bytes; }
 
-std::optional<Handshake> TlsSession::shake_hands() {
-  State& state = *state_;
-  if (state.ssl == nullptr && !state.begin()) {
-    return Handshake{.why = "cannot start TLS: " + openssl::take_reason()};
+std::optional<HandshakeResult> Session::handshake() {
+  Impl& impl = *impl_;
+  if (impl.ssl == nullptr && !impl.initialize()) {
+    return HandshakeResult{.reason = "cannot start TLS: " + openssl::pop_error_reason()};
   }
-  if (state.bytes.in_end > 0 && !std::exchange(state.has_heard, true) && calls(state.role) &&
-      state.bytes.in.front() != SSL3_RT_HANDSHAKE && state.bytes.in.front() != SSL3_RT_ALERT) {
-    return Handshake{
-        .end = Handshake::End::plain,
-        .why = "the remote side does not use TLS; start it with -certs, or connect without -certs"};
+  if (impl.io.in_end > 0 && !std::exchange(impl.has_received, true) && is_client(impl.role) &&
+      impl.io.in.front() != SSL3_RT_HANDSHAKE && impl.io.in.front() != SSL3_RT_ALERT) {
+    return HandshakeResult{
+        .status = HandshakeResult::Status::plaintext,
+        .reason =
+            "the remote side does not use TLS; start it with -certs, or connect without -certs"};
   }
   ERR_clear_error();
-  const int result = SSL_do_handshake(state.ssl);
+  const int result = SSL_do_handshake(impl.ssl);
   if (result == 1) {
-    return state.secured();
+    return impl.complete_handshake();
   }
-  if (SSL_get_error(state.ssl, result) == SSL_ERROR_WANT_READ) {
+  if (SSL_get_error(impl.ssl, result) == SSL_ERROR_WANT_READ) {
     return std::nullopt;
   }
-  return state.refused();
+  return impl.rejection_result();
 }
 
 // A member without certificates hangs up on what is no frame.
-Handshake TlsSession::cut_short() const {
-  if (state_->role == TlsRole::calling_member && !state_->has_heard) {
-    return {.end = Handshake::End::plain,
-            .why =
+HandshakeResult Session::disconnect_result() const {
+  if (impl_->role == Role::peer_client && !impl_->has_received) {
+    return {.status = HandshakeResult::Status::plaintext,
+            .reason =
                 "the remote side closed the connection during the TLS handshake; was it started "
                 "with -certs?"};
   }
-  return {.why = "the connection ended during the TLS handshake"};
+  return {.reason = "the connection ended during the TLS handshake"};
 }
 
-error_code TlsSession::flush(int socket) {
-  std::string& out = state_->bytes.out;
+error_code Session::flush(int socket) {
+  std::string& out = impl_->io.out;
   while (!out.empty()) {
     const ssize_t size = ::send(socket, out.data(), out.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     if (size >= 0) {
@@ -266,66 +274,67 @@ error_code TlsSession::flush(int socket) {
   return {};
 }
 
-bool TlsSession::has_input() const {
-  return state_->bytes.in_begin < state_->bytes.in_end || state_->failure ||
-         SSL_has_pending(state_->ssl) == 1;
+bool Session::has_input() const {
+  return impl_->io.in_begin < impl_->io.in_end || impl_->failure ||
+         SSL_has_pending(impl_->ssl) == 1;
 }
 
-Transfer TlsSession::read(std::span<char> into) {
-  State& state = *state_;
-  std::size_t done = 0;
-  while (done < into.size() && !state.failure && has_input()) {
+IoResult Session::read(std::span<char> buffer) {
+  Impl& impl = *impl_;
+  std::size_t transferred = 0;
+  while (transferred < buffer.size() && !impl.failure && has_input()) {
     std::size_t size = 0;
-    if (SSL_read_ex(state.ssl, into.data() + done, into.size() - done, &size) != 1) {
-      if (!SSL_want_read(state.ssl) || state.bytes.in_begin < state.bytes.in_end) {
-        state.note_failure();
+    if (SSL_read_ex(impl.ssl, buffer.data() + transferred, buffer.size() - transferred, &size) !=
+        1) {
+      if (!SSL_want_read(impl.ssl) || impl.io.in_begin < impl.io.in_end) {
+        impl.record_failure();
       }
       break;
     }
-    done += size;
+    transferred += size;
   }
-  if (done > 0 || into.empty()) {
-    return {.error = {}, .size = done};
+  if (transferred > 0 || buffer.empty()) {
+    return {.error = {}, .size = transferred};
   }
-  return {.error = state.failure ? state.failure : error_code(boost::asio::error::would_block)};
+  return {.error = impl.failure ? impl.failure : error_code(boost::asio::error::would_block)};
 }
 
-Transfer TlsSession::write(int socket, std::span<const std::string_view> parts) {
-  State& state = *state_;
-  std::size_t all = 0;
-  for (const std::string_view part : parts) {
-    all += part.size();
+IoResult Session::write(int socket, std::span<const std::string_view> buffers) {
+  Impl& impl = *impl_;
+  std::size_t total = 0;
+  for (const std::string_view chunk : buffers) {
+    total += chunk.size();
   }
-  std::size_t done = 0;
-  while (done < all) {
-    if (state.sealed == 0 && !state.seal(parts, done)) {
+  std::size_t transferred = 0;
+  while (transferred < total) {
+    if (impl.encrypted_bytes == 0 && !impl.encrypt(buffers, transferred)) {
       return {.error = {EPROTO, boost::system::system_category()}};
     }
     if (const error_code error = flush(socket)) {
-      return {.error = done > 0 ? error_code() : error, .size = done};
+      return {.error = transferred > 0 ? error_code() : error, .size = transferred};
     }
-    const std::size_t gone = std::min(state.sealed, all - done);
-    state.sealed -= gone;
-    done += gone;
+    const std::size_t flushed = std::min(impl.encrypted_bytes, total - transferred);
+    impl.encrypted_bytes -= flushed;
+    transferred += flushed;
   }
-  if (state.bytes.out.capacity() > piece_bytes_max / 2) {
-    state.bytes.out.shrink_to_fit();  // an idle connection must not hold it
+  if (impl.io.out.capacity() > io_bytes_max / 2) {
+    impl.io.out.shrink_to_fit();  // an idle connection must not hold it
   }
-  return {.error = {}, .size = done};
+  return {.error = {}, .size = transferred};
 }
 
-void TlsSession::say_goodbye(int socket) {
-  if (!state_->failure && state_->sealed == 0 && SSL_get_shutdown(state_->ssl) == 0) {
-    SSL_shutdown(state_->ssl);
+void Session::send_close_notify(int socket) {
+  if (!impl_->failure && impl_->encrypted_bytes == 0 && SSL_get_shutdown(impl_->ssl) == 0) {
+    SSL_shutdown(impl_->ssl);
     ERR_clear_error();
     flush(socket);
   }
 }
 
-const std::string& TlsSession::late_refusal() const { return state_->late_refusal; }
+const std::string& Session::late_rejection() const { return impl_->late_rejection; }
 
-bool TlsSession::is_outdated() const {
-  return state_->context->replaced || std::time(nullptr) > state_->good_until;
+bool Session::is_outdated() const {
+  return impl_->context->replaced || std::time(nullptr) > impl_->peer_not_after;
 }
 
-}  // namespace graftd
+}  // namespace graftd::tls

@@ -6,13 +6,14 @@
 #include <boost/asio/execution_context.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>
 #include <optional>
 #include <tuple>
 
-namespace graftd {
+namespace graftd::tls {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
@@ -21,9 +22,9 @@ namespace {
 
 // A record of a handshake. No request begins so; but the greeting of a peer that has 790 bytes
 // begins as SSL 3.0 does.
-bool may_begin_tls(std::string_view first, bool tolerates_plain) {
-  return std::string_view("\x16\x03").starts_with(first.substr(0, 2)) &&
-         (first.back() != '\0' || !tolerates_plain);
+bool may_be_tls(std::string_view prefix, bool allows_plaintext) {
+  return std::string_view("\x16\x03").starts_with(prefix.substr(0, 2)) &&
+         (prefix.back() != '\0' || !allows_plaintext);
 }
 
 // Runs the TLS handshakes of one event loop on a separate thread. A handshake needs about a
@@ -40,7 +41,7 @@ class HandshakeService : public asio::execution_context::service {
   explicit HandshakeService(asio::execution_context& loop) : service(loop) {}
 
   // Drops `task` if the loop is shutting down.
-  void submit(Worker::Priority priority, Worker::Task task) {
+  void submit(net::Worker::Priority priority, net::Worker::Task task) {
     if (worker_) {
       std::ignore = worker_->submit(std::move(task), priority);
     }
@@ -49,184 +50,189 @@ class HandshakeService : public asio::execution_context::service {
  private:
   void shutdown() override { worker_.reset(); }
 
-  std::optional<Worker> worker_{
-      Worker::Options{.thread_name = "graftd-tls", .scheduling = Worker::Scheduling::alternating}};
+  std::optional<net::Worker> worker_{net::Worker::Options{
+      .thread_name = "graftd-tls", .scheduling = net::Worker::Scheduling::alternating}};
 };
 
 }  // namespace
 
-std::string address_text(const asio::ip::tcp::endpoint& endpoint) {
+std::string format_endpoint(const asio::ip::tcp::endpoint& endpoint) {
   const std::string host = endpoint.address().to_string();
   const std::string port = std::to_string(endpoint.port());
-  return endpoint.address().is_v6() ? "[" + host + "]:" + port : host + ":" + port;
+  return endpoint.address().is_v6() ? fmt::format("[{}]:{}", host, port)
+                                    : fmt::format("{}:{}", host, port);
 }
 
 // The loop receives and sends, the worker computes; they have the session by turns.
 template <class Executor>
-struct TlsSocket<Executor>::Shaking : std::enable_shared_from_this<Shaking> {
-  explicit Shaking(TlsSocket& socket) : owner(socket), loop(socket.get_executor()) {}
+struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<HandshakeOperation> {
+  explicit HandshakeOperation(Socket& socket) : owner(socket), loop(socket.get_executor()) {}
 
   void peek() {
     owner.socket_.async_receive(
-        asio::buffer(first),
-        Plain::message_peek,
+        asio::buffer(prefix),
+        TcpSocket::message_peek,
         [self = this->shared_from_this()](const error_code& error, std::size_t size) {
-          if (error || self->given_up) {
-            return self->finish(self->session->cut_short());
+          if (error || self->canceled) {
+            return self->finish(self->session->disconnect_result());
           }
-          may_begin_tls({self->first.data(), size}, self->tolerates_plain)
+          may_be_tls({self->prefix.data(), size}, self->allows_plaintext)
               ? self->receive()
-              : self->done(
-                    {.end = Handshake::End::plain, .why = "the remote side does not use TLS"});
+              : self->on_done({.status = HandshakeResult::Status::plaintext,
+                               .reason = "the remote side does not use TLS"});
         });
   }
 
   void receive() {
-    const std::span<char> space = session->space();
+    const std::span<char> space = session->input_buffer();
     owner.socket_.async_read_some(
         asio::buffer(space.data(), space.size()),
         [self = this->shared_from_this()](const error_code& error, std::size_t size) {
-          self->session->filled(size);
-          error ? self->finish(self->session->cut_short()) : self->compute();
+          self->session->commit_input(size);
+          error ? self->finish(self->session->disconnect_result()) : self->run_step();
         });
   }
 
   // The worker keeps no share of this, so that whatever `done` holds ends on the loop.
-  void compute() {
+  void run_step() {
     auto& context = asio::query(loop.get_executor(), asio::execution::context);
     asio::use_service<HandshakeService>(context).submit(
-        is_urgent ? Worker::Priority::high : Worker::Priority::normal,
+        is_high_priority ? net::Worker::Priority::high : net::Worker::Priority::normal,
         [self = this->shared_from_this()]() mutable {
-          if (!self->given_up) {
-            self->result = self->session->shake_hands();
+          if (!self->canceled) {
+            self->result = self->session->handshake();
           }
-          const Executor back = self->loop.get_executor();
-          asio::post(back, [same = std::move(self)] { same->send(); });
+          const Executor executor = self->loop.get_executor();
+          asio::post(executor, [operation = std::move(self)] { operation->send(); });
         });
   }
 
   void send() {
-    const error_code error = given_up ? error_code(asio::error::operation_aborted)
+    const error_code error = canceled ? error_code(asio::error::operation_aborted)
                                       : session->flush(owner.socket_.native_handle());
     if (error == asio::error::would_block) {
       return owner.socket_.async_wait(
-          Plain::wait_write,
+          TcpSocket::wait_write,
           [self = this->shared_from_this()](const error_code&) { self->send(); });
     }
-    if (result && (!error || result->end != Handshake::End::secured)) {
+    if (result && (!error || result->status != HandshakeResult::Status::established)) {
       return finish(*result);
     }
-    error ? finish(session->cut_short()) : receive();
+    error ? finish(session->disconnect_result()) : receive();
   }
 
-  void finish(const Handshake& handshake) {
-    if (handshake.end == Handshake::End::secured) {
+  void finish(const HandshakeResult& handshake) {
+    if (handshake.status == HandshakeResult::Status::established) {
       owner.tls_ = std::move(session);
     } else {
       error_code ignored;
-      owner.socket_.shutdown(Plain::shutdown_send, ignored);
+      owner.socket_.shutdown(TcpSocket::shutdown_send, ignored);
     }
-    done(handshake);
+    on_done(handshake);
   }
 
-  TlsSocket& owner;
+  Socket& owner;
   asio::executor_work_guard<Executor> loop;
-  std::unique_ptr<TlsSession> session;
-  Shaken done;
-  bool is_urgent = false;
-  bool tolerates_plain = false;
-  std::atomic<bool> given_up = false;
-  std::array<char, 3> first{};
-  std::optional<Handshake> result;
+  std::unique_ptr<Session> session;
+  HandshakeHandler on_done;
+  bool is_high_priority = false;
+  bool allows_plaintext = false;
+  std::atomic<bool> canceled = false;
+  std::array<char, 3> prefix{};
+  std::optional<HandshakeResult> result;
 };
 
 template <class Executor>
-void TlsSocket<Executor>::shake_hands(std::shared_ptr<Certificates> certificates,
-                                      TlsRole role,
-                                      std::string host,
-                                      Shaken done) {
-  const auto shaking = std::make_shared<Shaking>(*this);
-  shaking->tolerates_plain = certificates->tolerates_plain();
-  shaking->session = std::make_unique<TlsSession>(std::move(certificates), role, std::move(host));
-  shaking->done = std::move(done);
-  shaking->is_urgent = is_between_members(role);
-  shaking_ = shaking;
+void Socket<Executor>::async_handshake(std::shared_ptr<Certificates> certificates,
+                                       Role role,
+                                       std::string host,
+                                       HandshakeHandler on_done) {
+  const auto operation = std::make_shared<HandshakeOperation>(*this);
+  operation->allows_plaintext = certificates->allows_plaintext();
+  operation->session = std::make_unique<Session>(std::move(certificates), role, std::move(host));
+  operation->on_done = std::move(on_done);
+  operation->is_high_priority = is_peer_role(role);
+  handshake_operation_ = operation;
   tls_.reset();
-  calls(role) ? shaking->compute() : shaking->peek();
+  is_client(role) ? operation->run_step() : operation->peek();
 }
 
 template <class Executor>
-void TlsSocket<Executor>::read_secured(std::span<char> into,
-                                       std::unique_ptr<Waiting> waiting,
-                                       bool has_waited) {
-  const Transfer read =
-      socket_.is_open() ? tls_->read(into) : Transfer{asio::error::operation_aborted};
+void Socket<Executor>::read_tls(std::span<char> buffer,
+                                std::unique_ptr<Completion> completion,
+                                bool has_waited) {
+  const IoResult read =
+      socket_.is_open() ? tls_->read(buffer) : IoResult{asio::error::operation_aborted};
   if (read.error != asio::error::would_block) {
-    return has_waited ? waiting->tell(read) : tell_later(std::move(waiting), read);
+    return has_waited ? completion->complete(read) : post_completion(std::move(completion), read);
   }
   tls_->flush(socket_.native_handle());  // what TLS itself has answered
-  const std::span<char> space = tls_->space();
-  socket_.async_read_some(
-      asio::buffer(space.data(), space.size()),
-      [this, into, kept = std::move(waiting)](const error_code& error, std::size_t size) mutable {
-        if (error) {
-          return kept->tell({error});
-        }
-        tls_->filled(size);
-        read_secured(into, std::move(kept), true);
-      });
+  const std::span<char> space = tls_->input_buffer();
+  socket_.async_read_some(asio::buffer(space.data(), space.size()),
+                          [this, buffer, pending = std::move(completion)](
+                              const error_code& error, std::size_t size) mutable {
+                            if (error) {
+                              return pending->complete({error});
+                            }
+                            tls_->commit_input(size);
+                            read_tls(buffer, std::move(pending), true);
+                          });
 }
 
 template <class Executor>
-void TlsSocket<Executor>::write_secured(const Parts& parts, std::unique_ptr<Waiting> waiting) {
-  const Transfer written = write_now(parts);
+void Socket<Executor>::write_tls(const BufferArray& buffers,
+                                 std::unique_ptr<Completion> completion) {
+  const IoResult written = try_write_tls(buffers);
   if (written.error != asio::error::would_block) {
-    return tell_later(std::move(waiting), written);
+    return post_completion(std::move(completion), written);
   }
-  socket_.async_wait(Plain::wait_write,
-                     [this, parts, kept = std::move(waiting)](const error_code& error) mutable {
-                       error ? kept->tell({error}) : write_secured(parts, std::move(kept));
-                     });
+  socket_.async_wait(
+      TcpSocket::wait_write,
+      [this, buffers, pending = std::move(completion)](const error_code& error) mutable {
+        error ? pending->complete({error}) : write_tls(buffers, std::move(pending));
+      });
 }
 
 // Who has closed may have let go of the bytes.
 template <class Executor>
-Transfer TlsSocket<Executor>::write_now(const Parts& parts) {
+IoResult Socket<Executor>::try_write_tls(const BufferArray& buffers) {
   if (!socket_.is_open()) {
     return {asio::error::operation_aborted};
   }
-  std::array<std::string_view, parts_max> texts;
-  std::ranges::transform(parts, texts.begin(), [](const asio::const_buffer& part) {
-    return std::string_view(static_cast<const char*>(part.data()), part.size());
+  std::array<std::string_view, buffers_max> views;
+  std::ranges::transform(buffers, views.begin(), [](const asio::const_buffer& buffer) {
+    return std::string_view(static_cast<const char*>(buffer.data()), buffer.size());
   });
-  return tls_->write(socket_.native_handle(), texts);
+  return tls_->write(socket_.native_handle(), views);
 }
 
 template <class Executor>
-void TlsSocket<Executor>::tell_later(std::unique_ptr<Waiting> waiting, const Transfer& transfer) {
-  asio::post(get_executor(), [kept = std::move(waiting), transfer] { kept->tell(transfer); });
+void Socket<Executor>::post_completion(std::unique_ptr<Completion> completion,
+                                       const IoResult& result) {
+  asio::post(get_executor(),
+             [pending = std::move(completion), result] { pending->complete(result); });
 }
 
 template <class Executor>
-void TlsSocket<Executor>::shutdown(asio::socket_base::shutdown_type what, error_code& error) {
+void Socket<Executor>::shutdown(asio::socket_base::shutdown_type direction, error_code& error) {
   if (tls_ && socket_.is_open()) {
-    tls_->say_goodbye(socket_.native_handle());
+    tls_->send_close_notify(socket_.native_handle());
   }
-  socket_.shutdown(what, error);
+  socket_.shutdown(direction, error);
 }
 
 template <class Executor>
-void TlsSocket<Executor>::close(error_code& error) {
-  if (const std::shared_ptr<Shaking> shaking = shaking_.lock()) {
-    shaking->given_up = true;
+void Socket<Executor>::close(error_code& error) {
+  if (const std::shared_ptr<HandshakeOperation> operation = handshake_operation_.lock()) {
+    operation->canceled = true;
   }
   if (tls_ && socket_.is_open()) {
-    tls_->say_goodbye(socket_.native_handle());
+    tls_->send_close_notify(socket_.native_handle());
   }
   socket_.close(error);
 }
 
-template class TlsSocket<asio::any_io_executor>;
-template class TlsSocket<asio::io_context::executor_type>;
+template class Socket<asio::any_io_executor>;
+template class Socket<asio::io_context::executor_type>;
 
-}  // namespace graftd
+}  // namespace graftd::tls

@@ -13,28 +13,28 @@
 #include <type_traits>
 #include <utility>
 
-namespace graftd {
+namespace graftd::tls {
 
 // "10.0.0.1:80", "[::1]:80"
-std::string address_text(const boost::asio::ip::tcp::endpoint& endpoint);
+std::string format_endpoint(const boost::asio::ip::tcp::endpoint& endpoint);
 
 // A stream of Asio that is its socket and nothing more until it has shaken hands, and TLS from then
 // on. Of one loop's thread; it is neither moved nor destroyed while an operation is under way.
 template <class Executor>
-class TlsSocket {
+class Socket {
  public:
   using executor_type = Executor;
-  using Plain = boost::asio::basic_stream_socket<boost::asio::ip::tcp, Executor>;
-  using Shaken = std::function<void(const Handshake&)>;
+  using TcpSocket = boost::asio::basic_stream_socket<boost::asio::ip::tcp, Executor>;
+  using HandshakeHandler = std::function<void(const HandshakeResult&)>;
 
-  explicit TlsSocket(Plain socket) : socket_(std::move(socket)) {}
+  explicit Socket(TcpSocket socket) : socket_(std::move(socket)) {}
 
   executor_type get_executor() noexcept { return socket_.get_executor(); }
 
-  Plain& next_layer() { return socket_; }
+  TcpSocket& next_layer() { return socket_; }
 
   // Null without TLS.
-  TlsSession* tls() { return tls_.get(); }
+  Session* tls() { return tls_.get(); }
 
   template <class Option>
   void set_option(const Option& option, boost::system::error_code& error) {
@@ -44,18 +44,19 @@ class TlsSocket {
   // Nothing is read or written until `done`; who has waited long enough closes. A server that is
   // told `plain` may go on so, and has lost no byte. After any other failure nothing can be
   // written.
-  void shake_hands(std::shared_ptr<Certificates> certificates,
-                   TlsRole role,
-                   std::string host,
-                   Shaken done);
+  void async_handshake(std::shared_ptr<Certificates> certificates,
+                       Role role,
+                       std::string host,
+                       HandshakeHandler on_done);
 
   template <class Buffers, class Handler>
   void async_read_some(const Buffers& buffers, Handler&& handler) {
     if (tls_) [[unlikely]] {
-      const boost::asio::mutable_buffer first = first_of<boost::asio::mutable_buffer>(buffers)[0];
-      return read_secured({static_cast<char*>(first.data()), first.size()},
-                          keep(std::forward<Handler>(handler)),
-                          false);
+      const boost::asio::mutable_buffer first =
+          first_buffers<boost::asio::mutable_buffer>(buffers)[0];
+      return read_tls({static_cast<char*>(first.data()), first.size()},
+                      wrap_handler(std::forward<Handler>(handler)),
+                      false);
     }
     socket_.async_read_some(buffers, std::forward<Handler>(handler));
   }
@@ -64,8 +65,8 @@ class TlsSocket {
   template <class Buffers, class Handler>
   void async_write_some(const Buffers& buffers, Handler&& handler) {
     if (tls_) [[unlikely]] {
-      return write_secured(first_of<boost::asio::const_buffer>(buffers),
-                           keep(std::forward<Handler>(handler)));
+      return write_tls(first_buffers<boost::asio::const_buffer>(buffers),
+                       wrap_handler(std::forward<Handler>(handler)));
     }
     socket_.async_write_some(buffers, std::forward<Handler>(handler));
   }
@@ -73,66 +74,67 @@ class TlsSocket {
   template <class Buffers>
   std::size_t write_some(const Buffers& buffers, boost::system::error_code& error) {
     if (tls_) [[unlikely]] {
-      const Transfer written = write_now(first_of<boost::asio::const_buffer>(buffers));
+      const IoResult written = try_write_tls(first_buffers<boost::asio::const_buffer>(buffers));
       error = written.error;
       return written.size;
     }
     return socket_.write_some(buffers, error);
   }
 
-  void shutdown(boost::asio::socket_base::shutdown_type what, boost::system::error_code& error);
+  void shutdown(boost::asio::socket_base::shutdown_type direction,
+                boost::system::error_code& error);
   void close(boost::system::error_code& error);
 
  private:
-  struct Shaking;
+  struct HandshakeOperation;
 
   // A handler, which may not be one that can be copied.
-  struct Waiting {
-    virtual ~Waiting() = default;
-    virtual void tell(const Transfer& transfer) = 0;
+  struct Completion {
+    virtual ~Completion() = default;
+    virtual void complete(const IoResult& result) = 0;
   };
 
   template <class Handler>
-  static std::unique_ptr<Waiting> keep(Handler handler) {
-    struct Kept final : Waiting {
-      explicit Kept(Handler&& given) : kept(std::move(given)) {}
+  static std::unique_ptr<Completion> wrap_handler(Handler handler) {
+    struct HandlerCompletion final : Completion {
+      explicit HandlerCompletion(Handler&& initial) : wrapped(std::move(initial)) {}
 
-      void tell(const Transfer& transfer) override { kept(transfer.error, transfer.size); }
+      void complete(const IoResult& result) override { wrapped(result.error, result.size); }
 
-      Handler kept;
+      Handler wrapped;
     };
 
-    return std::make_unique<Kept>(std::move(handler));
+    return std::make_unique<HandlerCompletion>(std::move(handler));
   }
 
-  static constexpr std::size_t parts_max = 4;
-  using Parts = std::array<boost::asio::const_buffer, parts_max>;
+  static constexpr std::size_t buffers_max = 4;
+  using BufferArray = std::array<boost::asio::const_buffer, buffers_max>;
 
   template <class Buffer, class Buffers>
-  static std::array<Buffer, parts_max> first_of(const Buffers& buffers) {
-    std::array<Buffer, parts_max> parts;
+  static std::array<Buffer, buffers_max> first_buffers(const Buffers& buffers) {
+    std::array<Buffer, buffers_max> result;
     std::size_t count = 0;
     const auto end = boost::asio::buffer_sequence_end(buffers);
-    for (auto it = boost::asio::buffer_sequence_begin(buffers); it != end && count < parts_max;
+    for (auto it = boost::asio::buffer_sequence_begin(buffers); it != end && count < buffers_max;
          ++it) {
-      if (const Buffer part = *it; part.size() > 0) {
-        parts[count++] = part;
+      if (const Buffer buffer = *it; buffer.size() > 0) {
+        result[count++] = buffer;
       }
     }
-    return parts;
+    return result;
   }
 
-  void read_secured(std::span<char> into, std::unique_ptr<Waiting> waiting, bool has_waited);
-  void write_secured(const Parts& parts, std::unique_ptr<Waiting> waiting);
-  Transfer write_now(const Parts& parts);
-  void tell_later(std::unique_ptr<Waiting> waiting, const Transfer& transfer);
+  void read_tls(std::span<char> buffer, std::unique_ptr<Completion> completion, bool has_waited);
+  void write_tls(const BufferArray& buffers, std::unique_ptr<Completion> completion);
+  IoResult try_write_tls(const BufferArray& buffers);
+  void post_completion(std::unique_ptr<Completion> completion, const IoResult& result);
 
-  Plain socket_;
-  std::unique_ptr<TlsSession> tls_;
-  std::weak_ptr<Shaking> shaking_;
+  TcpSocket socket_;
+  std::unique_ptr<Session> tls_;
+  std::weak_ptr<HandshakeOperation> handshake_operation_;
 };
 
-extern template class TlsSocket<boost::asio::any_io_executor>;
-extern template class TlsSocket<boost::asio::io_context::executor_type>;
+extern template class Socket<boost::asio::any_io_executor>;
+extern template class Socket<boost::asio::io_context::executor_type>;
 
-}  // namespace graftd
+}  // namespace graftd::tls

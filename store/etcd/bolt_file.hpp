@@ -7,10 +7,10 @@
 #include <stdexcept>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::store::etcd {
 
 // A file that is not as its writer left it.
-class DamagedFile : public std::runtime_error {
+class CorruptFileError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
@@ -20,15 +20,15 @@ class DamagedFile : public std::runtime_error {
 // reads of may come from anybody.
 class BoltFile {
  public:
-  using Visit = std::function<void(std::string_view key, std::string_view value)>;
+  using KeyValueCallback = std::function<void(std::string_view key, std::string_view value)>;
 
-  static bool is_one(std::string_view bytes);
+  static bool has_magic(std::string_view bytes);
 
   // Throws DamagedFile. The bytes must stay.
   explicit BoltFile(std::string_view bytes);
 
   // All pairs of a bucket, in the order of their keys; none if there is no such bucket.
-  void each(std::string_view bucket, const Visit& visit) const;
+  void for_each(std::string_view bucket, const KeyValueCallback& visit) const;
 
  private:
   struct Element {
@@ -37,16 +37,16 @@ class BoltFile {
     std::string_view value;
   };
 
-  using Take = std::function<void(const Element&)>;
+  using ElementCallback = std::function<void(const Element&)>;
 
-  std::size_t page(std::uint64_t number) const;
+  std::size_t page_offset(std::uint64_t page_id) const;
   // Leaves below the page at this place, from left to right. `left`: pages that may still be read,
   // so that a page that leads to itself has an end.
-  void walk(std::size_t place, std::size_t& left, const Take& take) const;
+  void walk(std::size_t offset, std::size_t& pages_left, const ElementCallback& on_element) const;
 
   std::string_view bytes_;
   std::size_t page_bytes_ = 0;
   std::uint64_t root_ = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::store::etcd

@@ -13,78 +13,78 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::store::etcd {
 
 namespace {
 
-constexpr std::size_t part_bytes = 256 << 10;
+constexpr std::size_t chunk_bytes = 256 << 10;
 constexpr std::size_t sector_bytes = 512;  // the file has whole ones, and then its checksum
 
 // The tag of a field of protobuf: its number, and whether bytes follow or a number.
-constexpr std::uint64_t number_field(std::uint64_t number) { return number << 3U; }
+constexpr std::uint64_t varint_tag(std::uint64_t number) { return number << 3U; }
 
-constexpr std::uint64_t bytes_field(std::uint64_t number) { return number << 3U | 2U; }
+constexpr std::uint64_t bytes_tag(std::uint64_t number) { return number << 3U | 2U; }
 
 // mvccpb.KeyValue; etcd.proto has its fields.
-Cell read_key_value(std::string_view bytes) {
-  Cell cell;
-  Versioned& it = cell.versioned;
+kv::KeyValue parse_key_value(std::string_view bytes) {
+  kv::KeyValue kv;
+  kv::VersionedValue& versioned = kv.versioned;
   ByteReader in(bytes);
-  while (in.ok() && in.left() > 0) {
-    switch (in.number()) {
-      case bytes_field(1):
-        cell.key = in.text();
+  while (in.ok() && in.remaining() > 0) {
+    switch (in.varint()) {
+      case bytes_tag(1):
+        kv.key = in.text();
         break;
-      case number_field(2):
-        it.counts.created = {in.number()};
+      case varint_tag(2):
+        versioned.metadata.create_revision = {in.varint()};
         break;
-      case number_field(3):
-        it.revision = {in.number()};
+      case varint_tag(3):
+        versioned.mod_revision = {in.varint()};
         break;
-      case number_field(4):
-        it.counts.version = in.number();
+      case varint_tag(4):
+        versioned.metadata.version = in.varint();
         break;
-      case bytes_field(5):
-        it.value = in.text();
+      case bytes_tag(5):
+        versioned.value = in.text();
         break;
-      case number_field(6):
-        it.counts.lease = {in.number()};
+      case varint_tag(6):
+        versioned.metadata.lease = {in.varint()};
         break;
       default:
         in.fail();
     }
   }
   if (!in.finished()) {
-    throw DamagedFile("a key cannot be decoded");
+    throw CorruptFileError("a key cannot be decoded");
   }
-  return cell;
+  return kv;
 }
 
 // leasepb.Lease: its number and its time in seconds; what was left of it does not count.
-std::pair<LeaseId, Duration> read_lease(std::string_view bytes) {
+std::pair<LeaseId, Duration> parse_lease(std::string_view bytes) {
   LeaseId id;
   std::uint64_t seconds = 1;
   ByteReader in(bytes);
-  while (in.ok() && in.left() > 0) {
-    const std::uint64_t field = in.number();
-    const std::uint64_t value = in.number();
-    if (field == number_field(1)) {
+  while (in.ok() && in.remaining() > 0) {
+    const std::uint64_t tag = in.varint();
+    const std::uint64_t value = in.varint();
+    if (tag == varint_tag(1)) {
       id = {value};
-    } else if (field == number_field(2)) {
+    } else if (tag == varint_tag(2)) {
       seconds = std::clamp<std::uint64_t>(value, 1, 9'000'000'000);
     }
   }
   if (!in.finished() || id == LeaseId{}) {
-    throw DamagedFile("a lease cannot be decoded");
+    throw CorruptFileError("a lease cannot be decoded");
   }
   return {id, std::chrono::seconds(seconds)};
 }
 
 constexpr std::size_t revision_bytes = 17;
 
-Revision read_revision(std::string_view bytes) {
+Revision parse_revision(std::string_view bytes) {
   if (bytes.size() < revision_bytes) {
-    throw DamagedFile("a revision cannot be decoded");
+    throw CorruptFileError("a revision cannot be decoded");
   }
   std::uint64_t revision = 0;
   for (const char c : bytes.substr(0, 8)) {
@@ -95,72 +95,76 @@ Revision read_revision(std::string_view bytes) {
 
 // Each change is a pair of its own: the revision, big endian, '_', its place in it, and a 't' if
 // the key was deleted.
-struct Keys {
-  void add(std::string_view name, std::string_view value) {
-    revision = std::max(revision, read_revision(name));
-    Cell cell = read_key_value(value);
-    if (name.size() > revision_bytes) {
-      living.erase(cell.key);
+struct KeyIndex {
+  void add(std::string_view revision_key, std::string_view value) {
+    revision = std::max(revision, parse_revision(revision_key));
+    kv::KeyValue kv = parse_key_value(value);
+    if (revision_key.size() > revision_bytes) {
+      live_keys.erase(kv.key);
     } else {
-      living.insert_or_assign(std::move(cell.key), value);
+      live_keys.insert_or_assign(std::move(kv.key), value);
     }
   }
 
   Revision revision{1};
-  std::map<std::string, std::string_view> living;  // as the file has them
+  std::map<std::string, std::string_view> live_keys;  // as the file has them
 };
 
-void read(std::string_view bytes, BackupReader& reader, const BackupReader::Take& take) {
+void convert_to_backup(std::string_view bytes,
+                       kv::BackupReader& reader,
+                       const kv::BackupReader::ChunkCallback& on_chunk) {
   const BoltFile file(bytes);
-  Keys keys;
-  file.each("key", [&](std::string_view name, std::string_view value) { keys.add(name, value); });
+  KeyIndex keys;
+  file.for_each("key",
+                [&](std::string_view name, std::string_view value) { keys.add(name, value); });
   std::map<LeaseId, Duration> leases;
-  file.each("lease", [&](std::string_view /*id*/, std::string_view value) {
-    leases.insert(read_lease(value));
+  file.for_each("lease", [&](std::string_view /*id*/, std::string_view value) {
+    leases.insert(parse_lease(value));
   });
   // A compaction may have removed the last changes, if they were deletes.
-  file.each("meta", [&](std::string_view name, std::string_view value) {
+  file.for_each("meta", [&](std::string_view name, std::string_view value) {
     if (name == "scheduledCompactRev" || name == "finishedCompactRev") {
-      keys.revision = std::max(keys.revision, read_revision(value));
+      keys.revision = std::max(keys.revision, parse_revision(value));
     }
   });
   std::vector<std::string> users;
-  file.each("authUsers",
-            [&](std::string_view name, std::string_view /*user*/) { users.emplace_back(name); });
+  file.for_each("authUsers", [&](std::string_view name, std::string_view /*user*/) {
+    users.emplace_back(name);
+  });
 
-  const auto pass_on = [&](const std::string& part) {
-    const BackupFlaw flaw = reader.read(part, [&](BackupPart&& parsed) {
-      if (auto* head = std::get_if<BackupHead>(&parsed)) {
-        head->dropped_users = users;
+  const auto feed = [&](const std::string& chunk) {
+    const kv::BackupError error = reader.feed(chunk, [&](kv::BackupChunk&& parsed) {
+      if (auto* header = std::get_if<kv::BackupHeader>(&parsed)) {
+        header->dropped_users = users;
       }
-      take(std::move(parsed));
+      on_chunk(std::move(parsed));
     });
-    if (flaw) {
-      throw DamagedFile(*flaw);
+    if (error) {
+      throw CorruptFileError(*error);
     }
   };
-  BackupWriter writer;
-  pass_on(writer.begin(
+  kv::BackupWriter writer;
+  feed(writer.begin(
       {.cluster = {"etcd"}, .revision = keys.revision, .leases = {leases.begin(), leases.end()}}));
-  std::vector<Cell> cells;
-  std::size_t size = 0;
-  const auto add = [&] {
-    pass_on(writer.add(std::exchange(cells, {})));
-    size = 0;
+  std::vector<kv::KeyValue> kvs;
+  std::size_t pending_bytes = 0;
+  const auto flush = [&] {
+    feed(writer.add(std::exchange(kvs, {})));
+    pending_bytes = 0;
   };
-  for (const auto& [key, value] : keys.living) {
-    cells.push_back(read_key_value(value));
-    Counts& counts = cells.back().versioned.counts;
-    counts.lease = leases.contains(counts.lease) ? counts.lease : LeaseId{};
-    size += key.size() + value.size();
-    if (size >= part_bytes) {
-      add();
+  for (const auto& [key, value] : keys.live_keys) {
+    kvs.push_back(parse_key_value(value));
+    kv::KeyMetadata& metadata = kvs.back().versioned.metadata;
+    metadata.lease = leases.contains(metadata.lease) ? metadata.lease : LeaseId{};
+    pending_bytes += key.size() + value.size();
+    if (pending_bytes >= chunk_bytes) {
+      flush();
     }
   }
-  if (!cells.empty()) {
-    add();
+  if (!kvs.empty()) {
+    flush();
   }
-  pass_on(writer.end());
+  feed(writer.end());
 }
 
 // Returns true if the last 32 bytes of `file` are the SHA-256 digest of all the bytes before them.
@@ -175,23 +179,24 @@ bool ends_with_own_sha256(std::string_view file) {
 
 }  // namespace
 
-bool is_etcd_snapshot(std::string_view bytes) { return BoltFile::is_one(bytes); }
+bool is_snapshot(std::string_view bytes) { return BoltFile::has_magic(bytes); }
 
-BackupFlaw read_etcd_snapshot(std::string_view bytes, const BackupReader::Take& take) {
-  const std::size_t sum_bytes = bytes.size() % sector_bytes;
-  if (sum_bytes == SHA256_DIGEST_LENGTH) {
+kv::BackupError read_snapshot(std::string_view bytes,
+                              const kv::BackupReader::ChunkCallback& on_chunk) {
+  const std::size_t checksum_bytes = bytes.size() % sector_bytes;
+  if (checksum_bytes == SHA256_DIGEST_LENGTH) {
     if (!ends_with_own_sha256(bytes)) {
       return "the etcd snapshot does not match its checksum";
     }
-    bytes.remove_suffix(sum_bytes);
+    bytes.remove_suffix(checksum_bytes);
   }
-  BackupReader reader;
+  kv::BackupReader reader;
   try {
-    read(bytes, reader, take);
-  } catch (const DamagedFile& damage) {
-    return "the etcd snapshot is damaged: " + std::string(damage.what());
+    convert_to_backup(bytes, reader, on_chunk);
+  } catch (const CorruptFileError& error) {
+    return "the etcd snapshot is damaged: " + std::string(error.what());
   }
   return reader.finish();
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::etcd

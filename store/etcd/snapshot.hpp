@@ -4,13 +4,14 @@
 
 #include <string_view>
 
-namespace graftd {
+namespace graftd::store::etcd {
 
 // A file that `etcdctl snapshot save` has written, or the `db` of a member that was stopped.
-bool is_etcd_snapshot(std::string_view bytes);
+bool is_snapshot(std::string_view bytes);
 
 // Its keys as they were in the end, with revisions, versions and leases, as the parts of a backup.
 // What is wrong with it; nothing: it is whole.
-BackupFlaw read_etcd_snapshot(std::string_view bytes, const BackupReader::Take& take);
+kv::BackupError read_snapshot(std::string_view bytes,
+                              const kv::BackupReader::ChunkCallback& on_chunk);
 
-}  // namespace graftd
+}  // namespace graftd::store::etcd

@@ -12,55 +12,58 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store::log {
 
 // What the file `identity` says beside raft.db. It is written after raft.db at each start and at
 // each orderly stop, so that a raft.db that went missing, came from another directory or is older
 // than it should be is recognised, and so is a WAL that is gone though it was needed.
-struct DirectoryMark {
-  Identity identity;
+struct IdentityFile {
+  raft::Identity identity;
   // An orderly stop leaves everything in raft.db and needs no WAL.
-  bool stopped = false;
+  bool clean_shutdown = false;
   // What raft.db had then (digest_of_rows); not said by older programs.
-  std::optional<Digest> rows{};
+  std::optional<Digest> rows_digest{};
 };
 
-std::string encode_mark(const DirectoryMark& mark);
+std::string encode_identity_file(const IdentityFile& identity_file);
 // Nothing unless the bytes are whole and of our format.
-std::optional<DirectoryMark> decode_mark(std::string_view bytes);
+std::optional<IdentityFile> decode_identity_file(std::string_view bytes);
 
-Position end_of(const RecoveredLog& recovered);
+Position last_position(const raft::RecoveredLog& recovered);
 
 // The log after all checks; nothing has been written yet. The statements point into it.
-struct CheckedLog {
-  explicit CheckedLog(Database opened) : database(std::move(opened)) {}
+struct VerifiedLog {
+  explicit VerifiedLog(Database opened) : database(std::move(opened)) {}
 
-  CheckedLog(const CheckedLog&) = delete;
-  CheckedLog& operator=(const CheckedLog&) = delete;
+  VerifiedLog(const VerifiedLog&) = delete;
+  VerifiedLog& operator=(const VerifiedLog&) = delete;
 
   Database database;
-  LogStatements statements{database};
+  PreparedStatements statements{database};
   StoredLog stored;
-  bool first_start = false;
+  bool is_first_start = false;
   bool wal_is_torn = false;  // a crash cut short its first transaction, and there is no other
 };
 
 // raft.db, complete and durable, or none: it gets its name last.
-void make_log_file(DataDirectory& directory, const Identity& identity, const RecoveredLog& first);
+void create_log_database(DataDirectory& directory,
+                         const raft::Identity& identity,
+                         const raft::RecoveredLog& initial);
 
 // Whose directory it is, by its mark. StoreError when it is nobody's.
-NodeId node_in(const DataDirectory& directory);
+NodeId read_node_id(const DataDirectory& directory);
 
 // Compares the files with each other, then reads the log. StoreError for the first flaw, with
 // every file as it was.
-std::unique_ptr<CheckedLog> check_log(DataDirectory& directory, const NodeId& expected_node);
+std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
+                                                 const NodeId& expected_node);
 
 // Counts the incarnation up, in raft.db and then in the mark, to one later than `before`, too.
 // Until then it is 0 in both, which is how a directory that never started is told from one that
 // lost files. Brings an older format up to date. StoreError if that cannot be written.
-void count_start(DataDirectory& directory, CheckedLog& log, Incarnation before);
+void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous);
 
-void write_identity(CheckedLog& log);
-void write_mark(DataDirectory& directory, const DirectoryMark& mark);
+void commit_identity_row(VerifiedLog& log);
+void write_identity_file(DataDirectory& directory, const IdentityFile& identity_file);
 
-}  // namespace graftd
+}  // namespace graftd::store::log

@@ -7,79 +7,87 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::store::log {
 
 namespace {
 
-constexpr const char* name = "incarnations";
-constexpr std::string_view starts_title = "graftd starts, format 1\n";
-constexpr std::size_t bytes_max = std::size_t{1} << 20;
+constexpr const char* incarnations_file_name = "incarnations";
+constexpr std::string_view incarnations_file_header = "graftd starts, format 1\n";
+constexpr std::size_t incarnations_file_bytes_max = std::size_t{1} << 20;
 
-void write_start(ByteWriter& out, const NodeId& node, const KnownStart& start) {
+void write_incarnation(ByteWriter& out,
+                       const NodeId& node,
+                       const raft::PeerIncarnation& incarnation) {
   out.text(node.text);
-  out.fixed64(start.directory.value);
-  out.number(start.last.value);
-  out.byte(start.speaks);
+  out.fixed64(incarnation.storage_id.value);
+  out.varint(incarnation.incarnation.value);
+  out.byte(incarnation.max_version);
 }
 
-std::string encode_starts(const Identity& identity, const KnownStarts& others) {
-  std::string bytes(starts_title);
+std::string encode_incarnations(const raft::Identity& identity,
+                                const raft::PeerIncarnations& peers) {
+  std::string bytes(incarnations_file_header);
   ByteWriter out(bytes);
-  out.number(identity.starts.size() + others.size());
-  for (const Incarnation start : identity.starts) {
-    write_start(out, identity.node, {identity.directory, start});
+  out.varint(identity.incarnations.size() + peers.size());
+  for (const Incarnation incarnation : identity.incarnations) {
+    write_incarnation(out, identity.node, {identity.storage_id, incarnation});
   }
-  for (const auto& [node, start] : others) {
-    write_start(out, node, start);
+  for (const auto& [node, incarnation] : peers) {
+    write_incarnation(out, node, incarnation);
   }
   out.fixed64(digest_of(bytes).value);
   return bytes;
 }
 
 // Nothing where a byte of it is not as it was written.
-std::optional<KnownStarts> decode_starts(std::string_view bytes, Identity& identity) {
-  constexpr std::size_t sum_bytes = 8;
-  if (!bytes.starts_with(starts_title) || bytes.size() < starts_title.size() + sum_bytes) {
+std::optional<raft::PeerIncarnations> decode_incarnations(std::string_view bytes,
+                                                          raft::Identity& identity) {
+  constexpr std::size_t checksum_bytes = 8;
+  if (!bytes.starts_with(incarnations_file_header) ||
+      bytes.size() < incarnations_file_header.size() + checksum_bytes) {
     return std::nullopt;
   }
-  const std::string_view summed = bytes.substr(0, bytes.size() - sum_bytes);
-  ByteReader sum(bytes.substr(summed.size()));
-  if (sum.fixed64() != digest_of(summed).value) {
+  const std::string_view body = bytes.substr(0, bytes.size() - checksum_bytes);
+  ByteReader checksum_reader(bytes.substr(body.size()));
+  if (checksum_reader.fixed64() != digest_of(body).value) {
     return std::nullopt;
   }
-  ByteReader in(summed.substr(starts_title.size()));
-  KnownStarts others;
-  for (std::uint64_t left = in.count(11); left > 0; --left) {
+  ByteReader in(body.substr(incarnations_file_header.size()));
+  raft::PeerIncarnations peers;
+  for (std::uint64_t remaining = in.list_size(11); remaining > 0; --remaining) {
     const NodeId node{std::string(in.text())};
-    const KnownStart start{{in.fixed64()}, {in.number()}, in.byte()};
+    const raft::PeerIncarnation record{{in.fixed64()}, {in.varint()}, in.byte()};
     if (node == identity.node) {
-      identity.starts.push_back(start.last);
+      identity.incarnations.push_back(record.incarnation);
     } else {
-      others.emplace(node, start);
+      peers.emplace(node, record);
     }
   }
-  return in.finished() ? std::optional(std::move(others)) : std::nullopt;
+  return in.finished() ? std::optional(std::move(peers)) : std::nullopt;
 }
 
 }  // namespace
 
-KnownStarts read_starts(const DataDirectory& directory, Identity& identity) {
-  const auto bytes = directory.read(name, bytes_max);
+raft::PeerIncarnations read_incarnations_file(const DataDirectory& directory,
+                                              raft::Identity& identity) {
+  const auto bytes = directory.read(incarnations_file_name, incarnations_file_bytes_max);
   if (!bytes) {
     return {};
   }
-  auto others = decode_starts(*bytes, identity);
-  if (!others) {
-    throw StoreError(directory.path_of(name) +
+  auto peers = decode_incarnations(*bytes, identity);
+  if (!peers) {
+    throw StoreError(directory.path_of(incarnations_file_name) +
                      " is damaged: it does not match its checksum. Restore an intact copy of the "
                      "whole directory as it was when the node last stopped; or delete this file, "
                      "if you are sure that the directory was not restored from an older copy");
   }
-  return std::move(*others);
+  return std::move(*peers);
 }
 
-void write_starts(DataDirectory& directory, const Identity& identity, const KnownStarts& others) {
-  directory.replace(name, encode_starts(identity, others));
+void write_incarnations_file(DataDirectory& directory,
+                             const raft::Identity& identity,
+                             const raft::PeerIncarnations& peers) {
+  directory.replace(incarnations_file_name, encode_incarnations(identity, peers));
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::log

@@ -14,7 +14,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store::log {
 
 namespace {
 
@@ -24,108 +24,110 @@ constexpr int wal_pages_max = 1024;
 
 // Free pages of a compacted log that stay for the entries to come, 16 MiB; beyond them the file
 // shrinks, some pages with each compaction.
-constexpr std::int64_t free_pages_kept = 4096;
+constexpr std::int64_t free_pages_max = 4096;
 
 }  // namespace
 
-struct LogStore::State {
+struct LogStore::Impl {
   // Runs after everything has been checked.
-  State(DataDirectory& directory_, std::unique_ptr<CheckedLog> log_)
+  Impl(DataDirectory& directory_, std::unique_ptr<VerifiedLog> log_)
       : directory(directory_), log(std::move(log_)) {
-    const RecoveredLog& recovered = log->stored.recovered;
-    row = {.hard_state = recovered.hard_state, .end = end_of(recovered)};
+    const raft::RecoveredLog& recovered = log->stored.recovered;
+    row = {.hard_state = recovered.hard_state, .end = last_position(recovered)};
     base = recovered.base;
   }
 
   // An orderly stop. If it fails the next start is like one after a crash: all is in the WAL, which
   // is emptied last. A start without the mark refuses an empty one.
-  ~State() {
+  ~Impl() {
     try {
       log->database.checkpoint();
-      write_mark(directory,
-                 {.identity = identity(), .stopped = true, .rows = digest_of_rows(log->database)});
-      log->database.checkpoint_and_empty_wal();
+      write_identity_file(directory,
+                          {.identity = identity(),
+                           .clean_shutdown = true,
+                           .rows_digest = compute_rows_digest(log->database)});
+      log->database.checkpoint_and_truncate_wal();
     } catch (const std::exception&) {
       return;
     }
   }
 
-  State(const State&) = delete;
-  State& operator=(const State&) = delete;
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
 
-  Identity& identity() { return log->stored.identity; }
+  raft::Identity& identity() { return log->stored.identity; }
 
   std::string path() const { return directory.path_of("raft.db"); }
 
-  bool commit(const Write& write);
-  void tidy(int wal_pages);
-  void carry_out(const Write& write);
+  bool commit(const raft::LogWrite& write);
+  void maybe_checkpoint(int wal_pages);
+  void execute(const raft::LogWrite& write);
   void checkpoint();
   void reset(Position to);
-  void cut(Index from);
+  void truncate_from(Index from);
   void compact(Position to);
   void append(std::span<const Entry> entries);
 
   DataDirectory& directory;
-  std::unique_ptr<CheckedLog> log;
-  StateRow row;
+  std::unique_ptr<VerifiedLog> log;
+  HardStateRow row;
   Position base;
-  int checkpoint_at = wal_pages_max;
+  int checkpoint_threshold = wal_pages_max;
   bool wal_is_new = false;
 };
 
 // False: there was no space for it, and all is as before.
-bool LogStore::State::commit(const Write& write) {
-  const StateRow row_before = row;
-  const Position base_before = base;
+bool LogStore::Impl::commit(const raft::LogWrite& write) {
+  const HardStateRow old_row = row;
+  const Position old_base = base;
   try {
-    carry_out(write);
-  } catch (const LackOfSpace&) {
+    execute(write);
+  } catch (const NoSpaceError&) {
     return false;
   } catch (const SqliteError& error) {
-    if (!error.is_lack_of_space()) {
+    if (!error.is_no_space()) {
       throw;
     }
-    row = row_before;
-    base = base_before;
+    row = old_row;
+    base = old_base;
     // What it left behind the end of the WAL would look like a damaged transaction after a crash.
-    checkpoint_at = 0;
+    checkpoint_threshold = 0;
     return false;
   }
-  wal_is_new = wal_is_new && !write.concerns_log();
-  if (log->database.wal_pages() >= checkpoint_at) {
+  wal_is_new = wal_is_new && !write.changes_log();
+  if (log->database.wal_pages() >= checkpoint_threshold) {
     checkpoint();
   }
   return true;
 }
 
 // Where a checkpoint is put off for lack of space, it is here too.
-void LogStore::State::tidy(int wal_pages) {
-  const int put_off = std::max(checkpoint_at - wal_pages_max, 0);
-  if (log->database.wal_pages() >= wal_pages + put_off) {
+void LogStore::Impl::maybe_checkpoint(int wal_pages) {
+  const int deferred_pages = std::max(checkpoint_threshold - wal_pages_max, 0);
+  if (log->database.wal_pages() >= wal_pages + deferred_pages) {
     checkpoint();
   }
 }
 
 // Without space for it everything stays in the WAL, which has been synced, and grows.
-void LogStore::State::checkpoint() {
+void LogStore::Impl::checkpoint() {
   try {
     log->database.checkpoint();
-    checkpoint_at = wal_pages_max;
+    checkpoint_threshold = wal_pages_max;
     wal_is_new = true;
   } catch (const SqliteError& error) {
-    if (!error.is_lack_of_space()) {
+    if (!error.is_no_space()) {
       throw;
     }
-    checkpoint_at = log->database.wal_pages() + wal_pages_max;
+    checkpoint_threshold = log->database.wal_pages() + wal_pages_max;
   }
 }
 
-void LogStore::State::carry_out(const Write& write) {
-  if (write.starts) {
-    write_starts(directory, identity(), *write.starts);
+void LogStore::Impl::execute(const raft::LogWrite& write) {
+  if (write.peer_incarnations) {
+    write_incarnations_file(directory, identity(), *write.peer_incarnations);
   }
-  if (!write.concerns_log()) {
+  if (!write.changes_log()) {
     return;
   }
   Transaction transaction(log->database);
@@ -133,7 +135,7 @@ void LogStore::State::carry_out(const Write& write) {
     reset(*write.reset);
   }
   if (write.truncate_from) {
-    cut(*write.truncate_from);
+    truncate_from(*write.truncate_from);
   }
   append(write.entries);
   if (write.compact_to) {
@@ -143,60 +145,60 @@ void LogStore::State::carry_out(const Write& write) {
     row.hard_state = *write.hard_state;
   }
   if (wal_is_new) {
-    rewrite_rows(log->statements, identity(), row, base);
+    rewrite_metadata_rows(log->statements, identity(), row, base);
   } else {
-    write_state_row(log->statements, row);
+    write_hard_state_row(log->statements, row);
   }
   transaction.commit();
 }
 
-void LogStore::State::reset(Position to) {
-  log->statements.cut.bind(std::uint64_t{0}).run();
+void LogStore::Impl::reset(Position to) {
+  log->statements.truncate_from.bind(std::uint64_t{0}).run();
   write_base_row(log->statements, to);
   base = to;
   row.end = to;
 }
 
 // A step at a time, as the replica asks; so it holds no other write up.
-void LogStore::State::compact(Position to) {
+void LogStore::Impl::compact(Position to) {
   ensure(to.index > base.index && to.index <= row.end.index, "the log has what is compacted");
-  log->statements.compact.bind(to.index.value).run();
+  log->statements.compact_to.bind(to.index.value).run();
   write_base_row(log->statements, to);
   base = to;
-  if (log->database.number_of("PRAGMA freelist_count") > free_pages_kept) {
+  if (log->database.query_integer("PRAGMA freelist_count") > free_pages_max) {
     log->database.execute("PRAGMA incremental_vacuum(64)");
   }
 }
 
 // A cut past the end is fine: what it was meant for went within the same batch.
-void LogStore::State::cut(Index from) {
+void LogStore::Impl::truncate_from(Index from) {
   ensure(from > base.index, "what is in a snapshot is not cut off");
   if (from > row.end.index) {
     return;
   }
-  log->statements.cut.bind(from.value).run();
+  log->statements.truncate_from.bind(from.value).run();
   row.end = base;
   if (from.prev() != base.index) {
-    Statement& read = log->statements.read_position.bind(from.prev().value);
-    ensure(read.step(), "the log has no hole");
-    row.end = {{read.number(0)}, {read.number(1)}, {read.number(2)}};
-    read.reset();
+    Statement& query = log->statements.read_position.bind(from.prev().value);
+    ensure(query.step(), "the log has no hole");
+    row.end = {{query.integer(0)}, {query.integer(1)}, {query.integer(2)}};
+    query.reset();
   }
 }
 
 // What open() would refuse is never written.
-void LogStore::State::append(std::span<const Entry> entries) {
+void LogStore::Impl::append(std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
     ensure(entry.index == row.end.index.next(), "an entry follows the end of the log");
     ensure(entry.term >= row.end.term, "terms never go back along the log");
-    ensure(entry.chain == chain_after(row.end.chain, entry.term, entry.payload),
+    ensure(entry.log_hash == next_log_hash(row.end.log_hash, entry.term, entry.payload),
            "an entry carries the hash chain on");
     row.end = position_of(entry);
   }
   append_entries(log->statements, entries);
 }
 
-DirectoryId random_directory_id() {
+StorageId random_storage_id() {
   std::random_device device;
   std::uint64_t id = 0;
   while (id == 0) {
@@ -206,119 +208,130 @@ DirectoryId random_directory_id() {
 }
 
 bool LogStore::exists(const DataDirectory& directory) {
-  return directory.holds("raft.db") || directory.holds("raft.db-wal") ||
-         directory.holds("identity");
+  return directory.contains("raft.db") || directory.contains("raft.db-wal") ||
+         directory.contains("identity");
 }
 
-NodeId LogStore::held_node(const DataDirectory& directory) { return node_in(directory); }
+NodeId LogStore::stored_node_id(const DataDirectory& directory) { return read_node_id(directory); }
 
-LogStore LogStore::create(DataDirectory& directory, Identity identity, const RecoveredLog& first) {
-  const Incarnation before = std::exchange(identity.incarnation, Incarnation{});
-  make_log_file(directory, identity, first);
-  return open(directory, identity.node, before);
+LogStore LogStore::create(DataDirectory& directory,
+                          raft::Identity identity,
+                          const raft::RecoveredLog& initial) {
+  const Incarnation min_previous = std::exchange(identity.incarnation, Incarnation{});
+  create_log_database(directory, identity, initial);
+  return open(directory, identity.node, min_previous);
 }
 
-LogStore LogStore::open(DataDirectory& directory, const NodeId& expected_node, Incarnation before) {
-  std::unique_ptr<CheckedLog> log = check_log(directory, expected_node);
-  count_start(directory, *log, before);
-  return LogStore(std::make_unique<State>(directory, std::move(log)));
+LogStore LogStore::open(DataDirectory& directory,
+                        const NodeId& expected_node,
+                        Incarnation min_previous) {
+  std::unique_ptr<VerifiedLog> log = open_and_verify_log(directory, expected_node);
+  begin_incarnation(directory, *log, min_previous);
+  return LogStore(std::make_unique<Impl>(directory, std::move(log)));
 }
 
-LogStore::LogStore(std::unique_ptr<State> state) : state_(std::move(state)) {}
+LogStore::LogStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 LogStore::~LogStore() = default;
 LogStore::LogStore(LogStore&&) noexcept = default;
 LogStore& LogStore::operator=(LogStore&&) noexcept = default;
 
-const Identity& LogStore::identity() const { return state_->identity(); }
+const raft::Identity& LogStore::identity() const { return impl_->identity(); }
 
-Position LogStore::base() const { return state_->base; }
+Position LogStore::base() const { return impl_->base; }
 
-RecoveredLog LogStore::take_recovered() {
-  return std::exchange(state_->log->stored.recovered, RecoveredLog());
+raft::RecoveredLog LogStore::release_recovered() {
+  return std::exchange(impl_->log->stored.recovered, raft::RecoveredLog());
 }
 
-void LogStore::go_on_from(const Position& end) {
-  RecoveredLog& recovered = state_->log->stored.recovered;
-  std::optional<Position> ours;
-  if (end.index == recovered.base.index) {
-    ours = recovered.base;
-  } else if (end.index > recovered.base.index &&
-             end.index.value - recovered.base.index.value <= recovered.entries.size()) {
-    ours = position_of(recovered.entries[end.index.value - recovered.base.index.value - 1]);
+void LogStore::align_with_snapshot(const Position& snapshot_position) {
+  raft::RecoveredLog& recovered = impl_->log->stored.recovered;
+  std::optional<Position> local;
+  if (snapshot_position.index == recovered.base.index) {
+    local = recovered.base;
+  } else if (snapshot_position.index > recovered.base.index &&
+             snapshot_position.index.value - recovered.base.index.value <=
+                 recovered.entries.size()) {
+    local = position_of(
+        recovered.entries[snapshot_position.index.value - recovered.base.index.value - 1]);
   }
-  if (ours != end) {
-    write({.reset = end, .truncate_from = {}, .entries = {}, .compact_to = {}, .hard_state = {}});
-    recovered.base = end;
+  if (local != snapshot_position) {
+    write({.reset = snapshot_position,
+           .truncate_from = {},
+           .entries = {},
+           .compact_to = {},
+           .hard_state = {}});
+    recovered.base = snapshot_position;
     recovered.entries.clear();
   }
 }
 
-bool LogStore::was_member() const { return state_->row.end.index.value > 0; }
+bool LogStore::was_member() const { return impl_->row.end.index.value > 0; }
 
 // The mark allows any cluster first, so that a crash on the way leaves a directory that starts, as
 // a member of the old cluster or of the new one.
-std::optional<Position> LogStore::begin_new_cluster(const ClusterId& cluster,
+std::optional<Position> LogStore::force_new_cluster(const ClusterId& cluster,
                                                     const Member& self,
-                                                    const BumpRevision& bump) {
-  const Position last = state_->row.end;
+                                                    const kv::BumpRevision& bump) {
+  const Position last = impl_->row.end;
   if (last.index.value == 0) {
     return std::nullopt;
   }
-  Configuration alone;
-  alone.members[identity().node] = self;
-  const HardState hard_state{.term = std::max(state_->row.hard_state.term, last.term).next(),
-                             .vote = std::nullopt};
+  Configuration configuration;
+  configuration.members[identity().node] = self;
+  const raft::HardState hard_state{.term = std::max(impl_->row.hard_state.term, last.term).next(),
+                                   .vote = std::nullopt};
   std::vector<Entry> entries;
-  for (const Command& command : {Command(ChangeConfiguration{std::move(alone)}), Command(bump)}) {
-    const Position before = entries.empty() ? last : position_of(entries.back());
-    const Payload payload = encode_command(command);
-    entries.push_back({.index = before.index.next(),
+  for (const kv::Command& command :
+       {kv::Command(kv::ChangeConfiguration{std::move(configuration)}), kv::Command(bump)}) {
+    const Position previous = entries.empty() ? last : position_of(entries.back());
+    const Payload payload = kv::encode_command(command);
+    entries.push_back({.index = previous.index.next(),
                        .term = hard_state.term,
-                       .chain = chain_after(before.chain, hard_state.term, payload),
+                       .log_hash = next_log_hash(previous.log_hash, hard_state.term, payload),
                        .payload = payload});
   }
-  Identity& identity = state_->identity();
+  raft::Identity& identity = impl_->identity();
   identity.cluster = {};
   try {
-    write_mark(state_->directory, {.identity = identity, .stopped = false});
+    write_identity_file(impl_->directory, {.identity = identity, .clean_shutdown = false});
     identity.cluster = cluster;
-    Transaction transaction(state_->log->database);
-    write_identity_row(state_->log->statements, identity);
-    state_->append(entries);
-    state_->row.hard_state = hard_state;
-    write_state_row(state_->log->statements, state_->row);
+    Transaction transaction(impl_->log->database);
+    write_identity_row(impl_->log->statements, identity);
+    impl_->append(entries);
+    impl_->row.hard_state = hard_state;
+    write_hard_state_row(impl_->log->statements, impl_->row);
     transaction.commit();
-    write_mark(state_->directory, {.identity = identity, .stopped = false});
+    write_identity_file(impl_->directory, {.identity = identity, .clean_shutdown = false});
   } catch (const std::exception& error) {
-    stop_on_failed_write(state_->path(), error);
+    abort_on_failed_write(impl_->path(), error);
   }
-  RecoveredLog& recovered = state_->log->stored.recovered;
+  raft::RecoveredLog& recovered = impl_->log->stored.recovered;
   recovered.hard_state = hard_state;
   recovered.entries.insert(recovered.entries.end(), entries.begin(), entries.end());
   return last;
 }
 
-void LogStore::write(const Write& write) {
-  if (!write_if_space(write)) {
-    stop_on_failed_write(state_->path(), std::runtime_error("no space left on device"));
+void LogStore::write(const raft::LogWrite& write) {
+  if (!try_write(write)) {
+    abort_on_failed_write(impl_->path(), std::runtime_error("no space left on device"));
   }
 }
 
-bool LogStore::write_if_space(const Write& write) {
+bool LogStore::try_write(const raft::LogWrite& write) {
   try {
-    return write.empty() || state_->commit(write);
+    return write.empty() || impl_->commit(write);
   } catch (const std::runtime_error& error) {
-    stop_on_failed_write(state_->path(), error);
+    abort_on_failed_write(impl_->path(), error);
   }
 }
 
-void LogStore::tidy(int wal_pages) {
+void LogStore::maybe_checkpoint(int wal_pages) {
   try {
-    state_->tidy(wal_pages);
+    impl_->maybe_checkpoint(wal_pages);
   } catch (const SqliteError& error) {
-    stop_on_failed_write(state_->path(), error);
+    abort_on_failed_write(impl_->path(), error);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::log

@@ -8,10 +8,10 @@
 #include <optional>
 #include <string>
 
-namespace graftd {
+namespace graftd::store::log {
 
 // Of a directory that is about to be initialised; never 0.
-DirectoryId random_directory_id();
+StorageId random_storage_id();
 
 // The log, term and vote of one node on its disk: SQLite `raft.db`, see docs/internals/storage.md.
 //
@@ -28,30 +28,32 @@ class LogStore {
   static bool exists(const DataDirectory& directory);
 
   // The node that an initialised directory belongs to. StoreError when there is none.
-  static NodeId held_node(const DataDirectory& directory);
+  static NodeId stored_node_id(const DataDirectory& directory);
 
   // First start. `identity.incarnation` is counted up from what is given; the cluster is empty for
   // a node that has yet to join one. All or nothing: a crash on the way leaves no initialised
   // directory.
-  static LogStore create(DataDirectory& directory, Identity identity, const RecoveredLog& first);
+  static LogStore create(DataDirectory& directory,
+                         raft::Identity identity,
+                         const raft::RecoveredLog& initial);
   // Later starts: checks everything, then counts the incarnation up, to one later than `before`.
   static LogStore open(DataDirectory& directory,
                        const NodeId& expected_node,
-                       Incarnation before = {});
+                       Incarnation min_previous = {});
 
   ~LogStore();
   LogStore(LogStore&&) noexcept;
   LogStore& operator=(LogStore&&) noexcept;
 
-  const Identity& identity() const;
+  const raft::Identity& identity() const;
   // The position just before the first entry.
   Position base() const;
   // Before take_recovered() and before anything is written: the log as it goes on from a state that
   // ends there: behind it, or, when it does not hold that entry, not at all. That is what a crash
   // leaves when a state that a leader sent has come to the disk and the log has not been dropped.
-  void go_on_from(const Position& end);
+  void align_with_snapshot(const Position& snapshot_position);
   // Once, before the first write; without a state.
-  RecoveredLog take_recovered();
+  raft::RecoveredLog release_recovered();
 
   // Until take_recovered(): whether it ever held an entry.
   bool was_member() const;
@@ -59,28 +61,28 @@ class LogStore {
   // Before take_recovered(): goes on as the only voter of a new cluster, in a term of its own, with
   // all entries, committed or not, followed by `bump`. All or nothing. Returns the last entry that
   // was there; nothing, and nothing is changed, when there was none.
-  std::optional<Position> begin_new_cluster(const ClusterId& cluster,
+  std::optional<Position> force_new_cluster(const ClusterId& cluster,
                                             const Member& self,
-                                            const BumpRevision& bump);
+                                            const kv::BumpRevision& bump);
 
   // One transaction; durable on return. Stops the process if that fails.
-  void write(const Write& write);
+  void write(const raft::LogWrite& write);
   // The same, but false if there is no space for it: then nothing of it is on the disk, and it may
   // be tried again.
-  bool write_if_space(const Write& write);
+  bool try_write(const raft::LogWrite& write);
 
   // 2 MiB: often enough that no write waits long for it, seldom enough that a sync more in some
   // hundred does not count.
-  static constexpr int wal_pages_usual = 512;
+  static constexpr int idle_checkpoint_pages = 512;
   // Between writes, while nobody waits for one: copies the WAL into raft.db when it has so many
   // pages. Stops the process if that fails.
-  void tidy(int wal_pages = wal_pages_usual);
+  void maybe_checkpoint(int wal_pages = idle_checkpoint_pages);
 
  private:
-  struct State;
-  explicit LogStore(std::unique_ptr<State> state);
+  struct Impl;
+  explicit LogStore(std::unique_ptr<Impl> impl);
 
-  std::unique_ptr<State> state_;
+  std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace graftd
+}  // namespace graftd::store::log

@@ -1,87 +1,92 @@
 #include "store/log/recovery.hpp"
 
+#include <fmt/core.h>
+
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store::log {
 
 namespace {
 
-std::string name_of(Index index) { return "entry " + std::to_string(index.value); }
+std::string entry_label(Index index) { return fmt::format("entry {}", index.value); }
 
-void check_sum(Digest expected, std::uint64_t stored, const std::string& what) {
+void verify_checksum(Digest expected, std::uint64_t stored, const std::string& label) {
   if (expected.value != stored) {
-    throw LogDamage(what + " does not match its checksum");
+    throw CorruptionError(label + " does not match its checksum");
   }
 }
 
-void take_only_row(Statement& statement, const std::string& what) {
+void expect_row(Statement& statement, const std::string& label) {
   if (!statement.step()) {
-    throw LogDamage(what + " is missing");
+    throw CorruptionError(label + " is missing");
   }
 }
 
-void expect_no_more(Statement& statement, const std::string& what) {
+void expect_no_more_rows(Statement& statement, const std::string& label) {
   if (statement.step()) {
-    throw LogDamage(what + " is duplicated");
+    throw CorruptionError(label + " is duplicated");
   }
 }
 
-Identity read_identity(Statement& row) {
-  take_only_row(row, "the identity row");
-  Identity identity{.cluster = {std::string(row.text(0))},
-                    .node = {std::string(row.text(1))},
-                    .directory = {row.number(2)},
-                    .incarnation = {row.number(3)}};
-  check_sum(sum_of(identity), row.number(4), "the identity row");
-  expect_no_more(row, "the identity row");
+raft::Identity read_identity(Statement& row) {
+  expect_row(row, "the identity row");
+  raft::Identity identity{.cluster = {std::string(row.text(0))},
+                          .node = {std::string(row.text(1))},
+                          .storage_id = {row.integer(2)},
+                          .incarnation = {row.integer(3)}};
+  verify_checksum(row_checksum(identity), row.integer(4), "the identity row");
+  expect_no_more_rows(row, "the identity row");
   return identity;
 }
 
 Position read_base(Statement& row) {
-  take_only_row(row, "the log base row");
-  const Position base{{row.number(0)}, {row.number(1)}, {row.number(2)}};
-  check_sum(sum_of_base(base), row.number(3), "the log base row");
-  expect_no_more(row, "the log base row");
+  expect_row(row, "the log base row");
+  const Position base{{row.integer(0)}, {row.integer(1)}, {row.integer(2)}};
+  verify_checksum(base_row_checksum(base), row.integer(3), "the log base row");
+  expect_no_more_rows(row, "the log base row");
   return base;
 }
 
-StateRow read_state(Statement& row) {
-  take_only_row(row, "the hard state row (term and vote)");
-  StateRow state{.hard_state = {.term = {row.number(0)}, .vote = std::nullopt},
-                 .end = {{row.number(2)}, {row.number(3)}, {row.number(4)}}};
+HardStateRow read_hard_state(Statement& row) {
+  expect_row(row, "the hard state row (term and vote)");
+  HardStateRow state{.hard_state = {.term = {row.integer(0)}, .vote = std::nullopt},
+                     .end = {{row.integer(2)}, {row.integer(3)}, {row.integer(4)}}};
   if (!row.is_null(1)) {
     state.hard_state.vote = NodeId{std::string(row.text(1))};
   }
-  check_sum(sum_of(state), row.number(5), "the hard state row (term and vote)");
-  expect_no_more(row, "the hard state row (term and vote)");
+  verify_checksum(row_checksum(state), row.integer(5), "the hard state row (term and vote)");
+  expect_no_more_rows(row, "the hard state row (term and vote)");
   return state;
 }
 
-void check_entry(const Entry& entry, std::uint64_t sum, const Position& before) {
-  if (entry.index != before.index.next()) {
-    throw LogDamage(name_of(before.index.next()) + " is missing (the next stored entry is " +
-                    std::to_string(entry.index.value) + ")");
+void check_entry(const Entry& entry, std::uint64_t checksum, const Position& previous) {
+  if (entry.index != previous.index.next()) {
+    throw CorruptionError(fmt::format("{} is missing (the next stored entry is {})",
+                                      entry_label(previous.index.next()),
+                                      entry.index.value));
   }
-  check_sum(sum_of(entry), sum, name_of(entry.index));
-  if (entry.chain != chain_after(before.chain, entry.term, entry.payload)) {
-    throw LogDamage(name_of(entry.index) + " does not follow from " + name_of(before.index) +
-                    ": the hash chain is broken");
+  verify_checksum(row_checksum(entry), checksum, entry_label(entry.index));
+  if (entry.log_hash != next_log_hash(previous.log_hash, entry.term, entry.payload)) {
+    throw CorruptionError(fmt::format("{} does not follow from {}: the hash chain is broken",
+                                      entry_label(entry.index),
+                                      entry_label(previous.index)));
   }
-  if (entry.term < before.term) {
-    throw LogDamage(name_of(entry.index) + " has an older term than " + name_of(before.index));
+  if (entry.term < previous.term) {
+    throw CorruptionError(fmt::format(
+        "{} has an older term than {}", entry_label(entry.index), entry_label(previous.index)));
   }
 }
 
-std::vector<Entry> read_entries(Statement& row, Position before) {
+std::vector<Entry> read_entries(Statement& row, Position previous) {
   std::vector<Entry> entries;
   while (row.step()) {
-    Entry entry{.index = {row.number(0)},
-                .term = {row.number(1)},
-                .chain = {row.number(2)},
+    Entry entry{.index = {row.integer(0)},
+                .term = {row.integer(1)},
+                .log_hash = {row.integer(2)},
                 .payload = std::string(row.blob(3))};
-    check_entry(entry, row.number(4), before);
-    before = position_of(entry);
+    check_entry(entry, row.integer(4), previous);
+    previous = position_of(entry);
     entries.push_back(std::move(entry));
   }
   return entries;
@@ -90,40 +95,42 @@ std::vector<Entry> read_entries(Statement& row, Position before) {
 }  // namespace
 
 void check_format(Database& database) {
-  if (database.number_of("PRAGMA application_id") != log_application_id) {
-    throw LogDamage("it is not a graftd log database");
+  if (database.query_integer("PRAGMA application_id") != application_id) {
+    throw CorruptionError("it is not a graftd log database");
   }
-  const std::int64_t format = database.number_of("PRAGMA user_version");
-  if (format > 0 && format != log_format) {
-    throw OtherFormat("has format " + std::to_string(format) +
-                      ", but this version of graftd supports format " + std::to_string(log_format) +
-                      " only");
+  const std::int64_t format = database.query_integer("PRAGMA user_version");
+  if (format > 0 && format != format_version) {
+    throw UnsupportedFormatError(
+        fmt::format("has format {}, but this version of graftd supports format {} only",
+                    format,
+                    format_version));
   }
-  if (format != log_format || schema_of(database) != expected_schema()) {
-    throw LogDamage("its schema is not that of a graftd log database");
+  if (format != format_version || read_schema(database) != expected_schema()) {
+    throw CorruptionError("its schema is not that of a graftd log database");
   }
 }
 
-Digest digest_of_rows(Database& database) {
-  const auto sum_in = [&](const std::string& table) {
-    return static_cast<std::uint64_t>(database.number_of("SELECT checksum FROM " + table));
+Digest compute_rows_digest(Database& database) {
+  const auto checksum_in = [&](const std::string& table) {
+    return static_cast<std::uint64_t>(database.query_integer("SELECT checksum FROM " + table));
   };
-  return {sum_in("state") + 3 * sum_in("base")};
+  return {checksum_in("state") + 3 * checksum_in("base")};
 }
 
-StoredLog read_log(LogStatements& statements) {
+StoredLog read_log(PreparedStatements& statements) {
   StoredLog log{.identity = read_identity(statements.read_identity), .recovered = {}};
-  const StateRow state = read_state(statements.read_state);
+  const HardStateRow state = read_hard_state(statements.read_hard_state);
   log.recovered.hard_state = state.hard_state;
   log.recovered.base = read_base(statements.read_base);
   log.recovered.entries = read_entries(statements.read_entries, log.recovered.base);
   const Position end = log.recovered.entries.empty() ? log.recovered.base
                                                      : position_of(log.recovered.entries.back());
   if (end != state.end) {
-    throw LogDamage("the log ends with " + name_of(end.index) + ", but was written up to " +
-                    name_of(state.end.index));
+    throw CorruptionError(fmt::format("the log ends with {}, but was written up to {}",
+                                      entry_label(end.index),
+                                      entry_label(state.end.index)));
   }
   return log;
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::log

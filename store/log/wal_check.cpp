@@ -1,9 +1,11 @@
 #include "store/log/wal_check.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstdint>
 
-namespace graftd {
+namespace graftd::store::log {
 
 namespace {
 
@@ -12,15 +14,15 @@ constexpr std::size_t header_bytes = 32;
 constexpr std::size_t frame_header_bytes = 24;
 constexpr std::uint32_t magic = 0x377f0682;  // the last bit: checksums over big-endian words
 
-std::uint32_t big_endian(std::string_view bytes, std::size_t at) {
+std::uint32_t load_big_endian32(std::string_view bytes, std::size_t offset) {
   std::uint32_t value = 0;
-  for (std::size_t i = at; i < at + 4; ++i) {
+  for (std::size_t i = offset; i < offset + 4; ++i) {
     value = value << 8 | static_cast<unsigned char>(bytes[i]);
   }
   return value;
 }
 
-std::uint32_t swapped(std::uint32_t value) {
+std::uint32_t byte_swap(std::uint32_t value) {
   return value >> 24 | (value >> 8 & 0xff00) | (value << 8 & 0xff0000) | value << 24;
 }
 
@@ -30,54 +32,54 @@ struct Checksum {
   bool operator==(const Checksum&) const = default;
 
   void add(std::string_view bytes, bool big_endian_words) {
-    for (std::size_t at = 0; at + 8 <= bytes.size(); at += 8) {
-      const std::uint32_t a = big_endian(bytes, at);
-      const std::uint32_t b = big_endian(bytes, at + 4);
-      first += (big_endian_words ? a : swapped(a)) + second;
-      second += (big_endian_words ? b : swapped(b)) + first;
+    for (std::size_t offset = 0; offset + 8 <= bytes.size(); offset += 8) {
+      const std::uint32_t a = load_big_endian32(bytes, offset);
+      const std::uint32_t b = load_big_endian32(bytes, offset + 4);
+      first += (big_endian_words ? a : byte_swap(a)) + second;
+      second += (big_endian_words ? b : byte_swap(b)) + first;
     }
   }
 };
 
-Checksum checksum_at(std::string_view bytes, std::size_t at) {
-  return {big_endian(bytes, at), big_endian(bytes, at + 4)};
+Checksum checksum_at(std::string_view bytes, std::size_t offset) {
+  return {load_big_endian32(bytes, offset), load_big_endian32(bytes, offset + 4)};
 }
 
-class Frames {
+class WalFrames {
  public:
-  explicit Frames(std::string_view wal) : wal_(wal) {
-    if (wal.size() < header_bytes || (big_endian(wal, 0) & ~1U) != magic) {
+  explicit WalFrames(std::string_view wal) : wal_(wal) {
+    if (wal.size() < header_bytes || (load_big_endian32(wal, 0) & ~1U) != magic) {
       return;
     }
-    big_endian_words_ = (big_endian(wal, 0) & 1) == 1;
-    page_bytes_ = big_endian(wal, 8);
-    running_.add(wal.substr(0, 24), big_endian_words_);
-    sound_header_ = running_ == checksum_at(wal, 24) && page_bytes_ >= 512;
+    big_endian_words_ = (load_big_endian32(wal, 0) & 1) == 1;
+    page_bytes_ = load_big_endian32(wal, 8);
+    running_checksum_.add(wal.substr(0, 24), big_endian_words_);
+    has_valid_header_ = running_checksum_ == checksum_at(wal, 24) && page_bytes_ >= 512;
   }
 
-  bool sound_header() const { return sound_header_; }
+  bool has_valid_header() const { return has_valid_header_; }
 
   std::size_t count() const { return (wal_.size() - header_bytes) / frame_bytes(); }
 
   // Of this generation of the WAL, and not a remainder of an earlier one.
-  bool is_current(std::size_t number) const { return frame(number).substr(8, 8) == salts(); }
+  bool has_current_salts(std::size_t index) const { return frame(index).substr(8, 8) == salts(); }
 
-  bool ends_transaction(std::size_t number) const { return big_endian(frame(number), 4) != 0; }
+  bool is_commit_frame(std::size_t index) const { return load_big_endian32(frame(index), 4) != 0; }
 
   // Frames in front of the first bad one.
-  std::size_t sound_count() {
-    std::size_t number = 0;
-    while (is_sound(number)) {
-      ++number;
+  std::size_t count_valid_frames() {
+    std::size_t index = 0;
+    while (verify_frame(index)) {
+      ++index;
     }
-    return number;
+    return index;
   }
 
   // A whole one.
-  bool begins_with_transaction() {
-    std::size_t number = 0;
-    while (is_sound(number)) {
-      if (ends_transaction(number++)) {
+  bool has_complete_transaction() {
+    std::size_t index = 0;
+    while (verify_frame(index)) {
+      if (is_commit_frame(index++)) {
         return true;
       }
     }
@@ -89,26 +91,26 @@ class Frames {
 
   std::string_view salts() const { return wal_.substr(16, 8); }
 
-  std::string_view frame(std::size_t number) const {
-    return wal_.substr(header_bytes + number * frame_bytes(), frame_bytes());
+  std::string_view frame(std::size_t index) const {
+    return wal_.substr(header_bytes + index * frame_bytes(), frame_bytes());
   }
 
   // Asked of one after the other: each goes into the checksum of the next.
-  bool is_sound(std::size_t number) {
-    return number < count() && is_current(number) && follows(frame(number));
+  bool verify_frame(std::size_t index) {
+    return index < count() && has_current_salts(index) && verify_checksum(frame(index));
   }
 
-  bool follows(std::string_view frame) {
-    running_.add(frame.substr(0, 8), big_endian_words_);
-    running_.add(frame.substr(frame_header_bytes), big_endian_words_);
-    return running_ == checksum_at(frame, 16);
+  bool verify_checksum(std::string_view frame) {
+    running_checksum_.add(frame.substr(0, 8), big_endian_words_);
+    running_checksum_.add(frame.substr(frame_header_bytes), big_endian_words_);
+    return running_checksum_ == checksum_at(frame, 16);
   }
 
   std::string_view wal_;
-  bool sound_header_ = false;
+  bool has_valid_header_ = false;
   bool big_endian_words_ = false;
   std::size_t page_bytes_ = 0;
-  Checksum running_;
+  Checksum running_checksum_;
 };
 
 }  // namespace
@@ -117,29 +119,29 @@ bool is_unused_wal(std::string_view wal) {
   return std::all_of(wal.begin(), wal.end(), [](char byte) { return byte == '\0'; });
 }
 
-bool holds_nothing_whole(std::string_view wal) {
-  Frames frames(wal);
-  return !frames.sound_header() || !frames.begins_with_transaction();
+bool lacks_complete_transaction(std::string_view wal) {
+  WalFrames frames(wal);
+  return !frames.has_valid_header() || !frames.has_complete_transaction();
 }
 
-std::optional<std::string> damage_in_wal(std::string_view wal) {
-  Frames frames(wal);
-  if (!frames.sound_header()) {
+std::optional<std::string> find_wal_corruption(std::string_view wal) {
+  WalFrames frames(wal);
+  if (!frames.has_valid_header()) {
     return "invalid write-ahead log header";
   }
-  const std::size_t bad = frames.sound_count();
-  bool torn_ended = false;
-  for (std::size_t number = bad; number < frames.count(); ++number) {
-    if (!frames.is_current(number)) {
+  const std::size_t first_invalid = frames.count_valid_frames();
+  bool saw_commit_frame = false;
+  for (std::size_t index = first_invalid; index < frames.count(); ++index) {
+    if (!frames.has_current_salts(index)) {
       continue;
     }
-    if (torn_ended) {
-      return "frame " + std::to_string(bad + 1) +
-             " does not match its checksum, and later transactions follow it";
+    if (saw_commit_frame) {
+      return fmt::format("frame {} does not match its checksum, and later transactions follow it",
+                         first_invalid + 1);
     }
-    torn_ended = frames.ends_transaction(number);
+    saw_commit_frame = frames.is_commit_frame(index);
   }
   return std::nullopt;
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::log

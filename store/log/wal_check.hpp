@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::store::log {
 
 // SQLite takes the first bad frame of a WAL for the end of it: right for the transaction that a
 // crash cut short, wrong for one that was durable and rotted, which would vanish with all after it
@@ -17,9 +17,9 @@ bool is_unused_wal(std::string_view wal);
 
 // No transaction in it is whole: SQLite goes on at its beginning, with the salts that are there, so
 // what a crash has left behind would seem to follow what comes.
-bool holds_nothing_whole(std::string_view wal);
+bool lacks_complete_transaction(std::string_view wal);
 
 // What is wrong with the WAL; nothing if a crash can have left it like this.
-std::optional<std::string> damage_in_wal(std::string_view wal);
+std::optional<std::string> find_wal_corruption(std::string_view wal);
 
-}  // namespace graftd
+}  // namespace graftd::store::log

@@ -10,204 +10,214 @@
 #include "store/state/tables.hpp"
 #include "store/throttled_vfs.hpp"
 
+#include <fmt/core.h>
+
 #include <future>
 #include <optional>
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store::state {
 
 namespace {
 
-constexpr const char* way_out_of_a_bad_state =
+constexpr const char* recovery_advice =
     ". The file was not changed. The node cannot start, because its state may differ from the "
     "cluster's. Restore an intact copy of the whole directory as it was when the node last "
     "stopped, or delete the directory and start the node with -join";
 
-[[noreturn]] void refuse(const DataDirectory& directory, const std::string& what) {
-  throw StoreError(directory.path_of("state.db") + " " + what + way_out_of_a_bad_state);
+[[noreturn]] void throw_corruption(const DataDirectory& directory, const std::string& problem) {
+  throw StoreError(fmt::format("{} {}{}", directory.path_of("state.db"), problem, recovery_advice));
 }
 
 void check_header(const DataDirectory& directory) {
-  if (!has_our_header(directory.read("state.db", 100).value_or(""))) {
-    refuse(directory, "is damaged: invalid database header");
+  if (!has_valid_header(directory.read("state.db", 100).value_or(""))) {
+    throw_corruption(directory, "is damaged: invalid database header");
   }
-  if (directory.holds("state.db-journal")) {
-    refuse(directory, "has a journal that was not created by graftd: another program wrote to it");
-  }
-}
-
-void check_state_format(Database& database) {
-  if (database.number_of("PRAGMA application_id") != state_application_id) {
-    throw LogDamage("it is not a graftd state database");
-  }
-  const std::int64_t format = database.number_of("PRAGMA user_version");
-  if (format > 0 && format != state_format) {
-    throw OtherFormat("has format " + std::to_string(format) +
-                      ", but this version of graftd supports format " +
-                      std::to_string(state_format) + " only");
-  }
-  if (format != state_format || schema_of(database) != expected_state_schema()) {
-    throw LogDamage("its schema is not that of a graftd state database");
+  if (directory.contains("state.db-journal")) {
+    throw_corruption(directory,
+                     "has a journal that was not created by graftd: another program wrote to it");
   }
 }
 
-HeadRow read_head(Statement& read) {
-  if (!read.step()) {
-    throw LogDamage("the snapshot row is missing");
+void check_format(Database& database) {
+  if (database.query_integer("PRAGMA application_id") != application_id) {
+    throw CorruptionError("it is not a graftd state database");
   }
-  HeadRow row{.generation = read.number(0),
-              .node = {std::string(read.text(1))},
-              .directory = {read.number(2)},
-              .head = {}};
-  const std::string bytes(read.blob(3));
-  if (sum_of(row, bytes).value != read.number(4)) {
-    throw LogDamage("the snapshot row does not match its checksum");
+  const std::int64_t format = database.query_integer("PRAGMA user_version");
+  if (format > 0 && format != format_version) {
+    throw UnsupportedFormatError(
+        fmt::format("has format {}, but this version of graftd supports format {} only",
+                    format,
+                    format_version));
+  }
+  if (format != format_version || log::read_schema(database) != expected_schema()) {
+    throw CorruptionError("its schema is not that of a graftd state database");
+  }
+}
+
+SnapshotRow read_snapshot_row(Statement& query) {
+  if (!query.step()) {
+    throw CorruptionError("the snapshot row is missing");
+  }
+  SnapshotRow row{.generation = query.integer(0),
+                  .node = {std::string(query.text(1))},
+                  .storage_id = {query.integer(2)},
+                  .metadata = {}};
+  const std::string bytes(query.blob(3));
+  if (row_checksum(row, bytes).value != query.integer(4)) {
+    throw CorruptionError("the snapshot row does not match its checksum");
   }
   ByteReader in(bytes);
-  row.head = read_snapshot_head(in);
+  row.metadata = kv::read_snapshot_metadata(in);
   if (!in.finished()) {
-    throw LogDamage("the snapshot row cannot be read");
+    throw CorruptionError("the snapshot row cannot be read");
   }
-  if (read.step()) {
-    throw LogDamage("the snapshot row is duplicated");
+  if (query.step()) {
+    throw CorruptionError("the snapshot row is duplicated");
   }
   return row;
 }
 
-std::size_t size_of_state(const DataDirectory& directory) {
-  return directory.size_of("state.db") + directory.size_of("state.db-wal");
+std::size_t database_bytes(const DataDirectory& directory) {
+  return directory.file_size("state.db") + directory.file_size("state.db-wal");
 }
 
 // Not worth a thread.
 bool is_small(const DataDirectory& directory) {
-  return size_of_state(directory) <= CellLoader::bytes_without_waiting / 2;
+  return database_bytes(directory) <= KeyLoader::buffer_bytes / 2;
 }
 
 // In memory a key has two headers of the allocator and the links of the tree besides.
-std::size_t heap_bytes_of(const DataDirectory& directory) {
-  return size_of_state(directory) * 3 / 2;
+std::size_t estimate_heap_bytes(const DataDirectory& directory) {
+  return database_bytes(directory) * 3 / 2;
 }
 
-void read_records(CheckedState& state) {
+void read_records(VerifiedState& state) {
   const std::uint64_t generation = state.row.generation;
-  Statement& read = state.statements.read_records;
-  read.bind(generation);
-  for (std::uint64_t number = 1; read.step(); ++number) {
-    const std::string_view name = read.blob(0);
-    const std::string_view bytes = read.blob(1);
-    if (sum_of_record(generation, name, bytes).value != read.number(2)) {
-      throw LogDamage("metadata row " + std::to_string(number) + " does not match its checksum");
+  Statement& query = state.statements.read_records;
+  query.bind(generation);
+  for (std::uint64_t number = 1; query.step(); ++number) {
+    const std::string_view name = query.blob(0);
+    const std::string_view bytes = query.blob(1);
+    if (record_checksum(generation, name, bytes).value != query.integer(2)) {
+      throw CorruptionError(fmt::format("metadata row {} does not match its checksum", number));
     }
-    if (!load_record({state.sessions, state.pages, state.leases}, name, bytes)) {
-      throw LogDamage("metadata row " + std::to_string(number) + " cannot be read");
+    if (!kv::load_record({state.sessions, state.history, state.leases}, name, bytes)) {
+      throw CorruptionError(fmt::format("metadata row {} cannot be read", number));
     }
   }
 }
 
-void read_parts(CheckedState& state, CellLoader& loader) {
+void read_blocks(VerifiedState& state, KeyLoader& loader) {
   const std::uint64_t generation = state.row.generation;
-  Statement& read = state.statements.read_parts;
-  read.bind(generation);
-  while (read.step()) {
-    loader.add_part(run_part_of(read, generation).bytes);
+  Statement& query = state.statements.read_blocks;
+  query.bind(generation);
+  while (query.step()) {
+    loader.add_block(read_run_block(query, generation).bytes);
   }
 }
 
 // Reads the records, hands all runs and cells to `loader`, and looks at the structure of all pages
 // while those are loaded.
-std::optional<std::string> read_rows(CheckedState& state, CellLoader& loader) {
+std::optional<std::string> read_rows(VerifiedState& state, KeyLoader& loader) {
   try {
     read_records(state);
-    read_parts(state, loader);
-    Statement& read = state.statements.read_cells;
-    read.bind(state.row.generation);
-    while (read.step()) {
-      loader.add(read.blob(0), {read.number(1)}, read.blob(2), read.number(3));
+    read_blocks(state, loader);
+    Statement& query = state.statements.read_large_values;
+    query.bind(state.row.generation);
+    while (query.step()) {
+      loader.add_large_value(query.blob(0), {query.integer(1)}, query.blob(2), query.integer(3));
     }
   } catch (...) {
-    loader.end();
+    loader.finish();
     throw;
   }
-  loader.end();
-  return state.database.flaw_in_pages();
+  loader.finish();
+  return state.database.quick_check();
 }
 
-void take_history(CheckedState& state) {
-  const Revisions& revisions = state.row.head.revisions;
-  if (!state.values.continue_history(revisions, std::move(state.pages), std::move(state.leases))) {
-    throw LogDamage("its history from revision " + std::to_string(revisions.compacted.value) +
-                    " to " + std::to_string(revisions.revision.value) + " has a gap");
+void finish_loading(VerifiedState& state) {
+  const Revisions& revisions = state.row.metadata.revisions;
+  if (!state.state_machine.finish_loading(
+          revisions, std::move(state.history), std::move(state.leases))) {
+    throw CorruptionError(fmt::format("its history from revision {} to {} has a gap",
+                                      revisions.compacted.value,
+                                      revisions.current.value));
   }
 }
 
 // The digest tells that no cell and no record is missing or left over from another state.
-void check_digest(const CheckedState& state) {
-  if (state_digest(state.values, state.sessions) != state.row.head.digest) {
-    throw LogDamage("its " + std::to_string(state.values.size()) + " keys and " +
-                    std::to_string(state.sessions.size()) +
-                    " sessions do not match the stored digest: some are missing or stale");
+void check_state_hash(const VerifiedState& state) {
+  if (kv::compute_state_hash(state.state_machine, state.sessions) !=
+      state.row.metadata.state_hash) {
+    throw CorruptionError(fmt::format(
+        "its {} keys and {} sessions do not match the stored digest: some are missing or stale",
+        state.state_machine.size(),
+        state.sessions.size()));
   }
 }
 
 void check_origin(const DataDirectory& directory,
-                  const HeadRow& row,
-                  const Identity& identity,
+                  const SnapshotRow& row,
+                  const raft::Identity& identity,
                   Position log_base) {
-  if (row.node != identity.node || row.directory != identity.directory) {
-    refuse(directory, "comes from another data directory");
+  if (row.node != identity.node || row.storage_id != identity.storage_id) {
+    throw_corruption(directory, "comes from another data directory");
   }
-  if (row.head.position.index < log_base.index) {
-    refuse(directory,
-           "is an old copy: its snapshot ends at entry " +
-               std::to_string(row.head.position.index.value) + ", and the log begins after entry " +
-               std::to_string(log_base.index.value));
+  if (row.metadata.position.index < log_base.index) {
+    throw_corruption(
+        directory,
+        fmt::format(
+            "is an old copy: its snapshot ends at entry {}, and the log begins after entry {}",
+            row.metadata.position.index.value,
+            log_base.index.value));
   }
 }
 
 }  // namespace
 
-void make_state_file(DataDirectory& directory, const Identity& identity) {
-  make_database(directory, "state.db", [&](Database& database) {
-    create_state_tables(database, identity.node, identity.directory);
+void create_state_database(DataDirectory& directory, const raft::Identity& identity) {
+  create_database(directory, "state.db", [&](Database& database) {
+    create_tables(database, identity.node, identity.storage_id);
   });
 }
 
-std::unique_ptr<CheckedState> check_state(const DataDirectory& directory,
-                                          const Identity& identity,
-                                          Position log_base) {
+std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& directory,
+                                                     const raft::Identity& identity,
+                                                     Position log_base) {
   check_header(directory);
-  std::unique_ptr<CheckedState> state;
-  read_database(
+  std::unique_ptr<VerifiedState> state;
+  with_read_errors_translated(
       directory,
       "state.db",
       [&] {
         Database database(
-            directory.real_path_of("state.db"), Database::Kind::existing, paced_files());
-        check_state_format(database);
-        state = std::make_unique<CheckedState>(std::move(database));
-        state->row = read_head(state->statements.read_head);
+            directory.real_path_of("state.db"), Database::OpenMode::existing, throttled_vfs());
+        check_format(database);
+        state = std::make_unique<VerifiedState>(std::move(database));
+        state->row = read_snapshot_row(state->statements.read_snapshot);
         check_origin(directory, state->row, identity, log_base);
-        CellLoader loader(state->row.generation);
+        KeyLoader loader(state->row.generation);
         const bool small = is_small(directory);
-        auto reading = std::async(small ? std::launch::deferred : std::launch::async,
-                                  [&] { return read_rows(*state, loader); });
+        auto reader = std::async(small ? std::launch::deferred : std::launch::async,
+                                 [&] { return read_rows(*state, loader); });
         if (small) {
-          reading.wait();  // it fits into what the loader takes without waiting
+          reader.wait();  // it fits into what the loader takes without waiting
         }
-        std::optional<RoomyHeap> heap;
+        std::optional<HeapReservation> heap;
         if (!small) {
-          heap.emplace(heap_bytes_of(directory));
+          heap.emplace(estimate_heap_bytes(directory));
         }
-        state->values = loader.load();
-        const std::optional<std::string> flaw = reading.get();
-        take_history(*state);
-        check_digest(*state);
-        if (flaw) {
-          throw LogDamage(*flaw);
+        state->state_machine = loader.load();
+        const std::optional<std::string> page_error = reader.get();
+        finish_loading(*state);
+        check_state_hash(*state);
+        if (page_error) {
+          throw CorruptionError(*page_error);
         }
       },
-      [&](const std::string& what) { refuse(directory, what); });
+      [&](const std::string& problem) { throw_corruption(directory, problem); });
   return state;
 }
 
@@ -215,111 +225,111 @@ namespace {
 
 constexpr std::size_t batch_bytes = 256 << 10;
 // Batches that wait for the thread; then the reader waits.
-constexpr std::size_t waiting_max = CellLoader::bytes_without_waiting / batch_bytes;
+constexpr std::size_t queued_batches_max = KeyLoader::buffer_bytes / batch_bytes;
 
 }  // namespace
 
-void CellLoader::add(std::string_view key,
-                     Revision revision,
-                     std::string_view value,
-                     std::uint64_t sum) {
-  if (filling_.rows.empty() && !filling_.bytes.empty()) {
-    hand_over();
+void KeyLoader::add_large_value(std::string_view key,
+                                Revision revision,
+                                std::string_view value,
+                                std::uint64_t checksum) {
+  if (current_batch_.rows.empty() && !current_batch_.bytes.empty()) {
+    submit_batch();
   }
-  filling_.bytes += key;
-  filling_.bytes += value;
-  filling_.rows.push_back({key.size(), value.size(), revision, sum});
-  if (filling_.bytes.size() >= batch_bytes) {
-    hand_over();
-  }
-}
-
-void CellLoader::add_part(std::string_view bytes) {
-  filling_.bytes += bytes;
-  if (filling_.bytes.size() >= batch_bytes) {
-    hand_over();
+  current_batch_.bytes += key;
+  current_batch_.bytes += value;
+  current_batch_.rows.push_back({key.size(), value.size(), revision, checksum});
+  if (current_batch_.bytes.size() >= batch_bytes) {
+    submit_batch();
   }
 }
 
-void CellLoader::hand_over() {
+void KeyLoader::add_block(std::string_view bytes) {
+  current_batch_.bytes += bytes;
+  if (current_batch_.bytes.size() >= batch_bytes) {
+    submit_batch();
+  }
+}
+
+void KeyLoader::submit_batch() {
   {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return waiting_.size() < waiting_max; });
-    waiting_.push_back(std::exchange(filling_, {}));
-    if (!empty_.empty()) {
-      filling_ = std::move(empty_.back());
-      empty_.pop_back();
+    changed_.wait(lock, [this] { return queue_.size() < queued_batches_max; });
+    queue_.push_back(std::exchange(current_batch_, {}));
+    if (!free_batches_.empty()) {
+      current_batch_ = std::move(free_batches_.back());
+      free_batches_.pop_back();
     }
   }
   changed_.notify_all();
 }
 
-void CellLoader::end() {
-  hand_over();
+void KeyLoader::finish() {
+  submit_batch();
   {
     const std::lock_guard lock(mutex_);
-    ended_ = true;
+    finished_ = true;
   }
   changed_.notify_all();
 }
 
 // After the first flaw the rest is taken, too, so that nobody waits for room.
-StateMachine CellLoader::load() {
-  std::optional<LogDamage> damage;
-  for (Batch batch; next(batch);) {
+kv::StateMachine KeyLoader::load() {
+  std::optional<CorruptionError> first_error;
+  for (Batch batch; next_batch(batch);) {
     try {
-      if (!damage) {
-        batch.rows.empty() ? load_parts(batch) : load_rows(batch);
+      if (!first_error) {
+        batch.rows.empty() ? load_blocks(batch) : load_large_values(batch);
       }
-    } catch (const LogDamage& found) {
-      damage = found;
+    } catch (const CorruptionError& error) {
+      first_error = error;
     }
   }
-  if (damage) {
-    throw LogDamage(*damage);
+  if (first_error) {
+    throw CorruptionError(*first_error);
   }
-  return std::move(values_);
+  return std::move(state_machine_);
 }
 
 // Gives the batch before it back. False after the last.
-bool CellLoader::next(Batch& batch) {
+bool KeyLoader::next_batch(Batch& batch) {
   batch.bytes.clear();
   batch.rows.clear();
   {
     std::unique_lock lock(mutex_);
-    empty_.push_back(std::move(batch));
-    changed_.wait(lock, [this] { return !waiting_.empty() || ended_; });
-    if (waiting_.empty()) {
+    free_batches_.push_back(std::move(batch));
+    changed_.wait(lock, [this] { return !queue_.empty() || finished_; });
+    if (queue_.empty()) {
       return false;
     }
-    batch = std::move(waiting_.front());
-    waiting_.pop_front();
+    batch = std::move(queue_.front());
+    queue_.pop_front();
   }
   changed_.notify_all();
   return true;
 }
 
 // Parts behind each other read as one.
-void CellLoader::load_parts(const Batch& batch) {
-  RunPartReader part(batch.bytes);
-  while (const std::optional<KeyWrite> write = part.next()) {
-    values_.update(*write);
+void KeyLoader::load_blocks(const Batch& batch) {
+  BlockReader reader(batch.bytes);
+  while (const std::optional<kv::KeyWrite> write = reader.next()) {
+    state_machine_.update(*write);
   }
 }
 
-void CellLoader::load_rows(const Batch& batch) {
+void KeyLoader::load_large_values(const Batch& batch) {
   std::string_view rest = batch.bytes;
   for (const Row& row : batch.rows) {
-    ++loaded_;
+    ++loaded_rows_;
     const std::string_view key = rest.substr(0, row.key_bytes);
     const std::string_view value = rest.substr(row.key_bytes, row.value_bytes);
     rest.remove_prefix(row.key_bytes + row.value_bytes);
-    if (sum_of_cell(generation_, key, value, row.revision).value != row.sum) {
-      throw LogDamage("large_value row " + std::to_string(loaded_) +
-                      " does not match its checksum");
+    if (large_value_checksum(generation_, key, value, row.revision).value != row.checksum) {
+      throw CorruptionError(
+          fmt::format("large_value row {} does not match its checksum", loaded_rows_));
     }
-    values_.update_value(key, row.revision, value);
+    state_machine_.update_value(key, row.revision, value);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::state

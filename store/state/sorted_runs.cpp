@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace graftd {
+namespace graftd::store::state {
 
 namespace {
 
@@ -15,87 +15,90 @@ constexpr std::size_t large_value_bytes = 1000;
 // bytes.
 constexpr std::uint64_t merge_bytes_min = 32 << 20;
 // In one step.
-constexpr int merged_at_once = 2000;
-constexpr std::uint64_t parts_erased_at_once = 100;
+constexpr int keys_per_merge_step = 2000;
+constexpr std::uint64_t blocks_per_delete_step = 100;
 
 // Of the keys of one generation.
 class KeyWriter {
  public:
-  KeyWriter(StateStatements& statements, std::uint64_t generation, const Run& run)
-      : statements_(statements), generation_(generation), run_(statements, generation, run) {
-    Statement& read = statements.has_cells.bind(generation);
-    has_cells_ = read.step() && read.number(0) != 0;
-    read.reset();
+  KeyWriter(PreparedStatements& statements, std::uint64_t generation, const Run& run)
+      : statements_(statements), generation_(generation), run_writer_(statements, generation, run) {
+    Statement& query = statements.has_large_values.bind(generation);
+    has_large_values_ = query.step() && query.integer(0) != 0;
+    query.reset();
   }
 
-  void add(const KeyWrite& write) {
+  void add(const kv::KeyWrite& write) {
     if (write.value && write.value->size() >= large_value_bytes) {
-      write_cell(statements_, generation_, write.key, *write.value, write.revision);
-      run_.add({.key = write.key, .value = {}, .revision = write.revision, .counts = write.counts});
+      write_large_value(statements_, generation_, write.key, *write.value, write.revision);
+      run_writer_.add(
+          {.key = write.key, .value = {}, .revision = write.revision, .metadata = write.metadata});
       return;
     }
-    if (has_cells_) {
-      statements_.erase_cell.bind(generation_, Blob{write.key}).run();
+    if (has_large_values_) {
+      statements_.delete_large_value.bind(generation_, Blob{write.key}).run();
     }
-    run_.add(write);
+    run_writer_.add(write);
   }
 
-  const Run& end() { return run_.flush(); }
+  const Run& finish() { return run_writer_.flush(); }
 
  private:
-  StateStatements& statements_;
+  PreparedStatements& statements_;
   std::uint64_t generation_;
-  bool has_cells_ = false;
-  RunWriter run_;
+  bool has_large_values_ = false;
+  RunWriter run_writer_;
 };
 
 }  // namespace
 
-StateRuns::StateRuns(Database& database, StateStatements& statements, std::uint64_t generation)
+SortedRuns::SortedRuns(Database& database, PreparedStatements& statements, std::uint64_t generation)
     : database_(database), statements_(statements), generation_(generation) {
   begin_generation(generation);
 }
 
-void StateRuns::begin_generation(std::uint64_t generation) {
+void SortedRuns::begin_generation(std::uint64_t generation) {
   generation_ = generation;
   merge_.reset();
   runs_.clear();
-  Statement& read = statements_.list_runs.bind(generation);
-  while (read.step()) {
-    runs_.push_back({.number = read.number(0), .bytes = read.number(1), .writes = read.number(2)});
+  Statement& query = statements_.list_runs.bind(generation);
+  while (query.step()) {
+    runs_.push_back(
+        {.number = query.integer(0), .bytes = query.integer(1), .writes = query.integer(2)});
   }
 }
 
-std::optional<Run> StateRuns::write(const std::vector<KeyWrite>& writes) {
+std::optional<Run> SortedRuns::write(const std::vector<kv::KeyWrite>& writes) {
   if (writes.empty()) {
     return std::nullopt;
   }
-  KeyWriter keys(statements_, generation_, {.number = runs_.empty() ? 1 : runs_.back().number + 1});
-  for (const KeyWrite& write : writes) {
-    keys.add(write);
+  KeyWriter writer(
+      statements_, generation_, {.number = runs_.empty() ? 1 : runs_.back().number + 1});
+  for (const kv::KeyWrite& write : writes) {
+    writer.add(write);
   }
-  return keys.end();
+  return writer.finish();
 }
 
-bool StateRuns::merge_some(std::size_t runs) {
+bool SortedRuns::merge_step(std::size_t run_threshold) {
   if (!merge_) {
-    const std::optional<std::size_t> first = first_due(runs);
+    const std::optional<std::size_t> first = pick_merge(run_threshold);
     if (!first) {
       return false;
     }
     begin_merge(*first);
   }
-  merge_->ended ? erase_oldest() : merge_keys();
+  merge_->is_output_complete ? delete_oldest_input() : merge_keys();
   return true;
 }
 
 // Nothing: there are few, and they are small.
-std::optional<std::size_t> StateRuns::first_due(std::size_t runs) const {
+std::optional<std::size_t> SortedRuns::pick_merge(std::size_t run_threshold) const {
   if (runs_.size() < 2) {
     return std::nullopt;
   }
-  if (runs_.size() >= runs) {
-    return first_to_merge();
+  if (runs_.size() >= run_threshold) {
+    return pick_first_run();
   }
   std::uint64_t newer_bytes = 0;
   for (const Run& run : runs_) {
@@ -109,160 +112,160 @@ std::optional<std::size_t> StateRuns::first_due(std::size_t runs) const {
 
 // The oldest run to which those after it have as many bytes, or as many writes (what erases a key
 // is smaller than what it frees).
-std::size_t StateRuns::first_to_merge() const {
+std::size_t SortedRuns::pick_first_run() const {
   std::size_t first = runs_.size() - 2;
   Run newer;
-  for (std::size_t run = runs_.size() - 1; run > 0; --run) {
-    newer.bytes += runs_[run].bytes;
-    newer.writes += runs_[run].writes;
-    const Run& older = runs_[run - 1];
+  for (std::size_t i = runs_.size() - 1; i > 0; --i) {
+    newer.bytes += runs_[i].bytes;
+    newer.writes += runs_[i].writes;
+    const Run& older = runs_[i - 1];
     if (newer.bytes >= older.bytes || newer.writes >= older.writes) {
-      first = run - 1;
+      first = i - 1;
     }
   }
   return first;
 }
 
-void StateRuns::begin_merge(std::size_t first) {
+void SortedRuns::begin_merge(std::size_t first) {
   merge_.emplace(first, runs_.size() - first);
   runs_.push_back({.number = runs_.back().number + 1});
 }
 
 // After an error nothing of this step is in the result, and all is read again.
-void StateRuns::merge_keys() {
+void SortedRuns::merge_keys() {
   try {
     Transaction transaction(database_);
-    RunWriter result(statements_, generation_, runs_[merge_->result()]);
-    std::optional<std::string> last = merge_into(result);
-    const Run run = result.flush();
+    RunWriter output(statements_, generation_, runs_[merge_->output_index()]);
+    std::optional<std::string> last_key = merge_into(output);
+    const Run run = output.flush();
     // What it says there is in the result, and older than all else.
-    statements_.erase_parts_before
-        .bind(generation_, runs_[merge_->first].number, merge_->writes->part_of_oldest())
+    statements_.delete_blocks_before
+        .bind(generation_, runs_[merge_->first].number, merge_->input->oldest_run_block())
         .run();
     transaction.commit();
-    runs_[merge_->result()] = run;
-    merge_->ended = !last;
-    merge_->done = std::move(last);
+    runs_[merge_->output_index()] = run;
+    merge_->is_output_complete = !last_key;
+    merge_->last_merged_key = std::move(last_key);
   } catch (...) {
-    merge_->writes.reset();
+    merge_->input.reset();
     throw;
   }
 }
 
 // The last key of this step; nothing: there are no more.
-std::optional<std::string> StateRuns::merge_into(RunWriter& result) {
-  std::optional<KeyWrite> write;
-  for (int keys = 0; keys < merged_at_once; ++keys) {
+std::optional<std::string> SortedRuns::merge_into(RunWriter& output) {
+  std::optional<kv::KeyWrite> write;
+  for (int count = 0; count < keys_per_merge_step; ++count) {
     write = next_to_merge();
     if (!write) {
       return std::nullopt;
     }
     // There is nothing older that an erased key has to be kept away from.
-    if (write->value || write->counts.version > 0 || merge_->first > 0) {
-      result.add(*write);
+    if (write->value || write->metadata.version > 0 || merge_->first > 0) {
+      output.add(*write);
     }
   }
   return std::string(write->key);
 }
 
-std::optional<KeyWrite> StateRuns::next_to_merge() {
-  if (!merge_->writes) {
-    std::vector<std::uint64_t> numbers;
-    for (std::size_t run = merge_->first; run < merge_->result(); ++run) {
-      numbers.push_back(runs_[run].number);
+std::optional<kv::KeyWrite> SortedRuns::next_to_merge() {
+  if (!merge_->input) {
+    std::vector<std::uint64_t> run_numbers;
+    for (std::size_t i = merge_->first; i < merge_->output_index(); ++i) {
+      run_numbers.push_back(runs_[i].number);
     }
-    merge_->writes.emplace(statements_, generation_, numbers);
+    merge_->input.emplace(statements_, generation_, run_numbers);
   }
-  std::optional<KeyWrite> write;
+  std::optional<kv::KeyWrite> write;
   do {
-    write = merge_->writes->next();
-  } while (write && merge_->done && write->key <= *merge_->done);
+    write = merge_->input->next();
+  } while (write && merge_->last_merged_key && write->key <= *merge_->last_merged_key);
   return write;
 }
 
 // Some of it. The oldest goes first: what is left then holds nothing that a run before it was
 // needed for.
-void StateRuns::erase_oldest() {
+void SortedRuns::delete_oldest_input() {
   const std::size_t oldest = merge_->first;
   Transaction transaction(database_);
-  statements_.erase_parts.bind(generation_, runs_[oldest].number, parts_erased_at_once).run();
-  const bool more = database_.changes() > 0;
+  statements_.delete_blocks.bind(generation_, runs_[oldest].number, blocks_per_delete_step).run();
+  const bool has_more = database_.changes() > 0;
   transaction.commit();
-  if (more) {
+  if (has_more) {
     return;
   }
-  forget(oldest);
+  remove_run(oldest);
   if (--merge_->count > 0) {
     return;
   }
   if (runs_[oldest].writes == 0) {  // the result: all has been erased
-    forget(oldest);
+    remove_run(oldest);
   }
   merge_.reset();
 }
 
-void StateRuns::forget(std::size_t run) {
-  runs_.erase(runs_.begin() + static_cast<std::ptrdiff_t>(run));
+void SortedRuns::remove_run(std::size_t index) {
+  runs_.erase(runs_.begin() + static_cast<std::ptrdiff_t>(index));
 }
 
-Run write_cells(StateStatements& statements,
-                std::uint64_t generation,
-                const Run& run,
-                const std::vector<Cell>& cells) {
-  KeyWriter keys(statements, generation, run);
-  for (const Cell& cell : cells) {
-    keys.add({.key = cell.key,
-              .value = cell.versioned.value,
-              .revision = cell.versioned.revision,
-              .counts = cell.versioned.counts});
+Run write_key_values(PreparedStatements& statements,
+                     std::uint64_t generation,
+                     const Run& run,
+                     const std::vector<kv::KeyValue>& kvs) {
+  KeyWriter writer(statements, generation, run);
+  for (const kv::KeyValue& kv : kvs) {
+    writer.add({.key = kv.key,
+                .value = kv.versioned.value,
+                .revision = kv.versioned.mod_revision,
+                .metadata = kv.versioned.metadata});
   }
-  return keys.end();
+  return writer.finish();
 }
 
-RunMerge::RunMerge(StateStatements& statements,
-                   std::uint64_t generation,
-                   const std::vector<std::uint64_t>& numbers)
+MergingIterator::MergingIterator(PreparedStatements& statements,
+                                 std::uint64_t generation,
+                                 const std::vector<std::uint64_t>& run_numbers)
     : statements_(statements), generation_(generation) {
-  for (const std::uint64_t number : numbers) {
+  for (const std::uint64_t number : run_numbers) {
     Cursor& cursor = cursors_.emplace_back();
     cursor.run = number;
-    passed_.push_back(&cursor);
+    consumed_.push_back(&cursor);
   }
 }
 
-std::optional<KeyWrite> RunMerge::next() {
-  for (Cursor* cursor : passed_) {
-    move_on(*cursor);
+std::optional<kv::KeyWrite> MergingIterator::next() {
+  for (Cursor* cursor : consumed_) {
+    advance(*cursor);
   }
-  passed_.clear();
+  consumed_.clear();
   if (heap_.empty()) {
     return std::nullopt;
   }
-  const KeyWrite last = take_first()->write;
-  while (!heap_.empty() && heap_.front()->write.key == last.key) {
-    take_first();
+  const kv::KeyWrite newest = pop_min()->write;
+  while (!heap_.empty() && heap_.front()->write.key == newest.key) {
+    pop_min();
   }
-  return last;
+  return newest;
 }
 
-bool RunMerge::comes_later(const Cursor* a, const Cursor* b) {
+bool MergingIterator::comes_later(const Cursor* a, const Cursor* b) {
   const int order = a->write.key.compare(b->write.key);
   return order != 0 ? order > 0 : a->run < b->run;
 }
 
-RunMerge::Cursor* RunMerge::take_first() {
+MergingIterator::Cursor* MergingIterator::pop_min() {
   std::ranges::pop_heap(heap_, comes_later);
   Cursor* cursor = heap_.back();
   heap_.pop_back();
-  passed_.push_back(cursor);
+  consumed_.push_back(cursor);
   return cursor;
 }
 
 // Leaves it out when its run is at the end.
-void RunMerge::move_on(Cursor& cursor) {
-  std::optional<KeyWrite> write = cursor.part.next();
-  if (!write && read_part(cursor)) {
-    write = cursor.part.next();
+void MergingIterator::advance(Cursor& cursor) {
+  std::optional<kv::KeyWrite> write = cursor.reader.next();
+  if (!write && read_block(cursor)) {
+    write = cursor.reader.next();
   }
   if (write) {
     cursor.write = *write;
@@ -272,17 +275,17 @@ void RunMerge::move_on(Cursor& cursor) {
 }
 
 // What has been damaged since the start is found here, before it gets a sum of its own.
-bool RunMerge::read_part(Cursor& cursor) {
-  Statement& read = statements_.read_next_part.bind(generation_, cursor.run, cursor.next_part);
-  if (!read.step()) {
+bool MergingIterator::read_block(Cursor& cursor) {
+  Statement& query = statements_.read_next_block.bind(generation_, cursor.run, cursor.next_block);
+  if (!query.step()) {
     return false;
   }
-  const RunPart part = run_part_of(read, generation_);
-  cursor.bytes = part.bytes;
-  read.reset();
-  cursor.part_number = part.part;
-  cursor.next_part = part.part + 1;
-  cursor.part = RunPartReader(cursor.bytes);
+  const RunBlock block = read_run_block(query, generation_);
+  cursor.bytes = block.bytes;
+  query.reset();
+  cursor.block_number = block.number;
+  cursor.next_block = block.number + 1;
+  cursor.reader = BlockReader(cursor.bytes);
   return true;
 }
 
@@ -290,70 +293,71 @@ namespace {
 
 // What follows a key and its revision.
 constexpr std::uint8_t value_flag = 1;
-constexpr std::uint8_t counts_flag = 2;
+constexpr std::uint8_t metadata_flag = 2;
 
 }  // namespace
 
-void append_to_part(std::string& part, const KeyWrite& write) {
-  const bool has_counts = write.counts.version > 0;
-  ByteWriter out(part);
+void append_to_block(std::string& block, const kv::KeyWrite& write) {
+  const bool has_metadata = write.metadata.version > 0;
+  ByteWriter out(block);
   out.text(write.key);
-  out.number(write.revision.value);
-  out.byte((write.value ? value_flag : 0) | (has_counts ? counts_flag : 0));
-  if (has_counts) {
-    write_counts(out, write.counts);
+  out.varint(write.revision.value);
+  out.byte((write.value ? value_flag : 0) | (has_metadata ? metadata_flag : 0));
+  if (has_metadata) {
+    kv::write_key_metadata(out, write.metadata);
   }
   if (write.value) {
     out.text(*write.value);
   }
 }
 
-std::optional<KeyWrite> RunPartReader::next() {
-  if (rest_.empty()) {
+std::optional<kv::KeyWrite> BlockReader::next() {
+  if (input_.empty()) {
     return std::nullopt;
   }
-  ByteReader in(rest_);
-  KeyWrite write{.key = in.text(), .value = {}, .revision = {in.number()}};
+  ByteReader in(input_);
+  kv::KeyWrite write{.key = in.text(), .value = {}, .revision = {in.varint()}};
   const std::uint8_t flags = in.byte();
-  if ((flags & counts_flag) != 0) {
-    write.counts = read_counts(in);
+  if ((flags & metadata_flag) != 0) {
+    write.metadata = kv::read_key_metadata(in);
   }
   if ((flags & value_flag) != 0) {
     write.value = in.text();
   }
-  if (!in.ok() || (flags & ~(value_flag | counts_flag)) != 0) {
-    throw LogDamage("a part of a sorted run cannot be decoded");
+  if (!in.ok() || (flags & ~(value_flag | metadata_flag)) != 0) {
+    throw CorruptionError("a part of a sorted run cannot be decoded");
   }
-  rest_.remove_prefix(rest_.size() - in.left());
+  input_.remove_prefix(input_.size() - in.remaining());
   return write;
 }
 
 namespace {
 
-constexpr std::size_t part_bytes = 32 << 10;
+constexpr std::size_t block_bytes = 32 << 10;
 
 }  // namespace
 
-void RunWriter::add(const KeyWrite& write) {
-  append_to_part(part_, write);
-  ++writes_;
-  if (part_.size() >= part_bytes) {
+void RunWriter::add(const kv::KeyWrite& write) {
+  append_to_block(block_, write);
+  ++block_writes_;
+  if (block_.size() >= block_bytes) {
     flush();
   }
 }
 
 const Run& RunWriter::flush() {
-  if (writes_ > 0) {
-    write_run_part(statements_,
-                   generation_,
-                   {.run = run_.number, .part = run_.next_part, .writes = writes_, .bytes = part_});
-    ++run_.next_part;
-    run_.bytes += part_.size();
-    run_.writes += writes_;
-    part_.clear();
-    writes_ = 0;
+  if (block_writes_ > 0) {
+    write_run_block(
+        statements_,
+        generation_,
+        {.run = run_.number, .number = run_.next_block, .writes = block_writes_, .bytes = block_});
+    ++run_.next_block;
+    run_.bytes += block_.size();
+    run_.writes += block_writes_;
+    block_.clear();
+    block_writes_ = 0;
   }
   return run_;
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::state

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd {
+namespace graftd::store::state {
 
 // The keys of a state as sorted runs (a log-structured merge tree; O'Neil et al. 1996).
 //
@@ -31,59 +31,59 @@ namespace graftd {
 // while it is true, and no longer.
 
 // A part of a run: writes to keys, in the order of the keys, as bytes.
-void append_to_part(std::string& part, const KeyWrite& write);
+void append_to_block(std::string& block, const kv::KeyWrite& write);
 
 // Reads one. What it returns points into `bytes`, which must outlive it.
-class RunPartReader {
+class BlockReader {
  public:
-  explicit RunPartReader(std::string_view bytes) : rest_(bytes) {}
+  explicit BlockReader(std::string_view bytes) : input_(bytes) {}
 
   // Nothing: that was all. LogDamage for bytes that append_to_part() has not written.
-  std::optional<KeyWrite> next();
+  std::optional<kv::KeyWrite> next();
 
  private:
-  std::string_view rest_;
+  std::string_view input_;
 };
 
 // The writes of several runs as one: in the order of the keys, of each key the last.
-class RunMerge {
+class MergingIterator {
  public:
   // `numbers`: the oldest run first. It reads a part of each at a time.
-  RunMerge(StateStatements& statements,
-           std::uint64_t generation,
-           const std::vector<std::uint64_t>& numbers);
-  RunMerge(const RunMerge&) = delete;
-  RunMerge& operator=(const RunMerge&) = delete;
+  MergingIterator(PreparedStatements& statements,
+                  std::uint64_t generation,
+                  const std::vector<std::uint64_t>& run_numbers);
+  MergingIterator(const MergingIterator&) = delete;
+  MergingIterator& operator=(const MergingIterator&) = delete;
 
   // Nothing: that was all. What it points to is there until the next call.
-  std::optional<KeyWrite> next();
+  std::optional<kv::KeyWrite> next();
 
   // Of the oldest run the parts before this one have been returned as a whole.
-  std::uint64_t part_of_oldest() const { return cursors_.front().part_number; }
+  std::uint64_t oldest_run_block() const { return cursors_.front().block_number; }
 
  private:
   // A place in one run.
   struct Cursor {
     std::uint64_t run = 0;
-    std::uint64_t next_part = 0;
-    std::uint64_t part_number = 0;  // of `bytes`
+    std::uint64_t next_block = 0;
+    std::uint64_t block_number = 0;  // of `bytes`
     std::string bytes;
-    RunPartReader part{{}};
-    KeyWrite write;
+    BlockReader reader{{}};
+    kv::KeyWrite write;
   };
 
   // For a heap: the first key on top, and of one key the newest run.
   static bool comes_later(const Cursor* a, const Cursor* b);
 
-  void move_on(Cursor& cursor);
-  bool read_part(Cursor& cursor);
-  Cursor* take_first();
+  void advance(Cursor& cursor);
+  bool read_block(Cursor& cursor);
+  Cursor* pop_min();
 
-  StateStatements& statements_;
+  PreparedStatements& statements_;
   std::uint64_t generation_;
   std::deque<Cursor> cursors_;
   std::vector<Cursor*> heap_;
-  std::vector<Cursor*> passed_;  // their write has been returned, or is older than that
+  std::vector<Cursor*> consumed_;  // their write has been returned, or is older than that
 };
 
 // What is there of one.
@@ -91,38 +91,38 @@ struct Run {
   std::uint64_t number = 0;  // later ones are larger
   std::uint64_t bytes = 0;
   std::uint64_t writes = 0;
-  std::uint64_t next_part = 0;  // for who writes it
+  std::uint64_t next_block = 0;  // for who writes it
 };
 
 // Writes a run, or more of one that is there: a part at a time, in the transaction of the caller.
 class RunWriter {
  public:
-  RunWriter(StateStatements& statements, std::uint64_t generation, const Run& run)
+  RunWriter(PreparedStatements& statements, std::uint64_t generation, const Run& run)
       : statements_(statements), generation_(generation), run_(run) {}
 
   // In the order of the keys.
-  void add(const KeyWrite& write);
+  void add(const kv::KeyWrite& write);
 
   // So that all that has been added is in parts.
   const Run& flush();
 
  private:
-  StateStatements& statements_;
+  PreparedStatements& statements_;
   std::uint64_t generation_;
   Run run_;
-  std::string part_;
-  std::uint64_t writes_ = 0;  // in it
+  std::string block_;
+  std::uint64_t block_writes_ = 0;  // in it
 };
 
 // The runs that there are, oldest first, and the merge that makes them fewer.
-class StateRuns {
+class SortedRuns {
  public:
   // The runs that are there.
-  StateRuns(Database& database, StateStatements& statements, std::uint64_t generation);
+  SortedRuns(Database& database, PreparedStatements& statements, std::uint64_t generation);
 
   // In the transaction of the caller: the writes, in the order of their keys, in cells and a run of
   // their own. Once that is durable, the run is to be added.
-  std::optional<Run> write(const std::vector<KeyWrite>& writes);
+  std::optional<Run> write(const std::vector<kv::KeyWrite>& writes);
 
   void add(const Run& run) { runs_.push_back(run); }
 
@@ -136,7 +136,7 @@ class StateRuns {
 
   // A step of a merge: one transaction. False: there is nothing to do, because there are fewer than
   // `runs`, and they are small. SqliteError: nothing has been done, and it may be tried again.
-  bool merge_some(std::size_t runs);
+  bool merge_step(std::size_t run_threshold);
 
  private:
   // So many of `runs_` become one, or have become it, that stands behind them.
@@ -145,24 +145,24 @@ class StateRuns {
 
     std::size_t first;
     std::size_t count;
-    std::optional<RunMerge> writes;   // nothing: to be read from the beginning
-    std::optional<std::string> done;  // up to this key they are in the result
-    bool ended = false;               // all are, and the runs are being erased
+    std::optional<MergingIterator> input;        // nothing: to be read from the beginning
+    std::optional<std::string> last_merged_key;  // up to this key they are in the result
+    bool is_output_complete = false;             // all are, and the runs are being erased
 
-    std::size_t result() const { return first + count; }
+    std::size_t output_index() const { return first + count; }
   };
 
-  std::optional<std::size_t> first_due(std::size_t runs) const;
-  std::size_t first_to_merge() const;
+  std::optional<std::size_t> pick_merge(std::size_t run_threshold) const;
+  std::size_t pick_first_run() const;
   void begin_merge(std::size_t first);
   void merge_keys();
-  std::optional<std::string> merge_into(RunWriter& result);
-  std::optional<KeyWrite> next_to_merge();
-  void erase_oldest();
-  void forget(std::size_t run);
+  std::optional<std::string> merge_into(RunWriter& output);
+  std::optional<kv::KeyWrite> next_to_merge();
+  void delete_oldest_input();
+  void remove_run(std::size_t index);
 
   Database& database_;
-  StateStatements& statements_;
+  PreparedStatements& statements_;
   std::uint64_t generation_;
   std::vector<Run> runs_;  // the oldest first
   std::optional<Merge> merge_;
@@ -170,9 +170,9 @@ class StateRuns {
 
 // Adds keys to another state, which is being put together in a generation of its own: to cells and
 // to the run there, which it returns.
-Run write_cells(StateStatements& statements,
-                std::uint64_t generation,
-                const Run& run,
-                const std::vector<Cell>& cells);
+Run write_key_values(PreparedStatements& statements,
+                     std::uint64_t generation,
+                     const Run& run,
+                     const std::vector<kv::KeyValue>& kvs);
 
-}  // namespace graftd
+}  // namespace graftd::store::state

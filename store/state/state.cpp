@@ -9,347 +9,356 @@
 #include "store/state/sorted_runs.hpp"
 #include "store/throttled_vfs.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <stdexcept>
 #include <utility>
 
-namespace graftd {
+namespace graftd::store::state {
 
 namespace {
 
 // After this much the WAL is copied into state.db, 16 MiB.
-constexpr int state_wal_pages_max = 4096;
+constexpr int wal_pages_max = 4096;
 // Free pages that stay for the next writes, 8 MiB or half of the file, because runs come and go;
 // beyond them the file shrinks, some at a time.
-constexpr std::int64_t state_free_pages_kept = 2048;
+constexpr std::int64_t free_pages_min = 2048;
 
 // A log that begins later needs one.
-bool has_state(const DataDirectory& directory, Position log_base) {
-  if (directory.holds("state.db")) {
+bool has_state_database(const DataDirectory& directory, Position log_base) {
+  if (directory.contains("state.db")) {
     return true;
   }
   if (log_base.index.value > 0) {
-    throw StoreError(directory.path_of("state.db") +
-                     " is missing, and the log begins after entry " +
-                     std::to_string(log_base.index.value) +
-                     "; restore an intact copy of the whole directory, or delete the directory and "
-                     "start the node with -join");
+    throw StoreError(
+        fmt::format("{} is missing, and the log begins after entry {}; restore an intact copy of "
+                    "the whole directory, or delete the directory and start the node with -join",
+                    directory.path_of("state.db"),
+                    log_base.index.value));
   }
   return false;
 }
 
 }  // namespace
 
-struct StateStore::State {
-  State(DataDirectory& directory_, std::unique_ptr<CheckedState> checked_)
+struct StateStore::Impl {
+  Impl(DataDirectory& directory_, std::unique_ptr<VerifiedState> verified_)
       : directory(directory_),
-        checked(std::move(checked_)),
-        runs(checked->database, checked->statements, checked->row.generation) {
-    receipt.incoming = checked->statements.newest_generation.step()
-                           ? checked->statements.newest_generation.number(0)
-                           : 0;
-    checked->statements.newest_generation.reset();
+        verified(std::move(verified_)),
+        runs(verified->database, verified->statements, verified->row.generation) {
+    incoming.generation = verified->statements.newest_generation.step()
+                              ? verified->statements.newest_generation.integer(0)
+                              : 0;
+    verified->statements.newest_generation.reset();
   }
 
   // An orderly stop; if it fails, all is in the WAL.
-  ~State() {
+  ~Impl() {
     try {
-      checked->database.checkpoint_and_empty_wal();
+      verified->database.checkpoint_and_truncate_wal();
     } catch (const SqliteError&) {
       return;
     }
   }
 
-  State(const State&) = delete;
-  State& operator=(const State&) = delete;
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
 
-  struct Receipt {
+  struct IncomingSnapshot {
     // The generation that parts go to: always newer than all there is, so that what is left of an
     // interrupted transfer never mixes with another.
-    std::uint64_t incoming = 0;
+    std::uint64_t generation = 0;
     bool receiving = false;
     Run run;  // its keys
   };
 
   // What is true once the transaction is durable, and not before.
-  struct Saved {
+  struct WriteResult {
     std::uint64_t bytes = 0;
-    std::optional<HeadRow> row;  // if it changed
+    std::optional<SnapshotRow> row;  // if it changed
     std::optional<Run> run;
-    Receipt receipt;
+    IncomingSnapshot incoming;
   };
 
-  std::optional<std::uint64_t> commit(const StateWrite& write);
-  void become(Saved saved);
-  bool tidy(std::size_t runs_at);
-  bool merge_in_passing(std::size_t runs_at);
-  bool merge_runs(std::size_t runs_at);
+  std::optional<std::uint64_t> commit(const kv::SnapshotWrite& write);
+  void on_committed(WriteResult result);
+  bool run_maintenance(std::size_t run_threshold);
+  bool merge_throttled(std::size_t run_threshold);
+  bool merge_runs(std::size_t run_threshold);
   void checkpoint_if_due();
-  void give_wal_back();
-  Saved save(const SaveChanges& changes);
-  Saved save(const SavePart& part);
-  HeadRow write_head(std::uint64_t generation, const SnapshotHead& head);
-  bool erase_leftovers();
-  bool shrink();
+  void truncate_wal();
+  WriteResult save(const kv::SnapshotDelta& delta);
+  WriteResult save(const kv::SnapshotChunk& chunk);
+  SnapshotRow write_metadata(std::uint64_t generation, const kv::SnapshotMetadata& metadata);
+  bool delete_stale_generations();
+  bool vacuum_step();
 
   DataDirectory& directory;
-  std::unique_ptr<CheckedState> checked;
-  StateRuns runs;
-  Receipt receipt;
-  bool has_leftovers = true;
-  bool has_shrunk = false;
-  int checkpoint_at = state_wal_pages_max;
+  std::unique_ptr<VerifiedState> verified;
+  SortedRuns runs;
+  IncomingSnapshot incoming;
+  bool has_stale_generations = true;
+  bool has_vacuumed = false;
+  int checkpoint_threshold = wal_pages_max;
 };
 
 // Nothing: there was no space for it, and all is as before.
-std::optional<std::uint64_t> StateStore::State::commit(const StateWrite& write) {
-  std::optional<Unhurried> pace;
-  Saved saved;
+std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& write) {
+  std::optional<ScopedThrottle> throttle;
+  WriteResult result;
   try {
-    while (runs.size() >= StateRuns::runs_max) {
-      merge_runs(StateRuns::runs_max);
+    while (runs.size() >= SortedRuns::runs_max) {
+      merge_runs(SortedRuns::runs_max);
     }
     // Changes wait in memory for as long as it takes; an installed state is waited for.
-    if (std::holds_alternative<SaveChanges>(write)) {
-      pace.emplace();
+    if (std::holds_alternative<kv::SnapshotDelta>(write)) {
+      throttle.emplace();
     }
-    Transaction transaction(checked->database);
-    saved = std::visit([this](const auto& it) { return save(it); }, write);
+    Transaction transaction(verified->database);
+    result = std::visit([this](const auto& content) { return save(content); }, write);
     transaction.commit();
   } catch (const SqliteError& error) {
-    if (!error.is_lack_of_space()) {
+    if (!error.is_no_space()) {
       throw;
     }
-    give_wal_back();
+    truncate_wal();
     return std::nullopt;
   }
-  const std::uint64_t bytes = saved.bytes;
-  become(std::move(saved));
+  const std::uint64_t bytes = result.bytes;
+  on_committed(std::move(result));
   checkpoint_if_due();
   return bytes;
 }
 
 // False for lack of space, too: it is tried again later.
-bool StateStore::State::tidy(std::size_t runs_at) {
+bool StateStore::Impl::run_maintenance(std::size_t run_threshold) {
   try {
-    return erase_leftovers() || merge_in_passing(runs_at) || shrink();
+    return delete_stale_generations() || merge_throttled(run_threshold) || vacuum_step();
   } catch (const SqliteError& error) {
-    if (!error.is_lack_of_space()) {
+    if (!error.is_no_space()) {
       throw;
     }
-    give_wal_back();
+    truncate_wal();
     return false;
   }
 }
 
 // Not while another state comes in, which replaces this one.
-bool StateStore::State::merge_in_passing(std::size_t runs_at) {
-  const Unhurried pace;
-  return !receipt.receiving && merge_runs(runs_at);
+bool StateStore::Impl::merge_throttled(std::size_t run_threshold) {
+  const ScopedThrottle throttle;
+  return !incoming.receiving && merge_runs(run_threshold);
 }
 
-bool StateStore::State::merge_runs(std::size_t runs_at) {
-  const bool more = runs.merge_some(runs_at);
+bool StateStore::Impl::merge_runs(std::size_t run_threshold) {
+  const bool has_more = runs.merge_step(run_threshold);
   checkpoint_if_due();
-  return more;
+  return has_more;
 }
 
-void StateStore::State::become(Saved saved) {
-  receipt = saved.receipt;
-  if (saved.run) {
-    runs.add(*saved.run);
+void StateStore::Impl::on_committed(WriteResult result) {
+  incoming = result.incoming;
+  if (result.run) {
+    runs.add(*result.run);
   }
-  if (!saved.row) {
+  if (!result.row) {
     return;
   }
-  if (saved.row->generation != checked->row.generation) {
-    runs.begin_generation(saved.row->generation);
-    has_leftovers = true;
+  if (result.row->generation != verified->row.generation) {
+    runs.begin_generation(result.row->generation);
+    has_stale_generations = true;
   }
-  checked->row = std::move(*saved.row);
+  verified->row = std::move(*result.row);
 }
 
 // Without space for it everything stays in the WAL, which has been synced, and grows.
-void StateStore::State::checkpoint_if_due() {
-  if (checked->database.wal_pages() < checkpoint_at) {
+void StateStore::Impl::checkpoint_if_due() {
+  if (verified->database.wal_pages() < checkpoint_threshold) {
     return;
   }
   try {
-    checked->database.checkpoint();
-    checkpoint_at = state_wal_pages_max;
+    verified->database.checkpoint();
+    checkpoint_threshold = wal_pages_max;
   } catch (const SqliteError& error) {
-    if (!error.is_lack_of_space()) {
+    if (!error.is_no_space()) {
       throw;
     }
-    checkpoint_at = checked->database.wal_pages() + state_wal_pages_max / 4;
+    checkpoint_threshold = verified->database.wal_pages() + wal_pages_max / 4;
   }
 }
 
 // What a large write took before it failed would be missing to the log.
-void StateStore::State::give_wal_back() {
+void StateStore::Impl::truncate_wal() {
   try {
-    checked->database.checkpoint_and_empty_wal();
+    verified->database.checkpoint_and_truncate_wal();
   } catch (const SqliteError& error) {
-    if (!error.is_lack_of_space()) {
+    if (!error.is_no_space()) {
       throw;
     }
   }
 }
 
-HeadRow StateStore::State::write_head(std::uint64_t generation, const SnapshotHead& head) {
-  ensure(head.position.index > checked->row.head.position.index,
+SnapshotRow StateStore::Impl::write_metadata(std::uint64_t generation,
+                                             const kv::SnapshotMetadata& metadata) {
+  ensure(metadata.position.index > verified->row.metadata.position.index,
          "the state on the disk does not go back");
-  HeadRow row{.generation = generation,
-              .node = checked->row.node,
-              .directory = checked->row.directory,
-              .head = head};
-  write_head_row(checked->statements, row);
+  SnapshotRow row{.generation = generation,
+                  .node = verified->row.node,
+                  .storage_id = verified->row.storage_id,
+                  .metadata = metadata};
+  write_snapshot_row(verified->statements, row);
   return row;
 }
 
-StateStore::State::Saved StateStore::State::save(const SaveChanges& it) {
-  Saved saved{.row = {}, .run = {}, .receipt = receipt};
-  const std::uint64_t generation = checked->row.generation;
-  const std::vector<KeyWrite> writes = last_writes(it.writes, it.counts);
-  for (const KeyWrite& write : writes) {
-    saved.bytes += weight_of_key(write.key.size(), write.value.value_or("").size());
+StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotDelta& delta) {
+  WriteResult result{.row = {}, .run = {}, .incoming = incoming};
+  const std::uint64_t generation = verified->row.generation;
+  const std::vector<kv::KeyWrite> writes = kv::last_writes(delta.commands, delta.put_metadata);
+  for (const kv::KeyWrite& write : writes) {
+    result.bytes += kv::approximate_key_bytes(write.key.size(), write.value.value_or("").size());
   }
-  saved.run = runs.write(writes);
-  for (const auto& [name, bytes] : it.records) {
+  result.run = runs.write(writes);
+  for (const auto& [name, bytes] : delta.records) {
     if (bytes) {
-      write_record(checked->statements, generation, name, *bytes);
+      write_record(verified->statements, generation, name, *bytes);
     } else {
-      checked->statements.erase_record.bind(generation, Blob{name}).run();
+      verified->statements.delete_record.bind(generation, Blob{name}).run();
     }
-    saved.bytes += weight_of_record(name, bytes.value_or(""));
+    result.bytes += kv::approximate_record_bytes(name, bytes.value_or(""));
   }
-  saved.row = write_head(generation, it.head);
-  return saved;
+  result.row = write_metadata(generation, delta.metadata);
+  return result;
 }
 
-StateStore::State::Saved StateStore::State::save(const SavePart& it) {
-  Saved saved{.row = {}, .run = {}, .receipt = receipt};
-  if (it.first) {
-    saved.receipt = {.incoming = std::max(receipt.incoming, checked->row.generation) + 1,
-                     .receiving = true,
-                     .run = {.number = 1}};
+StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
+  WriteResult result{.row = {}, .run = {}, .incoming = incoming};
+  if (chunk.first) {
+    result.incoming = {.generation = std::max(incoming.generation, verified->row.generation) + 1,
+                       .receiving = true,
+                       .run = {.number = 1}};
   }
-  ensure(saved.receipt.receiving, "a part follows the first one");
-  for (const Record& record : it.records) {
-    write_record(checked->statements, saved.receipt.incoming, record.name, record.bytes);
-    saved.bytes += weight_of_record(record.name, record.bytes);
+  ensure(result.incoming.receiving, "a part follows the first one");
+  for (const kv::StateRecord& record : chunk.records) {
+    write_record(verified->statements, result.incoming.generation, record.name, record.bytes);
+    result.bytes += kv::approximate_record_bytes(record.name, record.bytes);
   }
-  saved.receipt.run =
-      write_cells(checked->statements, saved.receipt.incoming, saved.receipt.run, it.cells);
-  for (const Cell& cell : it.cells) {
-    saved.bytes += weight_of(cell.key, cell.versioned);
+  result.incoming.run = write_key_values(
+      verified->statements, result.incoming.generation, result.incoming.run, chunk.kvs);
+  for (const kv::KeyValue& kv : chunk.kvs) {
+    result.bytes += kv::approximate_bytes(kv.key, kv.versioned);
   }
-  if (it.head) {
-    saved.row = write_head(saved.receipt.incoming, *it.head);
-    saved.receipt.receiving = false;
+  if (chunk.metadata) {
+    result.row = write_metadata(result.incoming.generation, *chunk.metadata);
+    result.incoming.receiving = false;
   }
-  return saved;
+  return result;
 }
 
 // Not while a state comes in: its generation is no leftover.
-bool StateStore::State::erase_leftovers() {
-  if (!has_leftovers || receipt.receiving) {
+bool StateStore::Impl::delete_stale_generations() {
+  if (!has_stale_generations || incoming.receiving) {
     return false;
   }
-  const std::uint64_t current = checked->row.generation;
-  Transaction transaction(checked->database);
-  bool erased = false;
-  StateStatements& statements = checked->statements;
-  for (Statement* erase : {&statements.erase_older,
-                           &statements.erase_newer,
-                           &statements.erase_older_records,
-                           &statements.erase_newer_records,
-                           &statements.erase_older_runs,
-                           &statements.erase_newer_runs}) {
-    erase->bind(current).run();
-    erased = erased || checked->database.changes() > 0;
+  const std::uint64_t current = verified->row.generation;
+  Transaction transaction(verified->database);
+  bool deleted = false;
+  PreparedStatements& statements = verified->statements;
+  for (Statement* statement : {&statements.delete_older_large_values,
+                               &statements.delete_newer_large_values,
+                               &statements.delete_older_records,
+                               &statements.delete_newer_records,
+                               &statements.delete_older_runs,
+                               &statements.delete_newer_runs}) {
+    statement->bind(current).run();
+    deleted = deleted || verified->database.changes() > 0;
   }
   transaction.commit();
-  has_leftovers = erased;
-  return erased;
+  has_stale_generations = deleted;
+  return deleted;
 }
 
-bool StateStore::State::shrink() {
-  const std::int64_t kept =
-      std::max(state_free_pages_kept, checked->database.number_of("PRAGMA page_count") / 2);
-  if (checked->database.number_of("PRAGMA freelist_count") > kept) {
-    checked->database.execute("PRAGMA incremental_vacuum(256)");
-    has_shrunk = true;
+bool StateStore::Impl::vacuum_step() {
+  const std::int64_t free_pages_limit =
+      std::max(free_pages_min, verified->database.query_integer("PRAGMA page_count") / 2);
+  if (verified->database.query_integer("PRAGMA freelist_count") > free_pages_limit) {
+    verified->database.execute("PRAGMA incremental_vacuum(256)");
+    has_vacuumed = true;
     return true;
   }
-  if (std::exchange(has_shrunk, false)) {
-    checked->database.checkpoint();  // this is when the file gets shorter
+  if (std::exchange(has_vacuumed, false)) {
+    verified->database.checkpoint();  // this is when the file gets shorter
   }
   return false;
 }
 
-StateStore StateStore::open(DataDirectory& directory, const Identity& identity, Position log_base) {
-  if (!has_state(directory, log_base)) {
-    make_state_file(directory, identity);
+StateStore StateStore::open(DataDirectory& directory,
+                            const raft::Identity& identity,
+                            Position log_base) {
+  if (!has_state_database(directory, log_base)) {
+    create_state_database(directory, identity);
   }
-  return StateStore(std::make_unique<State>(directory, check_state(directory, identity, log_base)));
+  return StateStore(
+      std::make_unique<Impl>(directory, open_and_verify_state(directory, identity, log_base)));
 }
 
-StateStore::StateStore(std::unique_ptr<State> state) : state_(std::move(state)) {}
+StateStore::StateStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 StateStore::~StateStore() = default;
 StateStore::StateStore(StateStore&&) noexcept = default;
 StateStore& StateStore::operator=(StateStore&&) noexcept = default;
 
-Snapshot StateStore::take_recovered() {
-  return {state_->checked->row.head,
-          std::exchange(state_->checked->values, {}),
-          std::exchange(state_->checked->sessions, {})};
+kv::Snapshot StateStore::release_recovered() {
+  return {impl_->verified->row.metadata,
+          std::exchange(impl_->verified->state_machine, {}),
+          std::exchange(impl_->verified->sessions, {})};
 }
 
-std::uint64_t StateStore::write(const StateWrite& write) {
-  const std::optional<std::uint64_t> bytes = write_if_space(write);
+std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
+  const std::optional<std::uint64_t> bytes = try_write(write);
   if (!bytes) {
-    stop_on_failed_write(state_->directory.path_of("state.db"),
-                         std::runtime_error("no space left on device"));
+    abort_on_failed_write(impl_->directory.path_of("state.db"),
+                          std::runtime_error("no space left on device"));
   }
   return *bytes;
 }
 
-std::optional<std::uint64_t> StateStore::write_if_space(const StateWrite& write) {
+std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& write) {
   try {
-    return state_->commit(write);
+    return impl_->commit(write);
   } catch (const std::runtime_error& error) {  // of SQLite, or damage found on the way
-    stop_on_failed_write(state_->directory.path_of("state.db"), error);
+    abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }
 
-bool StateStore::tidy(std::size_t runs) {
+bool StateStore::run_maintenance(std::size_t run_threshold) {
   try {
-    return state_->tidy(runs);
+    return impl_->run_maintenance(run_threshold);
   } catch (const std::runtime_error& error) {
-    stop_on_failed_write(state_->directory.path_of("state.db"), error);
+    abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }
 
-Recovered Stores::take_recovered() { return {log.take_recovered(), std::move(snapshot)}; }
+replica::RecoveredState Stores::release_recovered() {
+  return {log.release_recovered(), std::move(snapshot)};
+}
 
-Stores with_state(DataDirectory& directory, LogStore log) {
+Stores open_stores(DataDirectory& directory, log::LogStore log) {
   StateStore state = StateStore::open(directory, log.identity(), log.base());
-  Snapshot snapshot = state.take_recovered();
-  log.go_on_from(snapshot.head.position);
+  kv::Snapshot snapshot = state.release_recovered();
+  log.align_with_snapshot(snapshot.metadata.position);
   return {std::move(log), std::move(state), std::move(snapshot)};
 }
 
-bool check_stores(DataDirectory& directory, const NodeId& expected_node) {
-  const std::unique_ptr<CheckedLog> log = check_log(directory, expected_node);
+bool verify_stores(DataDirectory& directory, const NodeId& expected_node) {
+  const std::unique_ptr<log::VerifiedLog> log = log::open_and_verify_log(directory, expected_node);
   const Position base = log->stored.recovered.base;
-  const Position end = end_of(log->stored.recovered);
-  if (!has_state(directory, base)) {
+  const Position end = log::last_position(log->stored.recovered);
+  if (!has_state_database(directory, base)) {
     return end.index.value > 0;
   }
-  const std::unique_ptr<CheckedState> state = check_state(directory, log->stored.identity, base);
-  return end.index.value > 0 || state->row.head.position.index.value > 0;
+  const std::unique_ptr<VerifiedState> state =
+      open_and_verify_state(directory, log->stored.identity, base);
+  return end.index.value > 0 || state->row.metadata.position.index.value > 0;
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::state

@@ -3,15 +3,17 @@
 #include "core/kv/snapshot.hpp"
 #include "store/log/recovery.hpp"
 
+#include <fmt/core.h>
+
 #include <array>
 
-namespace graftd {
+namespace graftd::store::state {
 
 namespace {
 
 // `run` has an index of its own: where rows lie in their key's tree, SQLite reads all of each row
 // that it compares a key with.
-constexpr std::array state_tables = {
+constexpr std::array schema_statements = {
     "CREATE TABLE large_value(generation INTEGER NOT NULL, key BLOB NOT NULL, revision INTEGER NOT "
     "NULL, value BLOB NOT NULL, checksum INTEGER NOT NULL, PRIMARY KEY(generation, key)) STRICT, "
     "WITHOUT ROWID",
@@ -26,119 +28,122 @@ constexpr std::array state_tables = {
 
 }  // namespace
 
-Digest sum_of(const HeadRow& row, std::string_view head) {
+Digest row_checksum(const SnapshotRow& row, std::string_view metadata) {
   std::string bytes = "head";
   ByteWriter writer(bytes);
-  writer.number(row.generation);
+  writer.varint(row.generation);
   writer.text(row.node.text);
-  writer.number(row.directory.value);
-  writer.text(head);
+  writer.varint(row.storage_id.value);
+  writer.text(metadata);
   return digest_of(bytes);
 }
 
-Digest sum_of_cell(std::uint64_t generation,
-                   std::string_view key,
-                   std::string_view value,
-                   Revision revision) {
+Digest large_value_checksum(std::uint64_t generation,
+                            std::string_view key,
+                            std::string_view value,
+                            Revision revision) {
   return digest_of(value, digest_of(key, {generation * 0x9e3779b97f4a7c15U + revision.value}));
 }
 
-Digest sum_of_record(std::uint64_t generation, std::string_view name, std::string_view bytes) {
+Digest record_checksum(std::uint64_t generation, std::string_view name, std::string_view bytes) {
   return digest_of(bytes, digest_of(name, digest_of("record", {generation})));
 }
 
-Digest sum_of(std::uint64_t generation, const RunPart& part) {
-  std::string place = "run";
-  ByteWriter writer(place);
-  for (const std::uint64_t number : {generation, part.run, part.part, part.writes}) {
-    writer.number(number);
+Digest row_checksum(std::uint64_t generation, const RunBlock& block) {
+  std::string header = "run";
+  ByteWriter writer(header);
+  for (const std::uint64_t number : {generation, block.run, block.number, block.writes}) {
+    writer.varint(number);
   }
-  return digest_of(part.bytes, digest_of(place));
+  return digest_of(block.bytes, digest_of(header));
 }
 
-std::string encode_head(const SnapshotHead& head) {
+std::string encode_snapshot_metadata(const kv::SnapshotMetadata& metadata) {
   std::string bytes;
   ByteWriter writer(bytes);
-  write_snapshot_head(writer, head);
+  kv::write_snapshot_metadata(writer, metadata);
   return bytes;
 }
 
-std::string expected_state_schema() {
-  std::string all;
-  for (const char* table : state_tables) {
-    all += std::string(table) + "\n";
+std::string expected_schema() {
+  std::string schema;
+  for (const char* table : schema_statements) {
+    schema += std::string(table) + "\n";
   }
-  return all;
+  return schema;
 }
 
-void create_state_tables(Database& database, const NodeId& node, DirectoryId directory) {
+void create_tables(Database& database, const NodeId& node, StorageId storage_id) {
   Transaction transaction(database);
-  database.execute("PRAGMA application_id=" + std::to_string(state_application_id));
-  database.execute("PRAGMA user_version=" + std::to_string(state_format));
-  for (const char* table : state_tables) {
+  database.execute(fmt::format("PRAGMA application_id={}", application_id));
+  database.execute(fmt::format("PRAGMA user_version={}", format_version));
+  for (const char* table : schema_statements) {
     database.execute(table);
   }
   database.execute("INSERT INTO snapshot VALUES (0, '', 0, x'', 0)");
-  StateStatements statements{database};
-  write_head_row(statements, {.generation = 1, .node = node, .directory = directory, .head = {}});
+  PreparedStatements statements{database};
+  write_snapshot_row(statements,
+                     {.generation = 1, .node = node, .storage_id = storage_id, .metadata = {}});
   transaction.commit();
 }
 
-void write_head_row(StateStatements& statements, const HeadRow& row) {
-  const std::string head = encode_head(row.head);
-  statements.write_head
+void write_snapshot_row(PreparedStatements& statements, const SnapshotRow& row) {
+  const std::string metadata = encode_snapshot_metadata(row.metadata);
+  statements.write_snapshot
       .bind(row.generation,
             std::string_view(row.node.text),
-            row.directory.value,
-            Blob{head},
-            sum_of(row, head).value)
+            row.storage_id.value,
+            Blob{metadata},
+            row_checksum(row, metadata).value)
       .run();
 }
 
-void write_cell(StateStatements& statements,
-                std::uint64_t generation,
-                std::string_view key,
-                std::string_view value,
-                Revision revision) {
-  statements.write_cell
+void write_large_value(PreparedStatements& statements,
+                       std::uint64_t generation,
+                       std::string_view key,
+                       std::string_view value,
+                       Revision revision) {
+  statements.write_large_value
       .bind(generation,
             Blob{key},
             revision.value,
             Blob{value},
-            sum_of_cell(generation, key, value, revision).value)
+            large_value_checksum(generation, key, value, revision).value)
       .run();
 }
 
-void write_run_part(StateStatements& statements, std::uint64_t generation, const RunPart& part) {
-  statements.write_part
+void write_run_block(PreparedStatements& statements,
+                     std::uint64_t generation,
+                     const RunBlock& block) {
+  statements.write_block
       .bind(generation,
-            part.run,
-            part.part,
-            part.writes,
-            Blob{part.bytes},
-            sum_of(generation, part).value)
+            block.run,
+            block.number,
+            block.writes,
+            Blob{block.bytes},
+            row_checksum(generation, block).value)
       .run();
 }
 
-RunPart run_part_of(Statement& read, std::uint64_t generation) {
-  const RunPart part{.run = read.number(0),
-                     .part = read.number(1),
-                     .writes = read.number(2),
-                     .bytes = read.blob(3)};
-  if (sum_of(generation, part).value != read.number(4)) {
-    throw LogDamage("part " + std::to_string(part.part) + " of run " + std::to_string(part.run) +
-                    " does not match its checksum");
+RunBlock read_run_block(Statement& query, std::uint64_t generation) {
+  const RunBlock block{.run = query.integer(0),
+                       .number = query.integer(1),
+                       .writes = query.integer(2),
+                       .bytes = query.blob(3)};
+  if (row_checksum(generation, block).value != query.integer(4)) {
+    throw CorruptionError(
+        fmt::format("part {} of run {} does not match its checksum", block.number, block.run));
   }
-  return part;
+  return block;
 }
 
-void write_record(StateStatements& statements,
+void write_record(PreparedStatements& statements,
                   std::uint64_t generation,
                   std::string_view name,
                   std::string_view bytes) {
   statements.write_record
-      .bind(generation, Blob{name}, Blob{bytes}, sum_of_record(generation, name, bytes).value)
+      .bind(generation, Blob{name}, Blob{bytes}, record_checksum(generation, name, bytes).value)
       .run();
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::state

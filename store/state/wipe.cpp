@@ -1,14 +1,16 @@
 #include "store/state/wipe.hpp"
 
+#include <fmt/core.h>
+
 #include <vector>
 
-namespace graftd {
+namespace graftd::store::state {
 
 namespace {
 
 constexpr std::string_view last_file = "identity";
 
-std::vector<std::string> files_of(const DataDirectory& directory) {
+std::vector<std::string> existing_store_files(const DataDirectory& directory) {
   std::vector<std::string> files;
   for (const std::string database : {"state.db", "raft.db"}) {
     for (const char* suffix : {"-shm", "-wal", ""}) {
@@ -17,41 +19,43 @@ std::vector<std::string> files_of(const DataDirectory& directory) {
   }
   files.emplace_back("incarnations");
   files.emplace_back(last_file);
-  std::erase_if(files, [&](const std::string& file) { return !directory.holds(file); });
+  std::erase_if(files, [&](const std::string& file) { return !directory.contains(file); });
   return files;
 }
 
 // The first that is free, or was not filled to the end.
-std::string folder_in(const DataDirectory& directory) {
+std::string next_archive_name(const DataDirectory& directory) {
   std::size_t number = 1;
-  const auto folder = [&] { return std::string(folder_set_aside) + std::to_string(number); };
-  while (directory.holds(folder() + "/" + std::string(last_file))) {
+  const auto archive_name = [&] {
+    return std::string(diverged_directory_prefix) + std::to_string(number);
+  };
+  while (directory.contains(fmt::format("{}/{}", archive_name(), last_file))) {
     ++number;
   }
-  return folder();
+  return archive_name();
 }
 
 }  // namespace
 
 void remove_stores(DataDirectory& directory) {
-  for (const std::string& file : files_of(directory)) {
+  for (const std::string& file : existing_store_files(directory)) {
     directory.remove(file);
   }
 }
 
-std::string set_aside_stores(DataDirectory& directory) {
-  std::string folder = folder_in(directory);
-  DataDirectory kept(directory.path_of(folder));
-  for (const std::string& file : files_of(directory)) {
-    kept.rename("../" + file, file);
+std::string archive_stores(DataDirectory& directory) {
+  std::string archive_name = next_archive_name(directory);
+  DataDirectory archive(directory.path_of(archive_name));
+  for (const std::string& file : existing_store_files(directory)) {
+    archive.rename("../" + file, file);
   }
-  return folder;
+  return archive_name;
 }
 
-void finish_setting_aside(DataDirectory& directory) {
-  if (directory.holds(folder_in(directory))) {
-    set_aside_stores(directory);
+void resume_archiving(DataDirectory& directory) {
+  if (directory.contains(next_archive_name(directory))) {
+    archive_stores(directory);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::state

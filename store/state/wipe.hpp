@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace graftd {
+namespace graftd::store::state {
 
 // A node leaves its directory, which can be another one's then.
 
@@ -12,7 +12,7 @@ void remove_stores(DataDirectory& directory);
 
 // Into a folder of the directory, with which a node can be started; returns its name. People may
 // miss what is there. A crash on the way leaves the rest where it was: finish_setting_aside().
-std::string set_aside_stores(DataDirectory& directory);
-void finish_setting_aside(DataDirectory& directory);
+std::string archive_stores(DataDirectory& directory);
+void resume_archiving(DataDirectory& directory);
 
-}  // namespace graftd
+}  // namespace graftd::store::state

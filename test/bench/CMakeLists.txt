@@ -13,7 +13,7 @@ add_executable(
   log_store.cpp
   replica.cpp
   sample_entries.cpp
-  trio.cpp)
+  three_node_cluster.cpp)
 target_link_libraries(
   graftd_bench PRIVATE graftd_settings graftd_core graftd_net graftd_store
                        benchmark::benchmark_main)

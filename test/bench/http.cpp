@@ -19,24 +19,25 @@ constexpr std::string_view other_headers =
 
 // What a server does between the bytes and the replica: the end of the header, the rules of HTTP,
 // the route and what the route wants.
-void read_requests(benchmark::State& state, const std::string& head, const std::string& body) {
-  const HttpServerOptions options;
-  const ApiLimits limits;
+void parse_requests(benchmark::State& state, const std::string& header, const std::string& body) {
+  const http::ServerOptions options;
+  const api::Limits limits;
   for (auto _ : state) {
-    HeadEnd end;
-    if (end.look(head) != HeadEnd::Verdict::complete) {
+    http::HeaderScanner scanner;
+    if (scanner.scan(header) != http::HeaderScanner::Status::complete) {
       state.SkipWithError("the header has no end");
       break;
     }
-    auto read = read_head(std::string_view(head).substr(0, end.size()), options);
-    auto* const taken = std::get_if<HttpHead>(&read);
-    if (taken == nullptr) {
+    auto parsed =
+        http::parse_request_header(std::string_view(header).substr(0, scanner.size()), options);
+    auto* const parsed_header = std::get_if<http::RequestHeader>(&parsed);
+    if (parsed_header == nullptr) {
       state.SkipWithError("the header was refused");
       break;
     }
-    taken->request.body = body;
-    auto call = read_api(std::move(taken->request), limits);
-    if (!std::holds_alternative<ApiCall>(call)) {
+    parsed_header->request.body = body;
+    auto call = api::parse_request(std::move(parsed_header->request), limits);
+    if (!std::holds_alternative<api::Call>(call)) {
       state.SkipWithError("the request was refused");
       break;
     }
@@ -45,42 +46,44 @@ void read_requests(benchmark::State& state, const std::string& head, const std::
   state.SetItemsProcessed(state.iterations());
 }
 
-void read_put(benchmark::State& state) {
+void parse_put(benchmark::State& state) {
   const auto value_bytes = static_cast<std::size_t>(state.range(0));
   const std::string body = R"({"bench-1234":")" + std::string(value_bytes, 'v') + R"("})";
-  read_requests(state,
-                "POST /key HTTP/1.1\r\n" + std::string(other_headers) +
-                    "Content-Type: application/json\r\nContent-Length: " +
-                    std::to_string(body.size()) + "\r\n\r\n",
-                body);
+  parse_requests(state,
+                 "POST /key HTTP/1.1\r\n" + std::string(other_headers) +
+                     "Content-Type: application/json\r\nContent-Length: " +
+                     std::to_string(body.size()) + "\r\n\r\n",
+                 body);
 }
 
-void read_get(benchmark::State& state) {
-  read_requests(
+void parse_get(benchmark::State& state) {
+  parse_requests(
       state, "GET /key/bench-1234 HTTP/1.1\r\n" + std::string(other_headers) + "\r\n", "");
 }
 
-void render(benchmark::State& state, const ApiTopic& topic, const Outcome& outcome) {
-  const ApiFacts facts{.version = "0.1.0", .limits = {}, .settings = {}};
-  const Answer answer{
-      .id = {1}, .outcome = outcome, .term = {2}, .applied = {1000}, .leader = NodeId{"node0"}};
+void render(benchmark::State& state, const api::RouteContext& route, const kv::Response& body) {
+  const api::NodeInfo info{.version = "0.1.0", .limits = {}, .settings = {}};
+  const replica::ClientResponse client_response{
+      .id = {1}, .body = body, .term = {2}, .applied_index = {1000}, .leader = NodeId{"node0"}};
   for (auto _ : state) {
-    HttpResponse response = render_answer(topic, answer, facts);
+    http::Response response = api::render_response(route, client_response, info);
     benchmark::DoNotOptimize(response);
   }
   state.SetItemsProcessed(state.iterations());
 }
 
 void render_put(benchmark::State& state) {
-  render(state, {.route = ApiRoute::put, .key = {}}, Applied{{1000}});
+  render(state, {.kind = api::RouteKind::put, .key = {}}, kv::AppliedResponse{{1000}});
 }
 
 void render_get(benchmark::State& state) {
-  render(state, {.route = ApiRoute::get, .key = "bench-1234"}, Found{std::string(100, 'v'), {900}});
+  render(state,
+         {.kind = api::RouteKind::get, .key = "bench-1234"},
+         kv::GetResponse{std::string(100, 'v'), {900}});
 }
 
-BENCHMARK(read_put)->ArgName("value")->Arg(100)->Arg(16 << 10);
-BENCHMARK(read_get);
+BENCHMARK(parse_put)->ArgName("value")->Arg(100)->Arg(16 << 10);
+BENCHMARK(parse_get);
 BENCHMARK(render_put);
 BENCHMARK(render_get);
 

@@ -31,7 +31,7 @@ class DiskDirectory {
   DiskDirectory(const DiskDirectory&) = delete;
   DiskDirectory& operator=(const DiskDirectory&) = delete;
 
-  std::string node() const { return path_ + "/node"; }
+  std::string node_path() const { return path_ + "/node"; }
 
  private:
   std::string path_;
@@ -44,24 +44,24 @@ void append_to_log(benchmark::State& state) {
   const auto value_bytes = static_cast<std::size_t>(state.range(1));
   const std::uint64_t kept = (std::uint64_t{16} << 20) / (value_bytes + 100);
   const std::uint64_t step = std::min<std::uint64_t>(1024, kept / 4);
-  const DiskDirectory place;
-  DataDirectory directory(place.node());
-  LogStore log = LogStore::create(
+  const DiskDirectory scratch;
+  store::DataDirectory directory(scratch.node_path());
+  store::log::LogStore log = store::log::LogStore::create(
       directory,
-      {.cluster = {"bench"}, .node = {"node0"}, .directory = random_directory_id()},
-      RecoveredLog());
-  std::deque<Position> ends = {Position{}};
+      {.cluster = {"bench"}, .node = {"node0"}, .storage_id = store::log::random_storage_id()},
+      raft::RecoveredLog());
+  std::deque<Position> batch_ends = {Position{}};
   for (auto _ : state) {
     state.PauseTiming();
-    Write write;
-    write.entries = sample_entries(ends.back(), batch, value_bytes);
-    ends.push_back(position_of(write.entries.back()));
-    const std::uint64_t last = ends.back().index.value;
+    raft::LogWrite write;
+    write.entries = sample_entries(batch_ends.back(), batch, value_bytes);
+    batch_ends.push_back(position_of(write.entries.back()));
+    const std::uint64_t last = batch_ends.back().index.value;
     if (last - log.base().index.value > kept + step) {
-      while (ends.front().index.value < last - kept) {
-        ends.pop_front();
+      while (batch_ends.front().index.value < last - kept) {
+        batch_ends.pop_front();
       }
-      write.compact_to = ends.front();
+      write.compact_to = batch_ends.front();
     }
     state.ResumeTiming();
     log.write(write);

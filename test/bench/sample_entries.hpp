@@ -12,6 +12,6 @@ namespace graftd::bench {
 std::string sample_key(std::size_t n);
 
 // The entries after `before`, each a put of one key.
-std::vector<Entry> sample_entries(Position before, std::size_t count, std::size_t value_bytes);
+std::vector<Entry> sample_entries(Position prev, std::size_t count, std::size_t value_bytes);
 
 }  // namespace graftd::bench

@@ -12,46 +12,49 @@
 namespace graftd {
 
 using Variables = std::map<std::string, std::string>;
-using DeclareCommands = std::function<void(CliCommand& graftd)>;
+using DeclareCommands = std::function<void(cli::Command& graftd)>;
 
 // Runs `words`, followed by `more`, and returns the exit code. All output goes to `out`.
-inline int run_words(const DeclareCommands& declare,
-                     std::vector<std::string> words,
-                     const std::vector<std::string>& more,
-                     std::ostream& out,
-                     const Variables& variables = {}) {
-  const Environment environment = [&](const std::string& name) {
-    const auto found = variables.find(name);
-    return found == variables.end() ? std::nullopt : std::optional(found->second);
+inline int run_command_line(const DeclareCommands& declare,
+                            std::vector<std::string> args,
+                            const std::vector<std::string>& extra_args,
+                            std::ostream& out,
+                            const Variables& variables = {}) {
+  const cli::Environment environment = [&](const std::string& name) {
+    const auto it = variables.find(name);
+    return it == variables.end() ? std::nullopt : std::optional(it->second);
   };
-  words.insert(words.end(), more.begin(), more.end());
+  args.insert(args.end(), extra_args.begin(), extra_args.end());
   std::istringstream in;
-  return run_command(declare, words, environment, {.in = in, .out = out, .err = out});
+  return cli::run_command(declare, args, environment, {.in = in, .out = out, .err = out});
 }
 
 // Runs `words` and returns the output.
-inline std::string output_of(const DeclareCommands& declare,
-                             const std::vector<std::string>& words) {
+inline std::string command_output(const DeclareCommands& declare,
+                                  const std::vector<std::string>& args) {
   std::ostringstream out;
-  run_words(declare, words, {}, out);
+  run_command_line(declare, args, {}, out);
   return out.str();
 }
 
 // Returns the options with which `graftd PROGRAM ARGUMENTS...` would run. `declare` takes the root
 // of the tree and an OptionsHandler<Options>. Throws BadUsage.
 template <class Options, class Declare>
-Options parsed_options(Declare declare,
-                       const std::string& program,
-                       const std::vector<std::string>& arguments,
-                       const Variables& variables = {}) {
+Options parse_options_for(Declare declare,
+                          const std::string& program,
+                          const std::vector<std::string>& arguments,
+                          const Variables& variables = {}) {
   std::optional<Options> result;
-  const auto keep = [&](const Options& options, const Invocation&) {
+  const auto save_options = [&](const Options& options, const cli::Invocation&) {
     result = options;
     return 0;
   };
   std::ostringstream out;
-  run_words(
-      [&](CliCommand& graftd) { declare(graftd, keep); }, {program}, arguments, out, variables);
+  run_command_line([&](cli::Command& graftd) { declare(graftd, save_options); },
+                   {program},
+                   arguments,
+                   out,
+                   variables);
   return result.value();
 }
 

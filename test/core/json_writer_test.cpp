@@ -8,7 +8,7 @@ using namespace graftd;
 
 namespace {
 
-std::string json_of(std::string_view text) {
+std::string to_json_string(std::string_view text) {
   std::string out;
   append_json_string(out, text);
   return out;
@@ -17,10 +17,10 @@ std::string json_of(std::string_view text) {
 }  // namespace
 
 TEST_CASE("JSON strings are escaped and always valid UTF-8") {
-  CHECK(json_of("kj") == "\"kj\"");
-  CHECK(json_of("a\"b\\c\n\r\t") == R"("a\"b\\c\n\r\t")");
-  CHECK(json_of(std::string_view("\0\x1f\x7f", 3)) == R"("\u0000\u001F\u007F")");
-  CHECK(json_of("é€😀") == "\"é€😀\"");
+  CHECK(to_json_string("kj") == "\"kj\"");
+  CHECK(to_json_string("a\"b\\c\n\r\t") == R"("a\"b\\c\n\r\t")");
+  CHECK(to_json_string(std::string_view("\0\x1f\x7f", 3)) == R"("\u0000\u001F\u007F")");
+  CHECK(to_json_string("é€😀") == "\"é€😀\"");
 }
 
 TEST_CASE("each byte of invalid UTF-8 becomes a replacement character") {
@@ -55,12 +55,12 @@ TEST_CASE("each byte of invalid UTF-8 becomes a replacement character") {
 
 TEST_CASE("an event line is ASCII, whatever a text holds") {
   std::string out;
-  append_ascii(out, "a\"b\\c\n\r\t\x7f é😀\xff");
+  append_ascii_json_string(out, "a\"b\\c\n\r\t\x7f é😀\xff");
   CHECK(out == R"("a\"b\\c\n\u000d\t\u007f \u00e9\ud83d\ude00\ufffd")");
 }
 
 TEST_CASE("a text is cut between characters") {
-  CHECK(prefix_of("aé", 3) == "aé");
-  CHECK(prefix_of("aé", 2) == "a");
-  CHECK(prefix_of("\x80\x80\x80\x80\x80\x80", 5).size() == 5);
+  CHECK(truncate_utf8("aé", 3) == "aé");
+  CHECK(truncate_utf8("aé", 2) == "a");
+  CHECK(truncate_utf8("\x80\x80\x80\x80\x80\x80", 5).size() == 5);
 }

@@ -12,17 +12,18 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace graftd;
   static std::unique_ptr<test::EtcdNode> node;
-  static fuzz::Loopback server({.body_bytes_max = 1 << 16},
-                               [](const HttpRequest& request, const HttpRespond& respond) {
-                                 answer_etcd_request(node->store(), request, respond);
-                               });
-  static const bool takes_http2 = [] {
-    server.server().on_http2([](HttpTakeover taken) {
-      return serve_grpc(std::move(taken), {}, answer_etcd_calls(node->store()));
+  static fuzz::LoopbackServer server(
+      {.body_bytes_max = 1 << 16},
+      [](const http::Request& request, const http::Responder& respond) {
+        etcd::handle_gateway_request(node->context(), request, respond);
+      });
+  static const bool http2_enabled = [] {
+    server.server().on_http2([](http::ConnectionHandoff handoff) {
+      return grpc::serve(std::move(handoff), {}, etcd::make_call_factory(node->context()));
     });
     return true;
   }();
   node = std::make_unique<test::EtcdNode>();  // so that an input always does the same
-  server.exchange(fuzz::text_of(data, size), [] { return node->work(); });
-  return takes_http2 ? 0 : 1;
+  server.exchange(fuzz::as_string_view(data, size), [] { return node->run_pending(); });
+  return http2_enabled ? 0 : 1;
 }

@@ -17,41 +17,42 @@ namespace {
 
 constexpr std::int64_t now_us = 1'790'000'000'000'000;
 
-void take_body(std::string_view body) {
-  viz::Ingest ingest;
+void fuzz_body(std::string_view body) {
+  viz::ingest::Ingester ingester;
   const char* encoding = body.starts_with('\x1f') ? "gzip" : "";
-  const viz::Intake in = ingest.take(body, encoding, "node0", now_us);
-  for (const viz::StoredEvent& event : in.events) {
-    ensure(event.node.size() <= viz::node_name_bytes_max, "names are short");
+  const viz::ingest::IngestResult result = ingester.ingest_body(body, encoding, "node0", now_us);
+  for (const viz::ingest::StoredEvent& event : result.events) {
+    ensure(event.node.size() <= viz::ingest::node_name_bytes_max, "names are short");
   }
-  (void)ingest.flush(now_us + 60'000'000);
+  (void)ingester.flush(now_us + 60'000'000);
 }
 
-void take_beats(std::string_view bytes) {
-  viz::BeatsReader reader;
-  viz::Ingest ingest;
-  reader.take(bytes);
+void fuzz_beats(std::string_view bytes) {
+  viz::sources::BeatsReader reader;
+  viz::ingest::Ingester ingester;
+  reader.feed(bytes);
   while (const auto frame = reader.next()) {
-    if (const auto* document = std::get_if<viz::BeatsDocument>(&*frame)) {
-      (void)ingest.take(document->json, "", "", now_us);
+    if (const auto* document = std::get_if<viz::sources::BeatsDocument>(&*frame)) {
+      (void)ingester.ingest_body(document->json, "", "", now_us);
     }
   }
 }
 
-void take_log(std::string_view bytes, bool terminal) {
-  viz::DockerLines whole(terminal);
-  viz::DockerLines cut(terminal);
-  std::vector<viz::DockerLine> at_once;
-  std::vector<viz::DockerLine> in_pieces;
-  if (!whole.take(bytes, at_once).empty()) {
+void fuzz_docker_log(std::string_view bytes, bool is_tty) {
+  viz::sources::DockerLogParser whole_parser(is_tty);
+  viz::sources::DockerLogParser chunked_parser(is_tty);
+  std::vector<viz::sources::DockerLine> whole_lines;
+  std::vector<viz::sources::DockerLine> chunked_lines;
+  if (!whole_parser.feed(bytes, whole_lines).empty()) {
     return;
   }
-  for (std::size_t at = 0; at < bytes.size(); at += 7) {
-    ensure(cut.take(bytes.substr(at, 7), in_pieces).empty(), "pieces are as sound as the whole");
+  for (std::size_t offset = 0; offset < bytes.size(); offset += 7) {
+    ensure(chunked_parser.feed(bytes.substr(offset, 7), chunked_lines).empty(),
+           "pieces are as sound as the whole");
   }
-  whole.finish(at_once);
-  cut.finish(in_pieces);
-  ensure(at_once == in_pieces, "lines do not depend on where the bytes are cut");
+  whole_parser.finish(whole_lines);
+  chunked_parser.finish(chunked_lines);
+  ensure(whole_lines == chunked_lines, "lines do not depend on where the bytes are cut");
 }
 
 }  // namespace
@@ -62,19 +63,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size == 0) {
     return 0;
   }
-  const std::string_view bytes = fuzz::text_of(data + 1, size - 1);
+  const std::string_view bytes = fuzz::as_string_view(data + 1, size - 1);
   switch (data[0] % 4) {
     case 0:
-      fuzz::take_beats(bytes);
+      fuzz::fuzz_beats(bytes);
       break;
     case 1:
-      fuzz::take_log(bytes, false);
+      fuzz::fuzz_docker_log(bytes, false);
       break;
     case 2:
-      fuzz::take_log(bytes, true);
+      fuzz::fuzz_docker_log(bytes, true);
       break;
     default:
-      fuzz::take_body(bytes);
+      fuzz::fuzz_body(bytes);
   }
   return 0;
 }

@@ -12,24 +12,25 @@ namespace graftd::fuzz {
 namespace {
 
 // As a node answers, without a replica behind it.
-void answer(const HttpRequest& request, const HttpRespond& respond) {
-  const auto call = read_api(request, {});
-  if (const auto* refused = std::get_if<HttpResponse>(&call)) {
-    ensure(refused->status >= 400, "what is no call is an error");
-    return respond(*refused);
+void handle_request(const http::Request& request, const http::Responder& respond) {
+  const auto call = api::parse_request(request, {});
+  if (const auto* error = std::get_if<http::Response>(&call)) {
+    ensure(error->status >= 400, "what is no call is an error");
+    return respond(*error);
   }
-  const auto& asked = std::get<ApiCall>(call);
-  respond(asked.request ? HttpResponse{} : render_local(asked.topic, {}));
+  const auto& parsed = std::get<api::Call>(call);
+  respond(parsed.request ? http::Response{} : api::render_local(parsed.route, {}));
 }
 
 }  // namespace
 }  // namespace graftd::fuzz
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static graftd::fuzz::Loopback server(
-      {.body_bytes_max = 1 << 16, .body_bytes_max_of = graftd::api_body_bytes_max},
-      graftd::fuzz::answer);
-  const std::string back = server.exchange(graftd::fuzz::text_of(data, size), [] { return false; });
-  graftd::ensure(back.empty() || back.starts_with("HTTP/1.1 "), "an answer is HTTP");
+  static graftd::fuzz::LoopbackServer server(
+      {.body_bytes_max = 1 << 16, .body_limit_for_path = graftd::api::body_limit_for},
+      graftd::fuzz::handle_request);
+  const std::string received =
+      server.exchange(graftd::fuzz::as_string_view(data, size), [] { return false; });
+  graftd::ensure(received.empty() || received.starts_with("HTTP/1.1 "), "an answer is HTTP");
   return 0;
 }

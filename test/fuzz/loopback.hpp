@@ -19,61 +19,61 @@
 namespace graftd::fuzz {
 
 // A server on loopback, and its loop: nothing goes on but while bytes are exchanged.
-class Loopback {
+class LoopbackServer {
  public:
-  Loopback(const HttpServerOptions& options, HttpHandler answer)
-      : server_(loop_, options, std::move(answer)) {
+  LoopbackServer(const http::ServerOptions& options, http::Handler handler)
+      : server_(loop_, options, std::move(handler)) {
     server_.listen("127.0.0.1", 0);
   }
 
-  HttpServer& server() { return server_; }
+  http::Server& server() { return server_; }
 
   // All that comes back for these bytes, then the end of the connection. `work` does what the
   // server leaves to others, and tells whether there was something.
   template <class Work>
   std::string exchange(std::string_view bytes, Work work) {
     const int client = connect_to(server_.port());
-    std::string back;
-    bool open = true;
-    for (int quiet = 0; open && quiet < 4;) {
-      const std::size_t before = back.size() + bytes.size();
+    std::string received;
+    bool is_open = true;
+    for (int idle_rounds = 0; is_open && idle_rounds < 4;) {
+      const std::size_t before = received.size() + bytes.size();
       bytes.remove_prefix(send_some(client, bytes));
       const std::size_t handled = loop_.poll() + (work() ? 1U : 0U);
       loop_.restart();
-      open = receive_some(client, back);
-      quiet = handled == 0 && back.size() + bytes.size() == before ? quiet + 1 : 0;
+      is_open = receive_some(client, received);
+      idle_rounds = handled == 0 && received.size() + bytes.size() == before ? idle_rounds + 1 : 0;
     }
     // Without lingering, so that loopback does not run out of ports.
-    const linger none{.l_onoff = 1, .l_linger = 0};
-    setsockopt(client, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+    const linger no_linger{.l_onoff = 1, .l_linger = 0};
+    setsockopt(client, SOL_SOCKET, SO_LINGER, &no_linger, sizeof no_linger);
     close(client);
     loop_.poll();
     loop_.restart();
-    return back;
+    return received;
   }
 
  private:
   // From another address of loopback each time: one alone runs out of ports.
   int connect_to(std::uint16_t port) {
     const int client = socket(AF_INET, SOCK_STREAM, 0);
-    sockaddr_in own{};
-    own.sin_family = AF_INET;
-    own.sin_addr.s_addr = htonl(INADDR_LOOPBACK + (connections_++ % 0xffff00));
-    ensure(bind(client, reinterpret_cast<sockaddr*>(&own), sizeof own) == 0,
+    sockaddr_in local{};
+    local.sin_family = AF_INET;
+    local.sin_addr.s_addr = htonl(INADDR_LOOPBACK + (connections_++ % 0xffff00));
+    ensure(bind(client, reinterpret_cast<sockaddr*>(&local), sizeof local) == 0,
            "all of 127.0.0.0/8 is ours");
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    const bool at_once =
+    const bool connected =
         connect(client, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-    ensure(at_once || (errno == EINTR && is_connected_after_all(client)),
+    ensure(connected || (errno == EINTR && wait_for_connect(client)),
            "the server takes connections");
     return client;
   }
 
   // The fuzzer's alarm interrupts a connect, which then goes on by itself (connect(2), EINTR).
-  static bool is_connected_after_all(int client) {
+  static bool wait_for_connect(int client) {
     pollfd writable{.fd = client, .events = POLLOUT, .revents = 0};
     while (poll(&writable, 1, -1) < 0) ensure(errno == EINTR, "a socket can be waited for");
     int error = 0;
@@ -86,18 +86,18 @@ class Loopback {
     return sent > 0 ? static_cast<std::size_t>(sent) : 0;
   }
 
-  static bool receive_some(int client, std::string& back) {
+  static bool receive_some(int client, std::string& received) {
     std::array<char, 4096> buffer;
-    const ssize_t got = recv(client, buffer.data(), buffer.size(), MSG_DONTWAIT);
-    if (got > 0) {
-      back.append(buffer.data(), static_cast<std::size_t>(got));
+    const ssize_t count = recv(client, buffer.data(), buffer.size(), MSG_DONTWAIT);
+    if (count > 0) {
+      received.append(buffer.data(), static_cast<std::size_t>(count));
       return true;
     }
-    return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+    return count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
   }
 
   boost::asio::io_context loop_{1};
-  HttpServer server_;
+  http::Server server_;
   std::uint32_t connections_ = 0;
 };
 

@@ -14,27 +14,29 @@
 namespace graftd::fuzz {
 namespace {
 
-void read_command(std::string_view bytes) {
-  const auto command = decode_command(bytes);
-  const bool whole = read_writes(
+void fuzz_command(std::string_view bytes) {
+  const auto command = kv::decode_command(bytes);
+  const bool is_valid = kv::for_each_write(
       bytes, [](auto...) {}, [](auto) {});
-  ensure(whole == command.has_value() || holds_configuration(bytes) || needs_decoding(bytes),
-         "what is carried out is what can be read");
+  ensure(
+      is_valid == command.has_value() || is_configuration_entry(bytes) || kv::needs_decoding(bytes),
+      "what is carried out is what can be read");
   if (!command) {
     return;
   }
-  const std::string encoded = encode_command(*command);
-  const auto again = decode_command(encoded);
-  ensure(again.has_value() && *again == *command, "a stored command means what it meant");
-  ensure(holds_configuration(encoded) == std::holds_alternative<ChangeConfiguration>(*command),
-         "a configuration is known by its first byte");
+  const std::string encoded = kv::encode_command(*command);
+  const auto decoded = kv::decode_command(encoded);
+  ensure(decoded.has_value() && *decoded == *command, "a stored command means what it meant");
+  ensure(
+      is_configuration_entry(encoded) == std::holds_alternative<kv::ChangeConfiguration>(*command),
+      "a configuration is known by its first byte");
 }
 
 // `read` what `write` made of what `read` made of the bytes.
 template <typename Value>
-void there_and_back(std::string_view bytes,
-                    Value (*read)(ByteReader&),
-                    void (*write)(ByteWriter&, const Value&)) {
+void fuzz_round_trip(std::string_view bytes,
+                     Value (*read)(ByteReader&),
+                     void (*write)(ByteWriter&, const Value&)) {
   ByteReader in(bytes);
   const Value value = read(in);
   if (!in.finished()) {
@@ -43,33 +45,33 @@ void there_and_back(std::string_view bytes,
   std::string encoded;
   ByteWriter out(encoded);
   write(out, value);
-  ByteReader again(encoded);
-  const Value same = read(again);
-  ensure(again.finished(), "what was written can be read");
-  std::string twice;
-  ByteWriter second(twice);
-  write(second, same);
-  ensure(twice == encoded, "a value has one encoding");
+  ByteReader second_in(encoded);
+  const Value decoded = read(second_in);
+  ensure(second_in.finished(), "what was written can be read");
+  std::string reencoded;
+  ByteWriter second_out(reencoded);
+  write(second_out, decoded);
+  ensure(reencoded == encoded, "a value has one encoding");
 }
 
 // The first byte is how long the name is.
-void read_record(std::string_view bytes) {
+void fuzz_record(std::string_view bytes) {
   if (bytes.empty()) {
     return;
   }
   const std::size_t size = static_cast<unsigned char>(bytes.front());
   const std::string_view name = bytes.substr(1, size);
   const std::string_view content = bytes.substr(std::min(bytes.size(), 1 + size));
-  Sessions sessions;
+  kv::Sessions sessions;
   if (!sessions.load(name, content)) {
     return;
   }
-  ensure(sessions.take_changes().empty(), "what was loaded has not changed");
-  Sessions again;
-  for (const auto& [named, record] : sessions.records()) {
-    ensure(again.load(named, record), "what was written can be read");
+  ensure(sessions.drain_changes().empty(), "what was loaded has not changed");
+  kv::Sessions reloaded;
+  for (const auto& [record_name, record] : sessions.records()) {
+    ensure(reloaded.load(record_name, record), "what was written can be read");
   }
-  ensure(again == sessions, "a record means what it meant");
+  ensure(reloaded == sessions, "a record means what it meant");
 }
 
 }  // namespace
@@ -77,11 +79,12 @@ void read_record(std::string_view bytes) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace graftd;
-  const std::string_view bytes = fuzz::text_of(data, size);
-  fuzz::read_command(bytes);
-  fuzz::read_record(bytes);
-  fuzz::there_and_back<SnapshotHead>(bytes, read_snapshot_head, write_snapshot_head);
-  fuzz::there_and_back<Request>(bytes, read_request, write_request);
-  fuzz::there_and_back<Outcome>(bytes, read_outcome, write_outcome);
+  const std::string_view bytes = fuzz::as_string_view(data, size);
+  fuzz::fuzz_command(bytes);
+  fuzz::fuzz_record(bytes);
+  fuzz::fuzz_round_trip<kv::SnapshotMetadata>(
+      bytes, kv::read_snapshot_metadata, kv::write_snapshot_metadata);
+  fuzz::fuzz_round_trip<kv::Request>(bytes, kv::read_request, kv::write_request);
+  fuzz::fuzz_round_trip<kv::Response>(bytes, kv::read_response, kv::write_response);
   return 0;
 }

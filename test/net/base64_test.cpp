@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+using namespace graftd::net;
+
 namespace graftd::test {
 
 TEST_CASE("the examples of RFC 4648") {
@@ -28,7 +30,7 @@ TEST_CASE("any bytes come back, and nothing else is taken") {
   Random random(1);
   for (int round = 0; round < 1000; ++round) {
     std::string bytes;
-    for (std::uint64_t left = random.below(20); left > 0; --left) {
+    for (std::uint64_t remaining = random.below(20); remaining > 0; --remaining) {
       bytes += static_cast<char>(random.below(256));
     }
     CHECK(decode_base64(encode_base64(bytes)) == bytes);

@@ -9,117 +9,118 @@
 #include <future>
 #include <netinet/in.h>
 
-namespace graftd {
+namespace graftd::net {
 namespace {
 
 using namespace std::chrono_literals;
 
-int port_of(const Addresses& found) {
+int port_of(const AddressList& addresses) {
   sockaddr_in address{};
-  REQUIRE(found->ai_family == AF_INET);
-  std::memcpy(&address, found->ai_addr, sizeof(address));
+  REQUIRE(addresses->ai_family == AF_INET);
+  std::memcpy(&address, addresses->ai_addr, sizeof(address));
   return ntohs(address.sin_port);
 }
 
 // As a name server that does not answer until it is let go.
-struct Stuck {
-  std::promise<void> gate;
-  std::shared_future<void> open = gate.get_future().share();
+struct BlockedDns {
+  std::promise<void> release;
+  std::shared_future<void> released = release.get_future().share();
 
-  Resolver resolver() const {
-    return [open = open](const char*, const char* port, const addrinfo* hints, addrinfo** first) {
-      open.wait();
-      return ::getaddrinfo("127.0.0.1", port, hints, first);
+  ResolveFunction resolver() const {
+    return [released = released](
+               const char*, const char* port, const addrinfo* hints, addrinfo** addresses) {
+      released.wait();
+      return ::getaddrinfo("127.0.0.1", port, hints, addresses);
     };
   }
 
-  static Resolver resolver_of_all() {
-    return [](const char*, const char* port, const addrinfo* hints, addrinfo** first) {
-      return ::getaddrinfo("127.0.0.1", port, hints, first);
+  static ResolveFunction immediate_resolver() {
+    return [](const char*, const char* port, const addrinfo* hints, addrinfo** addresses) {
+      return ::getaddrinfo("127.0.0.1", port, hints, addresses);
     };
   }
 };
 
 TEST_CASE("an address needs no name server") {
-  const Stuck stuck;
-  const auto found = look_up("127.0.0.1", 11000, 0s, stuck.resolver());
-  REQUIRE(found.has_value());
-  CHECK(port_of(*found) == 11000);
-  CHECK(look_up("::1", 11000, 0s, stuck.resolver()).has_value());
+  const BlockedDns dns;
+  const auto result = resolve_host("127.0.0.1", 11000, 0s, dns.resolver());
+  REQUIRE(result.has_value());
+  CHECK(port_of(*result) == 11000);
+  CHECK(resolve_host("::1", 11000, 0s, dns.resolver()).has_value());
 }
 
 TEST_CASE("a name is looked up") {
-  const auto found = look_up("localhost", 12000, 10s);
-  REQUIRE(found.has_value());
-  CHECK(*found != nullptr);
+  const auto result = resolve_host("localhost", 12000, 10s);
+  REQUIRE(result.has_value());
+  CHECK(*result != nullptr);
 }
 
 TEST_CASE("a name server that does not answer holds nobody longer than asked for") {
-  Stuck stuck;
-  const auto begin = std::chrono::steady_clock::now();
-  const auto found = look_up("node0", 11000, 50ms, stuck.resolver());
-  const auto took = std::chrono::steady_clock::now() - begin;
-  REQUIRE(found.has_error());
-  CHECK(found.error().message == "DNS lookup timeout");
-  CHECK(took >= 50ms);
-  CHECK(took < 5s);
-  stuck.gate.set_value();
+  BlockedDns dns;
+  const auto start = std::chrono::steady_clock::now();
+  const auto result = resolve_host("node0", 11000, 50ms, dns.resolver());
+  const auto elapsed = std::chrono::steady_clock::now() - start;
+  REQUIRE(result.has_error());
+  CHECK(result.error().message == "DNS lookup timeout");
+  CHECK(elapsed >= 50ms);
+  CHECK(elapsed < 5s);
+  dns.release.set_value();
 }
 
 TEST_CASE("an unknown name is told with the reason") {
-  const Resolver unknown = [](const char*, const char*, const addrinfo*, addrinfo**) {
+  const ResolveFunction unknown = [](const char*, const char*, const addrinfo*, addrinfo**) {
     return EAI_NONAME;
   };
-  const auto found = look_up("node0", 11000, 10s, unknown);
-  REQUIRE(found.has_error());
-  CHECK(found.error().message.starts_with("cannot resolve the host name ("));
+  const auto result = resolve_host("node0", 11000, 10s, unknown);
+  REQUIRE(result.has_error());
+  CHECK(result.error().message.starts_with("cannot resolve the host name ("));
 }
 
 TEST_CASE("look-ups that hang are limited, and are made again when they have ended") {
-  Stuck stuck;
-  int refused = 0;
+  BlockedDns dns;
+  int rejected = 0;
   for (int i = 0; i < 40; ++i) {
-    const auto found = look_up("node0", 11000, 0s, stuck.resolver());
-    REQUIRE(found.has_error());
-    refused += found.error().message == "too many DNS lookups are in progress" ? 1 : 0;
+    const auto result = resolve_host("node0", 11000, 0s, dns.resolver());
+    REQUIRE(result.has_error());
+    rejected += result.error().message == "too many DNS lookups are in progress" ? 1 : 0;
   }
-  CHECK(refused == 8);
-  stuck.gate.set_value();
+  CHECK(rejected == 8);
+  dns.release.set_value();
   const auto deadline = std::chrono::steady_clock::now() + 10s;
-  while (look_up("node0", 11000, 10s, stuck.resolver()).has_error()) {
+  while (resolve_host("node0", 11000, 10s, dns.resolver()).has_error()) {
     REQUIRE(std::chrono::steady_clock::now() < deadline);
   }
 }
 
 TEST_CASE("a loop goes on while a name hangs, and other names are found meanwhile") {
-  Stuck stuck;
+  BlockedDns dns;
   boost::asio::io_context loop;
-  const auto work = boost::asio::make_work_guard(loop);
-  NameLookup hanging(loop, stuck.resolver());
-  NameLookup other(loop, Stuck::resolver_of_all());
-  int answers = 0;
-  const auto count = [&](const NameLookup::Found& found) { answers += found ? 1 : 100; };
-  hanging.begin("gone", 12000, count);
-  other.begin("there", 12000, count);
+  const auto work_guard = boost::asio::make_work_guard(loop);
+  AsyncResolver hanging(loop, dns.resolver());
+  AsyncResolver other(loop, BlockedDns::immediate_resolver());
+  int results = 0;
+  const auto count = [&](const AsyncResolver::Result& result) { results += result ? 1 : 100; };
+  hanging.resolve("gone", 12000, count);
+  other.resolve("there", 12000, count);
   loop.run_one_for(10s);
-  CHECK(answers == 1);
-  hanging.begin("gone", 12000, count);  // the same thread answers
-  stuck.gate.set_value();
+  CHECK(results == 1);
+  hanging.resolve("gone", 12000, count);  // the same thread answers
+  dns.release.set_value();
   loop.run_one_for(10s);
-  CHECK(answers == 2);
+  CHECK(results == 2);
 }
 
 TEST_CASE("who has gone is not told any more") {
-  Stuck stuck;
+  BlockedDns dns;
   boost::asio::io_context loop;
-  const auto work = boost::asio::make_work_guard(loop);
+  const auto work_guard = boost::asio::make_work_guard(loop);
   {
-    NameLookup lookup(loop, stuck.resolver());
-    lookup.begin("gone", 12000, [](const NameLookup::Found&) { FAIL("nobody is there"); });
+    AsyncResolver resolver(loop, dns.resolver());
+    resolver.resolve("gone", 12000, [](const AsyncResolver::Result&) { FAIL("nobody is there"); });
   }
-  stuck.gate.set_value();
+  dns.release.set_value();
   CHECK(loop.run_for(100ms) == 0);
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::net

@@ -5,41 +5,43 @@
 #include <chrono>
 #include <vector>
 
+using namespace graftd::net;
+
 namespace graftd::test {
 
 namespace {
 
-Instant in(Duration time) {
+Instant from_now(Duration delay) {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return Instant(std::chrono::duration_cast<Duration>(now)) + time;
+  return Instant(std::chrono::duration_cast<Duration>(now)) + delay;
 }
 
 }  // namespace
 
 TEST_CASE("an alarm rings once, at the time that was set last, be that later or sooner") {
   boost::asio::io_context loop;
-  std::vector<Instant> rung;
-  Alarm alarm(loop, [&] { rung.push_back(in({})); });
-  for (const Duration first : {Duration(0), Duration(std::chrono::hours(1))}) {
-    rung.clear();
-    alarm.set(in(first));
-    const Instant due = in(std::chrono::milliseconds(5));
-    alarm.set(due);
+  std::vector<Instant> fired;
+  LazyTimer timer(loop, [&] { fired.push_back(from_now({})); });
+  for (const Duration first_delay : {Duration(0), Duration(std::chrono::hours(1))}) {
+    fired.clear();
+    timer.set(from_now(first_delay));
+    const Instant due = from_now(std::chrono::milliseconds(5));
+    timer.set(due);
     loop.restart();
     loop.run_for(std::chrono::seconds(10));
-    REQUIRE(rung.size() == 1);
-    CHECK(rung.front() >= due);
+    REQUIRE(fired.size() == 1);
+    CHECK(fired.front() >= due);
   }
 }
 
 TEST_CASE("an alarm that is set for the same time while it rings, rings again") {
   boost::asio::io_context loop;
-  const Instant due = in({});
-  int rung = 0;
-  Alarm alarm(loop, [&] { alarm.set(++rung < 2 ? due : Instant::max()); });
-  alarm.set(due);
+  const Instant due = from_now({});
+  int fired = 0;
+  LazyTimer timer(loop, [&] { timer.set(++fired < 2 ? due : Instant::max()); });
+  timer.set(due);
   loop.run();
-  CHECK(rung == 2);
+  CHECK(fired == 2);
 }
 
 }  // namespace graftd::test

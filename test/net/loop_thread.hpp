@@ -14,10 +14,10 @@ namespace graftd::test {
 // start() and taken away by on_loop().
 class LoopThread {
  public:
-  LoopThread() : guard_(loop_.get_executor()) {}
+  LoopThread() : work_guard_(loop_.get_executor()) {}
 
   ~LoopThread() {
-    guard_.reset();
+    work_guard_.reset();
     loop_.stop();
     if (thread_.joinable()) {
       thread_.join();
@@ -34,10 +34,10 @@ class LoopThread {
   }
 
   // Runs `work` on the loop and waits for it.
-  void on_loop(const std::function<void()>& work) {
+  void run_on_loop(const std::function<void()>& task) {
     std::promise<void> done;
     boost::asio::post(loop_, [&] {
-      work();
+      task();
       done.set_value();
     });
     done.get_future().wait();
@@ -45,7 +45,7 @@ class LoopThread {
 
  private:
   boost::asio::io_context loop_{1};
-  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_guard_;
   std::thread thread_;
 };
 

@@ -2,12 +2,12 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::net {
 
 TEST_CASE("a URL is parted into what is told and what is not") {
   struct Row {
     std::string url;
-    std::string told;
+    std::string stripped;
     std::string token;
   };
 
@@ -18,9 +18,9 @@ TEST_CASE("a URL is parted into what is told and what is not") {
                          Row{"a:b@v:1", "v:1", "b"},
                          Row{"http://a:b/@:c@v", "http://v", "b/@:c"},
                          Row{"http://a:b\r\nX: y@v", "http://v", "bX:y"}}) {
-    CHECK(without_login(row.url) == row.told);
-    CHECK(token_in_url(row.url) == row.token);
+    CHECK(strip_userinfo(row.url) == row.stripped);
+    CHECK(token_from_url(row.url) == row.token);
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-namespace graftd {
+namespace graftd::net {
 
 namespace {
 
@@ -165,4 +165,4 @@ TEST_CASE("a worker runs every task that several threads submit at once") {
   CHECK(count == threads * tasks_per_thread);
 }
 
-}  // namespace graftd
+}  // namespace graftd::net

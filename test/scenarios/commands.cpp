@@ -14,49 +14,54 @@ namespace graftd::scenarios {
 
 namespace {
 
-constexpr Duration patience = std::chrono::seconds(60);
+constexpr Duration request_timeout = std::chrono::seconds(60);
 // A settling network that never settles.
 constexpr int deliveries_max = 5000;
 
-std::vector<std::string> words_of(const std::string& line) {
+std::vector<std::string> tokenize(const std::string& line) {
   std::istringstream in(line);
-  std::vector<std::string> words;
-  for (std::string word; in >> word;) {
-    words.push_back(word);
+  std::vector<std::string> tokens;
+  for (std::string token; in >> token;) {
+    tokens.push_back(token);
   }
-  return words;
+  return tokens;
 }
 
-std::uint64_t number_of(const std::string& word) { return std::stoull(word); }
+std::uint64_t parse_number(const std::string& token) { return std::stoull(token); }
 
-DirectoryId directory_of(const NodeId& id) { return {number_of(id.text.substr(1)) + 1}; }
+StorageId storage_id_for(const NodeId& id) { return {parse_number(id.text.substr(1)) + 1}; }
 
 // The same entry for the same index and term, as in one history.
 Entry entry_after(const Position& last, Term term, std::string payload) {
-  Entry entry{.index = last.index.next(), .term = term, .chain = {}, .payload = std::move(payload)};
-  entry.chain = chain_after(last.chain, term, entry.payload);
+  Entry entry{
+      .index = last.index.next(), .term = term, .log_hash = {}, .payload = std::move(payload)};
+  entry.log_hash = next_log_hash(last.log_hash, term, entry.payload);
   return entry;
 }
 
 std::string payload_at(Index index, Term term) {
   const std::string name = std::to_string(index.value) + "." + std::to_string(term.value);
-  return encode_command(Put{{{"x", name}}});
+  return kv::encode_command(kv::Put{{{"x", name}}});
 }
 
-Recovered content_of(const Configuration& members, Term term, const std::vector<Term>& terms) {
-  Recovered content;
+replica::RecoveredState make_disk_content(const Configuration& members,
+                                          Term term,
+                                          const std::vector<Term>& terms) {
+  replica::RecoveredState content;
   content.hard_state.term = term;
-  content.entries.push_back(entry_after({}, {1}, encode_command(ChangeConfiguration{members})));
-  for (const Term of_entry : terms) {
+  content.entries.push_back(
+      entry_after({}, {1}, kv::encode_command(kv::ChangeConfiguration{members})));
+  for (const Term entry_term : terms) {
     const Position last = position_of(content.entries.back());
-    content.entries.push_back(entry_after(last, of_entry, payload_at(last.index.next(), of_entry)));
+    content.entries.push_back(
+        entry_after(last, entry_term, payload_at(last.index.next(), entry_term)));
   }
   return content;
 }
 
-DiskSpace space_of(const std::string& word) {
+DiskSpace parse_disk_space(const std::string& token) {
   for (const DiskSpace space : {DiskSpace::enough, DiskSpace::low, DiskSpace::none}) {
-    if (word == name_of(space)) {
+    if (token == name_of(space)) {
       return space;
     }
   }
@@ -64,59 +69,59 @@ DiskSpace space_of(const std::string& word) {
 }
 
 // "as c1:4" at the end of a write.
-std::optional<SessionKey> session_of(const std::vector<std::string>& words) {
-  if (words.size() < 4 || words[2] != "as") {
+std::optional<kv::SessionKey> parse_session(const std::vector<std::string>& tokens) {
+  if (tokens.size() < 4 || tokens[2] != "as") {
     return std::nullopt;
   }
-  const std::size_t colon = words[3].find(':');
-  return SessionKey{words[3].substr(0, colon), number_of(words[3].substr(colon + 1))};
+  const std::size_t colon = tokens[3].find(':');
+  return kv::SessionKey{tokens[3].substr(0, colon), parse_number(tokens[3].substr(colon + 1))};
 }
 
 }  // namespace
 
-std::string Commands::run(const std::string& line) {
-  Words words = words_of(line);
-  const bool quiet = words.front() == "quiet";
+std::string Interpreter::run(const std::string& line) {
+  Tokens tokens = tokenize(line);
+  const bool quiet = tokens.front() == "quiet";
   if (quiet) {
-    words.erase(words.begin());
+    tokens.erase(tokens.begin());
   }
-  stage_.output.clear();
+  cluster_.output.clear();
   try {
-    carry_out(words);
-  } catch (const std::exception& wrong) {
-    return "error: " + line + ": " + wrong.what() + "\n";
+    execute(tokens);
+  } catch (const std::exception& error) {
+    return "error: " + line + ": " + error.what() + "\n";
   }
-  return quiet ? "" : std::exchange(stage_.output, {});
+  return quiet ? "" : std::exchange(cluster_.output, {});
 }
 
-void Commands::carry_out(const Words& words) {
-  const std::string& verb = words.at(0);
-  const Words rest(words.begin() + 1, words.end());
-  if (!carry_out_setting(verb, rest) && !carry_out_server(verb, rest) &&
-      !carry_out_network(verb, rest) && !carry_out_client(verb, rest)) {
+void Interpreter::execute(const Tokens& tokens) {
+  const std::string& command = tokens.at(0);
+  const Tokens args(tokens.begin() + 1, tokens.end());
+  if (!execute_setup(command, args) && !execute_server(command, args) &&
+      !execute_network(command, args) && !execute_client(command, args)) {
     throw std::invalid_argument("no such command");
   }
 }
 
-bool Commands::carry_out_setting(const std::string& verb, const Words& rest) {
-  if (verb == "cluster") {
-    make_cluster(rest);
-  } else if (verb == "server") {
-    stage_.add({rest.at(0)}, directory_of({rest.at(0)}), Recovered());
-    stage_.start({rest.at(0)});
-  } else if (verb == "members") {
-    members_ = members_of(rest);
-  } else if (verb == "log") {
-    make_log(rest);
-  } else if (verb == "option") {
-    set_option(rest.at(0), number_of(rest.at(1)));
-  } else if (verb == "flight") {
-    for (const Stage::Parcel& parcel : stage_.in_flight) {
-      stage_.output += sim::describe(parcel.message) + "\n";
+bool Interpreter::execute_setup(const std::string& command, const Tokens& args) {
+  if (command == "cluster") {
+    make_cluster(args);
+  } else if (command == "server") {
+    cluster_.add({args.at(0)}, storage_id_for({args.at(0)}), replica::RecoveredState());
+    cluster_.start({args.at(0)});
+  } else if (command == "members") {
+    members_ = parse_members(args);
+  } else if (command == "log") {
+    make_log(args);
+  } else if (command == "option") {
+    set_option(args.at(0), parse_number(args.at(1)));
+  } else if (command == "flight") {
+    for (const ScenarioCluster::Packet& packet : cluster_.in_flight) {
+      cluster_.output += sim::describe(packet.message) + "\n";
     }
-  } else if (verb == "status") {
-    for (const NodeId& id : stage_.names()) {
-      if (rest.empty() || rest.at(0) == id.text) {
+  } else if (command == "status") {
+    for (const NodeId& id : cluster_.node_ids()) {
+      if (args.empty() || args.at(0) == id.text) {
         show_status(id);
       }
     }
@@ -126,84 +131,84 @@ bool Commands::carry_out_setting(const std::string& verb, const Words& rest) {
   return true;
 }
 
-bool Commands::carry_out_server(const std::string& verb, const Words& rest) {
-  if (rest.empty()) {
+bool Interpreter::execute_server(const std::string& command, const Tokens& args) {
+  if (args.empty()) {
     return false;
   }
-  const NodeId id{rest.at(0)};
-  if (verb == "tick") {
-    stage_.tick(id);
-  } else if (verb == "sleep") {
-    for (const NodeId& name : stage_.names()) {
+  const NodeId id{args.at(0)};
+  if (command == "tick") {
+    cluster_.tick(id);
+  } else if (command == "sleep") {
+    for (const NodeId& name : cluster_.node_ids()) {
       if (id.text == "*" || id == name) {
-        stage_.sleep(name, std::chrono::milliseconds(number_of(rest.at(1))));
+        cluster_.sleep(name, std::chrono::milliseconds(parse_number(args.at(1))));
       }
     }
-  } else if (verb == "clock") {
-    stage_.set_wall_clock(id, std::chrono::milliseconds(number_of(rest.at(1))));
-  } else if (verb == "wait") {
-    for (const NodeId& name : stage_.names()) {
+  } else if (command == "clock") {
+    cluster_.set_wall_clock(id, std::chrono::milliseconds(parse_number(args.at(1))));
+  } else if (command == "wait") {
+    for (const NodeId& name : cluster_.node_ids()) {
       if (id.text == "*" || id == name) {
-        stage_.wait(name, std::chrono::milliseconds(number_of(rest.at(1))));
+        cluster_.wait(name, std::chrono::milliseconds(parse_number(args.at(1))));
       }
     }
-  } else if (verb == "crash") {
-    stage_.crash(id);
-  } else if (verb == "start") {
-    stage_.start(id);
-  } else if (verb == "wipe") {
-    stage_.wipe(id);
-  } else if (verb == "keep") {
-    kept_.insert_or_assign(id, stage_.disk_of(id));
-  } else if (verb == "put_back") {
-    stage_.put_back(id, kept_.at(id));
-  } else if (verb == "disk") {
-    stage_.hold_disk(id, rest.at(1) == "held");
-  } else if (verb == "space") {
-    stage_.set_space(id, space_of(rest.at(1)));
-  } else if (verb == "durable") {
-    stage_.output += id.text + " has its log on the disk up to " +
-                     std::to_string(stage_.status_of(id).persisted.value) + "\n";
-  } else if (verb == "state") {
-    stage_.hold_state(id, rest.at(1) == "held");
-  } else if (verb == "saved") {
-    stage_.finish_state(id);
-  } else if (verb == "write") {
-    stage_.finish_write(id);
-  } else if (verb == "down" || verb == "up") {
-    stage_.link(id, {rest.at(1)}, verb == "up");
+  } else if (command == "crash") {
+    cluster_.crash(id);
+  } else if (command == "start") {
+    cluster_.start(id);
+  } else if (command == "wipe") {
+    cluster_.wipe(id);
+  } else if (command == "keep") {
+    disk_backups_.insert_or_assign(id, cluster_.disk_of(id));
+  } else if (command == "put_back") {
+    cluster_.restore_disk(id, disk_backups_.at(id));
+  } else if (command == "disk") {
+    cluster_.hold_log_writes(id, args.at(1) == "held");
+  } else if (command == "space") {
+    cluster_.set_disk_space(id, parse_disk_space(args.at(1)));
+  } else if (command == "durable") {
+    cluster_.output += id.text + " has its log on the disk up to " +
+                       std::to_string(cluster_.status_of(id).persisted_index.value) + "\n";
+  } else if (command == "state") {
+    cluster_.hold_snapshot_writes(id, args.at(1) == "held");
+  } else if (command == "saved") {
+    cluster_.finish_snapshot_write(id);
+  } else if (command == "write") {
+    cluster_.finish_log_write(id);
+  } else if (command == "down" || command == "up") {
+    cluster_.set_link(id, {args.at(1)}, command == "up");
   } else {
     return false;
   }
   return true;
 }
 
-bool Commands::carry_out_network(const std::string& verb, const Words& rest) {
-  if (verb == "deliver") {
-    deliver_all(take(rest));
-  } else if (verb == "newest") {
-    std::list<Stage::Parcel> parcels = take(rest);
-    std::list<Stage::Parcel> newest;
-    if (!parcels.empty()) {
-      newest.splice(newest.begin(), parcels, std::prev(parcels.end()));
+bool Interpreter::execute_network(const std::string& command, const Tokens& args) {
+  if (command == "deliver") {
+    deliver_all(extract_packets(args));
+  } else if (command == "newest") {
+    std::list<ScenarioCluster::Packet> packets = extract_packets(args);
+    std::list<ScenarioCluster::Packet> newest;
+    if (!packets.empty()) {
+      newest.splice(newest.begin(), packets, std::prev(packets.end()));
     }
-    stage_.in_flight.splice(stage_.in_flight.begin(), parcels);
+    cluster_.in_flight.splice(cluster_.in_flight.begin(), packets);
     deliver_all(std::move(newest));
-  } else if (verb == "drop") {
-    take(rest);
-  } else if (verb == "hold") {
-    std::list<Stage::Parcel>& held = held_[rest.at(0)];
-    held.splice(held.end(), take({rest.begin() + 1, rest.end()}));
-  } else if (verb == "release") {
-    deliver_all(std::exchange(held_.at(rest.at(0)), {}));
-  } else if (verb == "again") {
-    deliver_all(held_.at(rest.at(0)));
-  } else if (verb == "settle") {
-    settle(rest);
-  } else if (verb == "beat") {
-    for (std::uint64_t i = 0; i < number_of(rest.at(1)); ++i) {
-      stage_.tick({rest.at(0)});
-      settle({rest.begin() + 2, rest.end()});
+  } else if (command == "drop") {
+    extract_packets(args);
+  } else if (command == "hold") {
+    std::list<ScenarioCluster::Packet>& held = held_[args.at(0)];
+    held.splice(held.end(), extract_packets({args.begin() + 1, args.end()}));
+  } else if (command == "release") {
+    deliver_all(std::exchange(held_.at(args.at(0)), {}));
+  } else if (command == "again") {
+    deliver_all(held_.at(args.at(0)));
+  } else if (command == "settle") {
+    deliver_until_idle(args);
+  } else if (command == "beat") {
+    for (std::uint64_t i = 0; i < parse_number(args.at(1)); ++i) {
+      cluster_.tick({args.at(0)});
+      deliver_until_idle({args.begin() + 2, args.end()});
     }
   } else {
     return false;
@@ -211,159 +216,164 @@ bool Commands::carry_out_network(const std::string& verb, const Words& rest) {
   return true;
 }
 
-bool Commands::carry_out_client(const std::string& verb, const Words& rest) {
-  if (rest.empty()) {
+bool Interpreter::execute_client(const std::string& command, const Tokens& args) {
+  if (args.empty()) {
     return false;
   }
-  const NodeId id{rest.at(0)};
-  if (verb == "put") {
-    const std::string& pair = rest.at(1);
-    const std::size_t sign = pair.find('=');
-    stage_.ask(id,
-               PutRequest{{{pair.substr(0, sign), pair.substr(sign + 1)}}, session_of(rest)},
-               patience);
-  } else if (verb == "get") {
-    stage_.ask(id, GetRequest{rest.at(1)}, patience);
-  } else if (verb == "delete") {
-    stage_.ask(id, DeleteRequest{rest.at(1), session_of(rest)}, patience);
-  } else if (verb == "join") {
-    const std::string& name = rest.at(1);
-    const std::string how = rest.size() > 2 ? rest[2] : "";
-    const std::string host = how == "elsewhere" ? how : name;
-    const DirectoryId directory = how == "impostor"    ? DirectoryId{999}
-                                  : how == "elsewhere" ? DirectoryId{}
-                                                       : stage_.disk_of({name}).directory();
-    const bool stay = how == "learner";
-    stage_.ask(id, JoinRequest{{name}, host + ":1", host + ":2", directory, stay}, patience);
-  } else if (verb == "promote") {
-    stage_.ask_all(id, PromoteRequest{{rest.at(1)}}, patience);
-  } else if (verb == "remove") {
-    if (rest.size() > 2 && rest[2] == "unanswered") {
-      stage_.ask(id, RemoveRequest{{rest.at(1)}}, patience);
+  const NodeId id{args.at(0)};
+  if (command == "put") {
+    const std::string& pair = args.at(1);
+    const std::size_t equals = pair.find('=');
+    cluster_.submit(
+        id,
+        kv::PutRequest{{{pair.substr(0, equals), pair.substr(equals + 1)}}, parse_session(args)},
+        request_timeout);
+  } else if (command == "get") {
+    cluster_.submit(id, kv::GetRequest{args.at(1)}, request_timeout);
+  } else if (command == "delete") {
+    cluster_.submit(id, kv::DeleteRequest{args.at(1), parse_session(args)}, request_timeout);
+  } else if (command == "join") {
+    const std::string& name = args.at(1);
+    const std::string mode = args.size() > 2 ? args[2] : "";
+    const std::string host = mode == "elsewhere" ? mode : name;
+    const StorageId storage_id = mode == "impostor"    ? StorageId{999}
+                                 : mode == "elsewhere" ? StorageId{}
+                                                       : cluster_.disk_of({name}).storage_id();
+    const bool stay_learner = mode == "learner";
+    cluster_.submit(id,
+                    kv::JoinRequest{{name}, host + ":1", host + ":2", storage_id, stay_learner},
+                    request_timeout);
+  } else if (command == "promote") {
+    cluster_.submit_and_confirm(id, kv::PromoteRequest{{args.at(1)}}, request_timeout);
+  } else if (command == "remove") {
+    if (args.size() > 2 && args[2] == "unanswered") {
+      cluster_.submit(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
     } else {
-      stage_.ask_all(id, RemoveRequest{{rest.at(1)}}, patience);
+      cluster_.submit_and_confirm(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
     }
-  } else if (verb == "transfer") {
-    stage_.ask(id, TransferRequest{NodeId{rest.at(1)}}, patience);
+  } else if (command == "transfer") {
+    cluster_.submit(id, kv::TransferRequest{NodeId{args.at(1)}}, request_timeout);
   } else {
     return false;
   }
   return true;
 }
 
-Configuration Commands::members_of(const Words& words) const {
+Configuration Interpreter::parse_members(const Tokens& tokens) const {
   Configuration members;
-  for (const std::string& word : words) {
-    const std::size_t sign = word.find('=');
-    const NodeId id{word.substr(0, sign)};
+  for (const std::string& token : tokens) {
+    const std::size_t equals = token.find('=');
+    const NodeId id{token.substr(0, equals)};
     members.members[id] = {
-        .role = sign == std::string::npos ? MemberRole::voter : MemberRole::learner,
+        .role = equals == std::string::npos ? MemberRole::voter : MemberRole::learner,
         .raft_address = id.text + ":1",
         .http_address = id.text + ":2",
-        .directory = directory_of(id),
-        .promote = false};
+        .storage_id = storage_id_for(id),
+        .auto_promote = false};
   }
   return members;
 }
 
-void Commands::make_cluster(const Words& names) {
-  members_ = members_of(names);
-  stage_.clear();
+void Interpreter::make_cluster(const Tokens& names) {
+  members_ = parse_members(names);
+  cluster_.clear();
   for (const auto& [id, member] : members_.members) {
-    stage_.add(id, member.directory, content_of(members_, {1}, {}));
-    stage_.start(id);
+    cluster_.add(id, member.storage_id, make_disk_content(members_, {1}, {}));
+    cluster_.start(id);
     for (const auto& [other, unused] : members_.members) {
-      if (stage_.knows(other)) {
-        stage_.greet(id, other);
+      if (cluster_.contains(other)) {
+        cluster_.handshake(id, other);
       }
     }
   }
 }
 
-void Commands::make_log(const Words& words) {
-  const NodeId id{words.at(0)};
+void Interpreter::make_log(const Tokens& tokens) {
+  const NodeId id{tokens.at(0)};
   std::vector<Term> terms;
-  for (std::size_t i = 2; i < words.size(); ++i) {
-    terms.push_back({number_of(words[i])});
+  for (std::size_t i = 2; i < tokens.size(); ++i) {
+    terms.push_back({parse_number(tokens[i])});
   }
-  stage_.add(id, directory_of(id), content_of(members_, {number_of(words.at(1))}, terms));
-  stage_.start(id);
+  cluster_.add(
+      id, storage_id_for(id), make_disk_content(members_, {parse_number(tokens.at(1))}, terms));
+  cluster_.start(id);
 }
 
-void Commands::set_option(const std::string& name, std::uint64_t value) {
-  static const std::map<std::string_view, std::uint64_t ReplicaOptions::*> numbers = {
-      {"append_bytes_max", &ReplicaOptions::append_bytes_max},
-      {"append_entries_max", &ReplicaOptions::append_entries_max},
-      {"history_bytes_max", &ReplicaOptions::history_bytes_max},
-      {"inflight_messages_max", &ReplicaOptions::inflight_messages_max},
-      {"promote_lag_max", &ReplicaOptions::promote_lag_max},
-      {"sessions_max", &ReplicaOptions::sessions_max},
-      {"snapshot_bytes_max", &ReplicaOptions::snapshot_bytes_max},
-      {"snapshot_part_bytes_max", &ReplicaOptions::snapshot_part_bytes_max},
-      {"trailing_logs", &ReplicaOptions::trailing_logs},
-      {"uncommitted_bytes_max", &ReplicaOptions::uncommitted_bytes_max},
+void Interpreter::set_option(const std::string& name, std::uint64_t value) {
+  static const std::map<std::string_view, std::uint64_t replica::Options::*> numeric_options = {
+      {"append_bytes_max", &replica::Options::append_bytes_max},
+      {"append_entries_max", &replica::Options::append_entries_max},
+      {"history_bytes_max", &replica::Options::history_bytes_max},
+      {"inflight_messages_max", &replica::Options::inflight_messages_max},
+      {"promote_lag_max", &replica::Options::promote_lag_max},
+      {"sessions_max", &replica::Options::sessions_max},
+      {"snapshot_bytes_max", &replica::Options::snapshot_bytes_max},
+      {"snapshot_part_bytes_max", &replica::Options::snapshot_chunk_bytes_max},
+      {"trailing_logs", &replica::Options::trailing_logs},
+      {"uncommitted_bytes_max", &replica::Options::uncommitted_bytes_max},
   };
-  if (const auto number = numbers.find(name); number != numbers.end()) {
-    stage_.options.*number->second = value;
+  if (const auto option = numeric_options.find(name); option != numeric_options.end()) {
+    cluster_.options.*option->second = value;
   } else if (name == "drop_dead_after_ms") {
-    stage_.options.drop_dead_after = std::chrono::milliseconds(value);
+    cluster_.options.remove_unreachable_after = std::chrono::milliseconds(value);
   } else if (name == "session_life_ms") {
-    stage_.options.session_life = std::chrono::milliseconds(value);
+    cluster_.options.session_ttl = std::chrono::milliseconds(value);
   } else {
     throw std::invalid_argument("no such option");
   }
 }
 
-std::list<Stage::Parcel> Commands::take(const Words& link_and_count) {
+std::list<ScenarioCluster::Packet> Interpreter::extract_packets(const Tokens& link_and_count) {
   const std::string& link = link_and_count.at(0);
   const std::string from = link.substr(0, link.find('>'));
   const std::string to = link.substr(link.find('>') + 1);
-  std::size_t left = link_and_count.size() > 1 ? number_of(link_and_count[1]) : deliveries_max;
-  std::list<Stage::Parcel> taken;
-  for (auto at = stage_.in_flight.begin(); at != stage_.in_flight.end() && left > 0;) {
-    const auto next = std::next(at);
-    if ((from == "*" || at->message.from.text == from) &&
-        (to == "*" || at->message.to.text == to)) {
-      taken.splice(taken.end(), stage_.in_flight, at);
-      --left;
+  std::size_t remaining =
+      link_and_count.size() > 1 ? parse_number(link_and_count[1]) : deliveries_max;
+  std::list<ScenarioCluster::Packet> extracted;
+  for (auto it = cluster_.in_flight.begin(); it != cluster_.in_flight.end() && remaining > 0;) {
+    const auto next = std::next(it);
+    if ((from == "*" || it->message.from.text == from) &&
+        (to == "*" || it->message.to.text == to)) {
+      extracted.splice(extracted.end(), cluster_.in_flight, it);
+      --remaining;
     }
-    at = next;
+    it = next;
   }
-  return taken;
+  return extracted;
 }
 
-void Commands::deliver_all(std::list<Stage::Parcel> parcels) {
-  for (Stage::Parcel& parcel : parcels) {
-    stage_.deliver(std::move(parcel));
+void Interpreter::deliver_all(std::list<ScenarioCluster::Packet> packets) {
+  for (ScenarioCluster::Packet& packet : packets) {
+    cluster_.deliver(std::move(packet));
   }
 }
 
-void Commands::settle(const Words& names) {
-  const auto takes_part = [&](const NodeId& id) {
+void Interpreter::deliver_until_idle(const Tokens& names) {
+  const auto is_included = [&](const NodeId& id) {
     return names.empty() || std::ranges::find(names, id.text) != names.end();
   };
-  for (int delivered = 0; !stage_.in_flight.empty(); ++delivered) {
+  for (int delivered = 0; !cluster_.in_flight.empty(); ++delivered) {
     if (delivered == deliveries_max) {
       throw std::runtime_error("it never settles");
     }
-    Stage::Parcel parcel = std::move(stage_.in_flight.front());
-    stage_.in_flight.pop_front();
-    if (takes_part(parcel.message.from) && takes_part(parcel.message.to)) {
-      stage_.deliver(std::move(parcel));
+    ScenarioCluster::Packet packet = std::move(cluster_.in_flight.front());
+    cluster_.in_flight.pop_front();
+    if (is_included(packet.message.from) && is_included(packet.message.to)) {
+      cluster_.deliver(std::move(packet));
     }
   }
 }
 
-void Commands::show_status(const NodeId& id) {
-  std::string& out = stage_.output;
+void Interpreter::show_status(const NodeId& id) {
+  std::string& out = cluster_.output;
   out += id.text + ": ";
-  if (!stage_.running(id)) {
+  if (!cluster_.is_running(id)) {
     out += "down\n";
     return;
   }
-  const StatusReport status = stage_.status_of(id);
+  const kv::StatusResponse status = cluster_.status_of(id);
   out += std::string(name_of(status.role)) + " t" + std::to_string(status.term.value);
-  const sim::Disk& disk = stage_.disk_of(id);
+  const sim::Disk& disk = cluster_.disk_of(id);
   if (disk.snapshot().position.index.value > 0) {
     out += ", state " + sim::describe(disk.snapshot().position);
   }
@@ -374,8 +384,8 @@ void Commands::show_status(const NodeId& id) {
   for (const Entry& entry : disk.entries()) {
     out += " " + std::to_string(entry.term.value);
   }
-  const HardState& stored = disk.hard_state();
-  out += ", commit " + std::to_string(status.commit.value) + ", vote " +
+  const raft::HardState& stored = disk.hard_state();
+  out += ", commit " + std::to_string(status.commit_index.value) + ", vote " +
          (stored.vote ? stored.vote->text : "none") + "\n";
 }
 

@@ -41,13 +41,13 @@ namespace graftd::scenarios {
 //   status [n0]
 //   durable n0                 how far it takes its log to be on its disk
 //   quiet COMMAND              prints nothing
-class Commands {
+class Interpreter {
  public:
   // What the line prints; what is wrong with it, as a line that begins with "error:".
   std::string run(const std::string& line);
 
  private:
-  using Words = std::vector<std::string>;
+  using Tokens = std::vector<std::string>;
 
   struct Link {
     std::string from;
@@ -55,25 +55,25 @@ class Commands {
     std::size_t count = 0;
   };
 
-  void carry_out(const Words& words);
-  bool carry_out_setting(const std::string& verb, const Words& rest);
-  bool carry_out_server(const std::string& verb, const Words& rest);
-  bool carry_out_network(const std::string& verb, const Words& rest);
-  bool carry_out_client(const std::string& verb, const Words& rest);
+  void execute(const Tokens& tokens);
+  bool execute_setup(const std::string& command, const Tokens& args);
+  bool execute_server(const std::string& command, const Tokens& args);
+  bool execute_network(const std::string& command, const Tokens& args);
+  bool execute_client(const std::string& command, const Tokens& args);
 
-  void make_cluster(const Words& names);
-  void make_log(const Words& words);
+  void make_cluster(const Tokens& names);
+  void make_log(const Tokens& tokens);
   void set_option(const std::string& name, std::uint64_t value);
-  void settle(const Words& names);
+  void deliver_until_idle(const Tokens& names);
   void show_status(const NodeId& id);
-  Configuration members_of(const Words& words) const;
-  std::list<Stage::Parcel> take(const Words& link_and_count);
-  void deliver_all(std::list<Stage::Parcel> parcels);
+  Configuration parse_members(const Tokens& tokens) const;
+  std::list<ScenarioCluster::Packet> extract_packets(const Tokens& link_and_count);
+  void deliver_all(std::list<ScenarioCluster::Packet> packets);
 
-  Stage stage_;
+  ScenarioCluster cluster_;
   Configuration members_;
-  std::map<std::string, std::list<Stage::Parcel>> held_;
-  std::map<NodeId, sim::Disk> kept_;
+  std::map<std::string, std::list<ScenarioCluster::Packet>> held_;
+  std::map<NodeId, sim::Disk> disk_backups_;
 };
 
 }  // namespace graftd::scenarios

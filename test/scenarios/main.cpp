@@ -24,18 +24,18 @@ void print_difference(const std::string& file, const Block& block, const std::st
 }
 
 // Only the first difference: what follows is another story.
-bool play(const std::string& file, bool rewrite) {
+bool run_scenario(const std::string& file, bool rewrite) {
   std::ifstream in(file);
   if (!in) {
     std::fprintf(stderr, "cannot read %s\n", file.c_str());
     return false;
   }
   Script script = parse_script({std::istreambuf_iterator<char>(in), {}});
-  Commands commands;
+  Interpreter interpreter;
   for (Block& block : script.blocks) {
     std::string output;
     for (const std::string& command : block.commands) {
-      output += commands.run(command);
+      output += interpreter.run(command);
     }
     output = output.empty() ? "nothing\n" : output;
     if (output == block.expected) {
@@ -48,36 +48,36 @@ bool play(const std::string& file, bool rewrite) {
     block.expected = output;
   }
   if (rewrite) {
-    std::ofstream(file) << print_script(script);
+    std::ofstream(file) << format_script(script);
   }
   return !script.blocks.empty();
 }
 
-constexpr unsigned seconds_max = 20;
+constexpr unsigned timeout_seconds = 20;
 
 // In a process of its own: one that breaks an invariant, or never ends, does not take the others
 // with it.
-bool play_apart(const std::string& file) {
+bool run_scenario_in_child(const std::string& file) {
   std::fflush(stdout);
   const pid_t child = ::fork();
   if (child == 0) {
-    ::alarm(seconds_max);
-    const bool as_told = play(file, false);
+    ::alarm(timeout_seconds);
+    const bool passed = run_scenario(file, false);
     std::fflush(stdout);
-    ::_exit(as_told ? 0 : 1);
+    ::_exit(passed ? 0 : 1);
   }
   int status = 0;
-  const bool ended = child > 0 && ::waitpid(child, &status, 0) == child;
-  const bool as_told = ended && WIFEXITED(status) && WEXITSTATUS(status) == 0;
-  if (!as_told) {
+  const bool exited = child > 0 && ::waitpid(child, &status, 0) == child;
+  const bool passed = exited && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+  if (!passed) {
     std::printf("FAILED %s\n", file.c_str());
   }
-  return as_told;
+  return passed;
 }
 
-std::vector<std::string> stories_in(const std::string& folder) {
+std::vector<std::string> find_scenarios(const std::string& directory) {
   std::vector<std::string> files;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
     if (entry.path().extension() == ".scenario") {
       files.push_back(entry.path().string());
     }
@@ -86,39 +86,40 @@ std::vector<std::string> stories_in(const std::string& folder) {
   return files;
 }
 
-int run_program(int count, char** words) {
+int run_program(int argc, char** argv) {
   bool rewrite = false;
-  bool apart = false;
+  bool isolate = false;
   int failed = 0;
-  int played = 0;
-  for (int i = 1; i < count; ++i) {
-    const std::string word = words[i];
-    if (word == "--rewrite") {
+  int total = 0;
+  for (int i = 1; i < argc; ++i) {
+    const std::string argument = argv[i];
+    if (argument == "--rewrite") {
       rewrite = true;
       continue;
     }
-    if (word == "--apart") {
-      apart = true;
+    if (argument == "--apart") {
+      isolate = true;
       continue;
     }
-    for (const std::string& file :
-         std::filesystem::is_directory(word) ? stories_in(word) : std::vector<std::string>{word}) {
-      ++played;
-      failed += (apart ? play_apart(file) : play(file, rewrite)) ? 0 : 1;
+    for (const std::string& file : std::filesystem::is_directory(argument)
+                                       ? find_scenarios(argument)
+                                       : std::vector<std::string>{argument}) {
+      ++total;
+      failed += (isolate ? run_scenario_in_child(file) : run_scenario(file, rewrite)) ? 0 : 1;
     }
   }
-  std::printf("scenarios: %d passed, %d failed\n", played - failed, failed);
-  if (played == 0) {
+  std::printf("scenarios: %d passed, %d failed\n", total - failed, failed);
+  if (total == 0) {
     std::printf(
         "usage: graftd_scenarios [--rewrite|--apart] STORY|FOLDER...\n"
         "--rewrite puts what happens into the files: read the difference before you keep "
         "it\n--apart plays each in a process of its own, and names those that fail\n");
   }
-  return failed == 0 && played > 0 ? 0 : 1;
+  return failed == 0 && total > 0 ? 0 : 1;
 }
 
 }  // namespace
 
 }  // namespace graftd::scenarios
 
-int main(int count, char** words) { return graftd::scenarios::run_program(count, words); }
+int main(int argc, char** argv) { return graftd::scenarios::run_program(argc, argv); }

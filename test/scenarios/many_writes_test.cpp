@@ -12,18 +12,19 @@ namespace graftd::scenarios {
 namespace {
 
 // What these lines print, as in a file of test/scenarios.
-std::string play(Commands& story, const std::string& lines) {
+std::string run_lines(Interpreter& interpreter, const std::string& lines) {
   std::istringstream in(lines);
-  std::string said;
+  std::string output;
   for (std::string line; std::getline(in, line);) {
-    said += story.run(line);
+    output += interpreter.run(line);
   }
-  return said;
+  return output;
 }
 
-std::size_t count(const std::string& said, const std::string& what) {
+std::size_t count_occurrences(const std::string& text, const std::string& needle) {
   std::size_t found = 0;
-  for (std::size_t at = said.find(what); at != std::string::npos; at = said.find(what, at + 1)) {
+  for (std::size_t position = text.find(needle); position != std::string::npos;
+       position = text.find(needle, position + 1)) {
     ++found;
   }
   return found;
@@ -34,8 +35,8 @@ std::size_t count(const std::string& said, const std::string& what) {
 // n3 is always a round trip of 50 ms behind, no more. But 600 writes are made in that time, more
 // than promote_lag_max.
 TEST_CASE("M7: a learner that keeps up is promoted, however many writes are under way") {
-  Commands story;
-  std::string said = play(story, R"(cluster n0 n1 n2
+  Interpreter interpreter;
+  std::string output = run_lines(interpreter, R"(cluster n0 n1 n2
 tick n0
 settle
 server n3
@@ -47,10 +48,10 @@ deliver *>n0)");
     puts += "quiet put n0 a=1\n";
   }
   for (int round = 0; round < 100; ++round) {
-    play(story, puts + "quiet deliver n0>*");
-    said += play(story, puts + "deliver *>n0");
+    run_lines(interpreter, puts + "quiet deliver n0>*");
+    output += run_lines(interpreter, puts + "deliver *>n0");
   }
-  CHECK(count(said, "n0,n1,n2,n3\n") > 0);
+  CHECK(count_occurrences(output, "n0,n1,n2,n3\n") > 0);
 }
 
 // A state of 40 keys goes to n2 in parts of one key, and 2000 writes of 1 KB are made in each round
@@ -58,7 +59,7 @@ deliver *>n0)");
 // ones, by which n2 could be sent 16 MB in a round trip, much more than is written.
 TEST_CASE("S4: a follower is sent the state once, then what was written meanwhile" *
           doctest::test_suite("slow")) {
-  Commands story;
+  Interpreter interpreter;
   const std::string value(1000, 'v');
   int written = 0;
   const auto writes = [&](int number) {
@@ -68,20 +69,23 @@ TEST_CASE("S4: a follower is sent the state once, then what was written meanwhil
     }
     return lines;
   };
-  const std::string others = "quiet deliver n0>n1\nquiet deliver n1>n0\n";
-  play(story,
-       "option snapshot_part_bytes_max 1\noption history_bytes_max 1000\ncluster n0 n1 n2\ntick "
-       "n0\nsettle n0 n1");
+  const std::string exchange_with_n1 = "quiet deliver n0>n1\nquiet deliver n1>n0\n";
+  run_lines(
+      interpreter,
+      "option snapshot_part_bytes_max 1\noption history_bytes_max 1000\ncluster n0 n1 n2\ntick "
+      "n0\nsettle n0 n1");
   for (int i = 0; i < 40; ++i) {
-    play(story, writes(1000) + "quiet settle n0 n1");
+    run_lines(interpreter, writes(1000) + "quiet settle n0 n1");
   }
-  play(story, "up n0 n2");
-  std::string said;
+  run_lines(interpreter, "up n0 n2");
+  std::string output;
   for (int round = 0; round < 250; ++round) {
-    play(story, "hold to n0>n2\nhold from n2>n0\n" + writes(1000) + others + others + others);
-    said += play(story, "release to\nrelease from");
+    run_lines(interpreter,
+              "hold to n0>n2\nhold from n2>n0\n" + writes(1000) + exchange_with_n1 +
+                  exchange_with_n1 + exchange_with_n1);
+    output += run_lines(interpreter, "release to\nrelease from");
   }
-  CHECK(count(said, "installs the state of n0") == 1);
+  CHECK(count_occurrences(output, "installs the state of n0") == 1);
 }
 
 }  // namespace graftd::scenarios

@@ -7,258 +7,267 @@
 
 namespace graftd::scenarios {
 
-void Stage::clear() {
+void ScenarioCluster::clear() {
   servers_.clear();
-  met_.clear();
+  handshakes_.clear();
 }
 
 // Another content of the same directory is an older copy of it: it does not know of the starts
 // since.
-void Stage::add(const NodeId& id, DirectoryId directory, Recovered content) {
+void ScenarioCluster::add(const NodeId& id, StorageId storage_id, replica::RecoveredState content) {
   const auto old = servers_.find(id);
   const Incarnation last = old == servers_.end() ? Incarnation{} : old->second.disk.incarnation();
-  servers_.insert_or_assign(id, Server{.disk = sim::Disk(directory, std::move(content), last)});
-  forget_links(id);
+  servers_.insert_or_assign(id, Server{.disk = sim::Disk(storage_id, std::move(content), last)});
+  reset_handshakes(id);
 }
 
-void Stage::forget_links(const NodeId& id) {
-  std::erase_if(met_, [&](const auto& pair) { return pair.first == id || pair.second == id; });
+void ScenarioCluster::reset_handshakes(const NodeId& id) {
+  std::erase_if(handshakes_,
+                [&](const auto& pair) { return pair.first == id || pair.second == id; });
 }
 
-void Stage::greet(const NodeId& a, const NodeId& b) {
+void ScenarioCluster::handshake(const NodeId& a, const NodeId& b) {
   const auto first = servers_.find(a);
   const auto second = servers_.find(b);
-  if (a == b || first == servers_.end() || second == servers_.end() || !running(a) || !running(b) ||
-      !met_.insert({a, b}).second) {
+  if (a == b || first == servers_.end() || second == servers_.end() || !is_running(a) ||
+      !is_running(b) || !handshakes_.insert({a, b}).second) {
     return;
   }
-  met_.insert({b, a});
-  const auto greeter = [](const auto& server) {
-    return sim::Greeter{server.first, server.second.disk, *server.second.replica};
+  handshakes_.insert({b, a});
+  const auto peer_info = [](const auto& server) {
+    return sim::PeerInfo{server.first, server.second.disk, *server.second.replica};
   };
-  Introduction to_a = sim::introduce(greeter(*second), greeter(*first));
-  Introduction to_b = sim::introduce(greeter(*first), greeter(*second));
-  take(a, std::move(to_a));
-  take(b, std::move(to_b));
+  raft::PeerHandshake to_a = sim::make_handshake(peer_info(*second), peer_info(*first));
+  raft::PeerHandshake to_b = sim::make_handshake(peer_info(*first), peer_info(*second));
+  step(a, std::move(to_a));
+  step(b, std::move(to_b));
 }
 
-void Stage::say(const std::string& line) {
+void ScenarioCluster::print_line(const std::string& line) {
   if (!line.empty()) {
     output += line + "\n";
   }
 }
 
-void Stage::start(const NodeId& id) {
+void ScenarioCluster::start(const NodeId& id) {
   Server& server = servers_.at(id);
-  const Identity identity{.cluster = {"story"},
-                          .node = id,
-                          .directory = server.disk.directory(),
-                          .incarnation = server.disk.count_start(),
-                          .starts = server.disk.starts()};
-  const Moment now{Instant(server.time), WallInstant(server.time + server.wall_ahead)};
-  server.replica = std::make_unique<Replica>(identity, options, server.disk.recover(), now);
-  server.loop = std::make_unique<ReplicaLoop>(*server.replica, outlets(id, server));
+  const raft::Identity identity{.cluster = {"story"},
+                                .node = id,
+                                .storage_id = server.disk.storage_id(),
+                                .incarnation = server.disk.next_incarnation(),
+                                .incarnations = server.disk.incarnations()};
+  const Timestamps now{Instant(server.time), WallInstant(server.time + server.wall_offset)};
+  server.replica =
+      std::make_unique<replica::Replica>(identity, options, server.disk.recover(), now);
+  server.loop = std::make_unique<replica::Loop>(*server.replica, make_callbacks(id, server));
 }
 
-void Stage::crash(const NodeId& id) {
+void ScenarioCluster::crash(const NodeId& id) {
   Server& server = servers_.at(id);
   server.loop.reset();
   server.replica.reset();
-  server.writing.reset();
-  server.saving.reset();
+  server.log_write.reset();
+  server.snapshot_write.reset();
   server.flush_due = false;
-  forget_links(id);
+  reset_handshakes(id);
 }
 
-void Stage::put_back(const NodeId& id, sim::Disk disk) {
+void ScenarioCluster::restore_disk(const NodeId& id, sim::Disk disk) {
   crash(id);
-  disk.put_back_for(servers_.at(id).disk);
+  disk.mark_rolled_back(servers_.at(id).disk);
   servers_.at(id).disk = std::move(disk);
 }
 
-void Stage::wipe(const NodeId& id) {
+void ScenarioCluster::wipe(const NodeId& id) {
   crash(id);
-  servers_.at(id).disk = sim::Disk({++directories_}, Recovered());
+  servers_.at(id).disk = sim::Disk({++last_storage_id_}, replica::RecoveredState());
 }
 
-ReplicaOutlets Stage::outlets(const NodeId& id, Server& server) {
-  return {.now =
-              [&server] {
-                return Moment{Instant(server.time), WallInstant(server.time + server.wall_ahead)};
-              },
-          .write = [&server](Write write) { server.writing = std::move(write); },
-          .write_state = [&server](StateWrite write) { server.saving = std::move(write); },
-          .send =
-              [this, &server](Message message) {
-                const Member* known = server.replica->configuration().find(message.to);
-                in_flight.push_back({std::move(message),
-                                     server.disk.directory(),
-                                     known != nullptr ? known->directory : DirectoryId{}});
-              },
-          .answer =
-              [this, id](Answer answer) {
-                if (auto* status = std::get_if<StatusReport>(&answer.outcome)) {
-                  asked_status_ = std::move(*status);
-                } else {
-                  say(id.text + " answers: " + sim::describe(answer.outcome));
-                }
-              },
-          .tell =
-              [this](std::vector<Event> events) {
-                for (const Event& event : events) {
-                  say(sim::describe(event));
-                }
-              },
-          .flush_soon = [&server] { server.flush_due = true; },
-          .tick_at = [&server](Instant instant) { server.deadline = instant; }};
+replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& server) {
+  return {
+      .now =
+          [&server] {
+            return Timestamps{Instant(server.time), WallInstant(server.time + server.wall_offset)};
+          },
+      .write_log = [&server](raft::LogWrite write) { server.log_write = std::move(write); },
+      .write_snapshot =
+          [&server](kv::SnapshotWrite write) { server.snapshot_write = std::move(write); },
+      .send =
+          [this, &server](raft::Message message) {
+            const Member* member = server.replica->configuration().find(message.to);
+            in_flight.push_back({std::move(message),
+                                 server.disk.storage_id(),
+                                 member != nullptr ? member->storage_id : StorageId{}});
+          },
+      .respond =
+          [this, id](replica::ClientResponse response) {
+            if (auto* status = std::get_if<kv::StatusResponse>(&response.body)) {
+              last_status_ = std::move(*status);
+            } else {
+              print_line(id.text + " answers: " + sim::describe(response.body));
+            }
+          },
+      .emit =
+          [this](std::vector<event::Event> events) {
+            for (const event::Event& event : events) {
+              print_line(sim::describe(event));
+            }
+          },
+      .schedule_flush = [&server] { server.flush_due = true; },
+      .schedule_tick = [&server](Instant instant) { server.deadline = instant; }};
 }
 
-void Stage::take(const NodeId& id, Input input) {
+void ScenarioCluster::step(const NodeId& id, replica::Input input) {
   Server& server = servers_.at(id);
   if (server.loop != nullptr) {
-    server.loop->take(std::move(input));
-    settle(server);
+    server.loop->step(std::move(input));
+    run_until_idle(server);
   }
 }
 
-void Stage::settle(Server& server) {
+void ScenarioCluster::run_until_idle(Server& server) {
   do {
     if (std::exchange(server.flush_due, false)) {
       server.loop->flush();
     }
-    if (server.writing && !server.disk_held) {
-      end_write(server);
+    if (server.log_write && !server.log_held) {
+      complete_log_write(server);
     }
-    if (server.saving && !server.state_held) {
-      end_state(server);
+    if (server.snapshot_write && !server.snapshot_held) {
+      complete_snapshot_write(server);
     }
-  } while (server.flush_due || (server.writing && !server.disk_held) ||
-           (server.saving && !server.state_held));
+  } while (server.flush_due || (server.log_write && !server.log_held) ||
+           (server.snapshot_write && !server.snapshot_held));
 }
 
-void Stage::end_write(Server& server) {
-  server.disk.apply(*std::exchange(server.writing, std::nullopt));
-  server.loop->written(Duration(1));
+void ScenarioCluster::complete_log_write(Server& server) {
+  server.disk.apply(*std::exchange(server.log_write, std::nullopt));
+  server.loop->on_log_written(Duration(1));
 }
 
-void Stage::end_state(Server& server) {
-  server.disk.apply(*std::exchange(server.saving, std::nullopt));
-  server.loop->take(StateWritten{Duration(1), 0});
+void ScenarioCluster::complete_snapshot_write(Server& server) {
+  server.disk.apply(*std::exchange(server.snapshot_write, std::nullopt));
+  server.loop->step(replica::SnapshotWritten{Duration(1), 0});
 }
 
-void Stage::tick(const NodeId& id) {
+void ScenarioCluster::tick(const NodeId& id) {
   Server& server = servers_.at(id);
   server.time = std::max(server.time, server.deadline.time_since_epoch());
-  take(id, Tick{});
+  step(id, replica::Tick{});
 }
 
-void Stage::set_wall_clock(const NodeId& id, Duration ahead) { servers_.at(id).wall_ahead = ahead; }
+void ScenarioCluster::set_wall_clock(const NodeId& id, Duration offset) {
+  servers_.at(id).wall_offset = offset;
+}
 
-void Stage::sleep(const NodeId& id, Duration time) { servers_.at(id).time += time; }
+void ScenarioCluster::sleep(const NodeId& id, Duration duration) {
+  servers_.at(id).time += duration;
+}
 
-void Stage::wait(const NodeId& id, Duration time) {
+void ScenarioCluster::wait(const NodeId& id, Duration duration) {
   Server& server = servers_.at(id);
-  const Duration end = server.time + time;
+  const Duration end = server.time + duration;
   while (server.loop != nullptr && server.deadline.time_since_epoch() <= end) {
     tick(id);
   }
   server.time = end;
 }
 
-void Stage::link(const NodeId& id, const NodeId& peer, bool up) {
+void ScenarioCluster::set_link(const NodeId& id, const NodeId& peer, bool up) {
   if (up) {
-    greet(id, peer);
+    handshake(id, peer);
   }
-  take(id, PeerLink{peer, up});
+  step(id, raft::PeerLinkChange{peer, up});
 }
 
-void Stage::ask(const NodeId& id, Request request, Duration patience) {
-  const Instant deadline(servers_.at(id).time + patience);
-  take(id, ClientRequest{{++requests_}, std::move(request), deadline, ""});
+void ScenarioCluster::submit(const NodeId& id, kv::Request request, Duration timeout) {
+  const Instant deadline(servers_.at(id).time + timeout);
+  step(id, replica::ClientRequest{{++last_request_id_}, std::move(request), deadline, ""});
 }
 
-void Stage::hold_disk(const NodeId& id, bool held) {
-  servers_.at(id).disk_held = held;
-  settle(servers_.at(id));
+void ScenarioCluster::hold_log_writes(const NodeId& id, bool held) {
+  servers_.at(id).log_held = held;
+  run_until_idle(servers_.at(id));
 }
 
-void Stage::finish_write(const NodeId& id) {
+void ScenarioCluster::finish_log_write(const NodeId& id) {
   Server& server = servers_.at(id);
-  if (server.writing) {
-    end_write(server);
-    settle(server);
-  }
-}
-
-void Stage::hold_state(const NodeId& id, bool held) {
-  servers_.at(id).state_held = held;
-  settle(servers_.at(id));
-}
-
-void Stage::finish_state(const NodeId& id) {
-  Server& server = servers_.at(id);
-  if (server.saving) {
-    end_state(server);
-    settle(server);
+  if (server.log_write) {
+    complete_log_write(server);
+    run_until_idle(server);
   }
 }
 
-void Stage::set_space(const NodeId& id, DiskSpace space) {
-  Server& server = servers_.at(id);
-  server.disk_held = server.state_held = space == DiskSpace::none;
-  take(id, SpaceLeft{space, 0});
+void ScenarioCluster::hold_snapshot_writes(const NodeId& id, bool held) {
+  servers_.at(id).snapshot_held = held;
+  run_until_idle(servers_.at(id));
 }
 
-void Stage::ask_all(const NodeId& id, Request request, Duration patience) {
-  const std::string told = output;
+void ScenarioCluster::finish_snapshot_write(const NodeId& id) {
+  Server& server = servers_.at(id);
+  if (server.snapshot_write) {
+    complete_snapshot_write(server);
+    run_until_idle(server);
+  }
+}
+
+void ScenarioCluster::set_disk_space(const NodeId& id, DiskSpace space) {
+  Server& server = servers_.at(id);
+  server.log_held = server.snapshot_held = space == DiskSpace::none;
+  step(id, replica::DiskSpaceChange{space, 0});
+}
+
+void ScenarioCluster::submit_and_confirm(const NodeId& id, kv::Request request, Duration timeout) {
+  const std::string output_before = output;
   const std::size_t before = in_flight.size();
-  ask(id, std::move(request), patience);
-  const bool asks = in_flight.size() > before && output == told;
-  for (int way = 0; asks && way < 2; ++way) {  // there and back
-    std::list<Parcel> asked;
-    asked.splice(asked.end(),
+  submit(id, std::move(request), timeout);
+  const bool sent_heartbeats = in_flight.size() > before && output == output_before;
+  for (int leg = 0; sent_heartbeats && leg < 2; ++leg) {  // there and back
+    std::list<Packet> batch;
+    batch.splice(batch.end(),
                  in_flight,
                  std::next(in_flight.begin(), static_cast<long>(before)),
                  in_flight.end());
-    const std::string so_far = output;
-    for (Parcel& parcel : asked) {
-      deliver(std::move(parcel));
+    const std::string saved_output = output;
+    for (Packet& packet : batch) {
+      deliver(std::move(packet));
     }
-    output = way == 0 ? so_far : output;
+    output = leg == 0 ? saved_output : output;
   }
 }
 
-void Stage::deliver(Parcel parcel) {
-  const NodeId to = parcel.message.to;
+void ScenarioCluster::deliver(Packet packet) {
+  const NodeId to = packet.message.to;
   const auto found = servers_.find(to);
   if (found == servers_.end() || found->second.loop == nullptr) {
     return;
   }
-  greet(parcel.message.from, to);
-  const sim::Endpoints ends{.from = parcel.message.from,
-                            .from_directory = parcel.from_directory,
-                            .to_directory = found->second.disk.directory(),
-                            .expected = parcel.expected};
-  if (!sim::admits(ends, found->second.replica->configuration(), parcel.message.body)) {
-    say("x " + sim::describe(parcel.message) + ": another directory");
+  handshake(packet.message.from, to);
+  const sim::Endpoints endpoints{.from = packet.message.from,
+                                 .from_storage_id = packet.from_storage_id,
+                                 .to_storage_id = found->second.disk.storage_id(),
+                                 .expected_storage_id = packet.expected_storage_id};
+  if (!sim::accepts_message(
+          endpoints, found->second.replica->configuration(), packet.message.body)) {
+    print_line("x " + sim::describe(packet.message) + ": another directory");
     return;
   }
-  say("> " + sim::describe(parcel.message));
-  take(to, Received{std::move(parcel.message), parcel.from_directory});
+  print_line("> " + sim::describe(packet.message));
+  step(to, raft::ReceivedMessage{std::move(packet.message), packet.from_storage_id});
 }
 
-StatusReport Stage::status_of(const NodeId& id) {
-  asked_status_.reset();
-  ask(id, StatusRequest{}, std::chrono::seconds(1));
-  return std::exchange(asked_status_, std::nullopt).value_or(StatusReport{});
+kv::StatusResponse ScenarioCluster::status_of(const NodeId& id) {
+  last_status_.reset();
+  submit(id, kv::StatusRequest{}, std::chrono::seconds(1));
+  return std::exchange(last_status_, std::nullopt).value_or(kv::StatusResponse{});
 }
 
-std::vector<NodeId> Stage::names() const {
-  std::vector<NodeId> names;
+std::vector<NodeId> ScenarioCluster::node_ids() const {
+  std::vector<NodeId> ids;
   for (const auto& [id, server] : servers_) {
-    names.push_back(id);
+    ids.push_back(id);
   }
-  return names;
+  return ids;
 }
 
 }  // namespace graftd::scenarios

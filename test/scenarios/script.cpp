@@ -34,11 +34,11 @@ Script parse_script(const std::string& text) {
   if (in_output) {
     script.blocks.push_back(std::exchange(block, {}));
   }
-  script.end = block.prose;
+  script.trailing_prose = block.prose;
   return script;
 }
 
-std::string print_script(const Script& script) {
+std::string format_script(const Script& script) {
   std::string text;
   for (const Block& block : script.blocks) {
     text += block.prose;
@@ -47,7 +47,7 @@ std::string print_script(const Script& script) {
     }
     text += "---\n" + block.expected;
   }
-  return text + script.end;
+  return text + script.trailing_prose;
 }
 
 }  // namespace graftd::scenarios

@@ -20,10 +20,10 @@ struct Block {
 
 struct Script {
   std::vector<Block> blocks;
-  std::string end;  // prose after the last block
+  std::string trailing_prose;  // prose after the last block
 };
 
 Script parse_script(const std::string& text);
-std::string print_script(const Script& script);
+std::string format_script(const Script& script);
 
 }  // namespace graftd::scenarios

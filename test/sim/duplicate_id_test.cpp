@@ -7,17 +7,17 @@ namespace graftd::sim {
 TEST_CASE("M21: nobody gets the name of a healthy member" * doctest::test_suite("slow")) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    Plan plan = draw_plan(seed, std::chrono::seconds(60));
+    Plan plan = random_plan(seed, std::chrono::seconds(60));
     plan.voters = 3;
-    plan.grows = false;
-    plan.network.loss = 0;
-    plan.network.late = 0;
+    plan.starts_with_one_node = false;
+    plan.network.loss_ppm = 0;
+    plan.network.late_ppm = 0;
     plan.fault_weights = {};
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::namesake)] = 1;
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::duplicate_id)] = 1;
     const RunResult result = run(plan, {});
-    CHECK(result.broken == "");
-    CHECK(result.counts.of(Mark::namesakes_refused) > 0);
-    CHECK(result.counts.of(Mark::names_taken_over) == 0);
+    CHECK(result.violation == "");
+    CHECK(result.coverage.get(Counter::duplicate_ids_rejected) > 0);
+    CHECK(result.coverage.get(Counter::node_ids_taken_over) == 0);
   }
 }
 

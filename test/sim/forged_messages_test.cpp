@@ -9,7 +9,7 @@ namespace graftd::sim {
 TEST_CASE("V22: whatever strangers say, nothing confirmed is lost") {
   for (const std::uint64_t seed : {117U, 1U, 2U, 3U}) {
     CAPTURE(seed);
-    CHECK(run(draw_plan_of_strangers(seed, std::chrono::seconds(60)), {}).broken == "");
+    CHECK(run(random_forgery_plan(seed, std::chrono::seconds(60)), {}).violation == "");
   }
 }
 

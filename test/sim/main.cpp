@@ -26,7 +26,7 @@ struct Arguments {
   bool trace = false;
   bool twice = false;
   bool hashes = false;
-  bool strangers = false;
+  bool forged_messages = false;
   bool stream = false;
   bool stream_only = false;
   std::string event_faults = "some";
@@ -39,115 +39,119 @@ struct Arguments {
 void print_line(const std::string& line) { std::printf("%s\n", line.c_str()); }
 
 // The same run once more: keeping them in each run would cost more than that.
-void print_last_lines(const Plan& plan, Watch watch) {
+void print_last_lines(const Plan& plan, RunOptions run_options) {
   constexpr std::size_t lines_max = 400;
   std::deque<std::string> lines;
-  watch.tell = {};
-  watch.print = [&](const std::string& line) {
+  run_options.on_event_line = {};
+  run_options.on_trace_line = [&](const std::string& line) {
     lines.push_back(line);
     if (lines.size() > lines_max) {
       lines.pop_front();
     }
   };
-  run(plan, watch);
+  run(plan, run_options);
   for (const std::string& line : lines) {
     print_line(line);
   }
 }
 
-std::string stream_words(const Arguments& arguments) {
+std::string format_mode_flags(const Arguments& arguments) {
   if (!arguments.stream && !arguments.stream_only) {
-    return arguments.strangers ? " --strangers" : "";
+    return arguments.forged_messages ? " --strangers" : "";
   }
   return (arguments.stream_only ? " --stream-only --event-faults " : " --stream --event-faults ") +
          arguments.event_faults;
 }
 
-EventFaults event_faults_of(const std::string& word) {
-  static const std::map<std::string, EventFaults> words = {
+EventFaults parse_event_faults(const std::string& name) {
+  static const std::map<std::string, EventFaults> by_name = {
       {"none", EventFaults::none}, {"some", EventFaults::some}, {"all", EventFaults::all}};
-  return words.at(word);
+  return by_name.at(name);
 }
 
 void print_failure(const Arguments& arguments, const Plan& plan, const RunResult& result) {
   std::printf("FAILED seed %" PRIu64 ": %s\n  %s\n  replay: %s --seed %" PRIu64
               " --seconds %" PRId64 " --storage %s%s --trace\n",
               plan.seed,
-              result.broken.c_str(),
+              result.violation.c_str(),
               describe(plan).c_str(),
               arguments.program.c_str(),
               plan.seed,
               arguments.seconds,
               arguments.storage.c_str(),
-              stream_words(arguments).c_str());
+              format_mode_flags(arguments).c_str());
 }
 
 SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
-  const auto draw = arguments.strangers ? draw_plan_of_strangers : draw_plan;
-  Plan plan = draw(seed, std::chrono::seconds(arguments.seconds));
+  const auto generate_plan = arguments.forged_messages ? random_forgery_plan : random_plan;
+  Plan plan = generate_plan(seed, std::chrono::seconds(arguments.seconds));
   if (arguments.stream || arguments.stream_only) {
     // Servers tell whom they take for the leader; of a stranger's lies two come together.
-    plan.fault_weights[static_cast<std::size_t>(FaultKind::stranger)] = 0;
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::forged_messages)] = 0;
   }
   std::ofstream events;
-  Watch watch{.stream = arguments.stream || arguments.stream_only,
-              .stream_only = arguments.stream_only,
-              .event_faults = event_faults_of(arguments.event_faults)};
+  RunOptions run_options{.use_stream_checker = arguments.stream || arguments.stream_only,
+                         .stream_checker_only = arguments.stream_only,
+                         .event_faults = parse_event_faults(arguments.event_faults)};
   if (arguments.storage == "real") {
-    watch.storage = real_storage;
+    run_options.make_storage_factory = real_storage;
   }
   if (arguments.trace) {
-    watch.print = print_line;
+    run_options.on_trace_line = print_line;
   }
   if (!arguments.events.empty()) {
     events.open(arguments.events, std::ios::trunc);
-    watch.tell = [&](const ToldLine& line) { events << line.text << '\n'; };
+    run_options.on_event_line = [&](const EventLine& line) { events << line.text << '\n'; };
   }
-  RunResult result = run(plan, watch);
-  if (arguments.twice && result.broken.empty()) {
-    if (const RunResult again = run(plan, {.storage = watch.storage}); again.hash != result.hash) {
-      result.broken = "the same seed gave another trace";
+  RunResult result = run(plan, run_options);
+  if (arguments.twice && result.violation.empty()) {
+    if (const RunResult rerun =
+            run(plan, {.make_storage_factory = run_options.make_storage_factory});
+        rerun.trace_hash != result.trace_hash) {
+      result.violation = "the same seed gave another trace";
     }
   }
-  if (!result.broken.empty() && !arguments.count_failures) {
+  if (!result.violation.empty() && !arguments.count_failures) {
     if (!arguments.trace) {
-      print_last_lines(plan, watch);
+      print_last_lines(plan, run_options);
     }
     print_failure(arguments, plan, result);
   }
-  if (watch.stream && arguments.seeds.empty()) {
+  if (run_options.use_stream_checker && arguments.seeds.empty()) {
     std::printf("%s", result.stream_table.c_str());
   }
   if (arguments.hashes) {
-    std::printf("seed %" PRIu64 " trace %016" PRIx64 "\n", seed, result.hash);
+    std::printf("seed %" PRIu64 " trace %016" PRIx64 "\n", seed, result.trace_hash);
   }
   return {.seed = seed,
-          .failed = !result.broken.empty(),
-          .hash = result.hash,
-          .counts = result.counts,
+          .failed = !result.violation.empty(),
+          .trace_hash = result.trace_hash,
+          .coverage = result.coverage,
           .simulated_us = result.simulated.count(),
           .stream_events = result.stream_events,
-          .stream_unknown = result.stream_unknown,
-          .stream_faulty = result.stream_faulty};
+          .stream_unknowns = result.stream_unknowns,
+          .stream_had_faults = result.stream_had_faults};
 }
 
-std::size_t marks_of(const Arguments& arguments) {
-  return arguments.storage == "real" ? marks : marks_without_storage;
+std::size_t coverage_counter_count(const Arguments& arguments) {
+  return arguments.storage == "real" ? counter_count : counter_count_without_storage;
 }
 
 // Over many seeds everything has to come up at least once, or the plans have become too tame.
-std::vector<Mark> marks_missed(const Arguments& arguments, const std::vector<SeedResult>& results) {
-  const bool with_strangers = !arguments.stream && !arguments.stream_only;
-  std::vector<Mark> missed;
-  for (std::size_t i = 0; i < marks_of(arguments); ++i) {
-    const Mark mark = static_cast<Mark>(i);
-    const bool model_only = mark == Mark::old_copies;  // of a real directory nobody keeps copies
-    const bool left_out = (model_only && arguments.storage == "real") ||
-                          (mark == Mark::hostile_messages && !with_strangers);
-    if (!left_out && std::ranges::none_of(results, [&](const SeedResult& result) {
-          return result.counts.of(mark) > 0;
+std::vector<Counter> missed_counters(const Arguments& arguments,
+                                     const std::vector<SeedResult>& results) {
+  const bool with_forged_messages = !arguments.stream && !arguments.stream_only;
+  std::vector<Counter> missed;
+  for (std::size_t i = 0; i < coverage_counter_count(arguments); ++i) {
+    const Counter counter = static_cast<Counter>(i);
+    const bool model_only =
+        counter == Counter::disk_rollbacks;  // of a real directory nobody keeps copies
+    const bool excluded = (model_only && arguments.storage == "real") ||
+                          (counter == Counter::forged_messages && !with_forged_messages);
+    if (!excluded && std::ranges::none_of(results, [&](const SeedResult& result) {
+          return result.coverage.get(counter) > 0;
         })) {
-      missed.push_back(mark);
+      missed.push_back(counter);
     }
   }
   return missed;
@@ -156,7 +160,7 @@ std::vector<Mark> marks_missed(const Arguments& arguments, const std::vector<See
 bool print_summary(const Arguments& arguments,
                    const std::vector<SeedResult>& results,
                    double seconds) {
-  Counts counts;
+  Coverage coverage;
   std::int64_t simulated_us = 0;
   std::uint64_t hash = 0;
   bool failed = false;
@@ -164,17 +168,18 @@ bool print_summary(const Arguments& arguments,
   std::uint64_t stream_unknown = 0;
   std::size_t stream_faulty = 0;
   for (const SeedResult& result : results) {
-    stream_faulty += result.stream_faulty ? 1U : 0U;
+    stream_faulty += result.stream_had_faults ? 1U : 0U;
     stream_events += result.stream_events;
-    stream_unknown += result.stream_unknown;
-    counts.merge(result.counts);
+    stream_unknown += result.stream_unknowns;
+    coverage.merge(result.coverage);
     simulated_us += result.simulated_us;
-    hash ^= result.hash * (2 * result.seed + 1);
+    hash ^= result.trace_hash * (2 * result.seed + 1);
     failed = failed || result.failed;
   }
-  for (std::size_t i = 0; i < marks_of(arguments); ++i) {
-    const Mark mark = static_cast<Mark>(i);
-    std::printf("%12" PRIu64 "  %s\n", counts.of(mark), std::string(name_of(mark)).c_str());
+  for (std::size_t i = 0; i < coverage_counter_count(arguments); ++i) {
+    const Counter counter = static_cast<Counter>(i);
+    std::printf(
+        "%12" PRIu64 "  %s\n", coverage.get(counter), std::string(name_of(counter)).c_str());
   }
   std::printf("%zu seeds, %.0f simulated seconds in %.1f, trace %016" PRIx64 "\n",
               results.size(),
@@ -192,30 +197,32 @@ bool print_summary(const Arguments& arguments,
 }
 
 // With --within some at a time, until the time is up.
-std::vector<SeedResult> play(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
-  constexpr std::uint64_t at_a_time = 50;
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(arguments.within_s);
-  const AtFailure at_failure = arguments.count_failures ? AtFailure::go_on : AtFailure::stop;
+std::vector<SeedResult> run_in_batches(const Arguments& arguments,
+                                       std::uint64_t first,
+                                       std::uint64_t last) {
+  constexpr std::uint64_t batch_size = 50;
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(arguments.within_s);
+  const OnFailure on_failure = arguments.count_failures ? OnFailure::keep_going : OnFailure::stop;
   std::vector<SeedResult> results;
-  for (std::uint64_t from = first;; from += at_a_time) {
-    const std::uint64_t to = arguments.within_s > 0 ? std::min(last, from + at_a_time - 1) : last;
-    const std::vector<SeedResult> some =
-        run_seeds(from, to, arguments.jobs, at_failure, [&](std::uint64_t seed) {
+  for (std::uint64_t from = first;; from += batch_size) {
+    const std::uint64_t to = arguments.within_s > 0 ? std::min(last, from + batch_size - 1) : last;
+    const std::vector<SeedResult> batch =
+        run_seeds(from, to, arguments.jobs, on_failure, [&](std::uint64_t seed) {
           return run_seed(arguments, seed);
         });
-    results.insert(results.end(), some.begin(), some.end());
+    results.insert(results.end(), batch.begin(), batch.end());
     if (to == last ||
-        (at_failure == AtFailure::stop && std::ranges::any_of(some, &SeedResult::failed))) {
+        (on_failure == OnFailure::stop && std::ranges::any_of(batch, &SeedResult::failed))) {
       return results;
     }
-    if (std::chrono::steady_clock::now() >= end) {
+    if (std::chrono::steady_clock::now() >= deadline) {
       std::printf("NOT PLAYED within %" PRId64 " s: seeds %" PRIu64 "..%" PRIu64
                   " --storage %s%s\n",
                   arguments.within_s,
                   to + 1,
                   last,
                   arguments.storage.c_str(),
-                  stream_words(arguments).c_str());
+                  format_mode_flags(arguments).c_str());
       return results;
     }
   }
@@ -223,14 +230,14 @@ std::vector<SeedResult> play(const Arguments& arguments, std::uint64_t first, st
 
 int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
   const auto begin = std::chrono::steady_clock::now();
-  const std::vector<SeedResult> results = play(arguments, first, last);
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  bool good = print_summary(arguments, results, took.count());
-  constexpr std::size_t enough_for_all_marks = 200;
-  if (good && results.size() >= enough_for_all_marks && results.size() == last - first + 1) {
-    for (const Mark mark : marks_missed(arguments, results)) {
-      std::printf("NEVER HAPPENED: %s\n", std::string(name_of(mark)).c_str());
-      good = false;
+  const std::vector<SeedResult> results = run_in_batches(arguments, first, last);
+  const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - begin;
+  bool passed = print_summary(arguments, results, elapsed.count());
+  constexpr std::size_t seeds_for_full_coverage = 200;
+  if (passed && results.size() >= seeds_for_full_coverage && results.size() == last - first + 1) {
+    for (const Counter counter : missed_counters(arguments, results)) {
+      std::printf("NEVER HAPPENED: %s\n", std::string(name_of(counter)).c_str());
+      passed = false;
     }
   }
   for (const SeedResult& result : results) {
@@ -242,14 +249,14 @@ int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t las
                   result.seed,
                   arguments.seconds,
                   arguments.storage.c_str(),
-                  stream_words(arguments).c_str());
+                  format_mode_flags(arguments).c_str());
     }
   }
-  return good ? 0 : 1;
+  return passed ? 0 : 1;
 }
 
-int run_program(int count, char** words) {
-  Arguments arguments{.program = words[0]};
+int run_program(int argc, char** argv) {
+  Arguments arguments{.program = argv[0]};
   CLI::App app("Runs graftd's replicas on a simulated network, disk and clock");
   app.add_option("--seed", arguments.seed, "one run");
   app.add_option("--seeds", arguments.seeds, "many runs: FIRST..LAST");
@@ -265,7 +272,7 @@ int run_program(int count, char** words) {
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   app.add_flag("--hashes", arguments.hashes, "print the trace hash of each seed");
   app.add_flag("--strangers",
-               arguments.strangers,
+               arguments.forged_messages,
                "three healthy servers, to which strangers say anything all the time");
   app.add_flag("--stream", arguments.stream, "let vizor's checker read the event lines, too");
   app.add_flag("--stream-only", arguments.stream_only, "... and judge alone");
@@ -282,7 +289,7 @@ int run_program(int count, char** words) {
   app.add_option("--storage", arguments.storage, "what the servers store through")
       ->capture_default_str()
       ->check(CLI::IsMember({"model", "real"}));
-  CLI11_PARSE(app, count, words);
+  CLI11_PARSE(app, argc, argv);
   if (arguments.seeds.empty()) {
     arguments.hashes = true;
     return run_seed(arguments, arguments.seed).failed ? 1 : 0;
@@ -301,4 +308,4 @@ int run_program(int count, char** words) {
 
 }  // namespace graftd::sim
 
-int main(int count, char** words) { return graftd::sim::run_program(count, words); }
+int main(int argc, char** argv) { return graftd::sim::run_program(argc, argv); }

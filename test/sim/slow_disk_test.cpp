@@ -9,24 +9,25 @@ namespace {
 using std::chrono::milliseconds;
 
 // Elections won in a minute by three healthy servers, each of whose writes takes so long.
-std::uint64_t elections_won(Duration write, Duration heartbeat) {
+std::uint64_t elections_won(Duration write_latency, Duration heartbeat) {
   Plan plan;
   plan.seed = 1;
   plan.options.heartbeat_interval = heartbeat;
-  plan.pace.write_min = plan.pace.write_max = plan.pace.state_write_max = write;
+  plan.latencies.write_min = plan.latencies.write_max = plan.latencies.snapshot_write_max =
+      write_latency;
   plan.network.delay_min = plan.network.delay_max = Duration(200);
   Cluster cluster(plan);
-  cluster.on_death = [](std::size_t) {};
+  cluster.crash_handler = [](std::size_t) {};
   cluster.boot();
-  cluster.schedule.run_until(std::chrono::minutes(1));
-  return cluster.counts.of(Mark::elections);
+  cluster.scheduler.run_until(std::chrono::minutes(1));
+  return cluster.coverage.get(Counter::elections);
 }
 
 // A cluster with default timers whose disks can be slowed, and one client that writes in turn to
 // each member.
 struct SlowedCluster {
   SlowedCluster(std::size_t voters, std::uint64_t seed) : cluster(plan_for(voters, seed)) {
-    cluster.on_death = [](std::size_t) {};
+    cluster.crash_handler = [](std::size_t) {};
     cluster.boot();
     run(std::chrono::seconds(5));
   }
@@ -35,19 +36,20 @@ struct SlowedCluster {
     Plan plan;
     plan.seed = plan.options.seed = seed;
     plan.voters = voters;
-    plan.pace.write_min = plan.pace.write_max = plan.pace.state_write_max = milliseconds(1);
+    plan.latencies.write_min = plan.latencies.write_max = plan.latencies.snapshot_write_max =
+        milliseconds(1);
     plan.network = {.delay_min = Duration(200), .delay_max = milliseconds(2), .in_order = true};
     return plan;
   }
 
-  void run(Duration time) { cluster.schedule.run_until(cluster.schedule.now() + time); }
+  void run(Duration duration) { cluster.scheduler.run_until(cluster.scheduler.now() + duration); }
 
   // Bit n of `members` stands for member n.
   void slow_down(unsigned members, Duration fsync) {
     for (std::size_t n = 0; n < cluster.nodes.size(); ++n) {
       if ((members >> n & 1U) != 0) {
-        cluster.nodes[n]->pace.write_min = fsync * 9 / 10;
-        cluster.nodes[n]->pace.write_max = fsync;
+        cluster.nodes[n]->latencies.write_min = fsync * 9 / 10;
+        cluster.nodes[n]->latencies.write_max = fsync;
       }
     }
   }
@@ -59,13 +61,14 @@ struct SlowedCluster {
     for (int i = 0; i < count; ++i) {
       const auto n = static_cast<std::size_t>(i) % cluster.nodes.size();
       Node& node = *cluster.nodes[cluster.nodes[n]->running() ? n : (n + 1) % cluster.nodes.size()];
-      cluster.desk.ask(node,
-                       PutRequest{{{"key", "value"}}},
-                       std::chrono::seconds(5),
-                       [&](const std::optional<Outcome>& outcome) {
-                         acknowledged +=
-                             outcome && std::holds_alternative<Applied>(*outcome) ? 1 : 0;
-                       });
+      cluster.requests.submit(
+          node,
+          kv::PutRequest{{{"key", "value"}}},
+          std::chrono::seconds(5),
+          [&](const std::optional<kv::Response>& response) {
+            acknowledged +=
+                response && std::holds_alternative<kv::AppliedResponse>(*response) ? 1 : 0;
+          });
       run(milliseconds(500));
     }
     run(std::chrono::seconds(6));

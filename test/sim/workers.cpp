@@ -21,61 +21,61 @@ static_assert(std::is_trivially_copyable_v<SeedResult>, "it goes through a pipe 
 static_assert(sizeof(SeedResult) <= PIPE_BUF);
 
 struct Worker {
-  pid_t process = -1;
-  int results = -1;
-  std::uint64_t next = 0;  // the seed that it is at
+  pid_t pid = -1;
+  int result_fd = -1;
+  std::uint64_t next_seed = 0;  // the seed that it is at
 };
 
-class Workers {
+class WorkerPool {
  public:
-  Workers(std::uint64_t last,
-          unsigned jobs,
-          AtFailure at_failure,
-          const std::function<SeedResult(std::uint64_t)>& work)
-      : last_(last), jobs_(jobs), at_failure_(at_failure), work_(work) {}
+  WorkerPool(std::uint64_t last,
+             unsigned jobs,
+             OnFailure on_failure,
+             const std::function<SeedResult(std::uint64_t)>& work)
+      : last_(last), jobs_(jobs), on_failure_(on_failure), work_(work) {}
 
   std::vector<SeedResult> run(std::uint64_t first);
 
  private:
   void launch(std::uint64_t seed);
-  [[noreturn]] void toil(std::uint64_t seed, int results);
-  bool read_from(Worker& worker);
-  void bury(Worker& worker);
+  [[noreturn]] void worker_main(std::uint64_t seed, int result_fd);
+  bool read_result(Worker& worker);
+  void reap(Worker& worker);
   void stop_all();
 
   std::uint64_t last_;
   unsigned jobs_;
-  AtFailure at_failure_;
+  OnFailure on_failure_;
   const std::function<SeedResult(std::uint64_t)>& work_;
   std::vector<Worker> workers_;
   std::vector<SeedResult> results_;
-  std::vector<std::uint64_t> orphaned_;  // from where on workers that died left their seeds
+  std::vector<std::uint64_t> orphaned_seeds_;  // from where on workers that died left their seeds
 };
 
 // Every `jobs`-th seed.
-void Workers::launch(std::uint64_t seed) {
-  int ends[2];
-  if (pipe(ends) != 0) {
+void WorkerPool::launch(std::uint64_t seed) {
+  int fds[2];
+  if (pipe(fds) != 0) {
     throw std::runtime_error("cannot make a pipe");
   }
   std::fflush(stdout);
-  const pid_t process = fork();
-  if (process < 0) {
+  const pid_t pid = fork();
+  if (pid < 0) {
     throw std::runtime_error("cannot start a process");
   }
-  if (process == 0) {
-    close(ends[0]);
-    toil(seed, ends[1]);
+  if (pid == 0) {
+    close(fds[0]);
+    worker_main(seed, fds[1]);
   }
-  close(ends[1]);
-  workers_.push_back({process, ends[0], seed});
+  close(fds[1]);
+  workers_.push_back({pid, fds[0], seed});
 }
 
-void Workers::toil(std::uint64_t seed, int results) {
+void WorkerPool::worker_main(std::uint64_t seed, int result_fd) {
   for (; seed <= last_; seed += jobs_) {
     const SeedResult result = work_(seed);
     std::fflush(stdout);
-    if (write(results, &result, sizeof result) != static_cast<ssize_t>(sizeof result)) {
+    if (write(result_fd, &result, sizeof result) != static_cast<ssize_t>(sizeof result)) {
       _exit(2);
     }
   }
@@ -83,65 +83,65 @@ void Workers::toil(std::uint64_t seed, int results) {
 }
 
 // False at the end of its results.
-bool Workers::read_from(Worker& worker) {
+bool WorkerPool::read_result(Worker& worker) {
   SeedResult result;
-  if (read(worker.results, &result, sizeof result) != static_cast<ssize_t>(sizeof result)) {
+  if (read(worker.result_fd, &result, sizeof result) != static_cast<ssize_t>(sizeof result)) {
     return false;
   }
   results_.push_back(result);
-  worker.next = result.seed + jobs_;
+  worker.next_seed = result.seed + jobs_;
   return true;
 }
 
-void Workers::bury(Worker& worker) {
+void WorkerPool::reap(Worker& worker) {
   int status = 0;
-  waitpid(worker.process, &status, 0);
-  close(worker.results);
-  worker.results = -1;
-  if (worker.next <= last_ && !(WIFEXITED(status) && WEXITSTATUS(status) == 0)) {
-    results_.push_back({.seed = worker.next, .failed = true});
-    orphaned_.push_back(worker.next + jobs_);
+  waitpid(worker.pid, &status, 0);
+  close(worker.result_fd);
+  worker.result_fd = -1;
+  if (worker.next_seed <= last_ && !(WIFEXITED(status) && WEXITSTATUS(status) == 0)) {
+    results_.push_back({.seed = worker.next_seed, .failed = true});
+    orphaned_seeds_.push_back(worker.next_seed + jobs_);
   }
 }
 
-void Workers::stop_all() {
+void WorkerPool::stop_all() {
   for (Worker& worker : workers_) {
-    if (worker.results >= 0) {
-      kill(worker.process, SIGKILL);
-      waitpid(worker.process, nullptr, 0);
-      close(worker.results);
-      worker.results = -1;
+    if (worker.result_fd >= 0) {
+      kill(worker.pid, SIGKILL);
+      waitpid(worker.pid, nullptr, 0);
+      close(worker.result_fd);
+      worker.result_fd = -1;
     }
   }
 }
 
-std::vector<SeedResult> Workers::run(std::uint64_t first) {
+std::vector<SeedResult> WorkerPool::run(std::uint64_t first) {
   for (unsigned i = 0; i < jobs_ && first + i <= last_; ++i) {
     launch(first + i);
   }
   for (;;) {
-    std::vector<pollfd> waiting;
+    std::vector<pollfd> poll_fds;
     for (const Worker& worker : workers_) {
-      if (worker.results >= 0) {
-        waiting.push_back({worker.results, POLLIN, 0});
+      if (worker.result_fd >= 0) {
+        poll_fds.push_back({worker.result_fd, POLLIN, 0});
       }
     }
     const bool failed = !results_.empty() && results_.back().failed;
-    if (waiting.empty() || (failed && at_failure_ == AtFailure::stop)) {
+    if (poll_fds.empty() || (failed && on_failure_ == OnFailure::stop)) {
       stop_all();
       return results_;
     }
-    poll(waiting.data(), waiting.size(), -1);
+    poll(poll_fds.data(), poll_fds.size(), -1);
     for (Worker& worker : workers_) {
-      for (const pollfd& one : waiting) {
-        if (one.fd == worker.results && one.revents != 0 && !read_from(worker)) {
-          bury(worker);
+      for (const pollfd& poll_fd : poll_fds) {
+        if (poll_fd.fd == worker.result_fd && poll_fd.revents != 0 && !read_result(worker)) {
+          reap(worker);
           break;
         }
       }
     }
-    for (const std::uint64_t seed : std::exchange(orphaned_, {})) {
-      if (seed <= last_ && at_failure_ == AtFailure::go_on) {
+    for (const std::uint64_t seed : std::exchange(orphaned_seeds_, {})) {
+      if (seed <= last_ && on_failure_ == OnFailure::keep_going) {
         launch(seed);
       }
     }
@@ -153,9 +153,9 @@ std::vector<SeedResult> Workers::run(std::uint64_t first) {
 std::vector<SeedResult> run_seeds(std::uint64_t first,
                                   std::uint64_t last,
                                   unsigned jobs,
-                                  AtFailure at_failure,
+                                  OnFailure on_failure,
                                   const std::function<SeedResult(std::uint64_t)>& work) {
-  return Workers(last, jobs, at_failure, work).run(first);
+  return WorkerPool(last, jobs, on_failure, work).run(first);
 }
 
 }  // namespace graftd::sim

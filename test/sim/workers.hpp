@@ -14,16 +14,16 @@ namespace graftd::sim {
 struct SeedResult {
   std::uint64_t seed = 0;
   bool failed = false;
-  std::uint64_t hash = 0;
-  Counts counts;
+  std::uint64_t trace_hash = 0;
+  Coverage coverage;
   std::int64_t simulated_us = 0;
   std::uint64_t stream_events = 0;
-  std::uint64_t stream_unknown = 0;
-  bool stream_faulty = false;
-  StoryCounts story;
+  std::uint64_t stream_unknowns = 0;
+  bool stream_had_faults = false;
+  TimelineStats timeline;
 };
 
-enum class AtFailure : std::uint8_t { stop, go_on };
+enum class OnFailure : std::uint8_t { stop, keep_going };
 
 // Runs seeds in `jobs` processes, so that a broken invariant, which stops its process, costs one
 // seed only. Returns after the last one, or, unless told to go on, after the first failure. `work`
@@ -31,7 +31,7 @@ enum class AtFailure : std::uint8_t { stop, go_on };
 std::vector<SeedResult> run_seeds(std::uint64_t first,
                                   std::uint64_t last,
                                   unsigned jobs,
-                                  AtFailure at_failure,
+                                  OnFailure on_failure,
                                   const std::function<SeedResult(std::uint64_t)>& work);
 
 }  // namespace graftd::sim

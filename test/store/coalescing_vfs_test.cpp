@@ -8,29 +8,31 @@
 
 #include <string>
 
+using namespace graftd::store;
+
 namespace graftd::test {
 
 TEST_CASE("the pages of a commit to gathered files are one write, and are there after it") {
-  const Scratch scratch;
-  put_bytes(scratch / "db", "");
-  const ChildEnd end = in_child([&] {
+  const ScratchDirectory scratch;
+  write_file_bytes(scratch / "db", "");
+  const ChildResult child = run_in_child([&] {
     install_failing_disk(DiskFault::failed_write, 1'000'000'000, 0);
-    Database database(scratch / "db", Database::Kind::existing, gathered_files());
+    Database database(scratch / "db", Database::OpenMode::existing, coalescing_vfs());
     database.execute("CREATE TABLE t(x)");
-    const std::uint64_t before = disk_calls();
+    const std::uint64_t before = disk_call_count();
     database.execute("INSERT INTO t VALUES (zeroblob(20000))");
-    REQUIRE(disk_calls() == before + 1);
+    REQUIRE(disk_call_count() == before + 1);
   });
-  CHECK(end.errors == "");
-  CHECK(end.exit_code == 0);
-  CHECK(Database(scratch / "db").number_of("SELECT length(x) FROM t") == 20000);
+  CHECK(child.stderr_text == "");
+  CHECK(child.exit_code == 0);
+  CHECK(Database(scratch / "db").query_integer("SELECT length(x) FROM t") == 20000);
 }
 
 TEST_CASE("a transaction that is too large for memory reads from gathered files what it wrote") {
-  const Scratch scratch;
-  put_bytes(scratch / "db", "");
+  const ScratchDirectory scratch;
+  write_file_bytes(scratch / "db", "");
   {
-    Database database(scratch / "db", Database::Kind::existing, gathered_files());
+    Database database(scratch / "db", Database::OpenMode::existing, coalescing_vfs());
     database.execute("PRAGMA cache_size=2; CREATE TABLE t(n, x)");
     Transaction transaction(database);
     for (int row = 0; row < 50; ++row) {
@@ -39,8 +41,8 @@ TEST_CASE("a transaction that is too large for memory reads from gathered files 
     transaction.commit();
   }
   Database plain(scratch / "db");
-  CHECK(plain.number_of("SELECT sum(n) FROM t") == 50 * 51 / 2);
-  CHECK_FALSE(plain.flaw_in_pages());
+  CHECK(plain.query_integer("SELECT sum(n) FROM t") == 50 * 51 / 2);
+  CHECK_FALSE(plain.quick_check());
 }
 
 }  // namespace graftd::test

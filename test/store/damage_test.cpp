@@ -8,24 +8,26 @@
 #include <set>
 #include <unistd.h>
 
+using namespace graftd::store;
+
 namespace graftd::test {
 
 namespace {
 
 using Files = std::map<std::string, std::string>;
 
-constexpr int cases = 4000;
+constexpr int case_count = 4000;
 // Of all cases together, for one that hangs.
-constexpr unsigned seconds_max = 300;
-constexpr std::size_t page = 4096;
+constexpr unsigned timeout_seconds = 300;
+constexpr std::size_t page_size = 4096;
 
 // Of one start, without anything written.
-struct Contents {
+struct StoreContents {
   std::string log;
   std::string state;
 };
 
-Contents contents_of(const Recovered& recovered) {
+StoreContents summarize(const replica::RecoveredState& recovered) {
   std::string log = std::to_string(recovered.hard_state.term.value) + " " +
                     recovered.hard_state.vote.value_or(NodeId{}).text + " " +
                     std::to_string(recovered.base.index.value);
@@ -33,103 +35,104 @@ Contents contents_of(const Recovered& recovered) {
     log += " " + std::to_string(entry.index.value) + "@" + std::to_string(entry.term.value) + ":" +
            std::to_string(digest_of(entry.payload).value);
   }
-  const SnapshotHead& head = recovered.snapshot.head;
-  std::string state = std::to_string(head.position.index.value) + "@" +
-                      std::to_string(head.position.term.value) + " " +
-                      std::to_string(head.digest.value) + " " +
-                      std::to_string(recovered.snapshot.values.digest().value) + " " +
-                      std::to_string(recovered.snapshot.values.size());
+  const kv::SnapshotMetadata& metadata = recovered.snapshot.metadata;
+  std::string state = std::to_string(metadata.position.index.value) + "@" +
+                      std::to_string(metadata.position.term.value) + " " +
+                      std::to_string(metadata.state_hash.value) + " " +
+                      std::to_string(recovered.snapshot.state_machine.digest().value) + " " +
+                      std::to_string(recovered.snapshot.state_machine.size());
   return {std::move(log), std::move(state)};
 }
 
-Contents read_contents(const std::string& path) {
+StoreContents read_contents(const std::string& path) {
   DataDirectory directory(path);
-  LogStore log = LogStore::open(directory, node0);
-  StateStore state = StateStore::open(directory, log.identity(), log.base());
-  Snapshot snapshot = state.take_recovered();
-  return contents_of({log.take_recovered(), std::move(snapshot)});
+  log::LogStore log = log::LogStore::open(directory, node0);
+  state::StateStore state = state::StateStore::open(directory, log.identity(), log.base());
+  kv::Snapshot snapshot = state.release_recovered();
+  return summarize({log.release_recovered(), std::move(snapshot)});
 }
 
 // The files of a life after each of its steps, as a crash would leave them, and what is in them.
-struct Album {
+struct DiskImages {
   std::vector<Files> files;
-  std::vector<Contents> contents;
+  std::vector<StoreContents> contents;
 };
 
-Album album_of_a_life() {
-  const Scratch scratch;
-  const std::vector<Step> script = script_of_a_life();
+DiskImages record_disk_images() {
+  const ScratchDirectory scratch;
+  const std::vector<Step> script = standard_script();
   DataDirectory directory(scratch / "data");
-  std::optional<Stores> stores(open_stores(directory));
-  Album album;
-  const auto take_picture = [&] {
-    album.files.push_back(files_in(scratch / "data"));
-    sim::Disk disk = disk_after(script, album.contents.size());
-    Recovered then{RecoveredLog{.hard_state = disk.hard_state(),
-                                .base = disk.base(),
-                                .entries = {disk.entries().begin(), disk.entries().end()}},
-                   disk.recover().snapshot};
-    album.contents.push_back(contents_of(then));
+  std::optional<state::Stores> stores(open_or_create_stores(directory));
+  DiskImages images;
+  const auto capture_image = [&] {
+    images.files.push_back(read_files(scratch / "data"));
+    sim::Disk disk = disk_after(script, images.contents.size());
+    replica::RecoveredState recovered{
+        raft::RecoveredLog{.hard_state = disk.hard_state(),
+                           .base = disk.base(),
+                           .entries = {disk.entries().begin(), disk.entries().end()}},
+        disk.recover().snapshot};
+    images.contents.push_back(summarize(recovered));
   };
-  take_picture();
+  capture_image();
   for (const Step& step : script) {
-    if (const auto* write = std::get_if<Write>(&step)) {
+    if (const auto* write = std::get_if<raft::LogWrite>(&step)) {
       stores->log.write(*write);
-    } else if (const auto* state = std::get_if<StateWrite>(&step)) {
+    } else if (const auto* state = std::get_if<kv::SnapshotWrite>(&step)) {
       stores->state.write(*state);
     } else {
       stores.reset();
-      stores.emplace(open_stores(directory));
+      stores.emplace(open_or_create_stores(directory));
     }
-    take_picture();
+    capture_image();
   }
-  return album;
+  return images;
 }
 
 // What can happen to a file behind the back of the program that wrote it.
-class Vandal {
+class FileCorrupter {
  public:
-  explicit Vandal(std::uint64_t seed) : random_(seed) {}
+  explicit FileCorrupter(std::uint64_t seed) : random_(seed) {}
 
   // The name of the file.
-  std::string spoil(Files& files, const Album& album, std::size_t now) {
+  std::string corrupt(Files& files, const DiskImages& images, std::size_t step_index) {
     auto victim = files.begin();
     std::advance(victim, random_.below(files.size()));
     const std::string name = victim->first;
     std::string& bytes = victim->second;
-    const Files& before = album.files[random_.below(now + 1)];
-    const auto old = before.find(name);
-    what = random_.below(10);
-    switch (what) {
+    const Files& earlier_files = images.files[random_.below(step_index + 1)];
+    const auto old = earlier_files.find(name);
+    kind = random_.below(10);
+    switch (kind) {
       case 0:
       case 1:
-        flip(bytes, 1);
+        flip_bits(bytes, 1);
         break;
       case 2:
-        flip(bytes, 2 + random_.below(30));
+        flip_bits(bytes, 2 + random_.below(30));
         break;
       case 3:
         overwrite(bytes, 1 + random_.below(64));
         break;
       case 4:
-        overwrite(bytes, random_.below(2) == 0 ? 512 : page);
+        overwrite(bytes, random_.below(2) == 0 ? 512 : page_size);
         break;
       case 5:
         bytes.resize(random_.below(bytes.size() + 1));
         break;
       case 6:
-        bytes.append(1 + random_.below(2 * page), static_cast<char>(random_.next()));
+        bytes.append(1 + random_.below(2 * page_size), static_cast<char>(random_.next()));
         break;
       case 7:
         copy_page(bytes, std::string(bytes));
         break;
       case 8:
-        if (old != before.end()) {
+        if (old != earlier_files.end()) {
           copy_page(bytes, old->second);
         }
         break;
       default:
-        if (old != before.end() && random_.below(4) > 0) {
+        if (old != earlier_files.end() && random_.below(4) > 0) {
           bytes = old->second;
         } else {
           files.erase(victim);
@@ -140,10 +143,10 @@ class Vandal {
 
   Random& random() { return random_; }
 
-  std::uint64_t what = 0;
+  std::uint64_t kind = 0;
 
  private:
-  void flip(std::string& bytes, std::uint64_t bits) {
+  void flip_bits(std::string& bytes, std::uint64_t bits) {
     for (; bits > 0 && !bytes.empty(); --bits) {
       bytes[random_.below(bytes.size())] ^= static_cast<char>(1U << random_.below(8));
     }
@@ -151,98 +154,100 @@ class Vandal {
 
   void overwrite(std::string& bytes, std::size_t count) {
     if (bytes.size() >= count) {
-      const std::size_t at = random_.below(bytes.size() - count + 1);
+      const std::size_t offset = random_.below(bytes.size() - count + 1);
       const bool with_zeros = random_.below(2) == 0;
-      for (std::size_t i = at; i < at + count; ++i) {
+      for (std::size_t i = offset; i < offset + count; ++i) {
         bytes[i] = with_zeros ? '\0' : static_cast<char>(random_.next());
       }
     }
   }
 
   void copy_page(std::string& bytes, const std::string& from) {
-    if (from.size() >= page && bytes.size() >= page) {
-      const std::size_t source = random_.below(from.size() / page) * page;
-      bytes.replace(random_.below(bytes.size() / page) * page, page, from, source, page);
+    if (from.size() >= page_size && bytes.size() >= page_size) {
+      const std::size_t source = random_.below(from.size() / page_size) * page_size;
+      bytes.replace(
+          random_.below(bytes.size() / page_size) * page_size, page_size, from, source, page_size);
     }
   }
 
   Random random_;
 };
 
-struct Verdicts {
-  int refused = 0;
-  int unharmed = 0;
-  int shorter = 0;  // as after a crash: the end of a WAL is gone
+struct OutcomeCounts {
+  int rejected = 0;
+  int intact = 0;
+  int truncated = 0;  // as after a crash: the end of a WAL is gone
 };
 
 // A WAL that lost its end is like one that a crash cut off, in any log. Nothing else of the log may
 // be older. A state may be, because the log goes on from it: what the log lacks is in none that the
 // store takes.
-void judge(const Contents& found,
-           const Album& album,
-           std::size_t now,
-           const std::set<std::string>& spoiled,
-           Verdicts& verdicts) {
-  const auto is_earlier = [&](std::string Contents::*part) {
-    for (std::size_t then = 0; then <= now; ++then) {
-      if (found.*part == album.contents[then].*part) {
+void check_recovered(const StoreContents& found,
+                     const DiskImages& images,
+                     std::size_t step_index,
+                     const std::set<std::string>& corrupted,
+                     OutcomeCounts& outcomes) {
+  const auto is_earlier = [&](std::string StoreContents::*field) {
+    for (std::size_t earlier = 0; earlier <= step_index; ++earlier) {
+      if (found.*field == images.contents[earlier].*field) {
         return true;
       }
     }
     return false;
   };
-  const Contents& wanted = album.contents[now];
+  const StoreContents& expected = images.contents[step_index];
   CAPTURE(found.log);
-  CAPTURE(wanted.log);
+  CAPTURE(expected.log);
   CAPTURE(found.state);
-  CAPTURE(wanted.state);
-  if (found.log == wanted.log && found.state == wanted.state) {
-    ++verdicts.unharmed;
+  CAPTURE(expected.state);
+  if (found.log == expected.log && found.state == expected.state) {
+    ++outcomes.intact;
     return;
   }
-  ++verdicts.shorter;
-  if (found.log != wanted.log) {
-    REQUIRE(spoiled.contains("raft.db-wal"));
-    REQUIRE(is_earlier(&Contents::log));
+  ++outcomes.truncated;
+  if (found.log != expected.log) {
+    REQUIRE(corrupted.contains("raft.db-wal"));
+    REQUIRE(is_earlier(&StoreContents::log));
   }
-  REQUIRE(is_earlier(&Contents::state));
+  REQUIRE(is_earlier(&StoreContents::state));
 }
 
 }  // namespace
 
 TEST_CASE("D3, D14: files damaged by the thousand are refused, or nothing in them is wrong" *
           doctest::test_suite("slow")) {
-  alarm(seconds_max);
-  const Album album = album_of_a_life();
-  const Scratch scratch;
-  Verdicts verdicts;
-  for (int number = 0; number < cases; ++number) {
-    CAPTURE(number);
-    Vandal vandal(static_cast<std::uint64_t>(number));
-    const std::size_t now = vandal.random().below(album.files.size());
-    Files files = album.files[now];
-    std::set<std::string> spoiled;
-    for (std::uint64_t i = vandal.random().below(4) == 0 ? 2 : 1; i > 0; --i) {
-      spoiled.insert(vandal.spoil(files, album, now));
+  alarm(timeout_seconds);
+  const DiskImages images = record_disk_images();
+  const ScratchDirectory scratch;
+  OutcomeCounts outcomes;
+  for (int seed = 0; seed < case_count; ++seed) {
+    CAPTURE(seed);
+    FileCorrupter corrupter(static_cast<std::uint64_t>(seed));
+    const std::size_t step_index = corrupter.random().below(images.files.size());
+    Files files = images.files[step_index];
+    std::set<std::string> corrupted;
+    for (std::uint64_t i = corrupter.random().below(4) == 0 ? 2 : 1; i > 0; --i) {
+      corrupted.insert(corrupter.corrupt(files, images, step_index));
     }
-    put_files(scratch / "data", files);
-    Contents found;
-    const std::string sentence = refusal_of([&] { found = read_contents(scratch / "data"); });
-    if (!sentence.empty()) {
-      REQUIRE(sentence.find(scratch / "data") != std::string::npos);
-      ++verdicts.refused;
+    replace_files(scratch / "data", files);
+    StoreContents found;
+    const std::string message = store_error_of([&] { found = read_contents(scratch / "data"); });
+    if (!message.empty()) {
+      REQUIRE(message.find(scratch / "data") != std::string::npos);
+      ++outcomes.rejected;
     } else {
-      CAPTURE(now);
-      CAPTURE(vandal.what);
-      CAPTURE(*spoiled.begin());
-      CAPTURE(*spoiled.rbegin());
-      judge(found, album, now, spoiled, verdicts);
+      CAPTURE(step_index);
+      CAPTURE(corrupter.kind);
+      CAPTURE(*corrupted.begin());
+      CAPTURE(*corrupted.rbegin());
+      check_recovered(found, images, step_index, corrupted, outcomes);
     }
   }
   alarm(0);
-  MESSAGE(cases << " damaged directories: " << verdicts.refused << " refused, " << verdicts.unharmed
-                << " with nothing lost, " << verdicts.shorter << " as after a crash");
-  CHECK(verdicts.refused > cases / 3);
+  MESSAGE(case_count << " damaged directories: " << outcomes.rejected << " refused, "
+                     << outcomes.intact << " with nothing lost, " << outcomes.truncated
+                     << " as after a crash");
+  CHECK(outcomes.rejected > case_count / 3);
 }
 
 }  // namespace graftd::test

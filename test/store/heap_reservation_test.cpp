@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include <vector>
 
-namespace graftd {
+namespace graftd::store {
 
 #if defined(__GLIBC__) && !defined(GRAFTD_SANITIZED)
 
@@ -31,14 +31,14 @@ bool has_huge_pages() {
 }
 
 // Whether the mapping with this address is marked for them: "hg" of proc(5), smaps.
-bool is_meant_huge(std::uintptr_t address) {
+bool is_advised_huge(std::uintptr_t address) {
   std::ifstream maps("/proc/self/smaps");
   bool inside = false;
   for (std::string line; std::getline(maps, line);) {
     std::uintptr_t from = 0;
     std::uintptr_t to = 0;
     char dash = 0;
-    if (std::istringstream head(line); head >> std::hex >> from >> dash >> to && dash == '-') {
+    if (std::istringstream fields(line); fields >> std::hex >> from >> dash >> to && dash == '-') {
       inside = from <= address && address < to;
     } else if (inside && line.starts_with("VmFlags:")) {
       return line.find(" hg") != std::string::npos;
@@ -51,22 +51,22 @@ bool is_meant_huge(std::uintptr_t address) {
 
 TEST_CASE("a roomy heap takes many small allocations without growing") {
   constexpr std::size_t bytes = 64 << 20;
-  const std::vector<std::string> filling = fill_heap();
+  const std::vector<std::string> filler = fill_heap();
   const std::uintptr_t before = end_of_heap();
-  const RoomyHeap heap(bytes);
+  const HeapReservation heap(bytes);
   const std::uintptr_t grown = end_of_heap();
   // Less by what was free at its end.
   CHECK(grown - before > bytes / 10 * 9);
-  std::vector<std::string> pieces;
+  std::vector<std::string> allocations;
   for (std::size_t used = 0; used < bytes / 2; used += 200) {
-    pieces.emplace_back(184, 'x');
+    allocations.emplace_back(184, 'x');
   }
   CHECK(end_of_heap() == grown);
 }
 
 TEST_CASE("what a roomy heap did not need goes back afterwards") {
-  const std::vector<std::string> filling = fill_heap();
-  { const RoomyHeap heap(std::size_t{64} << 20); }
+  const std::vector<std::string> filler = fill_heap();
+  { const HeapReservation heap(std::size_t{64} << 20); }
   const std::uintptr_t grown = end_of_heap();
   std::vector<std::string> blocks;
   for (int i = 0; i < 8; ++i) {
@@ -77,32 +77,32 @@ TEST_CASE("what a roomy heap did not need goes back afterwards") {
 }
 
 TEST_CASE("a growing heap stays small in small pages, and grows in huge ones once it is large") {
-  std::vector<std::string> filling = fill_heap();
-  GrowingHeap heap;
+  std::vector<std::string> filler = fill_heap();
+  HugePageHeap heap;
   const auto fill = [&](std::size_t bytes) {
     for (std::size_t used = 0; used < bytes; used += 1'000) {
-      filling.emplace_back(984, 'x');
+      filler.emplace_back(984, 'x');
     }
   };
-  heap.tend();
-  fill(GrowingHeap::large_bytes / 2);
-  heap.tend();
+  heap.update();
+  fill(HugePageHeap::threshold_bytes / 2);
+  heap.update();
   const std::uintptr_t small = end_of_heap();
-  CHECK_FALSE(is_meant_huge(small - (256 << 10)));
-  fill(GrowingHeap::large_bytes);
-  heap.tend();
+  CHECK_FALSE(is_advised_huge(small - (256 << 10)));
+  fill(HugePageHeap::threshold_bytes);
+  heap.update();
   const std::uintptr_t large = end_of_heap();
-  fill(GrowingHeap::step_bytes / 2);
-  CHECK(end_of_heap() >= large + GrowingHeap::step_bytes);
-  heap.tend();
+  fill(HugePageHeap::step_bytes / 2);
+  CHECK(end_of_heap() >= large + HugePageHeap::step_bytes);
+  heap.update();
   if (!has_huge_pages()) {
     MESSAGE("skipped: this kernel has no huge pages");
     return;
   }
-  CHECK(is_meant_huge(small - (256 << 10)));
-  CHECK(is_meant_huge(end_of_heap() - (256 << 10)));
+  CHECK(is_advised_huge(small - (256 << 10)));
+  CHECK(is_advised_huge(end_of_heap() - (256 << 10)));
 }
 
 #endif
 
-}  // namespace graftd
+}  // namespace graftd::store

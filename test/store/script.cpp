@@ -5,29 +5,31 @@
 #include <map>
 #include <utility>
 
+using namespace graftd::store;
+
 namespace graftd::test {
 
 namespace {
 
 // A replica that always does the same.
-class Author {
+class ScriptBuilder {
  public:
-  std::vector<Step> write() {
+  std::vector<Step> build() {
     vote();
     append(3, 60);
-    save();
+    save_snapshot();
     append(4, 300);
-    conflict(3);
+    overwrite_suffix(3);
     vote();
     append(2, 9000);
-    save();
+    save_snapshot();
     compact();
     add(Restart{});
     append(2, 100);
     vote();
-    take_over_a_state();
+    install_snapshot();
     append(3, 500);
-    save();
+    save_snapshot();
     compact();
     append(1, 50);
     return std::move(steps_);
@@ -38,156 +40,158 @@ class Author {
 
   void vote() {
     term_ = term_.next();
-    add(Write{.hard_state = HardState{term_, NodeId{"node" + std::to_string(term_.value % 3)}}});
+    add(raft::LogWrite{
+        .hard_state = raft::HardState{term_, NodeId{"node" + std::to_string(term_.value % 3)}}});
   }
 
   // Each third entry is in a session; there is room for two, so some have ended.
-  std::string payload(Index index, Put put) const {
+  std::string make_payload(Index index, kv::Put put) const {
     if (index.value % 3 != 0) {
-      return encode_command(put);
+      return kv::encode_command(put);
     }
-    const SessionStamp stamp{
-        .time_us = 1000 + static_cast<std::int64_t>(index.value), .life_us = 9, .sessions_max = 2};
-    return encode_command(InSession{
+    const kv::SessionStamp stamp{
+        .time_us = 1000 + static_cast<std::int64_t>(index.value), .ttl_us = 9, .sessions_max = 2};
+    return kv::encode_command(kv::SessionWrite{
         {"client" + std::to_string(index.value % 5), index.value}, stamp, std::move(put)});
   }
 
-  void carry_out(const Entry& entry) {
-    const Command command = *decode_command(entry.payload);
-    if (const auto* in_session = std::get_if<InSession>(&command)) {
-      if (!std::holds_alternative<Sessions::Fresh>(sessions_.take(entry.index, *in_session))) {
+  void apply(const Entry& entry) {
+    const kv::Command command = *kv::decode_command(entry.payload);
+    if (const auto* in_session = std::get_if<kv::SessionWrite>(&command)) {
+      if (!std::holds_alternative<kv::Sessions::NewWrite>(
+              sessions_.register_write(entry.index, *in_session))) {
         return;
       }
     }
-    values_.apply(entry.index, entry.payload);
+    state_.apply(entry.index, entry.payload);
   }
 
-  Write entries(Position after, int count, std::size_t bytes) {
-    Write write;
+  raft::LogWrite make_entries(Position prev, int count, std::size_t bytes) {
+    raft::LogWrite write;
     for (int i = 0; i < count; ++i) {
-      const std::string name = "k" + std::to_string((after.index.value + term_.value) % 7);
-      write.entries.push_back(
-          entry_after(after,
-                      term_,
-                      payload(after.index.next(), Put{{{name, std::string(bytes, 'v') + name}}})));
-      after = position_of(write.entries.back());
+      const std::string name = "k" + std::to_string((prev.index.value + term_.value) % 7);
+      write.entries.push_back(entry_after(
+          prev,
+          term_,
+          make_payload(prev.index.next(), kv::Put{{{name, std::string(bytes, 'v') + name}}})));
+      prev = position_of(write.entries.back());
     }
     return write;
   }
 
-  void take(Write write) {
+  void add_log_write(raft::LogWrite write) {
     for (const Entry& entry : write.entries) {
       log_.insert_or_assign(entry.index, entry);
     }
-    end_ = position_of(write.entries.back());
+    last_ = position_of(write.entries.back());
     add(std::move(write));
   }
 
-  void append(int count, std::size_t bytes) { take(entries(end_, count, bytes)); }
+  void append(int count, std::size_t bytes) { add_log_write(make_entries(last_, count, bytes)); }
 
   // The last entries are replaced by others of a later term.
-  void conflict(std::uint64_t count) {
+  void overwrite_suffix(std::uint64_t count) {
     term_ = term_.next();
-    const Index from{end_.index.value - count + 1};
-    Write write = entries(position_of(log_.at(from.prev())), 2, 100);
+    const Index from{last_.index.value - count + 1};
+    raft::LogWrite write = make_entries(position_of(log_.at(from.prev())), 2, 100);
     write.truncate_from = from;
-    write.hard_state = HardState{term_, std::nullopt};
+    write.hard_state = raft::HardState{term_, std::nullopt};
     log_.erase(log_.lower_bound(from), log_.end());
-    take(std::move(write));
+    add_log_write(std::move(write));
   }
 
-  SnapshotHead head() {
-    SnapshotHead head{.position = end_,
-                      .configuration_index = {1},
-                      .configuration = {},
-                      .digest = state_digest(values_, sessions_),
-                      .revisions = values_.revisions()};
-    head.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};
-    return head;
+  kv::SnapshotMetadata make_metadata() {
+    kv::SnapshotMetadata metadata{.position = last_,
+                                  .configuration_index = {1},
+                                  .configuration = {},
+                                  .state_hash = kv::compute_state_hash(state_, sessions_),
+                                  .revisions = state_.revisions()};
+    metadata.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};
+    return metadata;
   }
 
-  void save() {
-    for (auto at = log_.upper_bound(saved_.index); at != log_.end(); ++at) {
-      carry_out(at->second);
+  void save_snapshot() {
+    for (auto it = log_.upper_bound(saved_.index); it != log_.end(); ++it) {
+      apply(it->second);
     }
-    saved_ = end_;
-    SnapshotHead now = head();
-    StateMachine::Unsaved unsaved = values_.take_unsaved();
-    add(StateWrite{SaveChanges{std::move(now),
-                               std::move(unsaved.commands),
-                               take_record_changes(values_, sessions_),
-                               std::move(unsaved.counts)}});
+    saved_ = last_;
+    kv::SnapshotMetadata metadata = make_metadata();
+    kv::StateMachine::Unsaved unsaved = state_.drain_unsaved();
+    add(kv::SnapshotWrite{kv::SnapshotDelta{std::move(metadata),
+                                            std::move(unsaved.commands),
+                                            kv::drain_record_changes(state_, sessions_),
+                                            std::move(unsaved.put_metadata)}});
   }
 
   void compact() {
     const Index to = saved_.index.prev();
-    add(Write{.compact_to = position_of(log_.at(to))});
+    add(raft::LogWrite{.compact_to = position_of(log_.at(to))});
     log_.erase(log_.begin(), log_.upper_bound(to));
   }
 
-  void take_over_a_state() {
-    const Index before = end_.index;
+  void install_snapshot() {
+    const Index before = last_.index;
     for (std::uint64_t i = 1; i <= 9; ++i) {
       const Index index{before.value + i};
-      Put put{{{"sent" + std::to_string(i), std::string(700, 's')}}};
-      carry_out({index, term_, {}, payload(index, std::move(put))});
+      kv::Put put{{{"sent" + std::to_string(i), std::string(700, 's')}}};
+      apply({index, term_, {}, make_payload(index, std::move(put))});
     }
-    end_ = saved_ = {{before.value + 9}, term_, {4711}};
-    std::vector<SavePart> parts;
+    last_ = saved_ = {{before.value + 9}, term_, {4711}};
+    std::vector<kv::SnapshotChunk> chunks;
     for (const auto& [name, bytes] : sessions_.records()) {
-      parts.push_back(
-          {.first = parts.empty(), .records = {{name, bytes}}, .cells = {}, .head = {}});
+      chunks.push_back(
+          {.first = chunks.empty(), .records = {{name, bytes}}, .kvs = {}, .metadata = {}});
     }
-    History::Reader reader = values_.history().read_from_here(values_.revisions().revision);
-    History sent;
-    while (std::optional<History::Page> page = values_.history().read(reader)) {
-      sent.load(page->number, page->bytes);
-      parts.push_back({.first = parts.empty(),
-                       .records = {record_of(std::move(*page))},
-                       .cells = {},
-                       .head = {}});
+    kv::History::Reader reader = state_.history().open_reader(state_.revisions().current);
+    kv::History sent;
+    while (std::optional<kv::History::Page> page = state_.history().read_page(reader)) {
+      sent.load_page(page->number, page->bytes);
+      chunks.push_back({.first = chunks.empty(),
+                        .records = {kv::to_record(std::move(*page))},
+                        .kvs = {},
+                        .metadata = {}});
     }
-    sent.complete({}, reader.up_to);
-    values_.history().go_on_from(sent, reader.up_to);
-    values_.open_view(node0);
-    while (!values_.view_is_read(node0)) {
-      SavePart part{.first = parts.empty(), .records = {}, .cells = {}, .head = {}};
-      for (auto& [key, version] : values_.read_view(node0, 3000)) {
-        part.cells.push_back({key, *version});
+    sent.finish_loading({}, reader.up_to);
+    state_.history().rebase_on(sent, reader.up_to);
+    state_.open_view(node0);
+    while (!state_.is_view_finished(node0)) {
+      kv::SnapshotChunk chunk{.first = chunks.empty(), .records = {}, .kvs = {}, .metadata = {}};
+      for (auto& [key, versioned] : state_.read_view(node0, 3000)) {
+        chunk.kvs.push_back({key, *versioned});
       }
-      parts.push_back(std::move(part));
+      chunks.push_back(std::move(chunk));
     }
-    values_.close_view(node0);
-    parts.back().head = head();
-    values_.take_unsaved();
-    sessions_.take_changes();
+    state_.close_view(node0);
+    chunks.back().metadata = make_metadata();
+    state_.drain_unsaved();
+    sessions_.drain_changes();
     log_.clear();
-    for (SavePart& part : parts) {
-      add(StateWrite{std::move(part)});
+    for (kv::SnapshotChunk& chunk : chunks) {
+      add(kv::SnapshotWrite{std::move(chunk)});
     }
-    add(Write{.reset = end_});
+    add(raft::LogWrite{.reset = last_});
   }
 
   std::vector<Step> steps_;
   Term term_{1};
-  Position end_;
+  Position last_;
   Position saved_;
   std::map<Index, Entry> log_;
-  StateMachine values_;
-  Sessions sessions_;
+  kv::StateMachine state_;
+  kv::Sessions sessions_;
 };
 
 }  // namespace
 
-std::vector<Step> script_of_a_life() { return Author().write(); }
+std::vector<Step> standard_script() { return ScriptBuilder().build(); }
 
 sim::Disk disk_after(const std::vector<Step>& script, std::size_t steps) {
-  sim::Disk disk({1}, Recovered());
+  sim::Disk disk({1}, replica::RecoveredState());
   for (std::size_t i = 0; i < steps; ++i) {
-    if (const auto* write = std::get_if<Write>(&script[i])) {
+    if (const auto* write = std::get_if<raft::LogWrite>(&script[i])) {
       disk.apply(*write);
-    } else if (const auto* state = std::get_if<StateWrite>(&script[i])) {
-      disk.apply(*state);
+    } else if (const auto* snapshot = std::get_if<kv::SnapshotWrite>(&script[i])) {
+      disk.apply(*snapshot);
     } else {
       disk.recover();
     }
@@ -195,11 +199,12 @@ sim::Disk disk_after(const std::vector<Step>& script, std::size_t steps) {
   return disk;
 }
 
-Stores open_stores(DataDirectory& directory) {
-  LogStore log = LogStore::exists(directory)
-                     ? LogStore::open(directory, node0)
-                     : LogStore::create(directory, new_identity("node0"), RecoveredLog());
-  return with_state(directory, std::move(log));
+state::Stores open_or_create_stores(DataDirectory& directory) {
+  log::LogStore log =
+      log::LogStore::exists(directory)
+          ? log::LogStore::open(directory, node0)
+          : log::LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+  return state::open_stores(directory, std::move(log));
 }
 
 }  // namespace graftd::test

@@ -6,26 +6,28 @@
 
 #include <filesystem>
 
+using namespace graftd::store;
+
 namespace graftd::test {
 
 namespace {
 
-std::string empty_file(const std::string& path) {
-  put_bytes(path, "");
+std::string create_empty_file(const std::string& path) {
+  write_file_bytes(path, "");
   return path;
 }
 
 }  // namespace
 
 TEST_CASE("D12, D13: the settings that keep data safe are in force") {
-  const Scratch scratch;
-  Database database(empty_file(scratch / "db"));
-  CHECK(database.value_of("PRAGMA journal_mode") == "wal");
-  CHECK(database.value_of("PRAGMA locking_mode") == "exclusive");
-  CHECK(database.number_of("PRAGMA synchronous") == 2);
-  CHECK(database.number_of("PRAGMA mmap_size") == 0);
-  CHECK(database.number_of("PRAGMA trusted_schema") == 0);
-  CHECK(database.number_of("PRAGMA cell_size_check") == 1);
+  const ScratchDirectory scratch;
+  Database database(create_empty_file(scratch / "db"));
+  CHECK(database.query_text("PRAGMA journal_mode") == "wal");
+  CHECK(database.query_text("PRAGMA locking_mode") == "exclusive");
+  CHECK(database.query_integer("PRAGMA synchronous") == 2);
+  CHECK(database.query_integer("PRAGMA mmap_size") == 0);
+  CHECK(database.query_integer("PRAGMA trusted_schema") == 0);
+  CHECK(database.query_integer("PRAGMA cell_size_check") == 1);
   database.execute("CREATE TABLE t(x)");
   CHECK_THROWS_AS(database.execute("PRAGMA journal_mode=OFF; PRAGMA writable_schema=ON; "
                                    "UPDATE sqlite_schema SET sql = ''"),
@@ -33,32 +35,32 @@ TEST_CASE("D12, D13: the settings that keep data safe are in force") {
 }
 
 TEST_CASE("D13: a setting that does not take effect is an error") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   CHECK_THROWS_WITH_AS(
       Database(":memory:"), "PRAGMA mmap_size is  and cannot be set to 0", SqliteError);
 }
 
 TEST_CASE("a missing file is not made, and a link is not followed") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   CHECK_THROWS_AS(Database(scratch / "missing"), SqliteError);
   CHECK_FALSE(std::filesystem::exists(scratch / "missing"));
-  empty_file(scratch / "db");
+  create_empty_file(scratch / "db");
   std::filesystem::create_symlink(scratch / "db", scratch / "link");
   CHECK_THROWS_AS(Database(scratch / "link"), SqliteError);
 }
 
 TEST_CASE("values are bound by their types and come back whole") {
-  const Scratch scratch;
-  Database database(empty_file(scratch / "db"));
+  const ScratchDirectory scratch;
+  Database database(create_empty_file(scratch / "db"));
   database.execute("CREATE TABLE t(a, b, c, d, e)");
   const std::string bytes("\0\xff\0", 3);
-  const std::optional<std::string> none;
+  const std::optional<std::string> null_value;
   Statement(database, "INSERT INTO t VALUES (?, ?, ?, ?, ?)")
-      .bind(~std::uint64_t{0}, std::string_view("text"), Blob{bytes}, none, Blob{})
+      .bind(~std::uint64_t{0}, std::string_view("text"), Blob{bytes}, null_value, Blob{})
       .run();
   Statement read(database, "SELECT a, b, c, d, e, typeof(b), typeof(c), typeof(e) FROM t");
   REQUIRE(read.step());
-  CHECK(read.number(0) == ~std::uint64_t{0});
+  CHECK(read.integer(0) == ~std::uint64_t{0});
   CHECK(read.text(1) == "text");
   CHECK(read.blob(2) == bytes);
   CHECK(read.is_null(3));
@@ -70,23 +72,23 @@ TEST_CASE("values are bound by their types and come back whole") {
 }
 
 TEST_CASE("a transaction that is not committed leaves nothing") {
-  const Scratch scratch;
-  Database database(empty_file(scratch / "db"));
+  const ScratchDirectory scratch;
+  Database database(create_empty_file(scratch / "db"));
   database.execute("CREATE TABLE t(x)");
   {
     const Transaction transaction(database);
     database.execute("INSERT INTO t VALUES (1)");
   }
-  CHECK(database.number_of("SELECT count(*) FROM t") == 0);
+  CHECK(database.query_integer("SELECT count(*) FROM t") == 0);
   Transaction transaction(database);
   database.execute("INSERT INTO t VALUES (1)");
   transaction.commit();
-  CHECK(database.number_of("SELECT count(*) FROM t") == 1);
+  CHECK(database.query_integer("SELECT count(*) FROM t") == 1);
 }
 
 TEST_CASE("pages gather in the WAL until a checkpoint, which nobody makes unasked") {
-  const Scratch scratch;
-  Database database(empty_file(scratch / "db"));
+  const ScratchDirectory scratch;
+  Database database(create_empty_file(scratch / "db"));
   database.execute("CREATE TABLE t(x)");
   for (int i = 0; i < 1100; ++i) {
     database.execute("INSERT INTO t VALUES (1)");
@@ -96,13 +98,13 @@ TEST_CASE("pages gather in the WAL until a checkpoint, which nobody makes unaske
   database.checkpoint();
   database.execute("INSERT INTO t VALUES (1)");
   CHECK(database.wal_pages() < 5);
-  database.checkpoint_and_empty_wal();
+  database.checkpoint_and_truncate_wal();
   CHECK(std::filesystem::file_size(scratch / "db-wal") == 0);
 }
 
 TEST_CASE("the pages of what is deleted are not written again") {
-  const Scratch scratch;
-  Database database(empty_file(scratch / "db"), Database::Kind::fresh);
+  const ScratchDirectory scratch;
+  Database database(create_empty_file(scratch / "db"), Database::OpenMode::create);
   database.execute("CREATE TABLE t(x)");
   {
     Transaction transaction(database);
@@ -119,8 +121,8 @@ TEST_CASE("the pages of what is deleted are not written again") {
 }
 
 TEST_CASE("an error says what SQLite says, with its number") {
-  const Scratch scratch;
-  Database database(empty_file(scratch / "db"));
+  const ScratchDirectory scratch;
+  Database database(create_empty_file(scratch / "db"));
   CHECK_THROWS_WITH_AS(database.execute("SELECT * FROM void"),
                        "SQL logic error (SQLite 1: no such table: void)",
                        SqliteError);

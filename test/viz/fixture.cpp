@@ -13,14 +13,14 @@
 
 namespace graftd::test {
 
-std::string reference_file(const std::string& path) {
-  std::ifstream stream(source_folder() / "test/fixtures" / path, std::ios::binary);
+std::string read_fixture(const std::string& path) {
+  std::ifstream stream(source_directory() / "test/fixtures" / path, std::ios::binary);
   std::string text{std::istreambuf_iterator<char>(stream), {}};
   REQUIRE_MESSAGE(!text.empty(), "test/fixtures/" << path << " is missing or empty");
   return text;
 }
 
-std::vector<std::string> lines_of(const std::string& text) {
+std::vector<std::string> split_lines(const std::string& text) {
   std::vector<std::string> lines;
   std::istringstream stream(text);
   for (std::string line; std::getline(stream, line);) {
@@ -41,23 +41,25 @@ std::string log_document(const std::string& node, const std::string& line, std::
   return boost::json::serialize(document);
 }
 
-std::string event_line(const Line& line) {
-  return "{\"v\":1,\"run\":\"" + line.run + "\",\"node\":\"" + line.node +
-         "\",\"inc\":" + std::to_string(line.inc) + ",\"seq\":" + std::to_string(line.seq) +
-         ",\"hlc\":[" + std::to_string(line.hlc_us) + "," + std::to_string(line.counter) +
-         "],\"wall\":" + std::to_string(line.hlc_us) + ",\"mono\":1,\"type\":\"" + line.type +
-         "\",\"term\":" + std::to_string(line.term) + ",\"mod\":\"raft\",\"lvl\":\"info\",\"d\":{" +
-         line.details + "}}";
+std::string event_line(const EventFields& fields) {
+  return "{\"v\":1,\"run\":\"" + fields.cluster_id + "\",\"node\":\"" + fields.node +
+         "\",\"inc\":" + std::to_string(fields.incarnation) +
+         ",\"seq\":" + std::to_string(fields.seq) + ",\"hlc\":[" + std::to_string(fields.hlc_us) +
+         "," + std::to_string(fields.counter) + "],\"wall\":" + std::to_string(fields.hlc_us) +
+         ",\"mono\":1,\"type\":\"" + fields.type + "\",\"term\":" + std::to_string(fields.term) +
+         ",\"mod\":\"raft\",\"lvl\":\"info\",\"d\":{" + fields.details + "}}";
 }
 
-viz::StoredEvent stored(const Line& line) {
-  const auto event = viz::read_event_line(event_line(line));
+viz::ingest::StoredEvent stored_event(const EventFields& fields) {
+  const auto event = viz::ingest::parse_event_line(event_line(fields));
   REQUIRE(event);
   return *event;
 }
 
-viz::Intake take(viz::Ingest& ingest, std::string_view body, std::int64_t now_us) {
-  return ingest.take(body, "", "", now_us);
+viz::ingest::IngestResult ingest_plain(viz::ingest::Ingester& ingester,
+                                       std::string_view body,
+                                       std::int64_t now_us) {
+  return ingester.ingest_body(body, "", "", now_us);
 }
 
 boost::json::value parse(std::string_view text) {

@@ -9,14 +9,14 @@ namespace graftd::viz {
 TEST_CASE("concatenated streams are inflated from pieces of any size") {
   // The output of each stream ends exactly at the end of a chunk.
   const std::string plain(128 << 10, 'x');
-  const std::string packed = pack(plain) + pack(plain);
-  for (const std::size_t piece : {std::size_t{1}, packed.size() / 2, packed.size()}) {
-    CAPTURE(piece);
+  const std::string compressed = zlib_compress(plain) + zlib_compress(plain);
+  for (const std::size_t chunk_size : {std::size_t{1}, compressed.size() / 2, compressed.size()}) {
+    CAPTURE(chunk_size);
     Inflater inflater(Inflater::Format::zlib);
     std::string out;
     bool ok = true;
-    for (std::size_t at = 0; ok && at < packed.size(); at += piece) {
-      ok = inflater.write(packed.substr(at, piece), [&](std::string_view bytes) {
+    for (std::size_t offset = 0; ok && offset < compressed.size(); offset += chunk_size) {
+      ok = inflater.write(compressed.substr(offset, chunk_size), [&](std::string_view bytes) {
         out += bytes;
         return true;
       });
@@ -28,11 +28,11 @@ TEST_CASE("concatenated streams are inflated from pieces of any size") {
 }
 
 TEST_CASE("a truncated, corrupt or oversized stream is rejected") {
-  const std::string packed = pack("hello");
-  CHECK(inflate_zlib(packed, 5) == "hello");
-  CHECK_FALSE(inflate_zlib(packed, 4));
-  CHECK_FALSE(inflate_zlib(packed.substr(0, packed.size() - 1), 5));
-  CHECK_FALSE(inflate_zlib(packed + "garbage", 5));
+  const std::string compressed = zlib_compress("hello");
+  CHECK(inflate_zlib(compressed, 5) == "hello");
+  CHECK_FALSE(inflate_zlib(compressed, 4));
+  CHECK_FALSE(inflate_zlib(compressed.substr(0, compressed.size() - 1), 5));
+  CHECK_FALSE(inflate_zlib(compressed + "garbage", 5));
   CHECK_FALSE(inflate_zlib("", 5));
 }
 

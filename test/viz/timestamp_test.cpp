@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-using graftd::viz::parse_timestamp;
+using namespace graftd::viz;
 
 TEST_CASE("digits are read by their number") {
   CHECK(parse_timestamp("1648111501382558621") == 1648111501382558621);

@@ -7,88 +7,89 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::check {
 
 namespace {
 
-bool writes(const Operation& operation) {
+bool is_write_or_append(const Operation& operation) {
   return operation.kind == OperationKind::write || operation.kind == OperationKind::append;
 }
 
 // Which operation each text is of. Nothing: two are alike, or one begins with another.
-std::optional<std::map<std::string_view, std::size_t>> texts_of(
+std::optional<std::map<std::string_view, std::size_t>> index_by_value(
     const std::vector<Operation>& operations) {
-  std::map<std::string_view, std::size_t> texts;
+  std::map<std::string_view, std::size_t> writers;
   for (std::size_t i = 0; i < operations.size(); ++i) {
     const Operation& operation = operations[i];
     const bool is_read = operation.kind == OperationKind::read;
-    if (!is_read && !writes(operation)) {
+    if (!is_read && !is_write_or_append(operation)) {
       return std::nullopt;
     }
     if (!is_read && (!operation.value || operation.value->empty() ||
-                     !texts.emplace(*operation.value, i).second)) {
+                     !writers.emplace(*operation.value, i).second)) {
       return std::nullopt;
     }
   }
-  const auto begins_alike = [](const auto& one, const auto& next) {
-    return next.first.starts_with(one.first);
+  const auto is_prefix_of_next = [](const auto& current, const auto& next) {
+    return next.first.starts_with(current.first);
   };
-  return std::ranges::adjacent_find(texts, begins_alike) == texts.end() ? std::optional(texts)
-                                                                        : std::nullopt;
+  return std::ranges::adjacent_find(writers, is_prefix_of_next) == writers.end()
+             ? std::optional(writers)
+             : std::nullopt;
 }
 
 // The values that there were, each reached by one operation from the one before it.
-class Values {
+class ValueGraph {
  public:
-  explicit Values(std::size_t operations) : reached_by_(operations) {}
+  explicit ValueGraph(std::size_t operations) : edges_(operations) {}
 
   // Goes on from a value; nothing: the operation has led from another one already.
-  std::optional<std::size_t> go_on(std::size_t from, std::size_t operation) {
-    Step& step = reached_by_[operation];
-    if (step.to == 0) {
-      step = {from, ++made_};
+  std::optional<std::size_t> advance(std::size_t from, std::size_t operation) {
+    Edge& edge = edges_[operation];
+    if (edge.to == 0) {
+      edge = {from, ++last_value_};
     }
-    return step.from == from ? std::optional(step.to) : std::nullopt;
+    return edge.from == from ? std::optional(edge.to) : std::nullopt;
   }
 
   // 0 is what there was at first: no such key.
-  struct Step {
+  struct Edge {
     std::size_t from = 0;
     std::size_t to = 0;  // 0: nobody saw it
   };
 
-  const Step& step(std::size_t operation) const { return reached_by_[operation]; }
+  const Edge& edge(std::size_t operation) const { return edges_[operation]; }
 
  private:
-  std::vector<Step> reached_by_;
-  std::size_t made_ = 0;
+  std::vector<Edge> edges_;
+  std::size_t last_value_ = 0;
 };
 
-std::optional<std::string> name_of(std::size_t value) {
+std::optional<std::string> value_label(std::size_t value) {
   return value == 0 ? std::nullopt : std::optional(std::to_string(value));
 }
 
 // What a read saw, piece by piece; nothing: no order makes it.
-std::optional<std::size_t> retrace(const std::map<std::string_view, std::size_t>& texts,
-                                   const std::vector<Operation>& operations,
-                                   std::string_view seen,
-                                   Values& values) {
+std::optional<std::size_t> trace_read(const std::map<std::string_view, std::size_t>& writers,
+                                      const std::vector<Operation>& operations,
+                                      std::string_view observed,
+                                      ValueGraph& graph) {
   std::size_t value = 0;
-  for (bool first = true; !seen.empty(); first = false) {
-    const auto behind = texts.upper_bound(seen);
-    if (behind == texts.begin() || !seen.starts_with(std::prev(behind)->first)) {
+  for (bool first = true; !observed.empty(); first = false) {
+    const auto after = writers.upper_bound(observed);
+    if (after == writers.begin() || !observed.starts_with(std::prev(after)->first)) {
       return std::nullopt;
     }
-    const auto& [text, operation] = *std::prev(behind);
+    const auto& [text, operation] = *std::prev(after);
     if (!first && operations[operation].kind == OperationKind::write) {
       return std::nullopt;
     }
-    const std::optional<std::size_t> next = values.go_on(value, operation);
+    const std::optional<std::size_t> next = graph.advance(value, operation);
     if (!next) {
       return std::nullopt;
     }
     value = *next;
-    seen.remove_prefix(text.size());
+    observed.remove_prefix(text.size());
   }
   return value;
 }
@@ -97,41 +98,42 @@ std::optional<std::size_t> retrace(const std::map<std::string_view, std::size_t>
 
 std::optional<std::vector<Operation>> unfold_appends(const std::vector<Operation>& operations,
                                                      bool& impossible) {
-  const auto texts = texts_of(operations);
-  if (!texts) {
+  const auto writers = index_by_value(operations);
+  if (!writers) {
     return std::nullopt;
   }
-  Values values(operations.size());
+  ValueGraph graph(operations.size());
   std::vector<Operation> unfolded = operations;
   for (Operation& operation : unfolded) {
     if (operation.kind == OperationKind::read && operation.returned && operation.value) {
-      const auto value = retrace(*texts, operations, *operation.value, values);
+      const auto value = trace_read(*writers, operations, *operation.value, graph);
       if (!value || *value == 0) {
         impossible = true;
         return std::nullopt;
       }
-      operation.value = name_of(*value);
+      operation.value = value_label(*value);
     }
   }
   for (std::size_t i = 0; i < unfolded.size(); ++i) {
     Operation& operation = unfolded[i];
-    if (!writes(operation)) {
+    if (!is_write_or_append(operation)) {
       continue;
     }
-    const Values::Step& step = values.step(i);
-    const bool is_seen = step.to != 0;
-    if (operation.kind == OperationKind::append && is_seen) {
+    const ValueGraph::Edge& edge = graph.edge(i);
+    const bool is_observed = edge.to != 0;
+    if (operation.kind == OperationKind::append && is_observed) {
       operation.kind = OperationKind::compare_and_set;
-      operation.expected = name_of(step.from);
+      operation.expected = value_label(edge.from);
     } else {
       operation.kind = OperationKind::write;
     }
-    operation.value = is_seen ? name_of(step.to) : std::optional<std::string>(unseen_value);
+    operation.value =
+        is_observed ? value_label(edge.to) : std::optional<std::string>(unobserved_value);
   }
   std::erase_if(unfolded, [](const Operation& operation) {
-    return !operation.returned && operation.value == unseen_value;
+    return !operation.returned && operation.value == unobserved_value;
   });
   return unfolded;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::check

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::check {
 
 // Appends whose texts are all different leave an order behind: what a read saw tells who came after
 // whom. So each append that was seen can have done one thing only, which is to lead from one known
@@ -17,6 +17,6 @@ std::optional<std::vector<Operation>> unfold_appends(const std::vector<Operation
                                                      bool& impossible);
 
 // What nobody ever reads: no text of a client, as it begins with a control character.
-inline constexpr const char* unseen_value = "\x01 unseen";
+inline constexpr const char* unobserved_value = "\x01 unseen";
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::check

@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -14,139 +16,149 @@ namespace {
 // so that what it told tells also what it did not send.
 class Causality final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    Sender& own = senders_[seen.node];
-    if (own.incarnation != seen.incarnation || seen.other_life) {
-      begin(own, !std::holds_alternative<Start>(seen.body), seen.incarnation);
-    } else if (seen.lost > 0) {
-      own.hidden_from = own.told + 1;
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    Sender& sender = senders_[event.node];
+    if (sender.incarnation != event.incarnation || event.duplicate_incarnation) {
+      reset_sender(sender, !std::holds_alternative<Start>(event.body), event.incarnation);
+    } else if (event.lost_before > 0) {
+      sender.gap_start = sender.highest_seq + 1;
     }
-    const auto* message = std::get_if<MessageSeen>(&seen.body);
-    if (message == nullptr || message->number == 0) {
+    const auto* message = std::get_if<MessageEvent>(&event.body);
+    if (message == nullptr || message->seq == 0) {
       return;
     }
     if (!message->received) {
-      send(own, seen, *message);
+      on_send(sender, event, *message);
       return;
     }
-    Receipt receipt{seen.stamp,
+    Receipt receipt{event.hlc,
                     message->peer,
                     message->sender_incarnation,
-                    message->number,
-                    seen.node,
-                    id_of(seen)};
-    if (!decide(receipt, Wait::goes_on, model, report)) {
-      waiting_.add(std::move(receipt), model);
+                    message->seq,
+                    event.node,
+                    event_id(event)};
+    if (!try_resolve(receipt, WaitStatus::pending, model, report)) {
+      deferred_.add(std::move(receipt), model);
     }
   }
 
-  void settle(const Model& model, Report& report, bool ends) override {
-    waiting_.settle(model, ends, [&](const Receipt& receipt, Wait wait) {
-      return decide(receipt, wait, model, report);
+  void resolve(const Model& model, Report& report, bool at_end) override {
+    deferred_.resolve(model, at_end, [&](const Receipt& receipt, WaitStatus wait) {
+      return try_resolve(receipt, wait, model, report);
     });
   }
 
  private:
   static constexpr std::size_t sends_max = 8192;
   // Clocks that differ by more are wrong, and their order says nothing.
-  static constexpr std::int64_t skew_us = 1'000'000;
+  static constexpr std::int64_t clock_skew_us_max = 1'000'000;
 
   struct Send {
-    std::uint64_t number = 0;
-    Stamp stamp;
+    std::uint64_t seq = 0;
+    HlcTime hlc;
   };
 
   // The numbers of an incarnation that were told, and which may have been lost.
   struct Sender {
     std::uint64_t incarnation = 0;
-    std::uint64_t told = 0;  // the highest
+    std::uint64_t highest_seq = 0;  // the highest
     std::deque<Send> sends;
-    std::uint64_t hidden_from = 0;   // 0: nothing is hidden
-    std::uint64_t hidden_until = 0;  // below this number some were lost
+    std::uint64_t gap_start = 0;   // 0: nothing is hidden
+    std::uint64_t known_from = 0;  // below this number some were lost
   };
 
   struct Receipt {
-    Stamp stamp;
+    HlcTime hlc;
     std::string sender;
     std::uint64_t incarnation = 0;
-    std::uint64_t number = 0;
+    std::uint64_t seq = 0;
     std::string receiver;
     std::string id;
   };
 
-  static void begin(Sender& own, bool in_the_middle, std::uint64_t incarnation) {
-    own = {.incarnation = incarnation};
-    own.hidden_from = in_the_middle ? 1 : 0;
+  static void reset_sender(Sender& sender, bool missed_start, std::uint64_t incarnation) {
+    sender = {.incarnation = incarnation};
+    sender.gap_start = missed_start ? 1 : 0;
   }
 
-  static void send(Sender& own, const Seen& seen, const MessageSeen& message) {
-    if (message.sender_incarnation != own.incarnation) {
+  static void on_send(Sender& sender, const Event& event, const MessageEvent& message) {
+    if (message.sender_incarnation != sender.incarnation) {
       return;
     }
-    if (own.hidden_from != 0) {
-      own.hidden_until = message.number;
-      own.hidden_from = 0;
+    if (sender.gap_start != 0) {
+      sender.known_from = message.seq;
+      sender.gap_start = 0;
     }
-    own.told = std::max(own.told, message.number);
-    own.sends.push_back({message.number, seen.stamp});
-    if (own.sends.size() > sends_max) {
-      own.hidden_until = std::max(own.hidden_until, own.sends.front().number + 1);
-      own.sends.pop_front();
+    sender.highest_seq = std::max(sender.highest_seq, message.seq);
+    sender.sends.push_back({message.seq, event.hlc});
+    if (sender.sends.size() > sends_max) {
+      sender.known_from = std::max(sender.known_from, sender.sends.front().seq + 1);
+      sender.sends.pop_front();
     }
   }
 
-  bool decide(const Receipt& it, Wait wait, const Model& model, Report& report) const {
-    const auto found = senders_.find(it.sender);
-    const NodeModel* node = model.find(it.sender);
-    if (found == senders_.end() || node == nullptr || found->second.incarnation < it.incarnation) {
-      return give_up(wait, it, report);
+  bool try_resolve(const Receipt& receipt,
+                   WaitStatus wait,
+                   const Model& model,
+                   Report& report) const {
+    const auto found = senders_.find(receipt.sender);
+    const NodeModel* node = model.find(receipt.sender);
+    if (found == senders_.end() || node == nullptr ||
+        found->second.incarnation < receipt.incarnation) {
+      return resolve_if_timed_out(wait, receipt, report);
     }
     const Sender& sender = found->second;
-    if (sender.incarnation > it.incarnation) {
+    if (sender.incarnation > receipt.incarnation) {
       // It crashed, and what it did last was not told.
-      report.held();
+      report.record_pass();
       return true;
     }
-    const auto sent = std::lower_bound(
-        sender.sends.begin(),
-        sender.sends.end(),
-        it.number,
-        [](const Send& send, std::uint64_t number) { return send.number < number; });
-    if (sent != sender.sends.end() && sent->number == it.number) {
-      if (sent->stamp < it.stamp) {
-        report.held();
-      } else if (sent->stamp.us - it.stamp.us > skew_us) {
-        report.unknown("the clocks of " + it.sender + " and " + it.receiver + " do not agree",
-                       {it.id});
+    const auto sent =
+        std::lower_bound(sender.sends.begin(),
+                         sender.sends.end(),
+                         receipt.seq,
+                         [](const Send& send, std::uint64_t seq) { return send.seq < seq; });
+    if (sent != sender.sends.end() && sent->seq == receipt.seq) {
+      if (sent->hlc < receipt.hlc) {
+        report.record_pass();
+      } else if (sent->hlc.us - receipt.hlc.us > clock_skew_us_max) {
+        report.record_unknown(
+            fmt::format("the clocks of {} and {} do not agree", receipt.sender, receipt.receiver),
+            {receipt.id});
       } else {
-        report.violated(
-            it.receiver + " receives a message from " + it.sender + " earlier than it was sent",
-            {it.id});
+        report.record_violation(
+            fmt::format("{} receives a message from {} earlier than it was sent",
+                        receipt.receiver,
+                        receipt.sender),
+            {receipt.id});
       }
       return true;
     }
-    if (it.number > sender.told) {
-      return give_up(node->full == false ? Wait::too_long : wait, it, report);
+    if (receipt.seq > sender.highest_seq) {
+      return resolve_if_timed_out(
+          node->full_trace == false ? WaitStatus::timed_out : wait, receipt, report);
     }
-    if (it.number < sender.hidden_until) {
-      report.held();  // what is lost or long past cannot be compared
+    if (receipt.seq < sender.known_from) {
+      report.record_pass();  // what is lost or long past cannot be compared
       return true;
     }
-    report.violated(it.receiver + " receives a message that " + it.sender + " did not send",
-                    {it.id});
+    report.record_violation(
+        fmt::format("{} receives a message that {} did not send", receipt.receiver, receipt.sender),
+        {receipt.id});
     return true;
   }
 
-  static bool give_up(Wait wait, const Receipt& it, Report& report) {
-    if (wait != Wait::too_long) {
+  static bool resolve_if_timed_out(WaitStatus wait, const Receipt& receipt, Report& report) {
+    if (wait != WaitStatus::timed_out) {
       return false;
     }
-    report.unknown("the messages that " + it.sender + " sent were not recorded", {it.id});
+    report.record_unknown(
+        fmt::format("the messages that {} sent were not recorded", receipt.sender), {receipt.id});
     return true;
   }
 
   std::map<std::string, Sender> senders_;
-  Deferred<Receipt> waiting_;
+  DeferredChecks<Receipt> deferred_;
 };
 
 }  // namespace

@@ -14,67 +14,65 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::check {
 
 namespace {
-
-using check::Stamp;
 
 // One line, by its place in the order of its node.
 struct RecordedLine {
   std::uint64_t incarnation = 0;
   std::uint64_t seq = 0;
-  Stamp stamp;
+  HlcTime hlc;
   std::uint64_t number = 0;
   std::string_view text;
 };
 
-using Nodes = std::map<std::string, std::vector<RecordedLine>>;
+using LinesByNode = std::map<std::string, std::vector<RecordedLine>>;
 
 // Its place in the order of the record; nothing: it has none.
-using Number = std::optional<std::uint64_t>;
+using RecordNumber = std::optional<std::uint64_t>;
 
-std::optional<check::Seen> seen_in(std::string_view text, Number& number) {
+std::optional<Event> parse_event_line(std::string_view text, RecordNumber& number) {
   boost::json::monotonic_resource storage;
   const auto value = parse_json(text, &storage);
   if (!value || !value->is_object()) {
     return std::nullopt;
   }
-  number = number_of(value->get_object(), "n");
-  return check::read_seen(value->get_object());
+  number = get_uint(value->get_object(), "n");
+  return parse_event(value->get_object());
 }
 
 bool is_blank(std::string_view text) {
   return text.find_first_not_of(" \t\r") == std::string_view::npos;
 }
 
-Nodes index_lines(std::string_view text, FileFigures& figures) {
-  Nodes nodes;
+LinesByNode index_lines(std::string_view text, FileStats& stats) {
+  LinesByNode nodes;
   bool numbered = true;
-  Number last;
-  std::uint64_t number = 0;
+  RecordNumber last;
+  std::uint64_t line_number = 0;
   while (!text.empty()) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const std::string_view line = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
-    ++number;
-    if (is_blank(line) || is_arrival_mark(line)) {
+    ++line_number;
+    if (is_blank(line) || is_arrival_marker(line)) {
       continue;
     }
-    Number place;
-    if (const std::optional<check::Seen> seen = seen_in(line, place)) {
-      numbered = numbered && place && (!last || *last < *place);
-      last = place;
-      nodes[check::counter_of(*seen)].push_back(
-          {seen->incarnation, seen->seq, seen->stamp, place.value_or(0), line});
-      ++figures.events;
-    } else if (figures.unreadable++ == 0) {
-      figures.unreadable_first = number;
+    RecordNumber record_number;
+    if (const std::optional<Event> event = parse_event_line(line, record_number)) {
+      numbered = numbered && record_number && (!last || *last < *record_number);
+      last = record_number;
+      nodes[stream_key(*event)].push_back(
+          {event->incarnation, event->seq, event->hlc, record_number.value_or(0), line});
+      ++stats.events;
+    } else if (stats.unparsed++ == 0) {
+      stats.first_unparsed_line = line_number;
     }
   }
   for (auto& [name, lines] : nodes) {
     for (RecordedLine& line : lines) {
-      line.stamp = numbered ? Stamp{static_cast<std::int64_t>(line.number), 0} : line.stamp;
+      line.hlc = numbered ? HlcTime{static_cast<std::int64_t>(line.number), 0} : line.hlc;
     }
     std::stable_sort(lines.begin(), lines.end(), [](const RecordedLine& a, const RecordedLine& b) {
       return std::pair(a.incarnation, a.seq) < std::pair(b.incarnation, b.seq);
@@ -84,48 +82,48 @@ Nodes index_lines(std::string_view text, FileFigures& figures) {
 }
 
 // The next line of one node.
-struct Head {
-  Stamp stamp;
+struct MergeCursor {
+  HlcTime hlc;
   const std::vector<RecordedLine>* lines = nullptr;
-  std::size_t at = 0;
+  std::size_t index = 0;
 
-  bool operator<(const Head& other) const { return other.stamp < stamp; }
+  bool operator<(const MergeCursor& other) const { return other.hlc < hlc; }
 };
 
 }  // namespace
 
-FileFigures each_recorded(std::string_view text,
-                          const std::function<void(std::string_view line)>& take) {
-  FileFigures figures;
-  const Nodes nodes = index_lines(text, figures);
-  std::priority_queue<Head> heads;
+FileStats for_each_event_line(std::string_view text,
+                              const std::function<void(std::string_view line)>& on_line) {
+  FileStats stats;
+  const LinesByNode nodes = index_lines(text, stats);
+  std::priority_queue<MergeCursor> cursors;
   for (const auto& [name, lines] : nodes) {
-    heads.push({lines.front().stamp, &lines, 0});
+    cursors.push({lines.front().hlc, &lines, 0});
   }
-  while (!heads.empty()) {
-    const Head head = heads.top();
-    heads.pop();
-    take((*head.lines)[head.at].text);
-    if (const std::size_t next = head.at + 1; next < head.lines->size()) {
-      heads.push({(*head.lines)[next].stamp, head.lines, next});
+  while (!cursors.empty()) {
+    const MergeCursor cursor = cursors.top();
+    cursors.pop();
+    on_line((*cursor.lines)[cursor.index].text);
+    if (const std::size_t next = cursor.index + 1; next < cursor.lines->size()) {
+      cursors.push({(*cursor.lines)[next].hlc, cursor.lines, next});
     }
   }
-  return figures;
+  return stats;
 }
 
-FileFigures check_lines(std::string_view text, Checker& checker) {
-  const FileFigures figures = each_recorded(text, [&](std::string_view line) {
+FileStats check_lines(std::string_view text, Checker& checker) {
+  const FileStats stats = for_each_event_line(text, [&](std::string_view line) {
     boost::json::monotonic_resource storage;
     const auto value = parse_json(line, &storage);
     if (!value || !value->is_object()) {
       return;
     }
-    if (auto seen = check::read_seen(value->get_object())) {
-      checker.put(std::move(*seen), 0);
+    if (auto event = parse_event(value->get_object())) {
+      checker.add(std::move(*event), 0);
     }
   });
   checker.finish();
-  return figures;
+  return stats;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::check

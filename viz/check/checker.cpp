@@ -2,348 +2,350 @@
 
 #include "core/json_writer.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <string_view>
 #include <utility>
 
 namespace graftd::viz::check {
 
-void Sequence::put(Seen seen, std::int64_t now_us, const Take& take) {
-  Node* const found = node_of(seen, take);
+void ReorderBuffer::add(Event event, std::int64_t now_us, const EventCallback& on_event) {
+  Node* const found = find_or_add_node(event, on_event);
   if (found == nullptr) {
     return;
   }
   Node& node = *found;
-  node.heard = ++events_;
-  const auto place = std::pair(seen.incarnation, seen.seq);
-  if (node.next == 0) {
+  node.last_active = ++events_;
+  const auto position = std::pair(event.incarnation, event.seq);
+  if (node.next_seq == 0) {
     // The record of this node begins here: what was before is no loss.
-    node.incarnation = seen.incarnation;
-    node.next = seen.seq;
+    node.incarnation = event.incarnation;
+    node.next_seq = event.seq;
   }
-  if (place < std::pair(node.incarnation, node.next)) {
-    node.other_life = node.other_life || is_of_other_life(node, seen);
+  if (position < std::pair(node.incarnation, node.next_seq)) {
+    node.duplicate_incarnation =
+        node.duplicate_incarnation || is_duplicate_incarnation(node, event);
     return;  // came before, or was given up
   }
-  if (const auto* gap = std::get_if<Gap>(&seen.body);
-      gap != nullptr && seen.incarnation == node.incarnation && gap->from != 0 &&
+  if (const auto* gap = std::get_if<Gap>(&event.body);
+      gap != nullptr && event.incarnation == node.incarnation && gap->from != 0 &&
       node.dropped.size() < dropped_max) {
     std::uint64_t& to = node.dropped[gap->from];
     to = std::max(to, gap->to);
   }
-  if (node.waiting.empty()) {
-    node.waiting_since_us = now_us;
+  if (node.buffered.empty()) {
+    node.gap_since_us = now_us;
   }
-  node.waiting.emplace(place, std::move(seen));
-  deliver_ready(node, take);
-  const std::size_t most = waits_ ? waiting_max : 0;
-  while (node.waiting.size() > most) {
-    give_up(node, take);
+  node.buffered.emplace(position, std::move(event));
+  deliver_ready(node, on_event);
+  const std::size_t limit = wait_for_gaps_ ? buffered_max : 0;
+  while (node.buffered.size() > limit) {
+    skip_gap(node, on_event);
   }
 }
 
-Sequence::Node* Sequence::node_of(const Seen& seen, const Take& take) {
-  const std::string name = counter_of(seen);
+ReorderBuffer::Node* ReorderBuffer::find_or_add_node(const Event& event,
+                                                     const EventCallback& on_event) {
+  const std::string name = stream_key(event);
   if (const auto known = nodes_.find(name); known != nodes_.end()) {
     return &known->second;
   }
-  if (nodes_.size() >= nodes_max && !forget_a_client(take)) {
+  if (nodes_.size() >= nodes_max && !evict_idle_client(on_event)) {
     return nullptr;
   }
   Node& node = nodes_[name];
-  node.is_client = is_of_client(seen);
+  node.is_client = is_client_event(event);
   return &node;
 }
 
-bool Sequence::forget_a_client(const Take& take) {
-  auto silent = nodes_.end();
+bool ReorderBuffer::evict_idle_client(const EventCallback& on_event) {
+  auto idlest = nodes_.end();
   for (auto it = nodes_.begin(); it != nodes_.end(); ++it) {
     if (it->second.is_client &&
-        (silent == nodes_.end() || it->second.heard < silent->second.heard)) {
-      silent = it;
+        (idlest == nodes_.end() || it->second.last_active < idlest->second.last_active)) {
+      idlest = it;
     }
   }
-  if (silent == nodes_.end()) {
+  if (idlest == nodes_.end()) {
     return false;
   }
-  while (!silent->second.waiting.empty()) {
-    give_up(silent->second, take);
+  while (!idlest->second.buffered.empty()) {
+    skip_gap(idlest->second, on_event);
   }
-  nodes_.erase(silent);
+  nodes_.erase(idlest);
   return true;
 }
 
-void Sequence::expire(std::int64_t now_us, const Take& take) {
+void ReorderBuffer::expire(std::int64_t now_us, const EventCallback& on_event) {
   for (auto& [name, node] : nodes_) {
-    if (!node.waiting.empty() && now_us - node.waiting_since_us >= wait_us) {
-      give_up(node, take);
-      node.waiting_since_us = now_us;
+    if (!node.buffered.empty() && now_us - node.gap_since_us >= gap_timeout_us) {
+      skip_gap(node, on_event);
+      node.gap_since_us = now_us;
     }
   }
 }
 
-void Sequence::flush(const Take& take) {
+void ReorderBuffer::flush(const EventCallback& on_event) {
   for (auto& [name, node] : nodes_) {
-    while (!node.waiting.empty()) {
-      give_up(node, take);
+    while (!node.buffered.empty()) {
+      skip_gap(node, on_event);
     }
   }
 }
 
 // An event that is told twice has the same time both times.
-bool Sequence::is_of_other_life(const Node& node, const Seen& seen) {
-  return seen.incarnation == node.incarnation &&
-         ((seen.seq == 1 && node.first && *node.first != seen.stamp) ||
-          (seen.seq + 1 == node.next && node.last && *node.last != seen.stamp));
+bool ReorderBuffer::is_duplicate_incarnation(const Node& node, const Event& event) {
+  return event.incarnation == node.incarnation &&
+         ((event.seq == 1 && node.first_hlc && *node.first_hlc != event.hlc) ||
+          (event.seq + 1 == node.next_seq && node.last_hlc && *node.last_hlc != event.hlc));
 }
 
-void Sequence::deliver(Node& node, Seen seen, const Take& take) {
-  if (seen.incarnation != node.incarnation) {
-    node.first.reset();
+void ReorderBuffer::deliver(Node& node, Event event, const EventCallback& on_event) {
+  if (event.incarnation != node.incarnation) {
+    node.first_hlc.reset();
   }
-  if (seen.seq == 1) {
-    node.first = seen.stamp;
+  if (event.seq == 1) {
+    node.first_hlc = event.hlc;
   }
-  node.last = seen.stamp;
-  node.incarnation = seen.incarnation;
-  node.next = seen.seq + 1;
-  seen.lost = std::exchange(node.lost, 0);
-  seen.other_life = std::exchange(node.other_life, false);
-  take(std::move(seen));
+  node.last_hlc = event.hlc;
+  node.incarnation = event.incarnation;
+  node.next_seq = event.seq + 1;
+  event.lost_before = std::exchange(node.lost, 0);
+  event.duplicate_incarnation = std::exchange(node.duplicate_incarnation, false);
+  on_event(std::move(event));
 }
 
-void Sequence::deliver_ready(Node& node, const Take& take) {
-  while (!node.waiting.empty()) {
-    const auto first = node.waiting.begin();
+void ReorderBuffer::deliver_ready(Node& node, const EventCallback& on_event) {
+  while (!node.buffered.empty()) {
+    const auto first = node.buffered.begin();
     const auto [incarnation, seq] = first->first;
     // What the last incarnation told may be on its way still, but the first of a new one is told
     // when the old one is no more, on the same way.
-    const bool begins = incarnation > node.incarnation && seq == 1;
-    if (!begins && (incarnation != node.incarnation || seq != node.next)) {
+    const bool starts_incarnation = incarnation > node.incarnation && seq == 1;
+    if (!starts_incarnation && (incarnation != node.incarnation || seq != node.next_seq)) {
       if (incarnation == node.incarnation && skip_dropped(node)) {
         continue;
       }
       return;
     }
-    if (begins) {
+    if (starts_incarnation) {
       node.dropped.clear();
     }
-    Seen seen = std::move(first->second);
-    node.waiting.erase(first);
-    deliver(node, std::move(seen), take);
+    Event event = std::move(first->second);
+    node.buffered.erase(first);
+    deliver(node, std::move(event), on_event);
   }
 }
 
-bool Sequence::skip_dropped(Node& node) {
+bool ReorderBuffer::skip_dropped(Node& node) {
   for (const auto& [from, to] : node.dropped) {
-    if (from <= node.next && node.next <= to) {
-      node.lost += to - node.next + 1;
-      node.next = to + 1;
+    if (from <= node.next_seq && node.next_seq <= to) {
+      node.lost += to - node.next_seq + 1;
+      node.next_seq = to + 1;
       return true;
     }
   }
   return false;
 }
 
-void Sequence::give_up(Node& node, const Take& take) {
-  if (node.waiting.empty()) {
+void ReorderBuffer::skip_gap(Node& node, const EventCallback& on_event) {
+  if (node.buffered.empty()) {
     return;
   }
-  const auto first = node.waiting.begin();
+  const auto first = node.buffered.begin();
   const auto [incarnation, seq] = first->first;
-  const std::uint64_t expected = incarnation == node.incarnation ? node.next : 1;
+  const std::uint64_t expected = incarnation == node.incarnation ? node.next_seq : 1;
   node.lost += seq - std::min(seq, expected);
   if (incarnation != node.incarnation) {
     node.dropped.clear();
   }
-  Seen seen = std::move(first->second);
-  node.waiting.erase(first);
-  deliver(node, std::move(seen), take);
-  deliver_ready(node, take);
+  Event event = std::move(first->second);
+  node.buffered.erase(first);
+  deliver(node, std::move(event), on_event);
+  deliver_ready(node, on_event);
 }
 
 }  // namespace graftd::viz::check
 
-namespace graftd::viz {
-
-using check::Finding;
-using check::Property;
-using check::Report;
-using check::Verdict;
+namespace graftd::viz::check {
 
 Checker::Checker(bool recorded)
-    : recorded_(recorded), sequence_(!recorded), properties_(check::all_properties()) {}
+    : recorded_(recorded), reorder_buffer_(!recorded), properties_(all_properties()) {}
 
-void Checker::put(check::Seen seen, std::int64_t now_us) {
-  if (!belongs(seen)) {
+void Checker::add(Event event, std::int64_t now_us) {
+  if (!select_cluster(event)) {
     return;
   }
   model_.set_now(now_us);
-  sequence_.put(std::move(seen), now_us, [this](const check::Seen& next) { take(next); });
+  reorder_buffer_.add(std::move(event), now_us, [this](const Event& next) { process(next); });
 }
 
-void Checker::settle(std::int64_t now_us) {
+void Checker::tick(std::int64_t now_us) {
   model_.set_now(now_us);
-  sequence_.expire(now_us, [this](const check::Seen& next) { take(next); });
-  settle_rules(false);
+  reorder_buffer_.expire(now_us, [this](const Event& next) { process(next); });
+  resolve_rules(false);
 }
 
 void Checker::finish() {
-  sequence_.flush([this](const check::Seen& next) { take(next); });
-  settle_rules(true);
+  reorder_buffer_.flush([this](const Event& next) { process(next); });
+  resolve_rules(true);
 }
 
-void Checker::take(const check::Seen& seen) {
+void Checker::process(const Event& event) {
   ++events_;
-  note_older_copy(seen);
-  model_.forget(seen);
-  model_.note(seen);
+  track_stale_storage(event);
+  model_.invalidate(event);
+  model_.record_entries(event);
   for (Property& property : properties_) {
-    property.rule->look(seen, model_, property.report);
+    property.rule->on_event(event, model_, property.report);
   }
-  model_.apply(seen);
-  if (events_ % settle_every == 0) {
-    settle_rules(false);
+  model_.apply(event);
+  if (events_ % resolve_every == 0) {
+    resolve_rules(false);
   }
 }
 
 // A server that has not joined yet tells no run. In another cluster the same names are other
 // servers, who count from 1 again.
-bool Checker::belongs(const check::Seen& seen) {
-  if (seen.run.empty() || seen.run == run_) {
+bool Checker::select_cluster(const Event& event) {
+  if (event.cluster_id.empty() || event.cluster_id == cluster_id_) {
     return true;
   }
-  if (ended_runs_.contains(seen.run)) {
+  if (old_cluster_ids_.contains(event.cluster_id)) {
     return false;
   }
-  if (!run_.empty()) {
-    ended_runs_.insert(run_);
-    if (ended_runs_.size() > runs_max) {
-      ended_runs_.erase(ended_runs_.begin());
+  if (!cluster_id_.empty()) {
+    old_cluster_ids_.insert(cluster_id_);
+    if (old_cluster_ids_.size() > old_clusters_max) {
+      old_cluster_ids_.erase(old_cluster_ids_.begin());
     }
-    sequence_ = check::Sequence(!recorded_);
-    properties_ = check::all_properties();
+    reorder_buffer_ = ReorderBuffer(!recorded_);
+    properties_ = all_properties();
     const std::int64_t now_us = model_.now_us();
     model_ = {};
     model_.set_now(now_us);
   }
-  run_ = seen.run;
+  cluster_id_ = event.cluster_id;
   return true;
 }
 
 // A backup of all disks that is put back takes the whole cluster to an earlier time: terms, votes
 // and entries come again, and nothing can be held against them. What was found before stays.
-void Checker::note_older_copy(const check::Seen& seen) {
-  if (const auto* change = std::get_if<check::Membership>(&seen.body)) {
+void Checker::track_stale_storage(const Event& event) {
+  if (const auto* change = std::get_if<ConfigChange>(&event.body)) {
     if (change->kind == "promote") {
-      older_copies_.clear();
+      stale_nodes_.clear();
     }
     return;
   }
-  if (!model_.is_older_copy(seen)) {
+  if (!model_.is_stale_storage(event)) {
     return;
   }
-  older_copies_.insert(seen.node);
-  const std::size_t voters = std::get<check::Start>(seen.body).voters.size();
-  if (older_copies_.size() < voters / 2 + 1) {
+  stale_nodes_.insert(event.node);
+  const std::size_t voters = std::get<Start>(event.body).voters.size();
+  if (stale_nodes_.size() < voters / 2 + 1) {
     return;
   }
-  older_copies_.clear();
-  std::vector<Property> anew = check::all_properties();
-  for (std::size_t i = 0; i < anew.size(); ++i) {
-    anew[i].report = std::move(properties_[i].report);
+  stale_nodes_.clear();
+  std::vector<Property> fresh = all_properties();
+  for (std::size_t i = 0; i < fresh.size(); ++i) {
+    fresh[i].report = std::move(properties_[i].report);
   }
-  properties_ = std::move(anew);
+  properties_ = std::move(fresh);
   const std::int64_t now_us = model_.now_us();
   model_ = {};
   model_.set_now(now_us);
 }
 
-void Checker::settle_rules(bool ends) {
+void Checker::resolve_rules(bool at_end) {
   for (Property& property : properties_) {
-    property.rule->settle(model_, property.report, ends);
+    property.rule->resolve(model_, property.report, at_end);
   }
 }
 
 Verdict Checker::verdict() const {
-  Verdict all = Verdict::holds;
+  Verdict overall = Verdict::holds;
   for (const Property& property : properties_) {
-    const Verdict one = property.report.verdict();
-    if (one == Verdict::violated || all == Verdict::holds) {
-      all = one;
+    const Verdict current = property.report.verdict();
+    if (current == Verdict::violated || overall == Verdict::holds) {
+      overall = current;
     }
   }
-  return all;
+  return overall;
 }
 
-std::vector<CheckFinding> Checker::take_new() {
-  std::vector<CheckFinding> all;
+std::vector<PropertyFinding> Checker::drain_new_findings() {
+  std::vector<PropertyFinding> findings;
   for (Property& property : properties_) {
-    for (Finding& finding : property.report.take_new()) {
-      all.push_back({property.name, property.title, std::move(finding)});
+    for (Finding& finding : property.report.drain_new_findings()) {
+      findings.push_back({property.name, property.title, std::move(finding)});
     }
   }
-  return all;
+  return findings;
 }
 
 namespace {
 
-constexpr std::size_t witnesses_max = 16;
+constexpr std::size_t evidence_max = 16;
 
-std::vector<std::string> few(std::vector<std::string> witnesses) {
-  witnesses.resize(std::min(witnesses.size(), witnesses_max));
-  return witnesses;
+std::vector<std::string> limit_evidence(std::vector<std::string> evidence) {
+  evidence.resize(std::min(evidence.size(), evidence_max));
+  return evidence;
 }
 
 // The finding that the verdict rests on; null when it holds.
-const Finding* deciding(const Report& report) {
+const Finding* decisive_finding(const Report& report) {
   const bool violated = report.verdict() == Verdict::violated;
-  const auto found = std::find_if(report.findings().begin(),
-                                  report.findings().end(),
-                                  [&](const Finding& it) { return it.violated == violated; });
+  const auto found =
+      std::find_if(report.findings().begin(), report.findings().end(), [&](const Finding& finding) {
+        return finding.violated == violated;
+      });
   return found == report.findings().end() ? nullptr : &*found;
 }
 
-void append_witnesses(std::string& out, const std::vector<std::string>& witnesses) {
+void append_evidence(std::string& out, const std::vector<std::string>& evidence) {
   out += ",\"evidence\":[";
-  append_list(out, few(witnesses), [&](const std::string& id) { append_ascii(out, id); });
+  append_list(out, limit_evidence(evidence), [&](const std::string& id) {
+    append_ascii_json_string(out, id);
+  });
   out += ']';
 }
 
 void append_finding(std::string& out, const Finding& finding) {
   out += finding.violated ? "{\"violated\":true" : "{\"violated\":false";
   append_field(out, "message", finding.message);
-  append_witnesses(out, finding.witnesses);
+  append_evidence(out, finding.evidence);
   out += '}';
 }
 
 void append_property(std::string& out, const Property& property, std::uint64_t upto) {
   const Report& report = property.report;
-  const Finding* finding = deciding(report);
+  const Finding* finding = decisive_finding(report);
   const bool unknown = report.verdict() == Verdict::unknown;
   out += "{\"name\":";
-  append_ascii(out, property.name);
+  append_ascii_json_string(out, property.name);
   append_field(out, "title", property.title);
-  append_field(out, "verdict", check::name_of(report.verdict()));
+  append_field(out, "verdict", name_of(report.verdict()));
   append_field(out, "count", report.checked());
   append_field(out, "violations", report.violations());
   append_field(out, "unknown", report.unknowns());
   append_field(out, "upto", upto);
   append_field(out, "missing", unknown && finding != nullptr ? finding->message : "");
-  append_witnesses(out, finding == nullptr ? std::vector<std::string>() : finding->witnesses);
+  append_evidence(out, finding == nullptr ? std::vector<std::string>() : finding->evidence);
   out += ",\"findings\":[";
-  append_list(out, report.findings(), [&](const Finding& it) { append_finding(out, it); });
+  append_list(out, report.findings(), [&](const Finding& item) { append_finding(out, item); });
   out += "]}";
 }
 
-std::string padded(std::string text, std::size_t width) {
+std::string pad_right(std::string text, std::size_t width) {
   text.resize(std::max(width, text.size()), ' ');
   return text;
 }
 
 }  // namespace
 
-std::string checks_json(const Checker& checker, std::uint64_t upto) {
+std::string render_json(const Checker& checker, std::uint64_t upto) {
   if (checker.events() == 0) {
     return "[]";  // "holds" would say that somebody looked
   }
@@ -354,21 +356,23 @@ std::string checks_json(const Checker& checker, std::uint64_t upto) {
   return out + "]";
 }
 
-std::string checks_table(const Checker& checker) {
+std::string render_table(const Checker& checker) {
   constexpr std::size_t title_width = 24;
   constexpr std::size_t verdict_width = 10;
-  std::string out = padded("invariant", title_width) + padded("verdict", verdict_width) +
-                    "checked  violated  unknown\n";
+  std::string out = fmt::format("{}{}checked  violated  unknown\n",
+                                pad_right("invariant", title_width),
+                                pad_right("verdict", verdict_width));
   for (const Property& property : checker.properties()) {
     const Report& report = property.report;
-    out += padded(property.title, title_width) +
-           padded(std::string(check::name_of(report.verdict())), verdict_width) +
-           padded(std::to_string(report.checked()), 9) +
-           padded(std::to_string(report.violations()), 10) + std::to_string(report.unknowns()) +
-           "\n";
+    out += fmt::format("{}{}{}{}{}\n",
+                       pad_right(property.title, title_width),
+                       pad_right(std::string(name_of(report.verdict())), verdict_width),
+                       pad_right(std::to_string(report.checked()), 9),
+                       pad_right(std::to_string(report.violations()), 10),
+                       report.unknowns());
     for (const Finding& finding : report.findings()) {
-      out += std::string("  ") + (finding.violated ? "violated: " : "unknown: ") + finding.message;
-      for (const std::string& id : few(finding.witnesses)) {
+      out += fmt::format("  {}{}", finding.violated ? "violated: " : "unknown: ", finding.message);
+      for (const std::string& id : limit_evidence(finding.evidence)) {
         out += " " + id;
       }
       out += "\n";
@@ -377,4 +381,4 @@ std::string checks_table(const Checker& checker) {
   return out;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::check

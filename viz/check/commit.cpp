@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -12,125 +14,134 @@ constexpr std::size_t terms_max = 1024;
 // The leader of a term has everything that was committed in earlier ones (thesis figure 3.2).
 class LeaderCompleteness final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    if (const auto* role = std::get_if<RoleChange>(&seen.body)) {
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    if (const auto* role = std::get_if<RoleChange>(&event.body)) {
       if (role->to == "leader") {
-        elected(seen, *role, model, report);
+        on_elected(event, *role, model, report);
       }
-    } else if (const auto* commit = std::get_if<Commit>(&seen.body)) {
-      committed(seen, commit->to, model, report);
+    } else if (const auto* commit = std::get_if<Commit>(&event.body)) {
+      on_commit(event, commit->to, model, report);
     }
   }
 
-  void settle(const Model& model, Report& report, bool ends) override {
-    waiting_.settle(model, ends, [&](const Pair& pair, Wait wait) {
-      return decide(pair, wait, model, report);
+  void resolve(const Model& model, Report& report, bool at_end) override {
+    deferred_.resolve(model, at_end, [&](const PendingCheck& check, WaitStatus wait) {
+      return try_resolve(check, wait, model, report);
     });
   }
 
  private:
   struct Leader {
     std::string node;
-    Place tip;
+    EntryId last_entry;
     std::string id;
   };
 
   struct Committed {
-    Place place;
+    EntryId entry;
     std::string id;
   };
 
-  struct Pair {
+  struct PendingCheck {
     std::uint64_t term = 0;
     Leader leader;
     Committed committed;
   };
 
-  void elected(const Seen& seen, const RoleChange& role, const Model& model, Report& report) {
-    const Leader leader{seen.node, role.tip, id_of(seen)};
-    leaders_.try_emplace(seen.term, leader);
+  void on_elected(const Event& event, const RoleChange& role, const Model& model, Report& report) {
+    const Leader leader{event.node, role.last_entry, event_id(event)};
+    leaders_.try_emplace(event.term, leader);
     keep_highest(leaders_, terms_max);
     const Committed* highest = nullptr;
     for (const auto& [term, committed] : committed_) {
-      if (term < seen.term &&
-          (highest == nullptr || highest->place.index < committed.place.index)) {
+      if (term < event.term &&
+          (highest == nullptr || highest->entry.index < committed.entry.index)) {
         highest = &committed;
       }
     }
     if (highest != nullptr) {
-      compare({seen.term, leader, *highest}, model, report);
+      check_or_defer({event.term, leader, *highest}, model, report);
     }
   }
 
-  void committed(const Seen& seen, const Place& place, const Model& model, Report& report) {
-    Committed& highest = committed_[seen.term];
-    if (place.index > highest.place.index) {
-      highest = {place, id_of(seen)};
+  void on_commit(const Event& event, const EntryId& entry, const Model& model, Report& report) {
+    Committed& highest = committed_[event.term];
+    if (entry.index > highest.entry.index) {
+      highest = {entry, event_id(event)};
     }
     keep_highest(committed_, terms_max);
     // A leader of a later term may have been told of first.
-    for (auto it = leaders_.upper_bound(seen.term); it != leaders_.end(); ++it) {
-      compare({it->first, it->second, {place, id_of(seen)}}, model, report);
+    for (auto it = leaders_.upper_bound(event.term); it != leaders_.end(); ++it) {
+      check_or_defer({it->first, it->second, {entry, event_id(event)}}, model, report);
     }
   }
 
-  void compare(Pair pair, const Model& model, Report& report) {
-    if (!decide(pair, Wait::goes_on, model, report)) {
-      waiting_.add(std::move(pair), model);
+  void check_or_defer(PendingCheck check, const Model& model, Report& report) {
+    if (!try_resolve(check, WaitStatus::pending, model, report)) {
+      deferred_.add(std::move(check), model);
     }
   }
 
-  static bool decide(const Pair& pair, Wait wait, const Model& model, Report& report) {
-    switch (model.entries().contains(pair.leader.tip, pair.committed.place)) {
-      case Answer::yes:
-        report.held();
+  static bool try_resolve(const PendingCheck& check,
+                          WaitStatus wait,
+                          const Model& model,
+                          Report& report) {
+    switch (model.entries().contains(check.leader.last_entry, check.committed.entry)) {
+      case Tristate::yes:
+        report.record_pass();
         return true;
-      case Answer::no:
-        report.violated(pair.leader.node + " leads term " + std::to_string(pair.term) +
-                            " without " + entry_text(pair.committed.place.index) +
-                            ", which was committed before",
-                        {pair.committed.id, pair.leader.id});
+      case Tristate::no:
+        report.record_violation(
+            fmt::format("{} leads term {} without {}, which was committed before",
+                        check.leader.node,
+                        check.term,
+                        format_entry(check.committed.entry.index)),
+            {check.committed.id, check.leader.id});
         return true;
-      case Answer::unknown:
+      case Tristate::unknown:
         break;
     }
-    if (wait == Wait::goes_on) {
+    if (wait == WaitStatus::pending) {
       return false;
     }
-    report.unknown("the entries before a leader's last one are not known", {pair.leader.id});
+    report.record_unknown("the entries before a leader's last one are not known",
+                          {check.leader.id});
     return true;
   }
 
   std::map<std::uint64_t, Leader> leaders_;
   std::map<std::uint64_t, Committed> committed_;
-  Deferred<Pair> waiting_;
+  DeferredChecks<PendingCheck> deferred_;
 };
 
 // The commit a leader reaches by counting replicas, if that is what was seen.
-const Commit* counted_commit(const Seen& seen) {
-  const auto* commit = std::get_if<Commit>(&seen.body);
+const Commit* quorum_commit(const Event& event) {
+  const auto* commit = std::get_if<Commit>(&event.body);
   return commit != nullptr && commit->by_quorum ? commit : nullptr;
 }
 
 // A leader counts replicas only of entries of its own term (thesis §3.6.2, figure 3.7).
 class CommitRule final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const Commit* commit = counted_commit(seen);
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const Commit* commit = quorum_commit(event);
     if (commit == nullptr) {
       return;
     }
-    const std::string& role = model.teller(seen).role;
-    if (commit->to.term != seen.term) {
-      report.violated(seen.node + " leads term " + std::to_string(seen.term) + " and commits " +
-                          entry_text(commit->to.index) + " of term " +
-                          std::to_string(commit->to.term) + " by counting replicas",
-                      {id_of(seen)});
+    const std::string& role = model.emitter(event).role;
+    if (commit->to.term != event.term) {
+      report.record_violation(
+          fmt::format("{} leads term {} and commits {} of term {} by counting replicas",
+                      event.node,
+                      event.term,
+                      format_entry(commit->to.index),
+                      commit->to.term),
+          {event_id(event)});
     } else if (!role.empty() && role != "leader") {
-      report.violated(seen.node + " commits by counting replicas but is not the leader",
-                      {id_of(seen)});
+      report.record_violation(event.node + " commits by counting replicas but is not the leader",
+                              {event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 };
@@ -139,41 +150,48 @@ class CommitRule final : public Rule {
 // acknowledges has it on its disk is for PersistBeforeReply.
 class CommitQuorum final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const Commit* commit = counted_commit(seen);
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const Commit* commit = quorum_commit(event);
     if (commit == nullptr) {
       return;
     }
-    const NodeModel& node = model.teller(seen);
+    const NodeModel& node = model.emitter(event);
     if (node.configurations.empty()) {
-      report.unknown("the configuration of " + seen.node + " is not known", {id_of(seen)});
+      report.record_unknown(fmt::format("the configuration of {} is not known", event.node),
+                            {event_id(event)});
       return;
     }
     const std::vector<Voter>& voters = node.configurations.back().voters;
     const std::size_t needed = voters.size() / 2 + 1;
-    const auto have = static_cast<std::size_t>(
+    const auto replicas = static_cast<std::size_t>(
         std::count_if(voters.begin(), voters.end(), [&](const Voter& voter) {
-          return has(node, voter.name, commit->to.index);
+          return has_replicated(node, voter.name, commit->to.index);
         }));
-    if (have >= needed) {
-      report.held();
-    } else if (node.full != true || !node.heard.all || !node.durable) {
-      report.unknown("the acknowledgments sent to " + seen.node + " are not known", {id_of(seen)});
+    if (replicas >= needed) {
+      report.record_pass();
+    } else if (node.full_trace != true || !node.received.complete || !node.durable) {
+      report.record_unknown(fmt::format("the acknowledgments sent to {} are not known", event.node),
+                            {event_id(event)});
     } else {
-      report.violated(seen.node + " commits " + entry_text(commit->to.index) + ", which only " +
-                          std::to_string(have) + " of " + std::to_string(voters.size()) +
-                          " voters have on their disks",
-                      {id_of(seen)});
+      report.record_violation(
+          fmt::format("{} commits {}, which only {} of {} voters have on their disks",
+                      event.node,
+                      format_entry(commit->to.index),
+                      replicas,
+                      voters.size()),
+          {event_id(event)});
     }
   }
 
  private:
-  static bool has(const NodeModel& leader, const std::string& voter, std::uint64_t index) {
+  static bool has_replicated(const NodeModel& leader,
+                             const std::string& voter,
+                             std::uint64_t index) {
     if (voter == leader.name) {
       return leader.durable && leader.durable->index >= index;
     }
-    const auto match = leader.heard.acknowledged.find(voter);
-    return match != leader.heard.acknowledged.end() && match->second >= index;
+    const auto match = leader.received.acknowledged.find(voter);
+    return match != leader.received.acknowledged.end() && match->second >= index;
   }
 };
 
@@ -181,49 +199,57 @@ class CommitQuorum final : public Rule {
 // may go on with entries of another leader.
 class CommitVerified final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const NodeModel& node = model.teller(seen);
-    if (const auto* message = std::get_if<MessageSeen>(&seen.body)) {
-      if (!message->received && message->kind == MessageSeen::Kind::append_reply &&
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const NodeModel& node = model.emitter(event);
+    if (const auto* message = std::get_if<MessageEvent>(&event.body)) {
+      if (!message->received && message->kind == MessageEvent::Kind::append_reply &&
           message->accepted) {
-        look_at_answer(seen, *message, node.heard, report);
+        check_reply(event, *message, node.received, report);
       }
-    } else if (const auto* commit = std::get_if<Commit>(&seen.body)) {
+    } else if (const auto* commit = std::get_if<Commit>(&event.body)) {
       if (commit->by_leader) {
-        look_at_commit(seen, *commit, node, report);
+        check_commit(event, *commit, node, report);
       }
     }
   }
 
  private:
-  static void look_at_answer(const Seen& seen,
-                             const MessageSeen& answer,
-                             const Heard& heard,
-                             Report& report) {
-    if (!heard.matched || !heard.all) {
-      report.unknown("the messages that " + seen.node + " received are not known", {id_of(seen)});
-    } else if (answer.match <= *heard.matched) {
-      report.held();
+  static void check_reply(const Event& event,
+                          const MessageEvent& reply,
+                          const ReceivedInTerm& received,
+                          Report& report) {
+    if (!received.matched || !received.complete) {
+      report.record_unknown(fmt::format("the messages that {} received are not known", event.node),
+                            {event_id(event)});
+    } else if (reply.match <= *received.matched) {
+      report.record_pass();
     } else {
-      report.violated(seen.node + " acknowledges entries up to " + std::to_string(answer.match) +
-                          ", but matched its leader only up to " + std::to_string(*heard.matched),
-                      {id_of(seen)});
+      report.record_violation(
+          fmt::format("{} acknowledges entries up to {}, but matched its leader only up to {}",
+                      event.node,
+                      reply.match,
+                      *received.matched),
+          {event_id(event)});
     }
   }
 
-  static void look_at_commit(const Seen& seen,
-                             const Commit& commit,
-                             const NodeModel& node,
-                             Report& report) {
-    const std::uint64_t matched = node.heard.matched.value_or(0);
+  static void check_commit(const Event& event,
+                           const Commit& commit,
+                           const NodeModel& node,
+                           Report& report) {
+    const std::uint64_t matched = node.received.matched.value_or(0);
     if (commit.to.index <= matched) {
-      report.held();
-    } else if (node.full != true || !node.heard.all) {
-      report.unknown("the messages that " + seen.node + " received are not known", {id_of(seen)});
+      report.record_pass();
+    } else if (node.full_trace != true || !node.received.complete) {
+      report.record_unknown(fmt::format("the messages that {} received are not known", event.node),
+                            {event_id(event)});
     } else {
-      report.violated(seen.node + " commits up to " + std::to_string(commit.to.index) +
-                          ", but matched its leader only up to " + std::to_string(matched),
-                      {id_of(seen)});
+      report.record_violation(
+          fmt::format("{} commits up to {}, but matched its leader only up to {}",
+                      event.node,
+                      commit.to.index,
+                      matched),
+          {event_id(event)});
     }
   }
 };

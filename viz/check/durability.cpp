@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -7,30 +9,30 @@
 namespace graftd::viz::check {
 namespace {
 
-std::string term_text(std::uint64_t term) { return "term " + std::to_string(term); }
+std::string format_term(std::uint64_t term) { return fmt::format("term {}", term); }
 
 // A vote, an acknowledgement or a claim to lead leaves only after the disk has what it promises.
 // Within a node's events the order shows it; and whatever another server received must still be
 // there when the sender comes back.
 class PersistBeforeReply final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    if (const auto* message = std::get_if<MessageSeen>(&seen.body)) {
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    if (const auto* message = std::get_if<MessageEvent>(&event.body)) {
       if (message->received) {
-        receive(seen, *message, model, report);
+        on_receive(event, *message, model, report);
       } else {
-        send(seen, *message, model, report);
+        on_send(event, *message, model, report);
       }
-    } else if (const auto* start = std::get_if<Start>(&seen.body)) {
-      restart(seen, *start, model, report);
+    } else if (const auto* start = std::get_if<Start>(&event.body)) {
+      on_restart(event, *start, model, report);
     }
   }
 
  private:
-  using Kind = MessageSeen::Kind;
+  using Kind = MessageEvent::Kind;
 
   // A message that was received, whose sender has to remember it.
-  struct Promise {
+  struct Obligation {
     std::uint64_t incarnation = 0;
     std::uint64_t term = 0;
     std::string candidate;    // of a vote
@@ -40,134 +42,148 @@ class PersistBeforeReply final : public Rule {
 
   struct Restart {
     std::uint64_t incarnation = 0;
-    Start found;
+    Start restored;
     std::string id;
   };
 
   struct Sender {
-    std::vector<Promise> promises;  // the highest vote and acknowledgement of each incarnation
+    std::vector<Obligation>
+        obligations;  // the highest vote and acknowledgement of each incarnation
     std::vector<Restart> restarts;
   };
 
-  static constexpr std::size_t kept_max = 32;
+  static constexpr std::size_t history_max = 32;
 
-  static void send(const Seen& seen,
-                   const MessageSeen& message,
-                   const Model& model,
-                   Report& report) {
-    const bool votes = message.kind == Kind::vote_reply && message.granted && !message.pre;
-    const bool acknowledges = message.kind == Kind::append_reply && message.accepted;
-    if (!votes && !acknowledges) {
+  static void on_send(const Event& event,
+                      const MessageEvent& message,
+                      const Model& model,
+                      Report& report) {
+    const bool is_vote = message.kind == Kind::vote_reply && message.granted && !message.pre_vote;
+    const bool is_ack = message.kind == Kind::append_reply && message.accepted;
+    if (!is_vote && !is_ack) {
       return;
     }
-    const NodeModel* node = &model.teller(seen);
-    if (votes ? !node->hard : !node->durable) {
-      report.unknown("the durable state of " + seen.node + " is not known", {id_of(seen)});
-    } else if (votes && (node->hard->term != seen.term || node->hard->voted_for != message.peer)) {
-      report.violated(seen.node + " gives " + message.peer + " a vote in " + term_text(seen.term) +
-                          " that is not on its disk",
-                      {id_of(seen)});
-    } else if (acknowledges && message.match > node->durable->index) {
-      report.violated(seen.node + " acknowledges entry " + std::to_string(message.match) +
-                          ", but its durable log ends at " + std::to_string(node->durable->index),
-                      {id_of(seen)});
+    const NodeModel* node = &model.emitter(event);
+    if (is_vote ? !node->hard_state : !node->durable) {
+      report.record_unknown(fmt::format("the durable state of {} is not known", event.node),
+                            {event_id(event)});
+    } else if (is_vote && (node->hard_state->term != event.term ||
+                           node->hard_state->voted_for != message.peer)) {
+      report.record_violation(fmt::format("{} gives {} a vote in {} that is not on its disk",
+                                          event.node,
+                                          message.peer,
+                                          format_term(event.term)),
+                              {event_id(event)});
+    } else if (is_ack && message.match > node->durable->index) {
+      report.record_violation(
+          fmt::format("{} acknowledges entry {}, but its durable log ends at {}",
+                      event.node,
+                      message.match,
+                      node->durable->index),
+          {event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 
-  void receive(const Seen& seen, const MessageSeen& message, const Model& model, Report& report) {
-    Promise promise{.incarnation = message.sender_incarnation,
-                    .term = message.term,
-                    .candidate = {},
-                    .match = 0,
-                    .id = id_of(seen)};
-    if (message.kind == Kind::vote_reply && message.granted && !message.pre) {
-      promise.candidate = seen.node;
-    } else if (message.kind == Kind::append || (message.kind == Kind::vote && !message.pre)) {
-      promise.candidate = message.peer;
+  void on_receive(const Event& event,
+                  const MessageEvent& message,
+                  const Model& model,
+                  Report& report) {
+    Obligation obligation{.incarnation = message.sender_incarnation,
+                          .term = message.term,
+                          .candidate = {},
+                          .match = 0,
+                          .id = event_id(event)};
+    if (message.kind == Kind::vote_reply && message.granted && !message.pre_vote) {
+      obligation.candidate = event.node;
+    } else if (message.kind == Kind::append || (message.kind == Kind::vote && !message.pre_vote)) {
+      obligation.candidate = message.peer;
     } else if (message.kind == Kind::append_reply && message.accepted) {
-      promise.match = message.match;
+      obligation.match = message.match;
     } else {
       return;
     }
     Sender& sender = senders_[message.peer];
     const auto after =
-        std::find_if(sender.restarts.begin(), sender.restarts.end(), [&](const Restart& it) {
-          return it.incarnation > promise.incarnation;
+        std::find_if(sender.restarts.begin(), sender.restarts.end(), [&](const Restart& restart) {
+          return restart.incarnation > obligation.incarnation;
         });
     if (after != sender.restarts.end()) {
-      compare(message.peer, promise, *after, model, report);
+      check_restart(message.peer, obligation, *after, model, report);
     } else {
-      remember(sender, std::move(promise));
+      add_obligation(sender, std::move(obligation));
     }
   }
 
   // Only the highest one of a kind counts: later promises include the earlier ones.
-  static void remember(Sender& sender, Promise promise) {
-    const bool votes = !promise.candidate.empty();
-    for (Promise& known : sender.promises) {
-      if (known.incarnation == promise.incarnation && known.candidate.empty() != votes) {
-        if (std::pair(known.term, known.match) < std::pair(promise.term, promise.match)) {
-          known = std::move(promise);
+  static void add_obligation(Sender& sender, Obligation obligation) {
+    const bool is_vote = !obligation.candidate.empty();
+    for (Obligation& known : sender.obligations) {
+      if (known.incarnation == obligation.incarnation && known.candidate.empty() != is_vote) {
+        if (std::pair(known.term, known.match) < std::pair(obligation.term, obligation.match)) {
+          known = std::move(obligation);
         }
         return;
       }
     }
-    if (sender.promises.size() >= kept_max) {
-      sender.promises.erase(sender.promises.begin());
+    if (sender.obligations.size() >= history_max) {
+      sender.obligations.erase(sender.obligations.begin());
     }
-    sender.promises.push_back(std::move(promise));
+    sender.obligations.push_back(std::move(obligation));
   }
 
-  void restart(const Seen& seen, const Start& start, const Model& model, Report& report) {
-    Sender& sender = senders_[seen.node];
-    const Restart now{seen.incarnation, start, id_of(seen)};
-    std::erase_if(sender.promises, [&](const Promise& promise) {
-      if (promise.incarnation >= seen.incarnation) {
+  void on_restart(const Event& event, const Start& start, const Model& model, Report& report) {
+    Sender& sender = senders_[event.node];
+    const Restart restart{event.incarnation, start, event_id(event)};
+    std::erase_if(sender.obligations, [&](const Obligation& obligation) {
+      if (obligation.incarnation >= event.incarnation) {
         return false;
       }
-      compare(seen.node, promise, now, model, report);
+      check_restart(event.node, obligation, restart, model, report);
       return true;
     });
-    if (sender.restarts.size() >= kept_max) {
+    if (sender.restarts.size() >= history_max) {
       sender.restarts.erase(sender.restarts.begin());
     }
-    sender.restarts.push_back(now);
+    sender.restarts.push_back(restart);
   }
 
-  static void compare(const std::string& node,
-                      const Promise& promise,
-                      const Restart& restart,
-                      const Model& model,
-                      Report& report) {
-    const Start& found = restart.found;
+  static void check_restart(const std::string& node,
+                            const Obligation& obligation,
+                            const Restart& restart,
+                            const Model& model,
+                            Report& report) {
+    const Start& restored = restart.restored;
     // An emptied directory has forgotten everything, and promises nothing.
-    const std::uint64_t directory =
-        model.directory_of(node, promise.incarnation, promise.incarnation);
-    const std::uint64_t found_in =
-        model.directory_of(node, restart.incarnation, promise.incarnation);
-    if (directory == 0 || found_in == 0) {
-      report.unknown("whether " + node + " started with its old data directory is not known",
-                     {promise.id, restart.id});
+    const std::uint64_t storage_id =
+        model.storage_id_of(node, obligation.incarnation, obligation.incarnation);
+    const std::uint64_t restart_storage_id =
+        model.storage_id_of(node, restart.incarnation, obligation.incarnation);
+    if (storage_id == 0 || restart_storage_id == 0) {
+      report.record_unknown(
+          fmt::format("whether {} started with its old data directory is not known", node),
+          {obligation.id, restart.id});
       return;
     }
-    if (directory != found_in || found.term > promise.term) {
-      report.held();
+    if (storage_id != restart_storage_id || restored.term > obligation.term) {
+      report.record_pass();
       return;
     }
     std::string lost;
-    if (found.term < promise.term) {
-      lost = "its " + term_text(promise.term);
-    } else if (!promise.candidate.empty() && found.voted_for != promise.candidate) {
-      lost = "its vote for " + promise.candidate + " in " + term_text(promise.term);
-    } else if (found.tip.index < promise.match) {
-      lost = "entry " + std::to_string(promise.match) + ", which it had acknowledged";
+    if (restored.term < obligation.term) {
+      lost = "its " + format_term(obligation.term);
+    } else if (!obligation.candidate.empty() && restored.voted_for != obligation.candidate) {
+      lost =
+          fmt::format("its vote for {} in {}", obligation.candidate, format_term(obligation.term));
+    } else if (restored.last_entry.index < obligation.match) {
+      lost = fmt::format("entry {}, which it had acknowledged", obligation.match);
     }
     if (lost.empty()) {
-      report.held();
+      report.record_pass();
     } else {
-      report.violated(node + " restarts and has lost " + lost, {promise.id, restart.id});
+      report.record_violation(fmt::format("{} restarts and has lost {}", node, lost),
+                              {obligation.id, restart.id});
     }
   }
 
@@ -177,95 +193,109 @@ class PersistBeforeReply final : public Rule {
 // A server comes back with what it had on its disk.
 class Durability final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const auto* start = std::get_if<Start>(&seen.body);
-    const std::optional<LastLife>& before = model.teller(seen).before;
-    if (start == nullptr || !before) {
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const auto* start = std::get_if<Start>(&event.body);
+    const std::optional<PreviousIncarnation>& previous = model.emitter(event).previous;
+    if (start == nullptr || !previous) {
       return;
     }
-    const std::string& last = before->last_id;
-    if (start->directory == 0 || before->directory == 0) {
-      report.unknown("whether " + seen.node + " started with its old data directory is not known",
-                     {last, id_of(seen)});
+    const std::string& last_event_id = previous->last_event_id;
+    if (start->storage_id == 0 || previous->storage_id == 0) {
+      report.record_unknown(
+          fmt::format("whether {} started with its old data directory is not known", event.node),
+          {last_event_id, event_id(event)});
       return;
     }
-    if (start->directory != before->directory) {
+    if (start->storage_id != previous->storage_id) {
       return;
     }
-    if (const std::string lost = lost_state(*before, *start, model); !lost.empty()) {
-      report.violated(seen.node + " restarts without " + lost, {last, id_of(seen)});
-    } else if (!before->hard || !before->durable) {
-      report.unknown("the previous durable state of " + seen.node + " is not known", {id_of(seen)});
+    if (const std::string lost = describe_lost_state(*previous, *start, model); !lost.empty()) {
+      report.record_violation(fmt::format("{} restarts without {}", event.node, lost),
+                              {last_event_id, event_id(event)});
+    } else if (!previous->hard_state || !previous->durable) {
+      report.record_unknown(
+          fmt::format("the previous durable state of {} is not known", event.node),
+          {event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
-    const bool in_snapshot =
-        start->snapshot && before->committed && start->snapshot->index >= before->committed->index;
-    if (before->committed && !in_snapshot) {
-      Kept kept{seen.node, *before->committed, start->tip, {last, id_of(seen)}};
-      if (!decide(kept, Wait::goes_on, model, report)) {
-        waiting_.add(std::move(kept), model);
+    const bool in_snapshot = start->snapshot && previous->committed &&
+                             start->snapshot->index >= previous->committed->index;
+    if (previous->committed && !in_snapshot) {
+      CommitCheck check{
+          event.node, *previous->committed, start->last_entry, {last_event_id, event_id(event)}};
+      if (!try_resolve(check, WaitStatus::pending, model, report)) {
+        deferred_.add(std::move(check), model);
       }
     }
   }
 
-  void settle(const Model& model, Report& report, bool ends) override {
-    waiting_.settle(model, ends, [&](const Kept& kept, Wait wait) {
-      return decide(kept, wait, model, report);
+  void resolve(const Model& model, Report& report, bool at_end) override {
+    deferred_.resolve(model, at_end, [&](const CommitCheck& check, WaitStatus wait) {
+      return try_resolve(check, wait, model, report);
     });
   }
 
  private:
-  struct Kept {
+  struct CommitCheck {
     std::string node;
-    Place committed;
-    Place tip;
+    EntryId committed;
+    EntryId last_entry;
     std::vector<std::string> ids;
   };
 
-  static std::string lost_state(const LastLife& before, const Start& start, const Model& model) {
-    if (before.hard && start.term < before.hard->term) {
-      return term_text(before.hard->term);
+  static std::string describe_lost_state(const PreviousIncarnation& previous,
+                                         const Start& start,
+                                         const Model& model) {
+    if (previous.hard_state && start.term < previous.hard_state->term) {
+      return format_term(previous.hard_state->term);
     }
-    if (before.hard && start.term == before.hard->term && !before.hard->voted_for.empty() &&
-        start.voted_for != before.hard->voted_for) {
-      return "its vote for " + before.hard->voted_for + " in " + term_text(start.term);
+    if (previous.hard_state && start.term == previous.hard_state->term &&
+        !previous.hard_state->voted_for.empty() &&
+        start.voted_for != previous.hard_state->voted_for) {
+      return fmt::format(
+          "its vote for {} in {}", previous.hard_state->voted_for, format_term(start.term));
     }
     // What is replaced by other entries is cut off in the same write; so a mere suffix is not lost.
-    if (before.durable && start.tip.index < before.durable->index &&
-        model.entries().contains(*before.durable, start.tip) == Answer::yes) {
-      return "the entries from " + std::to_string(start.tip.index + 1) + " to " +
-             std::to_string(before.durable->index);
+    if (previous.durable && start.last_entry.index < previous.durable->index &&
+        model.entries().contains(*previous.durable, start.last_entry) == Tristate::yes) {
+      return fmt::format(
+          "the entries from {} to {}", start.last_entry.index + 1, previous.durable->index);
     }
     return {};
   }
 
-  static bool decide(const Kept& kept, Wait wait, const Model& model, Report& report) {
-    switch (model.entries().contains(kept.tip, kept.committed)) {
-      case Answer::yes:
-        report.held();
+  static bool try_resolve(const CommitCheck& check,
+                          WaitStatus wait,
+                          const Model& model,
+                          Report& report) {
+    switch (model.entries().contains(check.last_entry, check.committed)) {
+      case Tristate::yes:
+        report.record_pass();
         return true;
-      case Answer::no:
-        report.violated(kept.node + " restarts without the committed entry " +
-                            std::to_string(kept.committed.index),
-                        kept.ids);
+      case Tristate::no:
+        report.record_violation(
+            fmt::format(
+                "{} restarts without the committed entry {}", check.node, check.committed.index),
+            check.ids);
         return true;
-      case Answer::unknown:
+      case Tristate::unknown:
         break;
     }
-    if (wait == Wait::goes_on) {
+    if (wait == WaitStatus::pending) {
       return false;
     }
-    report.unknown("the log that " + kept.node + " starts with is not known", kept.ids);
+    report.record_unknown(fmt::format("the log that {} starts with is not known", check.node),
+                          check.ids);
     return true;
   }
 
-  Deferred<Kept> waiting_;
+  DeferredChecks<CommitCheck> deferred_;
 };
 
 }  // namespace
 
-void add_promise_properties(std::vector<Property>& properties) {
+void add_durability_properties(std::vector<Property>& properties) {
   properties.push_back(
       {"persist-before-reply", "Persist before reply", std::make_unique<PersistBeforeReply>(), {}});
   properties.push_back({"durability", "Durability", std::make_unique<Durability>(), {}});

@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -8,39 +10,40 @@
 namespace graftd::viz::check {
 namespace {
 
-constexpr std::size_t ballots_max = 4096;
+constexpr std::size_t votes_max = 4096;
 
-std::string in_term(std::uint64_t term) { return " in term " + std::to_string(term); }
+std::string in_term(std::uint64_t term) { return fmt::format(" in term {}", term); }
 
 // At most one server leads a term (thesis figure 3.2).
 class ElectionSafety final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
+  void on_event(const Event& event, const Model& model, Report& report) override {
     static_cast<void>(model);
-    if (const auto* role = std::get_if<RoleChange>(&seen.body)) {
+    if (const auto* role = std::get_if<RoleChange>(&event.body)) {
       if (role->to == "leader") {
-        claim(seen.term, seen.node, id_of(seen), report);
+        record_leader(event.term, event.node, event_id(event), report);
       }
-    } else if (const auto* commit = std::get_if<Commit>(&seen.body)) {
+    } else if (const auto* commit = std::get_if<Commit>(&event.body)) {
       if (commit->by_quorum) {
-        claim(seen.term, seen.node, id_of(seen), report);
+        record_leader(event.term, event.node, event_id(event), report);
       }
-    } else if (const auto* message = std::get_if<MessageSeen>(&seen.body)) {
-      if (message->kind == MessageSeen::Kind::append && message->received) {
-        claim(message->term, message->peer, id_of(seen), report);
+    } else if (const auto* message = std::get_if<MessageEvent>(&event.body)) {
+      if (message->kind == MessageEvent::Kind::append && message->received) {
+        record_leader(message->term, message->peer, event_id(event), report);
       }
     }
   }
 
  private:
-  void claim(std::uint64_t term, const std::string& node, std::string id, Report& report) {
+  void record_leader(std::uint64_t term, const std::string& node, std::string id, Report& report) {
     const auto [known, added] = leaders_.try_emplace(term, node, id);
     if (added) {
-      report.held();
-      keep_highest(leaders_, ballots_max);
+      report.record_pass();
+      keep_highest(leaders_, votes_max);
     } else if (known->second.first != node) {
-      report.violated(known->second.first + " and " + node + " both lead" + in_term(term),
-                      {known->second.second, std::move(id)});
+      report.record_violation(
+          fmt::format("{} and {} both lead{}", known->second.first, node, in_term(term)),
+          {known->second.second, std::move(id)});
     }
   }
 
@@ -51,16 +54,16 @@ class ElectionSafety final : public Rule {
 // is another server; where the directory is not known, only votes of one life are compared.
 class OneVote final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const std::uint64_t directory = model.teller(seen).directory;
-    if (const auto* vote = std::get_if<VoteCast>(&seen.body)) {
-      if (vote->granted && !vote->pre) {
-        cast(seen, directory, vote->term, vote->candidate, report);
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const std::uint64_t storage_id = model.emitter(event).storage_id;
+    if (const auto* vote = std::get_if<VoteCast>(&event.body)) {
+      if (vote->granted && !vote->pre_vote) {
+        record_vote(event, storage_id, vote->term, vote->candidate, report);
       }
-    } else if (const auto* state = std::get_if<HardState>(&seen.body)) {
-      cast(seen, directory, state->term, state->voted_for, report);
-    } else if (const auto* start = std::get_if<Start>(&seen.body)) {
-      cast(seen, start->directory, start->term, start->voted_for, report);
+    } else if (const auto* state = std::get_if<HardState>(&event.body)) {
+      record_vote(event, storage_id, state->term, state->voted_for, report);
+    } else if (const auto* start = std::get_if<Start>(&event.body)) {
+      record_vote(event, start->storage_id, start->term, start->voted_for, report);
     }
   }
 
@@ -70,25 +73,28 @@ class OneVote final : public Rule {
     std::string id;
   };
 
-  void cast(const Seen& seen,
-            std::uint64_t directory,
-            std::uint64_t term,
-            const std::string& candidate,
-            Report& report) {
+  void record_vote(const Event& event,
+                   std::uint64_t storage_id,
+                   std::uint64_t term,
+                   const std::string& candidate,
+                   Report& report) {
     if (candidate.empty()) {
       return;
     }
-    const std::uint64_t life = directory == 0 ? seen.incarnation : 0;
-    auto& votes = votes_[{{seen.node, directory}, life}];
-    const auto [known, added] = votes.try_emplace(term, Vote{candidate, id_of(seen)});
+    const std::uint64_t incarnation = storage_id == 0 ? event.incarnation : 0;
+    auto& votes = votes_[{{event.node, storage_id}, incarnation}];
+    const auto [known, added] = votes.try_emplace(term, Vote{candidate, event_id(event)});
     if (added) {
-      report.held();
-      keep_highest(votes, ballots_max);
+      report.record_pass();
+      keep_highest(votes, votes_max);
       keep_highest(votes_, voters_max);
     } else if (known->second.candidate != candidate) {
-      report.violated(seen.node + " votes for " + known->second.candidate + " and for " +
-                          candidate + in_term(term),
-                      {known->second.id, id_of(seen)});
+      report.record_violation(fmt::format("{} votes for {} and for {}{}",
+                                          event.node,
+                                          known->second.candidate,
+                                          candidate,
+                                          in_term(term)),
+                              {known->second.id, event_id(event)});
     }
   }
 
@@ -101,24 +107,24 @@ class OneVote final : public Rule {
 // clocks say nothing about who was first.
 class ElectionQuorum final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    if (const auto* vote = std::get_if<VoteCast>(&seen.body)) {
-      if (vote->granted && !vote->pre) {
-        note(vote->term, seen.node, vote->candidate);
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    if (const auto* vote = std::get_if<VoteCast>(&event.body)) {
+      if (vote->granted && !vote->pre_vote) {
+        record_vote(vote->term, event.node, vote->candidate);
       }
-    } else if (const auto* start = std::get_if<Start>(&seen.body)) {
+    } else if (const auto* start = std::get_if<Start>(&event.body)) {
       // Cast before the crash that lost the event.
-      note(start->term, seen.node, start->voted_for);
-    } else if (const auto* role = std::get_if<RoleChange>(&seen.body)) {
+      record_vote(start->term, event.node, start->voted_for);
+    } else if (const auto* role = std::get_if<RoleChange>(&event.body)) {
       if (role->to == "leader") {
-        elected(seen, *role, model, report);
+        on_elected(event, *role, model, report);
       }
     }
   }
 
-  void settle(const Model& model, Report& report, bool ends) override {
-    waiting_.settle(model, ends, [&](const Election& election, Wait wait) {
-      return decide(election, wait, report);
+  void resolve(const Model& model, Report& report, bool at_end) override {
+    deferred_.resolve(model, at_end, [&](const Election& election, WaitStatus wait) {
+      return try_resolve(election, wait, report);
     });
   }
 
@@ -138,90 +144,98 @@ class ElectionQuorum final : public Rule {
     auto operator<=>(const Vote&) const = default;
   };
 
-  void note(std::uint64_t term, const std::string& voter, const std::string& candidate) {
+  void record_vote(std::uint64_t term, const std::string& voter, const std::string& candidate) {
     if (!candidate.empty()) {
       votes_.insert({term, voter, candidate});
-      keep_highest(votes_, ballots_max);
+      keep_highest(votes_, votes_max);
     }
   }
 
-  static const std::vector<Voter>* voters_in_force(const RoleChange& role, const NodeModel& node) {
+  static const std::vector<Voter>* current_voters(const RoleChange& role, const NodeModel& node) {
     if (node.configurations.empty()) {
       return nullptr;
     }
-    const Configuration& last = node.configurations.back();
+    const VoterConfig& last = node.configurations.back();
     return role.config_index && *role.config_index != last.index ? nullptr : &last.voters;
   }
 
-  void elected(const Seen& seen, const RoleChange& role, const Model& model, Report& report) {
-    const NodeModel& node = model.teller(seen);
-    const std::vector<Voter>* voters = voters_in_force(role, node);
+  void on_elected(const Event& event, const RoleChange& role, const Model& model, Report& report) {
+    const NodeModel& node = model.emitter(event);
+    const std::vector<Voter>* voters = current_voters(role, node);
     if (voters == nullptr) {
-      report.unknown("the configuration of " + seen.node + " is not known", {id_of(seen)});
+      report.record_unknown(fmt::format("the configuration of {} is not known", event.node),
+                            {event_id(event)});
       return;
     }
-    Election election{.term = seen.term,
-                      .leader = seen.node,
-                      .id = id_of(seen),
+    Election election{.term = event.term,
+                      .leader = event.node,
+                      .id = event_id(event),
                       .votes = {},
                       .needed = voters->size() / 2 + 1};
     for (const Voter& voter : *voters) {
       if (std::find(role.votes.begin(), role.votes.end(), voter.name) == role.votes.end()) {
         continue;
       }
-      if (voter.name == seen.node) {
+      if (voter.name == event.node) {
         --election.needed;
       } else {
         election.votes.push_back(voter.name);
       }
     }
     if (election.votes.size() < election.needed) {
-      report.violated(seen.node + " leads" + in_term(seen.term) + " with the votes of only " +
-                          std::to_string(role.votes.size()) + " of " +
-                          std::to_string(voters->size()) + " voters",
-                      {election.id});
-    } else if (node.full == true && node.heard.all) {
-      compare(election, node.heard, report);
-    } else if (!decide(election, Wait::goes_on, report)) {
-      waiting_.add(std::move(election), model);
+      report.record_violation(fmt::format("{} leads{} with the votes of only {} of {} voters",
+                                          event.node,
+                                          in_term(event.term),
+                                          role.votes.size(),
+                                          voters->size()),
+                              {election.id});
+    } else if (node.full_trace == true && node.received.complete) {
+      check_received_votes(election, node.received, report);
+    } else if (!try_resolve(election, WaitStatus::pending, report)) {
+      deferred_.add(std::move(election), model);
     }
   }
 
-  static void compare(const Election& election, const Heard& heard, Report& report) {
-    std::string never;
-    std::size_t given = 0;
+  static void check_received_votes(const Election& election,
+                                   const ReceivedInTerm& received,
+                                   Report& report) {
+    std::string missing_voter;
+    std::size_t granted = 0;
     for (const std::string& voter : election.votes) {
-      const bool received = heard.votes.contains(voter);
-      given += received ? 1U : 0U;
-      never = received ? never : voter;
+      const bool has_vote = received.votes.contains(voter);
+      granted += has_vote ? 1U : 0U;
+      missing_voter = has_vote ? missing_voter : voter;
     }
-    if (given >= election.needed) {
-      report.held();
+    if (granted >= election.needed) {
+      report.record_pass();
     } else {
-      report.violated(election.leader + " leads" + in_term(election.term) + " with a vote that " +
-                          never + " did not grant",
-                      {election.id});
+      report.record_violation(fmt::format("{} leads{} with a vote that {} did not grant",
+                                          election.leader,
+                                          in_term(election.term),
+                                          missing_voter),
+                              {election.id});
     }
   }
 
-  bool decide(const Election& election, Wait wait, Report& report) const {
-    const auto given =
+  bool try_resolve(const Election& election, WaitStatus wait, Report& report) const {
+    const auto granted =
         std::count_if(election.votes.begin(), election.votes.end(), [&](const std::string& voter) {
           return votes_.contains({election.term, voter, election.leader});
         });
-    if (static_cast<std::size_t>(given) >= election.needed) {
-      report.held();
+    if (static_cast<std::size_t>(granted) >= election.needed) {
+      report.record_pass();
       return true;
     }
-    if (wait == Wait::goes_on) {
+    if (wait == WaitStatus::pending) {
       return false;
     }
-    report.unknown("voters' events were lost, so their votes cannot be verified", {election.id});
+    report.record_unknown("voters' events were lost, so their votes cannot be verified",
+                          {election.id});
     return true;
   }
 
   std::set<Vote> votes_;
-  Deferred<Election> waiting_;
+  DeferredChecks<Election> deferred_;
 };
 
 }  // namespace

@@ -4,130 +4,131 @@
 
 namespace graftd::viz::check {
 
-std::optional<Entries::Known> Entries::note(Place place,
-                                            std::optional<std::uint64_t> before,
-                                            Witness witness) {
-  Slot* slot = place.index == 0 ? nullptr : slot_at(place.index);
+std::optional<EntryTree::Fork> EntryTree::add(EntryId entry,
+                                              std::optional<std::uint64_t> prev_log_hash,
+                                              EventRef ref) {
+  Slot* slot = entry.index == 0 ? nullptr : slot_at(entry.index);
   if (slot == nullptr) {
     return std::nullopt;
   }
-  std::optional<Known> other;
-  for (Known& known : slot->known) {
-    if (known.chain == place.chain) {
-      known.term = known.term == 0 ? place.term : known.term;
-      known.before = known.before ? known.before : before;
+  std::optional<Fork> conflict;
+  for (Fork& fork : slot->forks) {
+    if (fork.log_hash == entry.log_hash) {
+      fork.term = fork.term == 0 ? entry.term : fork.term;
+      fork.prev_log_hash = fork.prev_log_hash ? fork.prev_log_hash : prev_log_hash;
       return std::nullopt;
     }
-    if (place.term != 0 && known.term == place.term) {
-      other = known;
+    if (entry.term != 0 && fork.term == entry.term) {
+      conflict = fork;
     }
   }
-  if (slot->known.size() < forks_max) {
-    slot->known.push_back({place.chain, place.term, before, witness});
+  if (slot->forks.size() < forks_max) {
+    slot->forks.push_back({entry.log_hash, entry.term, prev_log_hash, ref});
   }
-  return other;
+  return conflict;
 }
 
-Answer Entries::contains(const Place& tip, const Place& entry) const {
+Tristate EntryTree::contains(const EntryId& last_entry, const EntryId& entry) const {
   if (entry.index == 0) {
-    return Answer::yes;
+    return Tristate::yes;
   }
-  if (tip.index < entry.index) {
-    return Answer::no;
+  if (last_entry.index < entry.index) {
+    return Tristate::no;
   }
-  std::uint64_t chain = tip.chain;
-  for (std::uint64_t index = tip.index; index > entry.index; --index) {
+  std::uint64_t log_hash = last_entry.log_hash;
+  for (std::uint64_t index = last_entry.index; index > entry.index; --index) {
     if (index == base_) {
-      return base_chain_ == chain ? Answer::yes : Answer::unknown;
+      return base_log_hash_ == log_hash ? Tristate::yes : Tristate::unknown;
     }
     const Slot* slot = find(index);
     if (slot == nullptr) {
-      return Answer::unknown;
+      return Tristate::unknown;
     }
     // From a committed entry on, all logs are the same.
-    if (slot->committed && slot->committed->value == chain) {
-      if (const Slot* there = find(entry.index); there != nullptr && there->committed) {
-        return there->committed->value == entry.chain ? Answer::yes : Answer::no;
+    if (slot->committed && slot->committed->hash == log_hash) {
+      if (const Slot* target = find(entry.index); target != nullptr && target->committed) {
+        return target->committed->hash == entry.log_hash ? Tristate::yes : Tristate::no;
       }
     }
-    const Known* known = find(*slot, chain);
-    if (known == nullptr || !known->before) {
-      return Answer::unknown;
+    const Fork* fork = find(*slot, log_hash);
+    if (fork == nullptr || !fork->prev_log_hash) {
+      return Tristate::unknown;
     }
-    chain = *known->before;
+    log_hash = *fork->prev_log_hash;
   }
-  return chain == entry.chain ? Answer::yes : Answer::no;
+  return log_hash == entry.log_hash ? Tristate::yes : Tristate::no;
 }
 
-std::optional<Entries::Agreed> Entries::commit(const Place& place, Witness witness) {
-  if (place.index == base_ && base_chain_ && *base_chain_ != place.chain) {
-    return Agreed{*base_chain_, {}};
+std::optional<EntryTree::AgreedHash> EntryTree::record_commit(const EntryId& entry, EventRef ref) {
+  if (entry.index == base_ && base_log_hash_ && *base_log_hash_ != entry.log_hash) {
+    return AgreedHash{*base_log_hash_, {}};
   }
-  Slot* slot = place.index == 0 ? nullptr : slot_at(place.index);
+  Slot* slot = entry.index == 0 ? nullptr : slot_at(entry.index);
   if (slot == nullptr) {
     return std::nullopt;
   }
   if (slot->committed) {
-    return slot->committed->value == place.chain ? std::nullopt : slot->committed;
+    return slot->committed->hash == entry.log_hash ? std::nullopt : slot->committed;
   }
-  std::uint64_t chain = place.chain;
-  for (std::uint64_t index = place.index; index > base_; --index) {
-    Slot& at = slots_[index - base_ - 1];
-    if (at.committed) {
-      return at.committed->value == chain ? std::nullopt : at.committed;
+  std::uint64_t log_hash = entry.log_hash;
+  for (std::uint64_t index = entry.index; index > base_; --index) {
+    Slot& current = slots_[index - base_ - 1];
+    if (current.committed) {
+      return current.committed->hash == log_hash ? std::nullopt : current.committed;
     }
-    at.committed = Agreed{chain, witness};
-    const Known* known = find(at, chain);
-    if (known == nullptr || !known->before) {
+    current.committed = AgreedHash{log_hash, ref};
+    const Fork* fork = find(current, log_hash);
+    if (fork == nullptr || !fork->prev_log_hash) {
       return std::nullopt;
     }
-    chain = *known->before;
+    log_hash = *fork->prev_log_hash;
   }
   return std::nullopt;
 }
 
-std::optional<Entries::Agreed> Entries::state(std::uint64_t index,
-                                              std::uint64_t digest,
-                                              Witness witness) {
+std::optional<EntryTree::AgreedHash> EntryTree::record_state(std::uint64_t index,
+                                                             std::uint64_t state_hash,
+                                                             EventRef ref) {
   if (index == 0 || index < base_) {
     return std::nullopt;
   }
   Slot* slot = index == base_ ? nullptr : slot_at(index);
-  std::optional<Agreed>* known = index == base_ ? &base_state_ : &slot->state;
-  if (!*known) {
-    *known = Agreed{digest, witness};
+  std::optional<AgreedHash>* agreed = index == base_ ? &base_state_hash_ : &slot->state_hash;
+  if (!*agreed) {
+    *agreed = AgreedHash{state_hash, ref};
   }
-  return (*known)->value == digest ? std::nullopt : *known;
+  return (*agreed)->hash == state_hash ? std::nullopt : *agreed;
 }
 
-void Entries::fold(std::uint64_t index) {
+void EntryTree::compact(std::uint64_t index) {
   while (base_ < index && !slots_.empty()) {
     const Slot& first = slots_.front();
-    base_chain_.reset();
+    base_log_hash_.reset();
     if (first.committed) {
-      base_chain_ = first.committed->value;
+      base_log_hash_ = first.committed->hash;
     }
-    base_state_ = first.state;
+    base_state_hash_ = first.state_hash;
     slots_.pop_front();
     ++base_;
   }
 }
 
-Entries::Slot* Entries::slot_at(std::uint64_t index) {
-  return reach(index) ? &slots_[index - base_ - 1] : nullptr;
+EntryTree::Slot* EntryTree::slot_at(std::uint64_t index) {
+  return extend_to(index) ? &slots_[index - base_ - 1] : nullptr;
 }
 
-const Entries::Slot* Entries::find(std::uint64_t index) const {
+const EntryTree::Slot* EntryTree::find(std::uint64_t index) const {
   return index <= base_ || index - base_ > slots_.size() ? nullptr : &slots_[index - base_ - 1];
 }
 
-const Entries::Known* Entries::find(const Slot& slot, std::uint64_t chain) {
-  const auto known = std::find_if(
-      slot.known.begin(), slot.known.end(), [&](const Known& it) { return it.chain == chain; });
-  return known == slot.known.end() ? nullptr : &*known;
+const EntryTree::Fork* EntryTree::find(const Slot& slot, std::uint64_t log_hash) {
+  const auto fork = std::find_if(slot.forks.begin(), slot.forks.end(), [&](const Fork& candidate) {
+    return candidate.log_hash == log_hash;
+  });
+  return fork == slot.forks.end() ? nullptr : &*fork;
 }
 
-bool Entries::reach(std::uint64_t index) {
+bool EntryTree::extend_to(std::uint64_t index) {
   if (index <= base_) {
     return false;
   }
@@ -135,14 +136,14 @@ bool Entries::reach(std::uint64_t index) {
     // The record begins in the middle of a long log, or a snapshot jumped ahead.
     slots_.clear();
     base_ = index - 1;
-    base_chain_.reset();
-    base_state_.reset();
+    base_log_hash_.reset();
+    base_state_hash_.reset();
   }
   while (index - base_ > slots_.size()) {
     slots_.emplace_back();
   }
   if (slots_.size() > indexes_max) {
-    fold(base_ + slots_.size() - indexes_max);
+    compact(base_ + slots_.size() - indexes_max);
   }
   return true;
 }

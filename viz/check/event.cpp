@@ -3,6 +3,7 @@
 #include "viz/json_value.hpp"
 
 #include <boost/json/array.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -19,39 +20,39 @@ using Details = json::object;
 constexpr std::size_t items_max = 4096;
 constexpr std::size_t name_bytes_max = 256;
 
-std::string name_of(const Details& d, std::string_view field) {
-  return std::string(text_of(d, field).substr(0, name_bytes_max));
+std::string get_name(const Details& details, std::string_view field) {
+  return std::string(get_string(details, field).substr(0, name_bytes_max));
 }
 
-std::uint64_t count_of(const Details& d, std::string_view field) {
-  return number_of(d, field).value_or(0);
+std::uint64_t get_count(const Details& details, std::string_view field) {
+  return get_uint(details, field).value_or(0);
 }
 
-std::optional<std::uint64_t> digest_in(std::string_view text) {
+std::optional<std::uint64_t> parse_digest(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
   return error == std::errc() && end == text.data() + text.size() ? std::optional(value)
                                                                   : std::nullopt;
 }
 
-std::optional<std::uint64_t> digest_of(const Details& d, std::string_view field) {
-  const std::string_view text = text_of(d, field);
-  return text.empty() ? std::nullopt : digest_in(text);
+std::optional<std::uint64_t> get_digest(const Details& details, std::string_view field) {
+  const std::string_view text = get_string(details, field);
+  return text.empty() ? std::nullopt : parse_digest(text);
 }
 
 // `take(value)` for each element.
-template <class Take>
-void each_of(const Details& d, std::string_view field, Take take) {
-  const json::array* list = list_of(d, field);
+template <class Callback>
+void for_each_item(const Details& details, std::string_view field, Callback callback) {
+  const json::array* list = find_array(details, field);
   const std::size_t count = list == nullptr ? 0 : std::min(list->size(), items_max);
   for (std::size_t i = 0; i < count; ++i) {
-    take((*list)[i]);
+    callback((*list)[i]);
   }
 }
 
-std::vector<std::string> names_in(const Details& d, std::string_view field) {
+std::vector<std::string> get_names(const Details& details, std::string_view field) {
   std::vector<std::string> names;
-  each_of(d, field, [&](const json::value& item) {
+  for_each_item(details, field, [&](const json::value& item) {
     if (const json::string* text = item.if_string()) {
       names.emplace_back(std::string_view(text->data(), text->size()).substr(0, name_bytes_max));
     }
@@ -59,267 +60,279 @@ std::vector<std::string> names_in(const Details& d, std::string_view field) {
   return names;
 }
 
-std::vector<std::uint64_t> digests_in(const Details& d, std::string_view field) {
+std::vector<std::uint64_t> get_digests(const Details& details, std::string_view field) {
   std::vector<std::uint64_t> digests;
-  each_of(d, field, [&](const json::value& item) {
+  for_each_item(details, field, [&](const json::value& item) {
     const json::string* text = item.if_string();
-    digests.push_back(text == nullptr ? 0 : digest_in({text->data(), text->size()}).value_or(0));
+    digests.push_back(text == nullptr ? 0 : parse_digest({text->data(), text->size()}).value_or(0));
   });
   return digests;
 }
 
 // "dirs" names the directories of the voters, in their order.
-std::vector<Voter> voters_in(const Details& d) {
+std::vector<Voter> get_voters(const Details& details) {
   std::vector<Voter> voters;
-  const std::vector<std::uint64_t> directories = digests_in(d, "dirs");
-  for (std::string& name : names_in(d, "voters")) {
-    const std::size_t at = voters.size();
-    voters.push_back({std::move(name), at < directories.size() ? directories[at] : 0});
+  const std::vector<std::uint64_t> storage_ids = get_digests(details, "dirs");
+  for (std::string& name : get_names(details, "voters")) {
+    const std::size_t index = voters.size();
+    voters.push_back({std::move(name), index < storage_ids.size() ? storage_ids[index] : 0});
   }
   std::sort(voters.begin(), voters.end());
   return voters;
 }
 
-Place place_in(const Details& d,
-               std::string_view index,
-               std::string_view term,
-               std::string_view chain) {
-  return {count_of(d, index), count_of(d, term), digest_of(d, chain).value_or(0)};
+EntryId get_entry_id(const Details& details,
+                     std::string_view index,
+                     std::string_view term,
+                     std::string_view log_hash) {
+  return {get_count(details, index),
+          get_count(details, term),
+          get_digest(details, log_hash).value_or(0)};
 }
 
-Body read_start(const Details& d) {
-  Start start{.directory = digest_of(d, "dir").value_or(0)};
-  if (const std::string_view trace = text_of(d, "trace"); !trace.empty()) {
-    start.full = trace == "full";
+Body parse_start(const Details& details) {
+  Start start{.storage_id = get_digest(details, "dir").value_or(0)};
+  if (const std::string_view trace = get_string(details, "trace"); !trace.empty()) {
+    start.full_trace = trace == "full";
   }
-  if (const Details* config = find_object(d, "config")) {
-    start.voters = voters_in(*config);
-    start.config_index = count_of(*config, "index");
+  if (const Details* config = find_object(details, "config")) {
+    start.voters = get_voters(*config);
+    start.config_index = get_count(*config, "index");
   }
-  if (const Details* params = find_object(d, "params")) {
-    start.previous = count_of(*params, "previous_start");
+  if (const Details* params = find_object(details, "params")) {
+    start.previous_incarnation = get_count(*params, "previous_start");
   }
-  if (const Details* restored = find_object(d, "restored")) {
-    start.term = count_of(*restored, "term");
-    start.voted_for = name_of(*restored, "voted_for");
-    start.tip = place_in(*restored, "last", "last_term", "tip");
-    if (count_of(*restored, "snap_index") != 0) {
-      start.snapshot = place_in(*restored, "snap_index", "snap_term", "snap_tip");
+  if (const Details* restored = find_object(details, "restored")) {
+    start.term = get_count(*restored, "term");
+    start.voted_for = get_name(*restored, "voted_for");
+    start.last_entry = get_entry_id(*restored, "last", "last_term", "tip");
+    if (get_count(*restored, "snap_index") != 0) {
+      start.snapshot = get_entry_id(*restored, "snap_index", "snap_term", "snap_tip");
     }
   }
   return start;
 }
 
-Body read_stat(const Details& d) {
-  return Stat{.applied = count_of(d, "applied"),
-              .last = count_of(d, "last"),
-              .tip = digest_of(d, "tip"),
-              .state = digest_of(d, "sm")};
+Body parse_stat(const Details& details) {
+  return Stat{.applied = get_count(details, "applied"),
+              .last_index = get_count(details, "last"),
+              .log_hash = get_digest(details, "tip"),
+              .state_hash = get_digest(details, "sm")};
 }
 
-Body read_role(const Details& d) {
-  return RoleChange{.to = name_of(d, "to"),
-                    .tip = place_in(d, "last", "last_term", "tip"),
-                    .votes = names_in(d, "votes"),
-                    .config_index = number_of(d, "config_index")};
+Body parse_role_change(const Details& details) {
+  return RoleChange{.to = get_name(details, "to"),
+                    .last_entry = get_entry_id(details, "last", "last_term", "tip"),
+                    .votes = get_names(details, "votes"),
+                    .config_index = get_uint(details, "config_index")};
 }
 
-Body read_vote(const Details& d) {
-  return VoteCast{.candidate = name_of(d, "for"),
-                  .term = count_of(d, "term"),
-                  .granted = flag_of(d, "granted"),
-                  .pre = flag_of(d, "pre")};
+Body parse_vote(const Details& details) {
+  return VoteCast{.candidate = get_name(details, "for"),
+                  .term = get_count(details, "term"),
+                  .granted = get_bool(details, "granted"),
+                  .pre_vote = get_bool(details, "pre")};
 }
 
-Body read_append(const Details& d) {
-  Append append{.first = count_of(d, "first"), .before = digest_of(d, "prev").value_or(0)};
-  each_of(d, "entries", [&](const json::value& item) {
+Body parse_append(const Details& details) {
+  Append append{.first = get_count(details, "first"),
+                .prev_log_hash = get_digest(details, "prev").value_or(0)};
+  for_each_item(details, "entries", [&](const json::value& item) {
     if (const Details* entry = item.if_object()) {
-      append.entries.push_back(place_in(*entry, "i", "t", "h"));
+      append.entries.push_back(get_entry_id(*entry, "i", "t", "h"));
     }
   });
-  append.whole = !number_of(d, "entries_n") && !append.entries.empty();
+  append.complete = !get_uint(details, "entries_n") && !append.entries.empty();
   return append;
 }
 
-Body read_apply(const Details& d) {
-  Apply apply{.first = count_of(d, "first"),
-              .last = count_of(d, "last"),
-              .chains = digests_in(d, "hs"),
-              .state = digest_of(d, "sm").value_or(0)};
-  apply.whole = apply.last + 1 - apply.first == apply.chains.size();
+Body parse_apply(const Details& details) {
+  Apply apply{.first = get_count(details, "first"),
+              .last = get_count(details, "last"),
+              .log_hashes = get_digests(details, "hs"),
+              .state_hash = get_digest(details, "sm").value_or(0)};
+  apply.complete = apply.last + 1 - apply.first == apply.log_hashes.size();
   return apply;
 }
 
-Body read_membership(const Details& d) {
-  using Phase = Membership::Phase;
-  Membership change{.index = count_of(d, "index"), .kind = name_of(d, "kind")};
-  const std::string_view phase = text_of(d, "phase");
+Body parse_config_change(const Details& details) {
+  using Phase = ConfigChange::Phase;
+  ConfigChange change{.index = get_count(details, "index"), .kind = get_name(details, "kind")};
+  const std::string_view phase = get_string(details, "phase");
   change.phase = phase == "appended"      ? Phase::appended
                  : phase == "committed"   ? Phase::committed
                  : phase == "rolled-back" ? Phase::rolled_back
                                           : Phase::other;
-  change.voters = voters_in(d);
-  change.old_voters = names_in(d, "old_voters");
+  change.voters = get_voters(details);
+  change.old_voters = get_names(details, "old_voters");
   return change;
 }
 
 // "node0.1.42": sender, its incarnation, number.
-void read_message_name(std::string_view name, MessageSeen& message) {
-  const std::size_t last = name.rfind('.');
+void parse_message_id(std::string_view id, MessageEvent& message) {
+  const std::size_t last = id.rfind('.');
   const std::size_t middle =
-      last == std::string_view::npos || last == 0 ? last : name.rfind('.', last - 1);
+      last == std::string_view::npos || last == 0 ? last : id.rfind('.', last - 1);
   if (last == std::string_view::npos || middle == std::string_view::npos) {
     return;
   }
-  const auto number = [](std::string_view text) {
+  const auto parse_number = [](std::string_view text) {
     std::uint64_t value = 0;
     std::from_chars(text.data(), text.data() + text.size(), value);
     return value;
   };
-  message.sender = name.substr(0, std::min(middle, name_bytes_max));
-  message.sender_incarnation = number(name.substr(middle + 1, last - middle - 1));
-  message.number = number(name.substr(last + 1));
+  message.sender = id.substr(0, std::min(middle, name_bytes_max));
+  message.sender_incarnation = parse_number(id.substr(middle + 1, last - middle - 1));
+  message.seq = parse_number(id.substr(last + 1));
 }
 
-MessageSeen read_message(const Details& d, bool received) {
-  using Kind = MessageSeen::Kind;
-  MessageSeen message{.received = received};
-  read_message_name(text_of(d, "id"), message);
-  message.peer = name_of(d, received ? "from" : "to");
-  const std::string_view kind = text_of(d, "kind");
-  message.pre = flag_of(d, "pre");
+MessageEvent parse_message(const Details& details, bool received) {
+  using Kind = MessageEvent::Kind;
+  MessageEvent message{.received = received};
+  parse_message_id(get_string(details, "id"), message);
+  message.peer = get_name(details, received ? "from" : "to");
+  const std::string_view kind = get_string(details, "kind");
+  message.pre_vote = get_bool(details, "pre");
   message.kind = kind == "AppendEntries"        ? Kind::append
                  : kind == "AppendEntriesReply" ? Kind::append_reply
                  : kind == "RequestVote"        ? Kind::vote
                  : kind == "RequestVoteReply"   ? Kind::vote_reply
                                                 : Kind::other;
-  message.term = count_of(d, "mterm");
-  message.prev_index = count_of(d, "prev_index");
-  message.entries = count_of(d, "n");
-  message.match = count_of(d, "match");
-  message.accepted = flag_of(d, "ok");
-  message.granted = flag_of(d, "granted");
-  message.verdict = name_of(d, "verdict");
+  message.term = get_count(details, "mterm");
+  message.prev_index = get_count(details, "prev_index");
+  message.entry_count = get_count(details, "n");
+  message.match = get_count(details, "match");
+  message.accepted = get_bool(details, "ok");
+  message.granted = get_bool(details, "granted");
+  message.result = get_name(details, "verdict");
   return message;
 }
 
-Body read_snapshot(const Details& d, bool installed) {
-  if (find(d, "ok") != nullptr && !flag_of(d, "ok")) {
+Body parse_snapshot(const Details& details, bool installed) {
+  if (find_field(details, "ok") != nullptr && !get_bool(details, "ok")) {
     return Other{};
   }
-  return Snapshot{.tip = place_in(d, "index", "term", "tip"),
-                  .state = digest_of(d, "sm"),
+  return Snapshot{.last_entry = get_entry_id(details, "index", "term", "tip"),
+                  .state_hash = get_digest(details, "sm"),
                   .installed = installed,
-                  .kept_suffix = flag_of(d, "kept_suffix")};
+                  .kept_suffix = get_bool(details, "kept_suffix")};
 }
 
-std::string value_of(const Details& d) {
-  const json::value* value = find(d, "val");
-  const std::string_view text = text_of(d, "val");
-  const std::uint64_t bytes = number_of(d, "vlen").value_or(text.size());
-  return value == nullptr && bytes == 0 ? std::string("0:")
-                                        : std::to_string(bytes) + ":" + std::string(text);
+std::string get_value(const Details& details) {
+  const json::value* value = find_field(details, "val");
+  const std::string_view text = get_string(details, "val");
+  const std::uint64_t bytes = get_uint(details, "vlen").value_or(text.size());
+  return value == nullptr && bytes == 0 ? std::string("0:") : fmt::format("{}:{}", bytes, text);
 }
 
-struct Reader {
+struct EventParser {
   std::string_view type;
-  Body (*read)(const Details&);
+  Body (*parse)(const Details&);
 };
 
-constexpr std::array readers = {
-    Reader{"msg.send", [](const Details& d) -> Body { return read_message(d, false); }},
-    Reader{"msg.recv", [](const Details& d) -> Body { return read_message(d, true); }},
-    Reader{"log.append", read_append},
-    Reader{
-        "log.persist",
-        [](const Details& d) -> Body { return Persist{place_in(d, "last", "last_term", "tip")}; }},
-    Reader{"commit",
-           [](const Details& d) -> Body {
-             return Commit{.from = count_of(d, "from"),
-                           .to = place_in(d, "to", "t", "h"),
-                           .by_quorum = text_of(d, "by") == "quorum",
-                           .by_leader = text_of(d, "by") == "leader"};
-           }},
-    Reader{"apply", read_apply},
-    Reader{"log.truncate",
-           [](const Details& d) -> Body {
-             return Truncate{count_of(d, "from"), digest_of(d, "new_tip").value_or(0)};
-           }},
-    Reader{"node.start", read_start},
-    Reader{"trace.gap",
-           [](const Details& d) -> Body {
-             return Gap{count_of(d, "from"), count_of(d, "to")};
-           }},
-    Reader{"node.stat", read_stat},
-    Reader{"role.change", read_role},
-    Reader{"vote", read_vote},
-    Reader{"hs.persist",
-           [](const Details& d) -> Body {
-             return HardState{count_of(d, "term"), name_of(d, "voted_for")};
-           }},
-    Reader{"config.change", read_membership},
-    Reader{"snap.end", [](const Details& d) { return read_snapshot(d, false); }},
-    Reader{"snap.install", [](const Details& d) { return read_snapshot(d, true); }},
-    Reader{"op.invoke",
-           [](const Details& d) -> Body {
-             return Invoke{name_of(d, "clock"),
-                           name_of(d, "op"),
-                           name_of(d, "kind"),
-                           name_of(d, "key"),
-                           value_of(d)};
-           }},
-    Reader{
-        "op.return",
-        [](const Details& d) -> Body {
-          return Return{name_of(d, "clock"), name_of(d, "op"), name_of(d, "status"), value_of(d)};
+constexpr std::array event_parsers = {
+    EventParser{"msg.send",
+                [](const Details& details) -> Body { return parse_message(details, false); }},
+    EventParser{"msg.recv",
+                [](const Details& details) -> Body { return parse_message(details, true); }},
+    EventParser{"log.append", parse_append},
+    EventParser{"log.persist",
+                [](const Details& details) -> Body {
+                  return Persist{get_entry_id(details, "last", "last_term", "tip")};
+                }},
+    EventParser{"commit",
+                [](const Details& details) -> Body {
+                  return Commit{.from = get_count(details, "from"),
+                                .to = get_entry_id(details, "to", "t", "h"),
+                                .by_quorum = get_string(details, "by") == "quorum",
+                                .by_leader = get_string(details, "by") == "leader"};
+                }},
+    EventParser{"apply", parse_apply},
+    EventParser{
+        "log.truncate",
+        [](const Details& details) -> Body {
+          return Truncate{get_count(details, "from"), get_digest(details, "new_tip").value_or(0)};
         }},
+    EventParser{"node.start", parse_start},
+    EventParser{"trace.gap",
+                [](const Details& details) -> Body {
+                  return Gap{get_count(details, "from"), get_count(details, "to")};
+                }},
+    EventParser{"node.stat", parse_stat},
+    EventParser{"role.change", parse_role_change},
+    EventParser{"vote", parse_vote},
+    EventParser{"hs.persist",
+                [](const Details& details) -> Body {
+                  return HardState{get_count(details, "term"), get_name(details, "voted_for")};
+                }},
+    EventParser{"config.change", parse_config_change},
+    EventParser{"snap.end", [](const Details& details) { return parse_snapshot(details, false); }},
+    EventParser{"snap.install",
+                [](const Details& details) { return parse_snapshot(details, true); }},
+    EventParser{"op.invoke",
+                [](const Details& details) -> Body {
+                  return Invoke{get_name(details, "clock"),
+                                get_name(details, "op"),
+                                get_name(details, "kind"),
+                                get_name(details, "key"),
+                                get_value(details)};
+                }},
+    EventParser{"op.return",
+                [](const Details& details) -> Body {
+                  return Return{get_name(details, "clock"),
+                                get_name(details, "op"),
+                                get_name(details, "status"),
+                                get_value(details)};
+                }},
 };
 
-constexpr std::array<std::string_view, 6> full_types = {
+constexpr std::array<std::string_view, 6> full_trace_types = {
     "msg.send", "msg.recv", "log.append", "log.persist", "apply", "progress"};
 
 }  // namespace
 
-std::string id_of(const Seen& seen) {
-  return seen.node + "/" + std::to_string(seen.incarnation) + "/" + std::to_string(seen.seq);
+std::string event_id(const Event& event) {
+  return fmt::format("{}/{}/{}", event.node, event.incarnation, event.seq);
 }
 
-bool is_of_client(const Seen& seen) {
-  return std::holds_alternative<Invoke>(seen.body) || std::holds_alternative<Return>(seen.body);
+bool is_client_event(const Event& event) {
+  return std::holds_alternative<Invoke>(event.body) || std::holds_alternative<Return>(event.body);
 }
 
-std::string counter_of(const Seen& seen) {
-  return is_of_client(seen) ? seen.node + "/" + std::to_string(seen.incarnation) : seen.node;
+std::string stream_key(const Event& event) {
+  return is_client_event(event) ? fmt::format("{}/{}", event.node, event.incarnation) : event.node;
 }
 
-std::optional<Seen> read_seen(const json::object& line) {
-  Seen seen{.run = name_of(line, "run"),
-            .node = name_of(line, "node"),
-            .incarnation = count_of(line, "inc"),
-            .seq = count_of(line, "seq")};
-  if (seen.seq == 0) {
+std::optional<Event> parse_event(const json::object& line) {
+  Event event{.cluster_id = get_name(line, "run"),
+              .node = get_name(line, "node"),
+              .incarnation = get_count(line, "inc"),
+              .seq = get_count(line, "seq")};
+  if (event.seq == 0) {
     return std::nullopt;
   }
-  if (const json::array* hlc = list_of(line, "hlc"); hlc != nullptr && hlc->size() == 2) {
-    seen.stamp = {static_cast<std::int64_t>(number_of(&(*hlc)[0]).value_or(0)),
-                  number_of(&(*hlc)[1]).value_or(0)};
+  if (const json::array* hlc = find_array(line, "hlc"); hlc != nullptr && hlc->size() == 2) {
+    event.hlc = {static_cast<std::int64_t>(get_uint(&(*hlc)[0]).value_or(0)),
+                 get_uint(&(*hlc)[1]).value_or(0)};
   } else {
-    seen.stamp.us = static_cast<std::int64_t>(count_of(line, "wall"));
+    event.hlc.us = static_cast<std::int64_t>(get_count(line, "wall"));
   }
-  if (const auto mono = number_of(line, "mono")) {
-    seen.mono_us = static_cast<std::int64_t>(*mono);
+  if (const auto mono = get_uint(line, "mono")) {
+    event.mono_us = static_cast<std::int64_t>(*mono);
   }
-  seen.term = count_of(line, "term");
-  const std::string_view type = text_of(line, "type");
-  seen.only_full = std::find(full_types.begin(), full_types.end(), type) != full_types.end();
-  const auto reader = std::find_if(
-      readers.begin(), readers.end(), [&](const Reader& it) { return it.type == type; });
+  event.term = get_count(line, "term");
+  const std::string_view type = get_string(line, "type");
+  event.implies_full_trace =
+      std::find(full_trace_types.begin(), full_trace_types.end(), type) != full_trace_types.end();
+  const auto parser =
+      std::find_if(event_parsers.begin(), event_parsers.end(), [&](const EventParser& candidate) {
+        return candidate.type == type;
+      });
   const Details* details = find_object(line, "d");
-  if (reader != readers.end() && details != nullptr) {
-    seen.body = reader->read(*details);
+  if (parser != event_parsers.end() && details != nullptr) {
+    event.body = parser->parse(*details);
   }
-  return seen;
+  return event;
 }
 
 }  // namespace graftd::viz::check

@@ -15,38 +15,38 @@
 namespace graftd::viz::check {
 
 // The hybrid logical clock.
-struct Stamp {
+struct HlcTime {
   std::int64_t us = 0;
   std::uint64_t counter = 0;
-  auto operator<=>(const Stamp&) const = default;
+  auto operator<=>(const HlcTime&) const = default;
 };
 
 // An entry and, through the hash chain, everything before it.
-struct Place {
+struct EntryId {
   std::uint64_t index = 0;
   std::uint64_t term = 0;  // 0: not told
-  std::uint64_t chain = 0;
+  std::uint64_t log_hash = 0;
 };
 
 // A server is its name and its data directory: an emptied one is another server. 0: not told.
 struct Voter {
   std::string name;
-  std::uint64_t directory = 0;
+  std::uint64_t storage_id = 0;
   auto operator<=>(const Voter&) const = default;
 };
 
 struct Other {};
 
 struct Start {
-  std::optional<bool> full;  // whether everything is told; nothing: the line does not say
-  std::uint64_t directory = 0;
-  std::uint64_t previous = 0;  // the last start that the directory knows; 0: not told
+  std::optional<bool> full_trace;  // whether everything is told; nothing: the line does not say
+  std::uint64_t storage_id = 0;
+  std::uint64_t previous_incarnation = 0;  // the last start that the directory knows; 0: not told
   std::vector<Voter> voters;
   std::uint64_t config_index = 0;
   std::uint64_t term = 0;
   std::string voted_for;
-  Place tip;
-  std::optional<Place> snapshot;
+  EntryId last_entry;
+  std::optional<EntryId> snapshot;
 };
 
 struct Gap {
@@ -56,14 +56,14 @@ struct Gap {
 
 struct Stat {
   std::uint64_t applied = 0;
-  std::uint64_t last = 0;
-  std::optional<std::uint64_t> tip;
-  std::optional<std::uint64_t> state;
+  std::uint64_t last_index = 0;
+  std::optional<std::uint64_t> log_hash;
+  std::optional<std::uint64_t> state_hash;
 };
 
 struct RoleChange {
   std::string to;
-  Place tip;
+  EntryId last_entry;
   std::vector<std::string> votes;
   std::optional<std::uint64_t> config_index;  // of the configuration in force
 };
@@ -72,7 +72,7 @@ struct VoteCast {
   std::string candidate;
   std::uint64_t term = 0;
   bool granted = false;
-  bool pre = false;
+  bool pre_vote = false;
 };
 
 // The term and the vote are on the disk.
@@ -83,24 +83,24 @@ struct HardState {
 
 struct Append {
   std::uint64_t first = 0;
-  std::uint64_t before = 0;  // the chain before the first
-  std::vector<Place> entries;
-  bool whole = true;  // false: the line was too long to name all of them
+  std::uint64_t prev_log_hash = 0;  // the chain before the first
+  std::vector<EntryId> entries;
+  bool complete = true;  // false: the line was too long to name all of them
 };
 
 struct Truncate {
   std::uint64_t from = 0;
-  std::uint64_t new_tip = 0;
+  std::uint64_t new_log_hash = 0;
 };
 
 // The log up to here is on the disk.
 struct Persist {
-  Place tip;
+  EntryId last_entry;
 };
 
 struct Commit {
   std::uint64_t from = 0;
-  Place to;
+  EntryId to;
   bool by_quorum = false;  // a leader counted
   bool by_leader = false;  // a follower was told
 };
@@ -108,12 +108,12 @@ struct Commit {
 struct Apply {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
-  std::vector<std::uint64_t> chains;
-  bool whole = true;
-  std::uint64_t state = 0;
+  std::vector<std::uint64_t> log_hashes;
+  bool complete = true;
+  std::uint64_t state_hash = 0;
 };
 
-struct Membership {
+struct ConfigChange {
   enum class Phase : std::uint8_t { appended, committed, rolled_back, other };
   std::uint64_t index = 0;
   std::string kind;
@@ -122,28 +122,28 @@ struct Membership {
   std::vector<std::string> old_voters;
 };
 
-struct MessageSeen {
+struct MessageEvent {
   enum class Kind : std::uint8_t { append, append_reply, vote, vote_reply, other };
   bool received = false;
   std::string sender;
   std::uint64_t sender_incarnation = 0;
-  std::uint64_t number = 0;  // 0: the name of the message cannot be read
+  std::uint64_t seq = 0;  // 0: the name of the message cannot be read
   std::string peer;
   Kind kind = Kind::other;
   std::uint64_t term = 0;  // of the message
   std::uint64_t prev_index = 0;
-  std::uint64_t entries = 0;
+  std::uint64_t entry_count = 0;
   std::uint64_t match = 0;
   bool accepted = false;
   bool granted = false;
-  bool pre = false;
-  std::string verdict;
+  bool pre_vote = false;
+  std::string result;
 };
 
 // A snapshot was made, or one of another server was taken in.
 struct Snapshot {
-  Place tip;
-  std::optional<std::uint64_t> state;
+  EntryId last_entry;
+  std::optional<std::uint64_t> state_hash;
   bool installed = false;
   bool kept_suffix = false;
 };
@@ -176,40 +176,40 @@ using Body = std::variant<Other,
                           Persist,
                           Commit,
                           Apply,
-                          Membership,
-                          MessageSeen,
+                          ConfigChange,
+                          MessageEvent,
                           Snapshot,
                           Invoke,
                           Return>;
 
-struct Seen {
-  std::string run;
+struct Event {
+  std::string cluster_id;
   std::string node;
   std::uint64_t incarnation = 0;
   std::uint64_t seq = 0;
-  Stamp stamp;
+  HlcTime hlc;
   std::optional<std::int64_t>
       mono_us;  // by a clock that nobody sets; others of the machine share it
   std::uint64_t term = 0;
   // Told only at trace level full: then the node tells everything.
-  bool only_full = false;
+  bool implies_full_trace = false;
   Body body;
   // Set by Sequence: how many events of this node were lost just before this one, and whether two
   // lives of it have told under one number, as a server and a copy of its directory do.
-  std::uint64_t lost = 0;
-  bool other_life = false;
+  std::uint64_t lost_before = 0;
+  bool duplicate_incarnation = false;
 };
 
 // "node0/1/42".
-std::string id_of(const Seen& seen);
+std::string event_id(const Event& event);
 
-bool is_of_client(const Seen& seen);
+bool is_client_event(const Event& event);
 
 // Who counts these numbers: a server whatever incarnation it is in, but several clients may bear
 // one name at the same time.
-std::string counter_of(const Seen& seen);
+std::string stream_key(const Event& event);
 
 // A line of the event stream; nothing when it has no number.
-std::optional<Seen> read_seen(const boost::json::object& line);
+std::optional<Event> parse_event(const boost::json::object& line);
 
 }  // namespace graftd::viz::check

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::check {
 
-enum class OperationKind : std::uint8_t { read, write, append, compare_and_set, erase };
+enum class OperationKind : std::uint8_t { read, write, append, compare_and_set, remove };
 
 // One operation on one key as its client saw it. Times are positions in one sequence of calls and
 // returns.
@@ -27,13 +27,13 @@ enum class Linearizability : std::uint8_t { yes, no, undecided };
 // What a key holds. `any`: it is not known what.
 struct KeyState {
   std::optional<std::string> value;
-  bool any = false;
+  bool unknown = false;
   bool operator==(const KeyState&) const = default;
 };
 
 // What a key may become by itself, at any time and as often as it likes, for whoever reads it.
 // Nothing is a deletion.
-using Possible = std::set<std::optional<std::string>>;
+using PossibleValues = std::set<std::optional<std::string>>;
 
 // Whether the operations on one key, which is missing at first unless `initial` says otherwise,
 // could have taken effect one after another, each between its call and its return (Herlihy and Wing
@@ -43,6 +43,6 @@ using Possible = std::set<std::optional<std::string>>;
 Linearizability check_linearizability(std::vector<Operation> operations,
                                       std::uint64_t steps_max = 5'000'000,
                                       KeyState initial = {},
-                                      const Possible& possible = {});
+                                      const PossibleValues& possible = {});
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::check

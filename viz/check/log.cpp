@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,40 +13,45 @@ namespace {
 // A leader never changes its log, it only adds to it (thesis figure 3.2).
 class LeaderAppendOnly final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const NodeModel& node = model.teller(seen);
-    const auto* cut = std::get_if<Truncate>(&seen.body);
-    const auto* append = std::get_if<Append>(&seen.body);
-    if (cut == nullptr && append == nullptr) {
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const NodeModel& node = model.emitter(event);
+    const auto* truncate = std::get_if<Truncate>(&event.body);
+    const auto* append = std::get_if<Append>(&event.body);
+    if (truncate == nullptr && append == nullptr) {
       return;
     }
     if (node.role.empty()) {
-      report.unknown("whether " + seen.node + " leads is not known", {id_of(seen)});
+      report.record_unknown(fmt::format("whether {} leads is not known", event.node),
+                            {event_id(event)});
     } else if (node.role != "leader") {
       return;
-    } else if (cut != nullptr) {
-      report.violated(seen.node + " is the leader but truncates its log from index " +
-                          std::to_string(cut->from),
-                      {id_of(seen)});
+    } else if (truncate != nullptr) {
+      report.record_violation(
+          fmt::format(
+              "{} is the leader but truncates its log from index {}", event.node, truncate->from),
+          {event_id(event)});
     } else {
-      look_at_append(seen, *append, node, report);
+      check_append(event, *append, node, report);
     }
   }
 
  private:
-  static void look_at_append(const Seen& seen,
-                             const Append& append,
-                             const NodeModel& node,
-                             Report& report) {
-    if (!node.tip) {
-      report.unknown("the end of the log of " + seen.node + " is not known", {id_of(seen)});
-    } else if (append.first != node.tip->index + 1) {
-      report.violated(seen.node + " is the leader and its log ends at " +
-                          std::to_string(node.tip->index) + ", but it appends at " +
-                          std::to_string(append.first),
-                      {id_of(seen)});
+  static void check_append(const Event& event,
+                           const Append& append,
+                           const NodeModel& node,
+                           Report& report) {
+    if (!node.last_entry) {
+      report.record_unknown(fmt::format("the end of the log of {} is not known", event.node),
+                            {event_id(event)});
+    } else if (append.first != node.last_entry->index + 1) {
+      report.record_violation(
+          fmt::format("{} is the leader and its log ends at {}, but it appends at {}",
+                      event.node,
+                      node.last_entry->index,
+                      append.first),
+          {event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 };
@@ -53,46 +60,52 @@ class LeaderAppendOnly final : public Rule {
 // says so in one comparison. Within a node, a log goes on where it ended.
 class LogMatching final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
+  void on_event(const Event& event, const Model& model, Report& report) override {
     for (const Conflict& conflict : model.conflicts()) {
       if (conflict.kind == Conflict::Kind::entry) {
-        report.violated("two logs differ up to " + entry_text(conflict.index) +
-                            " although its term is the same",
-                        {model.id_of(conflict.other), id_of(seen)});
+        report.record_violation(
+            fmt::format("two logs differ up to {} although its term is the same",
+                        format_entry(conflict.index)),
+            {model.event_id_of(conflict.other), event_id(event)});
         return;
       }
     }
-    if (const auto* append = std::get_if<Append>(&seen.body)) {
-      look_at_append(seen, *append, model, report);
-    } else if (std::holds_alternative<Persist>(seen.body) ||
-               std::holds_alternative<RoleChange>(seen.body)) {
-      report.held();
+    if (const auto* append = std::get_if<Append>(&event.body)) {
+      check_append(event, *append, model, report);
+    } else if (std::holds_alternative<Persist>(event.body) ||
+               std::holds_alternative<RoleChange>(event.body)) {
+      report.record_pass();
     }
   }
 
  private:
-  static void look_at_append(const Seen& seen,
-                             const Append& append,
-                             const Model& model,
-                             Report& report) {
-    const std::optional<Place>& tip = model.teller(seen).tip;
+  static void check_append(const Event& event,
+                           const Append& append,
+                           const Model& model,
+                           Report& report) {
+    const std::optional<EntryId>& last_entry = model.emitter(event).last_entry;
     std::uint64_t index = append.first;
-    for (const Place& entry : append.entries) {
+    for (const EntryId& entry : append.entries) {
       if (entry.index != index++) {
-        report.violated(seen.node + " appends " + entry_text(entry.index) + " out of order",
-                        {id_of(seen)});
+        report.record_violation(
+            fmt::format("{} appends {} out of order", event.node, format_entry(entry.index)),
+            {event_id(event)});
         return;
       }
     }
-    if (!tip) {
-      report.unknown("the end of the log of " + seen.node + " is not known", {id_of(seen)});
-    } else if (append.first != tip->index + 1 || append.before != tip->chain) {
-      report.violated(seen.node + " appends at " + std::to_string(append.first) +
-                          " after a log that ends at " + std::to_string(tip->index) +
-                          " with a different entry",
-                      {id_of(seen)});
+    if (!last_entry) {
+      report.record_unknown(fmt::format("the end of the log of {} is not known", event.node),
+                            {event_id(event)});
+    } else if (append.first != last_entry->index + 1 ||
+               append.prev_log_hash != last_entry->log_hash) {
+      report.record_violation(
+          fmt::format("{} appends at {} after a log that ends at {} with a different entry",
+                      event.node,
+                      append.first,
+                      last_entry->index),
+          {event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 };
@@ -100,24 +113,25 @@ class LogMatching final : public Rule {
 // No two servers apply different entries at one index, or come to different states.
 class StateMachineSafety final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    if (std::holds_alternative<Snapshot>(seen.body)) {
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    if (std::holds_alternative<Snapshot>(event.body)) {
       return;  // a property of its own
     }
     for (const Conflict& conflict : model.conflicts()) {
       if (conflict.kind == Conflict::Kind::committed) {
-        report.violated("two different entries are committed at " + std::to_string(conflict.index),
-                        {model.id_of(conflict.other), id_of(seen)});
+        report.record_violation(
+            fmt::format("two different entries are committed at {}", conflict.index),
+            {model.event_id_of(conflict.other), event_id(event)});
         return;
       }
       if (conflict.kind == Conflict::Kind::state) {
-        report.violated("two different states after " + entry_text(conflict.index),
-                        {model.id_of(conflict.other), id_of(seen)});
+        report.record_violation("two different states after " + format_entry(conflict.index),
+                                {model.event_id_of(conflict.other), event_id(event)});
         return;
       }
     }
-    if (std::holds_alternative<Apply>(seen.body) || std::holds_alternative<Commit>(seen.body)) {
-      report.held();
+    if (std::holds_alternative<Apply>(event.body) || std::holds_alternative<Commit>(event.body)) {
+      report.record_pass();
     }
   }
 };
@@ -125,17 +139,18 @@ class StateMachineSafety final : public Rule {
 // A snapshot is of the log and the state that others had at its index.
 class Snapshots final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const auto* snapshot = std::get_if<Snapshot>(&seen.body);
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const auto* snapshot = std::get_if<Snapshot>(&event.body);
     if (snapshot == nullptr) {
       return;
     }
     if (!model.conflicts().empty()) {
-      report.violated("the snapshot up to " + entry_text(snapshot->tip.index) +
-                          " differs from the state of other nodes at that index",
-                      {model.id_of(model.conflicts().front().other), id_of(seen)});
+      report.record_violation(
+          fmt::format("the snapshot up to {} differs from the state of other nodes at that index",
+                      format_entry(snapshot->last_entry.index)),
+          {model.event_id_of(model.conflicts().front().other), event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 };
@@ -145,71 +160,80 @@ class Snapshots final : public Rule {
 // rule of Raft, but something is wrong with it.
 class Monotonic final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const NodeModel& node = model.teller(seen);
-    const std::uint64_t term = term_before(seen, node);
-    if (seen.term != 0 && seen.term < term) {
-      fail(seen, "goes back from term " + text(term) + " to " + text(seen.term), report);
-    } else if (node.seq != 0 && !(node.stamp < seen.stamp)) {
-      report.unknown("the clock of " + seen.node + " went backward", {id_of(seen)});
-    } else if (const auto* commit = std::get_if<Commit>(&seen.body)) {
-      look_at_commit(seen, *commit, node.commit, report);
-    } else if (const auto* apply = std::get_if<Apply>(&seen.body)) {
-      look_at_apply(seen, *apply, node, report);
-    } else if (const auto* cut = std::get_if<Truncate>(&seen.body)) {
-      if (node.commit && cut->from <= *node.commit) {
-        fail(seen,
-             "removes entries from " + text(cut->from) + ", but had committed up to " +
-                 text(*node.commit),
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const NodeModel& node = model.emitter(event);
+    const std::uint64_t term = previous_term(event, node);
+    if (event.term != 0 && event.term < term) {
+      fail(
+          event, fmt::format("goes back from term {} to {}", text(term), text(event.term)), report);
+    } else if (node.seq != 0 && !(node.hlc < event.hlc)) {
+      report.record_unknown(fmt::format("the clock of {} went backward", event.node),
+                            {event_id(event)});
+    } else if (const auto* commit = std::get_if<Commit>(&event.body)) {
+      check_commit(event, *commit, node.commit, report);
+    } else if (const auto* apply = std::get_if<Apply>(&event.body)) {
+      check_apply(event, *apply, node, report);
+    } else if (const auto* truncate = std::get_if<Truncate>(&event.body)) {
+      if (node.commit && truncate->from <= *node.commit) {
+        fail(event,
+             fmt::format("removes entries from {}, but had committed up to {}",
+                         text(truncate->from),
+                         text(*node.commit)),
              report);
       } else {
-        report.held();
+        report.record_pass();
       }
     }
   }
 
  private:
   // An emptied directory is another server, whose terms begin anew.
-  static std::uint64_t term_before(const Seen& seen, const NodeModel& node) {
-    const auto* start = std::get_if<Start>(&seen.body);
-    const bool same_disk = start != nullptr && node.before && start->directory != 0 &&
-                           node.before->directory == start->directory;
-    return same_disk ? node.before->term : node.term;
+  static std::uint64_t previous_term(const Event& event, const NodeModel& node) {
+    const auto* start = std::get_if<Start>(&event.body);
+    const bool same_storage = start != nullptr && node.previous && start->storage_id != 0 &&
+                              node.previous->storage_id == start->storage_id;
+    return same_storage ? node.previous->term : node.term;
   }
 
   static std::string text(std::uint64_t value) { return std::to_string(value); }
 
-  static void fail(const Seen& seen, const std::string& what, Report& report) {
-    report.violated(seen.node + " " + what, {id_of(seen)});
+  static void fail(const Event& event, const std::string& message, Report& report) {
+    report.record_violation(fmt::format("{} {}", event.node, message), {event_id(event)});
   }
 
-  static void look_at_commit(const Seen& seen,
-                             const Commit& commit,
-                             std::optional<std::uint64_t> before,
-                             Report& report) {
-    if (commit.to.index <= commit.from || (before && commit.from != *before)) {
-      fail(seen,
-           "commits from " + text(commit.from) + " to " + text(commit.to.index) +
-               (before ? ", but had committed up to " + text(*before) : ""),
-           report);
+  static void check_commit(const Event& event,
+                           const Commit& commit,
+                           std::optional<std::uint64_t> previous_commit,
+                           Report& report) {
+    if (commit.to.index <= commit.from || (previous_commit && commit.from != *previous_commit)) {
+      fail(
+          event,
+          fmt::format("commits from {} to {}{}",
+                      text(commit.from),
+                      text(commit.to.index),
+                      previous_commit ? ", but had committed up to " + text(*previous_commit) : ""),
+          report);
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 
-  static void look_at_apply(const Seen& seen,
-                            const Apply& apply,
-                            const NodeModel& node,
-                            Report& report) {
+  static void check_apply(const Event& event,
+                          const Apply& apply,
+                          const NodeModel& node,
+                          Report& report) {
     if (node.applied && apply.first != *node.applied + 1) {
-      fail(seen, "applies entry " + text(apply.first) + " after " + text(*node.applied), report);
+      fail(event,
+           fmt::format("applies entry {} after {}", text(apply.first), text(*node.applied)),
+           report);
     } else if (node.commit && apply.last > *node.commit) {
-      fail(seen,
-           "applies entry " + text(apply.last) + ", but has committed only up to " +
-               text(*node.commit),
+      fail(event,
+           fmt::format("applies entry {}, but has committed only up to {}",
+                       text(apply.last),
+                       text(*node.commit)),
            report);
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 };

@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <iterator>
 #include <string>
@@ -14,33 +16,36 @@ namespace {
 // it.
 class MembershipSafety final : public Rule {
  public:
-  void look(const Seen& seen, const Model& model, Report& report) override {
-    const NodeModel& node = model.teller(seen);
-    const auto* change = std::get_if<Membership>(&seen.body);
-    if (node.cut_off) {
-      look_at_roll_back(seen, change, *node.cut_off, report);
+  void on_event(const Event& event, const Model& model, Report& report) override {
+    const NodeModel& node = model.emitter(event);
+    const auto* change = std::get_if<ConfigChange>(&event.body);
+    if (node.truncated_config) {
+      check_rollback(event, change, *node.truncated_config, report);
     }
-    if (change != nullptr && change->phase == Membership::Phase::appended) {
-      appended(seen, *change, node, report);
+    if (change != nullptr && change->phase == ConfigChange::Phase::appended) {
+      check_append(event, *change, node, report);
     }
   }
 
  private:
   // The event after one that cuts off a change says that the change is rolled back.
-  static void look_at_roll_back(const Seen& seen,
-                                const Membership* change,
-                                const CutOff& cut_off,
-                                Report& report) {
-    if (change != nullptr && change->phase == Membership::Phase::rolled_back) {
-      report.held();
+  static void check_rollback(const Event& event,
+                             const ConfigChange* change,
+                             const TruncatedConfig& truncated,
+                             Report& report) {
+    if (change != nullptr && change->phase == ConfigChange::Phase::rolled_back) {
+      report.record_pass();
     } else {
-      report.violated(seen.node + " removes entries from " + std::to_string(cut_off.from) +
-                          ", including a membership change that stays in effect",
-                      {cut_off.id, id_of(seen)});
+      report.record_violation(
+          fmt::format(
+              "{} removes entries from {}, including a membership change that stays in effect",
+              event.node,
+              truncated.from),
+          {truncated.id, event_id(event)});
     }
   }
 
-  static std::vector<Voter> without_directories(const std::vector<Voter>& voters) {
+  static std::vector<Voter> without_storage_ids(const std::vector<Voter>& voters) {
     std::vector<Voter> names;
     for (const Voter& voter : voters) {
       names.push_back({voter.name, 0});
@@ -48,11 +53,12 @@ class MembershipSafety final : public Rule {
     return names;
   }
 
-  static std::size_t differences(std::vector<Voter> a, std::vector<Voter> b) {
-    const auto unnamed = [](const Voter& voter) { return voter.directory == 0; };
-    if (std::any_of(a.begin(), a.end(), unnamed) || std::any_of(b.begin(), b.end(), unnamed)) {
-      a = without_directories(a);
-      b = without_directories(b);
+  static std::size_t count_differences(std::vector<Voter> a, std::vector<Voter> b) {
+    const auto lacks_storage_id = [](const Voter& voter) { return voter.storage_id == 0; };
+    if (std::any_of(a.begin(), a.end(), lacks_storage_id) ||
+        std::any_of(b.begin(), b.end(), lacks_storage_id)) {
+      a = without_storage_ids(a);
+      b = without_storage_ids(b);
     }
     std::vector<Voter> changed;
     std::set_symmetric_difference(
@@ -60,38 +66,46 @@ class MembershipSafety final : public Rule {
     return changed.size();
   }
 
-  static void appended(const Seen& seen,
-                       const Membership& change,
-                       const NodeModel& node,
-                       Report& report) {
-    std::vector<Voter> old;
+  static void check_append(const Event& event,
+                           const ConfigChange& change,
+                           const NodeModel& node,
+                           Report& report) {
+    std::vector<Voter> old_voters;
     for (const std::string& name : change.old_voters) {
-      old.push_back({name, 0});
+      old_voters.push_back({name, 0});
     }
-    std::sort(old.begin(), old.end());
+    std::sort(old_voters.begin(), old_voters.end());
     if (!node.configurations.empty()) {
-      old = node.configurations.back().voters;
+      old_voters = node.configurations.back().voters;
     }
-    const std::string where = " at entry " + std::to_string(change.index);
+    const std::string where = fmt::format(" at entry {}", change.index);
     if (node.role.empty()) {
-      report.unknown("whether " + seen.node + " leads is not known", {id_of(seen)});
+      report.record_unknown(fmt::format("whether {} leads is not known", event.node),
+                            {event_id(event)});
     } else if (node.role != "leader") {
-      report.held();  // it copies what a leader decided, or a recovery long ago
-    } else if (!old.empty() && differences(old, change.voters) > 1) {
-      report.violated(seen.node + " changes more than one voter" + where, {id_of(seen)});
+      report.record_pass();  // it copies what a leader decided, or a recovery long ago
+    } else if (!old_voters.empty() && count_differences(old_voters, change.voters) > 1) {
+      report.record_violation(fmt::format("{} changes more than one voter{}", event.node, where),
+                              {event_id(event)});
     } else if (!node.commit || node.configurations.empty()) {
-      report.unknown("the commit index of " + seen.node + " is not known", {id_of(seen)});
+      report.record_unknown(fmt::format("the commit index of {} is not known", event.node),
+                            {event_id(event)});
     } else if (node.configurations.back().index > *node.commit) {
-      report.violated(seen.node + " changes the membership" + where +
-                          " while the change at entry " +
-                          std::to_string(node.configurations.back().index) + " is not committed",
-                      {id_of(seen)});
-    } else if (node.committed_in != seen.term) {
-      report.violated(seen.node + " changes the membership" + where +
-                          " before it has committed an entry in its own term",
-                      {id_of(seen)});
+      report.record_violation(
+          fmt::format("{} changes the membership{} while the change at entry {} is not committed",
+                      event.node,
+                      where,
+                      node.configurations.back().index),
+          {event_id(event)});
+    } else if (node.last_commit_term != event.term) {
+      report.record_violation(
+          fmt::format(
+              "{} changes the membership{} before it has committed an entry in its own term",
+              event.node,
+              where),
+          {event_id(event)});
     } else {
-      report.held();
+      report.record_pass();
     }
   }
 };

@@ -1,247 +1,254 @@
 #include "viz/check/model.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <iterator>
 
 namespace graftd::viz::check {
 namespace {
 
-constexpr std::uint64_t fold_every = 64;
+constexpr std::uint64_t compact_every = 64;
 // Of whom a node has votes or acknowledgements; of more, none are noted.
 constexpr std::size_t peers_max = 256;
 
 // An older copy of the directory does not know the last start: it has forgotten what that promised,
 // as the other members find out (core/raft/incarnations.cpp). Or the start before this one was such
 // a copy, and nothing of it was heard.
-bool does_not_know_its_last_start(const NodeModel& node, const Seen& seen) {
-  const auto* start = std::get_if<Start>(&seen.body);
-  return node.seq != 0 && start != nullptr && start->previous != 0 &&
-         start->previous != node.incarnation;
+bool missed_last_incarnation(const NodeModel& node, const Event& event) {
+  const auto* start = std::get_if<Start>(&event.body);
+  return node.seq != 0 && start != nullptr && start->previous_incarnation != 0 &&
+         start->previous_incarnation != node.incarnation;
 }
 
 }  // namespace
 
-void Model::forget(const Seen& seen) {
-  NodeModel& node = node_of(seen);
+void Model::invalidate(const Event& event) {
+  NodeModel& node = find_or_add_node(event);
   const bool is_new = node.seq == 0;
-  const bool starts = std::holds_alternative<Start>(seen.body);
-  if (is_new || seen.other_life || seen.incarnation != node.incarnation) {
-    begin_life(node, seen);
-  } else if (seen.lost > 0) {
-    static_cast<Recent&>(node) = {};
+  const bool is_start = std::holds_alternative<Start>(event.body);
+  if (is_new || event.duplicate_incarnation || event.incarnation != node.incarnation) {
+    begin_incarnation(node, event);
+  } else if (event.lost_before > 0) {
+    static_cast<RecentState&>(node) = {};
   } else {
-    node.before.reset();
-    hear_of_term(node, seen.term);
+    node.previous.reset();
+    advance_term(node, event.term);
     return;
   }
   // What came before in this term may be lost; a server that has just started has heard nothing.
-  node.heard = Heard(seen.term, starts);
+  node.received = ReceivedInTerm(event.term, is_start);
 }
 
-void Model::hear_of_term(NodeModel& node, std::uint64_t term) {
-  if (term > node.heard.term) {
-    node.heard = Heard(term, true);
+void Model::advance_term(NodeModel& node, std::uint64_t term) {
+  if (term > node.received.term) {
+    node.received = ReceivedInTerm(term, true);
   }
 }
 
-bool Model::is_older_copy(const Seen& seen) const {
-  const NodeModel* node = find(seen.node);
-  return node != nullptr && seen.incarnation != node->incarnation &&
-         does_not_know_its_last_start(*node, seen);
+bool Model::is_stale_storage(const Event& event) const {
+  const NodeModel* node = find(event.node);
+  return node != nullptr && event.incarnation != node->incarnation &&
+         missed_last_incarnation(*node, event);
 }
 
 // What the last life told counts only for the start that follows it: without that event, nobody
 // knows whether the server has its directory still.
-void Model::begin_life(NodeModel& node, const Seen& seen) {
+void Model::begin_incarnation(NodeModel& node, const Event& event) {
   NodeModel next;
   next.name = node.name;
-  next.number = node.number;
-  next.incarnation = seen.incarnation;
-  next.directories = std::move(node.directories);
-  const auto* start = std::get_if<Start>(&seen.body);
-  const bool forgot = does_not_know_its_last_start(node, seen);
-  if (node.seq != 0 && start != nullptr && !seen.other_life && !forgot) {
-    next.before = LastLife{
-        .last_id =
-            node.name + "/" + std::to_string(node.incarnation) + "/" + std::to_string(node.seq),
-        .directory = node.directory,
+  next.ordinal = node.ordinal;
+  next.incarnation = event.incarnation;
+  next.storage_ids = std::move(node.storage_ids);
+  const auto* start = std::get_if<Start>(&event.body);
+  const bool rolled_back = missed_last_incarnation(node, event);
+  if (node.seq != 0 && start != nullptr && !event.duplicate_incarnation && !rolled_back) {
+    next.previous = PreviousIncarnation{
+        .last_event_id = fmt::format("{}/{}/{}", node.name, node.incarnation, node.seq),
+        .storage_id = node.storage_id,
         .term = node.term,
         .durable = node.durable,
-        .hard = node.hard,
+        .hard_state = node.hard_state,
         .committed = node.committed,
     };
   }
-  std::uint64_t& directory = next.directories[seen.incarnation];
-  directory = start == nullptr || seen.other_life || forgot ? 0 : start->directory;
-  while (next.directories.size() > lives_max) {
-    next.directories.erase(next.directories.begin());
+  std::uint64_t& storage_id = next.storage_ids[event.incarnation];
+  storage_id =
+      start == nullptr || event.duplicate_incarnation || rolled_back ? 0 : start->storage_id;
+  while (next.storage_ids.size() > incarnations_max) {
+    next.storage_ids.erase(next.storage_ids.begin());
   }
   node = std::move(next);
 }
 
-void Model::note(const Seen& seen) {
+void Model::record_entries(const Event& event) {
   conflicts_.clear();
-  const Witness by = witness(seen);
-  if (const auto* append = std::get_if<Append>(&seen.body)) {
-    std::uint64_t before = append->before;
+  const EventRef ref = make_ref(event);
+  if (const auto* append = std::get_if<Append>(&event.body)) {
+    std::uint64_t prev_log_hash = append->prev_log_hash;
     std::uint64_t index = append->first;
-    for (const Place& entry : append->entries) {
+    for (const EntryId& entry : append->entries) {
       if (entry.index != index++) {
         break;  // no log: LeaderAppendOnly tells
       }
-      note_place(entry, before, by);
-      before = entry.chain;
+      record_entry(entry, prev_log_hash, ref);
+      prev_log_hash = entry.log_hash;
     }
-  } else if (const auto* persist = std::get_if<Persist>(&seen.body)) {
-    note_place(persist->tip, std::nullopt, by);
-  } else if (const auto* role = std::get_if<RoleChange>(&seen.body)) {
-    note_place(role->tip, std::nullopt, by);
-  } else if (const auto* start = std::get_if<Start>(&seen.body)) {
-    note_place(start->tip, std::nullopt, by);
+  } else if (const auto* persist = std::get_if<Persist>(&event.body)) {
+    record_entry(persist->last_entry, std::nullopt, ref);
+  } else if (const auto* role = std::get_if<RoleChange>(&event.body)) {
+    record_entry(role->last_entry, std::nullopt, ref);
+  } else if (const auto* start = std::get_if<Start>(&event.body)) {
+    record_entry(start->last_entry, std::nullopt, ref);
     if (start->snapshot) {
-      note_commit(*start->snapshot, by);
+      record_commit(*start->snapshot, ref);
     }
-  } else if (const auto* commit = std::get_if<Commit>(&seen.body)) {
-    note_place(commit->to, std::nullopt, by);
-    note_commit(commit->to, by);
-  } else if (const auto* apply = std::get_if<Apply>(&seen.body)) {
-    for (std::size_t i = 0; i < apply->chains.size(); ++i) {
-      note_commit({apply->first + i, 0, apply->chains[i]}, by);
+  } else if (const auto* commit = std::get_if<Commit>(&event.body)) {
+    record_entry(commit->to, std::nullopt, ref);
+    record_commit(commit->to, ref);
+  } else if (const auto* apply = std::get_if<Apply>(&event.body)) {
+    for (std::size_t i = 0; i < apply->log_hashes.size(); ++i) {
+      record_commit({apply->first + i, 0, apply->log_hashes[i]}, ref);
     }
-    note_state(apply->last, apply->state, by);
-  } else if (const auto* stat = std::get_if<Stat>(&seen.body)) {
-    if (stat->state) {
-      note_state(stat->applied, *stat->state, by);
+    record_state(apply->last, apply->state_hash, ref);
+  } else if (const auto* stat = std::get_if<Stat>(&event.body)) {
+    if (stat->state_hash) {
+      record_state(stat->applied, *stat->state_hash, ref);
     }
-  } else if (const auto* snapshot = std::get_if<Snapshot>(&seen.body)) {
-    note_commit(snapshot->tip, by);
-    if (snapshot->state) {
-      note_state(snapshot->tip.index, *snapshot->state, by);
+  } else if (const auto* snapshot = std::get_if<Snapshot>(&event.body)) {
+    record_commit(snapshot->last_entry, ref);
+    if (snapshot->state_hash) {
+      record_state(snapshot->last_entry.index, *snapshot->state_hash, ref);
     }
   }
 }
 
-void Model::note_place(const Place& place, std::optional<std::uint64_t> before, Witness witness) {
-  if (const auto other = entries_.note(place, before, witness)) {
-    conflicts_.push_back({Conflict::Kind::entry, place.index, other->witness});
+void Model::record_entry(const EntryId& entry,
+                         std::optional<std::uint64_t> prev_log_hash,
+                         EventRef ref) {
+  if (const auto other = entries_.add(entry, prev_log_hash, ref)) {
+    conflicts_.push_back({Conflict::Kind::entry, entry.index, other->ref});
   }
 }
 
-void Model::note_commit(const Place& place, Witness witness) {
-  if (const auto other = entries_.commit(place, witness)) {
-    conflicts_.push_back({Conflict::Kind::committed, place.index, other->witness});
+void Model::record_commit(const EntryId& entry, EventRef ref) {
+  if (const auto other = entries_.record_commit(entry, ref)) {
+    conflicts_.push_back({Conflict::Kind::committed, entry.index, other->ref});
   }
 }
 
-void Model::note_state(std::uint64_t index, std::uint64_t state, Witness witness) {
-  if (const auto other = entries_.state(index, state, witness)) {
-    conflicts_.push_back({Conflict::Kind::state, index, other->witness});
+void Model::record_state(std::uint64_t index, std::uint64_t state_hash, EventRef ref) {
+  if (const auto other = entries_.record_state(index, state_hash, ref)) {
+    conflicts_.push_back({Conflict::Kind::state, index, other->ref});
   }
 }
 
-void Model::apply(const Seen& seen) {
-  NodeModel& node = node_of(seen);
-  node.seq = seen.seq;
-  node.stamp = seen.stamp;
-  newest_ = std::max(newest_, seen.stamp);
-  node.term = std::max(node.term, seen.term);
-  node.cut_off.reset();
-  if (seen.only_full) {
-    node.full = true;
+void Model::apply(const Event& event) {
+  NodeModel& node = find_or_add_node(event);
+  node.seq = event.seq;
+  node.hlc = event.hlc;
+  latest_hlc_ = std::max(latest_hlc_, event.hlc);
+  node.term = std::max(node.term, event.term);
+  node.truncated_config.reset();
+  if (event.implies_full_trace) {
+    node.full_trace = true;
   }
-  std::visit([&](const auto& body) { change(node, seen, body); }, seen.body);
+  std::visit([&](const auto& body) { update(node, event, body); }, event.body);
 }
 
-void Model::change(NodeModel& node, const Seen& seen, const Start& it) {
-  node.full = it.full;
-  node.directory = node.directories[seen.incarnation];
-  if (node.before && it.directory != 0 && node.before->directory == it.directory) {
-    node.committed = node.before->committed;
+void Model::update(NodeModel& node, const Event& event, const Start& start) {
+  node.full_trace = start.full_trace;
+  node.storage_id = node.storage_ids[event.incarnation];
+  if (node.previous && start.storage_id != 0 && node.previous->storage_id == start.storage_id) {
+    node.committed = node.previous->committed;
   }
   node.role = "follower";
-  node.tip = it.tip;
-  node.durable = it.tip;
-  node.hard = HardState{it.term, it.voted_for};
-  if (!it.voters.empty() || it.tip.index == 0) {
-    node.configurations.push_back({it.config_index, it.voters});
+  node.last_entry = start.last_entry;
+  node.durable = start.last_entry;
+  node.hard_state = HardState{start.term, start.voted_for};
+  if (!start.voters.empty() || start.last_entry.index == 0) {
+    node.configurations.push_back({start.config_index, start.voters});
   }
-  if (it.snapshot) {
-    node.commit = it.snapshot->index;
-    node.applied = it.snapshot->index;
-  }
-}
-
-void Model::change(NodeModel& node, const Seen&, const Stat& it) {
-  node.applied = std::max(node.applied.value_or(0), it.applied);
-  if (++applies_ % fold_every == 0) {
-    fold();
+  if (start.snapshot) {
+    node.commit = start.snapshot->index;
+    node.applied = start.snapshot->index;
   }
 }
 
-void Model::change(NodeModel& node, const Seen&, const RoleChange& it) {
-  node.role = it.to;
-  node.tip = it.tip;
-}
-
-void Model::change(NodeModel& node, const Seen&, const HardState& it) { node.hard = it; }
-
-void Model::change(NodeModel& node, const Seen&, const Append& it) {
-  node.tip.reset();
-  if (it.whole) {
-    node.tip = it.entries.back();
+void Model::update(NodeModel& node, const Event&, const Stat& stat) {
+  node.applied = std::max(node.applied.value_or(0), stat.applied);
+  if (++applies_ % compact_every == 0) {
+    compact();
   }
 }
 
-void Model::change(NodeModel& node, const Seen& seen, const Truncate& it) {
-  const Place tip{it.from - std::min<std::uint64_t>(it.from, 1), 0, it.new_tip};
-  node.tip = tip;
-  if (node.durable && node.durable->index > tip.index) {
-    node.durable = tip;
+void Model::update(NodeModel& node, const Event&, const RoleChange& role) {
+  node.role = role.to;
+  node.last_entry = role.last_entry;
+}
+
+void Model::update(NodeModel& node, const Event&, const HardState& state) {
+  node.hard_state = state;
+}
+
+void Model::update(NodeModel& node, const Event&, const Append& append) {
+  node.last_entry.reset();
+  if (append.complete) {
+    node.last_entry = append.entries.back();
+  }
+}
+
+void Model::update(NodeModel& node, const Event& event, const Truncate& truncate) {
+  const EntryId last_entry{
+      truncate.from - std::min<std::uint64_t>(truncate.from, 1), 0, truncate.new_log_hash};
+  node.last_entry = last_entry;
+  if (node.durable && node.durable->index > last_entry.index) {
+    node.durable = last_entry;
   }
   // The first configuration of all cannot be undone: nothing is before it.
-  if (node.configurations.size() > 1 && node.configurations.back().index >= it.from) {
-    node.cut_off = CutOff{it.from, check::id_of(seen)};
+  if (node.configurations.size() > 1 && node.configurations.back().index >= truncate.from) {
+    node.truncated_config = TruncatedConfig{truncate.from, event_id(event)};
   }
 }
 
-void Model::change(NodeModel& node, const Seen&, const Persist& it) {
-  node.tip = it.tip;
-  node.durable = it.tip;
+void Model::update(NodeModel& node, const Event&, const Persist& persist) {
+  node.last_entry = persist.last_entry;
+  node.durable = persist.last_entry;
 }
 
-void Model::change(NodeModel& node, const Seen& seen, const Commit& it) {
-  node.commit = it.to.index;
-  node.committed = it.to;
-  if (it.by_quorum) {
+void Model::update(NodeModel& node, const Event& event, const Commit& commit) {
+  node.commit = commit.to.index;
+  node.committed = commit.to;
+  if (commit.by_quorum) {
     node.role = "leader";
-    node.committed_in = seen.term;
-  } else if (it.by_leader && node.role.empty()) {
+    node.last_commit_term = event.term;
+  } else if (commit.by_leader && node.role.empty()) {
     node.role = "follower";
   }
 }
 
-void Model::change(NodeModel& node, const Seen&, const Apply& it) {
-  node.applied = it.last;
-  if (++applies_ % fold_every == 0) {
-    fold();
+void Model::update(NodeModel& node, const Event&, const Apply& batch) {
+  node.applied = batch.last;
+  if (++applies_ % compact_every == 0) {
+    compact();
   }
 }
 
-void Model::change(NodeModel& node, const Seen&, const Membership& it) {
-  if (it.phase == Membership::Phase::appended) {
-    node.configurations.push_back({it.index, it.voters});
-  } else if (it.phase == Membership::Phase::rolled_back) {
-    while (!node.configurations.empty() && node.configurations.back().index >= it.index) {
+void Model::update(NodeModel& node, const Event&, const ConfigChange& change) {
+  if (change.phase == ConfigChange::Phase::appended) {
+    node.configurations.push_back({change.index, change.voters});
+  } else if (change.phase == ConfigChange::Phase::rolled_back) {
+    while (!node.configurations.empty() && node.configurations.back().index >= change.index) {
       node.configurations.pop_back();
     }
     if (node.configurations.empty()) {
-      node.configurations.push_back({0, it.voters});
+      node.configurations.push_back({0, change.voters});
     }
-  } else if (it.phase == Membership::Phase::committed) {
-    std::erase_if(node.configurations, [&](const auto& old) { return old.index < it.index; });
+  } else if (change.phase == ConfigChange::Phase::committed) {
+    std::erase_if(node.configurations, [&](const auto& old) { return old.index < change.index; });
     // It is told of the last one in the log; that of a snapshot may have others behind it.
-    if (node.configurations.empty() && !(it.kind == "snapshot" && node.kept_suffix)) {
-      node.configurations.push_back({it.index, it.voters});
+    if (node.configurations.empty() && !(change.kind == "snapshot" && node.kept_suffix)) {
+      node.configurations.push_back({change.index, change.voters});
     }
   }
   // Two are enough for a log that follows the rules.
@@ -253,51 +260,53 @@ void Model::change(NodeModel& node, const Seen&, const Membership& it) {
 
 // Acknowledgements and votes of an earlier term count for nothing. The event has the term that the
 // node was in before it read the message.
-void Model::change(NodeModel& node, const Seen&, const MessageSeen& it) {
-  using Kind = MessageSeen::Kind;
-  if (it.received && it.kind == Kind::append) {
-    hear_of_term(node, it.term);
+void Model::update(NodeModel& node, const Event&, const MessageEvent& message) {
+  using Kind = MessageEvent::Kind;
+  if (message.received && message.kind == Kind::append) {
+    advance_term(node, message.term);
   }
-  Heard& heard = node.heard;
-  if (!it.received || it.term != heard.term) {
+  ReceivedInTerm& received = node.received;
+  if (!message.received || message.term != received.term) {
     return;
   }
-  if (it.kind == Kind::vote_reply && it.granted && !it.pre && heard.votes.size() < peers_max) {
-    heard.votes.insert(it.peer);
-  } else if (it.kind == Kind::append_reply && it.accepted &&
-             heard.acknowledged.size() < peers_max) {
-    std::uint64_t& match = heard.acknowledged[it.peer];
-    match = std::max(match, it.match);
-  } else if (it.kind == Kind::append &&
+  if (message.kind == Kind::vote_reply && message.granted && !message.pre_vote &&
+      received.votes.size() < peers_max) {
+    received.votes.insert(message.peer);
+  } else if (message.kind == Kind::append_reply && message.accepted &&
+             received.acknowledged.size() < peers_max) {
+    std::uint64_t& match = received.acknowledged[message.peer];
+    match = std::max(match, message.match);
+  } else if (message.kind == Kind::append &&
              // What is committed is the same everywhere, so it is not compared.
-             (it.verdict == "ok" ||
-              (it.verdict == "mismatch" && it.prev_index < node.commit.value_or(0)))) {
-    heard.matched = std::max(heard.matched.value_or(0), it.prev_index + it.entries);
+             (message.result == "ok" ||
+              (message.result == "mismatch" && message.prev_index < node.commit.value_or(0)))) {
+    received.matched =
+        std::max(received.matched.value_or(0), message.prev_index + message.entry_count);
   }
 }
 
-void Model::change(NodeModel& node, const Seen&, const Snapshot& it) {
-  if (!it.installed) {
+void Model::update(NodeModel& node, const Event&, const Snapshot& snapshot) {
+  if (!snapshot.installed) {
     return;
   }
-  node.committed = it.tip;  // commit tells from where
+  node.committed = snapshot.last_entry;  // commit tells from where
   if (node.applied) {
-    node.applied = std::max(*node.applied, it.tip.index);
+    node.applied = std::max(*node.applied, snapshot.last_entry.index);
   }
-  node.kept_suffix = it.kept_suffix;
-  if (!it.kept_suffix) {
-    node.tip = it.tip;
-    node.durable = it.tip;
+  node.kept_suffix = snapshot.kept_suffix;
+  if (!snapshot.kept_suffix) {
+    node.last_entry = snapshot.last_entry;
+    node.durable = snapshot.last_entry;
     node.configurations.clear();  // config.change tells which one came with it
   }
 }
 
-NodeModel& Model::node_of(const Seen& seen) {
-  const auto [found, added] = nodes_.try_emplace(seen.node);
+NodeModel& Model::find_or_add_node(const Event& event) {
+  const auto [found, added] = nodes_.try_emplace(event.node);
   if (added) {
-    found->second.name = seen.node;
-    found->second.number = static_cast<std::uint32_t>(names_.size());
-    names_.push_back(seen.node);
+    found->second.name = event.node;
+    found->second.ordinal = static_cast<std::uint32_t>(names_.size());
+    names_.push_back(event.node);
   }
   return found->second;
 }
@@ -307,36 +316,36 @@ const NodeModel* Model::find(const std::string& node) const {
   return found == nodes_.end() ? nullptr : &found->second;
 }
 
-Witness Model::witness(const Seen& seen) {
-  return {node_of(seen).number, static_cast<std::uint32_t>(seen.incarnation), seen.seq};
+EventRef Model::make_ref(const Event& event) {
+  return {
+      find_or_add_node(event).ordinal, static_cast<std::uint32_t>(event.incarnation), event.seq};
 }
 
-std::string Model::id_of(const Witness& witness) const {
-  if (witness.seq == 0 || witness.node >= names_.size()) {
+std::string Model::event_id_of(const EventRef& ref) const {
+  if (ref.seq == 0 || ref.node >= names_.size()) {
     return {};
   }
-  return names_[witness.node] + "/" + std::to_string(witness.incarnation) + "/" +
-         std::to_string(witness.seq);
+  return fmt::format("{}/{}/{}", names_[ref.node], ref.incarnation, ref.seq);
 }
 
-std::uint64_t Model::directory_of(const std::string& name,
-                                  std::uint64_t incarnation,
-                                  std::uint64_t from) const {
+std::uint64_t Model::storage_id_of(const std::string& name,
+                                   std::uint64_t incarnation,
+                                   std::uint64_t from) const {
   const NodeModel* node = find(name);
   if (node == nullptr) {
     return 0;
   }
-  const auto last = node->directories.upper_bound(incarnation);
-  const auto first = node->directories.lower_bound(from);
+  const auto last = node->storage_ids.upper_bound(incarnation);
+  const auto first = node->storage_ids.lower_bound(from);
   const bool all_known =
-      std::all_of(first, last, [](const auto& life) { return life.second != 0; });
-  return all_known && node->directories.contains(incarnation) ? std::prev(last)->second : 0;
+      std::all_of(first, last, [](const auto& item) { return item.second != 0; });
+  return all_known && node->storage_ids.contains(incarnation) ? std::prev(last)->second : 0;
 }
 
-void Model::fold() {
+void Model::compact() {
   std::optional<std::uint64_t> lowest;
   for (const auto& [name, node] : nodes_) {
-    if (node.stamp.us + live_us < newest_.us || node.role.empty()) {
+    if (node.hlc.us + liveness_window_us < latest_hlc_.us || node.role.empty()) {
       continue;
     }
     if (!node.applied) {
@@ -344,8 +353,8 @@ void Model::fold() {
     }
     lowest = std::min(lowest.value_or(*node.applied), *node.applied);
   }
-  if (lowest && *lowest > entries_.base() + 2 * fold_margin) {
-    entries_.fold(*lowest - fold_margin);
+  if (lowest && *lowest > entries_.base() + 2 * compaction_margin) {
+    entries_.compact(*lowest - compaction_margin);
   }
 }
 

@@ -1,5 +1,7 @@
 #include "viz/check/property.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
 namespace graftd::viz::check {
@@ -16,26 +18,26 @@ std::string_view name_of(Verdict verdict) {
   return "";
 }
 
-std::string entry_text(std::uint64_t index) { return "entry " + std::to_string(index); }
+std::string format_entry(std::uint64_t index) { return fmt::format("entry {}", index); }
 
-void Report::violated(std::string message, std::vector<std::string> witnesses) {
+void Report::record_violation(std::string message, std::vector<std::string> evidence) {
   ++checked_;
   ++violations_;
-  keep({.violated = true, .message = std::move(message), .witnesses = std::move(witnesses)});
+  add_finding({.violated = true, .message = std::move(message), .evidence = std::move(evidence)});
 }
 
-void Report::unknown(std::string reason, std::vector<std::string> witnesses) {
+void Report::record_unknown(std::string reason, std::vector<std::string> evidence) {
   ++checked_;
   ++unknowns_;
   if (reasons_.size() < reasons_max && reasons_.insert(reason).second) {
-    keep({.violated = false, .message = std::move(reason), .witnesses = std::move(witnesses)});
+    add_finding({.violated = false, .message = std::move(reason), .evidence = std::move(evidence)});
   }
 }
 
-void Report::keep(Finding finding) {
-  std::erase_if(finding.witnesses, [](const std::string& id) { return id.empty(); });
+void Report::add_finding(Finding finding) {
+  std::erase_if(finding.evidence, [](const std::string& id) { return id.empty(); });
   if (findings_.size() < findings_max + (finding.violated ? findings_max : 0)) {
-    new_.push_back(finding);
+    new_findings_.push_back(finding);
     findings_.push_back(std::move(finding));
   }
 }
@@ -47,16 +49,16 @@ Verdict Report::verdict() const {
   return unknowns_ > 0 ? Verdict::unknown : Verdict::holds;
 }
 
-std::vector<Finding> Report::take_new() { return std::exchange(new_, {}); }
+std::vector<Finding> Report::drain_new_findings() { return std::exchange(new_findings_, {}); }
 
-void Rule::settle(const Model&, Report&, bool) {}
+void Rule::resolve(const Model&, Report&, bool) {}
 
 std::vector<Property> all_properties() {
   std::vector<Property> properties;
   add_election_properties(properties);
   add_log_properties(properties);
   add_commit_properties(properties);
-  add_promise_properties(properties);
+  add_durability_properties(properties);
   add_progress_properties(properties);
   add_membership_properties(properties);
   add_message_properties(properties);

@@ -22,7 +22,7 @@ std::string_view name_of(Verdict verdict);
 struct Finding {
   bool violated = false;
   std::string message;
-  std::vector<std::string> witnesses;  // event ids
+  std::vector<std::string> evidence;  // event ids
 };
 
 // What was found about one property. Findings beyond a few are only counted.
@@ -31,11 +31,11 @@ class Report {
   static constexpr std::size_t findings_max = 16;
   static constexpr std::size_t reasons_max = 16;
 
-  void held() { ++checked_; }
+  void record_pass() { ++checked_; }
 
-  void violated(std::string message, std::vector<std::string> witnesses);
+  void record_violation(std::string message, std::vector<std::string> evidence);
   // Evidence is missing. `reason` is told once.
-  void unknown(std::string reason, std::vector<std::string> witnesses);
+  void record_unknown(std::string reason, std::vector<std::string> evidence);
 
   Verdict verdict() const;
 
@@ -48,24 +48,24 @@ class Report {
   const std::vector<Finding>& findings() const { return findings_; }
 
   // Those since the last call.
-  std::vector<Finding> take_new();
+  std::vector<Finding> drain_new_findings();
 
  private:
-  void keep(Finding finding);
+  void add_finding(Finding finding);
 
   std::uint64_t checked_ = 0;
   std::uint64_t violations_ = 0;
   std::uint64_t unknowns_ = 0;
   std::vector<Finding> findings_;
-  std::vector<Finding> new_;
+  std::vector<Finding> new_findings_;
   std::set<std::string> reasons_;
 };
 
 // Why a check that waits for evidence is looked at again.
-enum class Wait : std::uint8_t {
-  goes_on,  // there may be more evidence
-  too_long,
-  record_ends,  // what would come later is nobody's loss
+enum class WaitStatus : std::uint8_t {
+  pending,  // there may be more evidence
+  timed_out,
+  end_of_stream,  // what would come later is nobody's loss
 };
 
 // A rule on the stream.
@@ -77,9 +77,9 @@ class Rule {
   virtual ~Rule() = default;
 
   // `model` is the past before this event; the event's entries are noted already.
-  virtual void look(const Seen& seen, const Model& model, Report& report) = 0;
+  virtual void on_event(const Event& event, const Model& model, Report& report) = 0;
   // Decides what waited for evidence; with `ends`, nothing more will come.
-  virtual void settle(const Model& model, Report& report, bool ends);
+  virtual void resolve(const Model& model, Report& report, bool at_end);
 };
 
 // A property with its name, its rule, and what was found so far.
@@ -93,44 +93,46 @@ struct Property {
 // Checks that wait for evidence. Those that waited too long, and the oldest when there are too
 // many, are decided with what there is.
 template <class Check>
-class Deferred {
+class DeferredChecks {
  public:
   static constexpr std::size_t checks_max = 1024;
-  static constexpr std::int64_t wait_us = 10'000'000;
+  static constexpr std::int64_t timeout_us = 10'000'000;
 
   void add(Check check, const Model& model) {
-    waiting_.push_back({std::move(check), model.now_us()});
+    pending_.push_back({std::move(check), model.now_us()});
   }
 
   // `decide(check, wait)` returns whether it is decided; anything but Wait::goes_on is the last
   // call for this check.
-  template <class Decide>
-  void settle(const Model& model, bool ends, const Decide& decide) {
-    std::size_t excess = waiting_.size() > checks_max ? waiting_.size() - checks_max : 0;
-    std::erase_if(waiting_, [&](const Waiting& it) {
-      const bool old = it.since_us + wait_us < model.now_us() || excess > 0;
+  template <class TryResolve>
+  void resolve(const Model& model, bool at_end, const TryResolve& try_resolve) {
+    std::size_t excess = pending_.size() > checks_max ? pending_.size() - checks_max : 0;
+    std::erase_if(pending_, [&](const Pending& pending) {
+      const bool expired = pending.since_us + timeout_us < model.now_us() || excess > 0;
       excess -= excess > 0 ? 1 : 0;
-      const Wait wait = ends ? Wait::record_ends : old ? Wait::too_long : Wait::goes_on;
-      return decide(it.check, wait) || wait != Wait::goes_on;
+      const WaitStatus wait = at_end    ? WaitStatus::end_of_stream
+                              : expired ? WaitStatus::timed_out
+                                        : WaitStatus::pending;
+      return try_resolve(pending.check, wait) || wait != WaitStatus::pending;
     });
   }
 
  private:
-  struct Waiting {
+  struct Pending {
     Check check;
     std::int64_t since_us = 0;
   };
 
-  std::deque<Waiting> waiting_;
+  std::deque<Pending> pending_;
 };
 
 // "entry 7".
-std::string entry_text(std::uint64_t index);
+std::string format_entry(std::uint64_t index);
 
 // Maps by term keep the highest ones.
 template <class Map>
-void keep_highest(Map& map, std::size_t most) {
-  while (map.size() > most) {
+void keep_highest(Map& map, std::size_t limit) {
+  while (map.size() > limit) {
     map.erase(map.begin());
   }
 }
@@ -142,7 +144,7 @@ std::vector<Property> all_properties();
 void add_election_properties(std::vector<Property>& properties);
 void add_log_properties(std::vector<Property>& properties);
 void add_commit_properties(std::vector<Property>& properties);
-void add_promise_properties(std::vector<Property>& properties);
+void add_durability_properties(std::vector<Property>& properties);
 void add_progress_properties(std::vector<Property>& properties);
 void add_membership_properties(std::vector<Property>& properties);
 void add_message_properties(std::vector<Property>& properties);

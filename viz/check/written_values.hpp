@@ -16,7 +16,7 @@ namespace graftd::viz::check {
 class WrittenValues {
  public:
   // Nothing: a deletion.
-  void note(const std::string& key, const std::optional<std::string>& value) {
+  void add(const std::string& key, const std::optional<std::string>& value) {
     order_.push_back(hash_of(key, value));
     ++counts_[order_.back()];
     if (order_.size() > values_max) {
@@ -28,7 +28,7 @@ class WrittenValues {
     }
   }
 
-  bool holds(const std::string& key, const std::optional<std::string>& value) const {
+  bool contains(const std::string& key, const std::optional<std::string>& value) const {
     return counts_.contains(hash_of(key, value));
   }
 
@@ -36,8 +36,8 @@ class WrittenValues {
   static constexpr std::size_t values_max = 65'536;
 
   static std::uint64_t hash_of(const std::string& key, const std::optional<std::string>& value) {
-    const Digest of_key = digest_of(key, {value ? 1U : 0U});
-    return digest_of(value.value_or(""), of_key).value;
+    const Digest key_digest = digest_of(key, {value ? 1U : 0U});
+    return digest_of(value.value_or(""), key_digest).value;
   }
 
   std::unordered_map<std::uint64_t, std::size_t> counts_;  // by a hash of key and value

@@ -2,6 +2,8 @@
 
 #include "core/json_writer.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -10,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::compare {
 
 namespace {
 
@@ -18,260 +20,271 @@ namespace {
 constexpr std::size_t milestones_max = 16;
 
 // Where a history has nothing.
-const Step nothing{"nothing", "", 0};
+const Milestone no_milestone{"nothing", "", 0};
 
-std::string seconds_of(std::int64_t us) {
+std::string format_seconds(std::int64_t us) {
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), "%.3f s", static_cast<double>(us) / 1e6);
   return text.data();
 }
 
-std::string milliseconds_of(std::uint64_t us) {
+std::string format_milliseconds(std::uint64_t us) {
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), "%.1f ms", static_cast<double>(us) / 1e3);
   return text.data();
 }
 
 // Times of one run, from its first leader on.
-class Since {
+class TimeFormatter {
  public:
-  explicit Since(const Outline& outline)
-      : has_leader_(!outline.leaders.empty()),
-        zero_us_(has_leader_ ? outline.leaders.front().us : 0) {}
+  explicit TimeFormatter(const RunSummary& summary)
+      : has_leader_(!summary.leaders.empty()),
+        origin_us_(has_leader_ ? summary.leaders.front().offset_us : 0) {}
 
   std::string operator()(std::int64_t us) const {
     if (!has_leader_) {
-      return "after " + seconds_of(us);
+      return "after " + format_seconds(us);
     }
-    return us < zero_us_ ? seconds_of(zero_us_ - us) + " before the first leader"
-                         : "+" + seconds_of(us - zero_us_);
+    return us < origin_us_ ? format_seconds(origin_us_ - us) + " before the first leader"
+                           : "+" + format_seconds(us - origin_us_);
   }
 
  private:
   bool has_leader_;
-  std::int64_t zero_us_;
+  std::int64_t origin_us_;
 };
 
 class Comparer {
  public:
-  Comparer(const Outline& one, const Outline& other)
-      : one_(one), other_(other), since_one_(one), since_other_(other) {}
+  Comparer(const RunSummary& left, const RunSummary& right)
+      : left_(left), right_(right), left_time_(left), right_time_(right) {}
 
-  Comparison compare() {
+  Comparison run() {
     compare_histories();
     compare_milestones();
-    compare_figures();
-    return std::move(out_);
+    compare_stats();
+    return std::move(result_);
   }
 
  private:
-  void add_difference(std::string what, std::string same, const Step* one, const Step* other) {
-    ComparedRow row{.part = "First difference", .what = std::move(what)};
-    row.same = one == nullptr && other == nullptr;
+  void add_difference(std::string label,
+                      std::string same_count,
+                      const Milestone* left,
+                      const Milestone* right) {
+    Row row{.section = "First difference", .label = std::move(label)};
+    row.same = left == nullptr && right == nullptr;
     if (row.same) {
-      row.one = row.other = same + " are the same";
+      row.left = row.right = same_count + " are the same";
     } else {
-      fill(row, one ? *one : nothing, other ? *other : nothing);
-      row.what += same == "0" ? ": the first" : ": after " + same + " the same";
-      out_.same_histories = false;
+      fill(row, left ? *left : no_milestone, right ? *right : no_milestone);
+      row.label +=
+          same_count == "0" ? ": the first" : fmt::format(": after {} the same", same_count);
+      result_.same_histories = false;
     }
-    out_.rows.push_back(std::move(row));
+    result_.rows.push_back(std::move(row));
   }
 
-  void fill(ComparedRow& row, const Step& one, const Step& other) const {
-    const auto told = [](const Step& step, const Since& since) {
-      return step.id.empty() ? step.what : step.what + ", " + since(step.us);
+  void fill(Row& row, const Milestone& left, const Milestone& right) const {
+    const auto describe = [](const Milestone& milestone, const TimeFormatter& format_time) {
+      return milestone.id.empty()
+                 ? milestone.description
+                 : fmt::format("{}, {}", milestone.description, format_time(milestone.offset_us));
     };
-    row.one = told(one, since_one_);
-    row.other = told(other, since_other_);
-    row.one_id = one.id;
-    row.other_id = other.id;
+    row.left = describe(left, left_time_);
+    row.right = describe(right, right_time_);
+    row.left_id = left.id;
+    row.right_id = right.id;
   }
 
   void compare_histories() {
-    compare_history("leaders", one_.leaders, other_.leaders);
+    compare_history("leaders", left_.leaders, right_.leaders);
     compare_entries();
     std::set<std::string> nodes;
-    for (const Outline* outline : {&one_, &other_}) {
-      for (const auto& [node, steps] : outline->roles) {
+    for (const RunSummary* summary : {&left_, &right_}) {
+      for (const auto& [node, milestones] : summary->roles) {
         nodes.insert(node);
       }
     }
     for (const std::string& node : nodes) {
-      compare_history("roles of " + node, roles_of(one_, node), roles_of(other_, node));
+      compare_history("roles of " + node, roles_of(left_, node), roles_of(right_, node));
     }
   }
 
-  static const std::vector<Step>& roles_of(const Outline& outline, const std::string& node) {
-    static const std::vector<Step> none;
-    const auto found = outline.roles.find(node);
-    return found == outline.roles.end() ? none : found->second;
+  static const std::vector<Milestone>& roles_of(const RunSummary& summary,
+                                                const std::string& node) {
+    static const std::vector<Milestone> none;
+    const auto found = summary.roles.find(node);
+    return found == summary.roles.end() ? none : found->second;
   }
 
-  void compare_history(std::string what,
-                       const std::vector<Step>& one,
-                       const std::vector<Step>& other) {
-    const auto same_step = [](const Step& a, const Step& b) { return a.what == b.what; };
-    const auto [at_one, at_other] =
-        std::mismatch(one.begin(), one.end(), other.begin(), other.end(), same_step);
-    add_difference(std::move(what),
-                   std::to_string(at_one - one.begin()),
-                   at_one == one.end() ? nullptr : &*at_one,
-                   at_other == other.end() ? nullptr : &*at_other);
+  void compare_history(std::string label,
+                       const std::vector<Milestone>& left,
+                       const std::vector<Milestone>& right) {
+    const auto same_milestone = [](const Milestone& a, const Milestone& b) {
+      return a.description == b.description;
+    };
+    const auto [left_it, right_it] =
+        std::mismatch(left.begin(), left.end(), right.begin(), right.end(), same_milestone);
+    add_difference(std::move(label),
+                   std::to_string(left_it - left.begin()),
+                   left_it == left.end() ? nullptr : &*left_it,
+                   right_it == right.end() ? nullptr : &*right_it);
   }
 
   // Of those that both runs tell of: a record may begin after a snapshot.
   void compare_entries() {
-    std::uint64_t same = 0;
-    for (const auto& [index, entry] : one_.entries) {
-      const auto found = other_.entries.find(index);
-      if (found == other_.entries.end()) {
+    std::uint64_t same_count = 0;
+    for (const auto& [index, entry] : left_.entries) {
+      const auto found = right_.entries.find(index);
+      if (found == right_.entries.end()) {
         continue;
       }
-      if (found->second.chain != entry.chain) {
-        const std::string what = "different entry " + std::to_string(index);
-        const Step mine{what, entry.id, entry.us};
-        const Step theirs{what, found->second.id, found->second.us};
-        return add_difference("applied entries", std::to_string(same), &mine, &theirs);
+      if (found->second.log_hash != entry.log_hash) {
+        const std::string description = fmt::format("different entry {}", index);
+        const Milestone left_item{description, entry.id, entry.offset_us};
+        const Milestone right_item{description, found->second.id, found->second.offset_us};
+        return add_difference(
+            "applied entries", std::to_string(same_count), &left_item, &right_item);
       }
-      ++same;
+      ++same_count;
     }
-    add_difference("applied entries", std::to_string(same), nullptr, nullptr);
+    add_difference("applied entries", std::to_string(same_count), nullptr, nullptr);
   }
 
   void compare_milestones() {
     add_first_leader();
-    compare_each("leader ", one_.leaders, other_.leaders, 1);
-    compare_each("", one_.commits, other_.commits, 0);
-    compare_each("fault ", one_.faults, other_.faults, 0);
+    compare_each("leader ", left_.leaders, right_.leaders, 1);
+    compare_each("", left_.commits, right_.commits, 0);
+    compare_each("fault ", left_.faults, right_.faults, 0);
   }
 
   void add_first_leader() {
-    if (one_.leaders.empty() && other_.leaders.empty()) {
+    if (left_.leaders.empty() && right_.leaders.empty()) {
       return;
     }
-    const auto told = [](const Outline& outline) {
-      return outline.leaders.empty()
-                 ? nothing.what
-                 : outline.leaders.front().what + ", " + seconds_of(outline.leaders.front().us) +
-                       " after the first event";
+    const auto describe = [](const RunSummary& summary) {
+      return summary.leaders.empty()
+                 ? no_milestone.description
+                 : fmt::format("{}, {} after the first event",
+                               summary.leaders.front().description,
+                               format_seconds(summary.leaders.front().offset_us));
     };
-    const auto id = [](const Outline& outline) {
-      return outline.leaders.empty() ? "" : outline.leaders.front().id;
+    const auto id = [](const RunSummary& summary) {
+      return summary.leaders.empty() ? "" : summary.leaders.front().id;
     };
-    add({.part = "Milestone",
-         .what = "first leader",
-         .one = told(one_),
-         .other = told(other_),
-         .one_id = id(one_),
-         .other_id = id(other_)});
+    add({.section = "Milestone",
+         .label = "first leader",
+         .left = describe(left_),
+         .right = describe(right_),
+         .left_id = id(left_),
+         .right_id = id(right_)});
   }
 
   // Numbered, or by what they are where `name` is empty.
   void compare_each(const std::string& name,
-                    const std::vector<Step>& one,
-                    const std::vector<Step>& other,
+                    const std::vector<Milestone>& left,
+                    const std::vector<Milestone>& right,
                     std::size_t from) {
-    const std::size_t until = std::min(std::max(one.size(), other.size()), milestones_max);
+    const std::size_t until = std::min(std::max(left.size(), right.size()), milestones_max);
     for (std::size_t i = from; i < until; ++i) {
-      const Step& mine = i < one.size() ? one[i] : nothing;
-      const Step& theirs = i < other.size() ? other[i] : nothing;
-      ComparedRow row{.part = "Milestone"};
-      fill(row, mine, theirs);
+      const Milestone& left_item = i < left.size() ? left[i] : no_milestone;
+      const Milestone& right_item = i < right.size() ? right[i] : no_milestone;
+      Row row{.section = "Milestone"};
+      fill(row, left_item, right_item);
       if (name.empty()) {
-        row.what = i < one.size() ? mine.what : theirs.what;
-        strip(row.one, row.what);
-        strip(row.other, row.what);
+        row.label = i < left.size() ? left_item.description : right_item.description;
+        strip_label(row.left, row.label);
+        strip_label(row.right, row.label);
       } else {
-        row.what = name + std::to_string(i + 1);
+        row.label = name + std::to_string(i + 1);
       }
       add(std::move(row));
     }
   }
 
   // The first column says it already.
-  static void strip(std::string& text, const std::string& what) {
-    if (text.starts_with(what + ", ")) {
-      text.erase(0, what.size() + 2);
+  static void strip_label(std::string& text, const std::string& label) {
+    if (text.starts_with(label + ", ")) {
+      text.erase(0, label.size() + 2);
     }
   }
 
-  void compare_figures() {
-    figure("nodes", &Outline::nodes);
-    figure("events", &Outline::events);
-    add_figure("duration", seconds_of(one_.us), seconds_of(other_.us));
-    add_figure("leaders elected",
-               std::to_string(one_.leaders.size()),
-               std::to_string(other_.leaders.size()));
-    figure("highest term", &Outline::term_max);
-    figure("commit index", &Outline::committed);
-    figure("ok responses", &Outline::answers_ok);
-    figure("other responses", &Outline::answers_other);
-    add_figure("p50 latency", within(one_, 0.5), within(other_, 0.5));
-    add_figure("p99 latency", within(one_, 0.99), within(other_, 0.99));
-    figure("messages sent", &Outline::sent);
-    figure("messages lost", &Outline::lost);
-    add_figure("faults", std::to_string(one_.faults.size()), std::to_string(other_.faults.size()));
-    figure("log truncations", &Outline::truncations);
-    figure("snapshots installed", &Outline::installs);
-    add_figure("checks",
-               std::string(check::name_of(one_.verdict)),
-               std::string(check::name_of(other_.verdict)));
+  void compare_stats() {
+    add_counter("nodes", &RunSummary::nodes);
+    add_counter("events", &RunSummary::events);
+    add_stat("duration", format_seconds(left_.duration_us), format_seconds(right_.duration_us));
+    add_stat("leaders elected",
+             std::to_string(left_.leaders.size()),
+             std::to_string(right_.leaders.size()));
+    add_counter("highest term", &RunSummary::term_max);
+    add_counter("commit index", &RunSummary::commit_index);
+    add_counter("ok responses", &RunSummary::responses_ok);
+    add_counter("other responses", &RunSummary::responses_other);
+    add_stat("p50 latency", format_percentile(left_, 0.5), format_percentile(right_, 0.5));
+    add_stat("p99 latency", format_percentile(left_, 0.99), format_percentile(right_, 0.99));
+    add_counter("messages sent", &RunSummary::messages_sent);
+    add_counter("messages lost", &RunSummary::messages_lost);
+    add_stat("faults", std::to_string(left_.faults.size()), std::to_string(right_.faults.size()));
+    add_counter("log truncations", &RunSummary::truncations);
+    add_counter("snapshots installed", &RunSummary::snapshots_installed);
+    add_stat("checks",
+             std::string(check::name_of(left_.verdict)),
+             std::string(check::name_of(right_.verdict)));
   }
 
-  static std::string within(const Outline& outline, double share) {
-    const std::vector<std::uint64_t>& sorted = outline.answer_us;
+  static std::string format_percentile(const RunSummary& summary, double quantile) {
+    const std::vector<std::uint64_t>& sorted = summary.latencies_us;
     if (sorted.empty()) {
       return "none";
     }
-    const auto at = static_cast<std::size_t>(share * static_cast<double>(sorted.size()));
-    return milliseconds_of(sorted[std::min(at, sorted.size() - 1)]);
+    const auto index = static_cast<std::size_t>(quantile * static_cast<double>(sorted.size()));
+    return format_milliseconds(sorted[std::min(index, sorted.size() - 1)]);
   }
 
-  void figure(const char* what, std::uint64_t Outline::*value) {
-    add_figure(what, std::to_string(one_.*value), std::to_string(other_.*value));
+  void add_counter(const char* label, std::uint64_t RunSummary::*value) {
+    add_stat(label, std::to_string(left_.*value), std::to_string(right_.*value));
   }
 
-  void add_figure(std::string what, std::string one, std::string other) {
-    add({.part = "Figure",
-         .what = std::move(what),
-         .one = std::move(one),
-         .other = std::move(other)});
+  void add_stat(std::string label, std::string left, std::string right) {
+    add({.section = "Figure",
+         .label = std::move(label),
+         .left = std::move(left),
+         .right = std::move(right)});
   }
 
-  void add(ComparedRow row) {
-    row.same = row.one == row.other;
-    out_.rows.push_back(std::move(row));
+  void add(Row row) {
+    row.same = row.left == row.right;
+    result_.rows.push_back(std::move(row));
   }
 
-  const Outline& one_;
-  const Outline& other_;
-  const Since since_one_;
-  const Since since_other_;
-  Comparison out_;
+  const RunSummary& left_;
+  const RunSummary& right_;
+  const TimeFormatter left_time_;
+  const TimeFormatter right_time_;
+  Comparison result_;
 };
 
 }  // namespace
 
-Comparison compare(const Outline& one, const Outline& other) {
-  return Comparer(one, other).compare();
+Comparison compare_runs(const RunSummary& left, const RunSummary& right) {
+  return Comparer(left, right).run();
 }
 
 namespace {
 
 using Cells = std::array<std::string, 4>;  // a mark, what, and one for each run
 
-Cells cells_of(const ComparedRow& row) {
+Cells to_cells(const Row& row) {
   const auto with_id = [](const std::string& text, const std::string& id) {
-    return id.empty() ? text : text + " (" + id + ")";
+    return id.empty() ? text : fmt::format("{} ({})", text, id);
   };
   return {row.same ? " " : "*",
-          row.what,
-          with_id(row.one, row.one_id),
-          with_id(row.other, row.other_id)};
+          row.label,
+          with_id(row.left, row.left_id),
+          with_id(row.right, row.right_id)};
 }
 
-std::string line_of(const Cells& cells, const std::array<std::size_t, 4>& widths) {
+std::string format_line(const Cells& cells, const std::array<std::size_t, 4>& widths) {
   std::string line;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     line += cells[i];
@@ -282,58 +295,58 @@ std::string line_of(const Cells& cells, const std::array<std::size_t, 4>& widths
 
 }  // namespace
 
-std::string comparison_json(const Comparison& comparison,
-                            const std::string& one,
-                            const std::string& other) {
+std::string render_json(const Comparison& comparison,
+                        const std::string& left_name,
+                        const std::string& right_name) {
   std::string out = "{\"names\":[";
-  append_ascii(out, one);
+  append_ascii_json_string(out, left_name);
   out += ',';
-  append_ascii(out, other);
+  append_ascii_json_string(out, right_name);
   out += "],\"rows\":[";
-  for (const ComparedRow& row : comparison.rows) {
+  for (const Row& row : comparison.rows) {
     if (&row != &comparison.rows.front()) {
       out += ',';
     }
     const std::pair<std::string_view, const std::string&> fields[] = {
-        {"{\"part\":", row.part},
-        {",\"what\":", row.what},
-        {",\"one\":", row.one},
-        {",\"other\":", row.other},
-        {",\"id\":", row.one_id},
-        {",\"other_id\":", row.other_id}};
+        {"{\"part\":", row.section},
+        {",\"what\":", row.label},
+        {",\"one\":", row.left},
+        {",\"other\":", row.right},
+        {",\"id\":", row.left_id},
+        {",\"other_id\":", row.right_id}};
     for (const auto& [name, text] : fields) {
       out += name;
-      append_ascii(out, text);
+      append_ascii_json_string(out, text);
     }
     out += row.same ? ",\"same\":true}" : ",\"same\":false}";
   }
   return out + "]}";
 }
 
-std::string comparison_table(const Comparison& comparison,
-                             const std::string& one,
-                             const std::string& other) {
-  const Cells head{"", "", one, other};
+std::string render_table(const Comparison& comparison,
+                         const std::string& left_name,
+                         const std::string& right_name) {
+  const Cells header{"", "", left_name, right_name};
   std::array<std::size_t, 4> widths{};
   const auto widen = [&](const Cells& cells) {
     for (std::size_t i = 0; i < cells.size(); ++i) {
       widths[i] = std::max(widths[i], cells[i].size());
     }
   };
-  widen(head);
-  for (const ComparedRow& row : comparison.rows) {
-    widen(cells_of(row));
+  widen(header);
+  for (const Row& row : comparison.rows) {
+    widen(to_cells(row));
   }
-  std::string out = line_of(head, widths);
-  std::string_view part;
-  for (const ComparedRow& row : comparison.rows) {
-    if (part != row.part) {
-      part = row.part;
-      out += row.part + "s\n";
+  std::string out = format_line(header, widths);
+  std::string_view section;
+  for (const Row& row : comparison.rows) {
+    if (section != row.section) {
+      section = row.section;
+      out += row.section + "s\n";
     }
-    out += line_of(cells_of(row), widths);
+    out += format_line(to_cells(row), widths);
   }
   return out;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::compare

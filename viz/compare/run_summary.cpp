@@ -6,126 +6,131 @@
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <variant>
 
-namespace graftd::viz {
+namespace graftd::viz::compare {
 namespace {
 
-class Reader {
+class Summarizer {
  public:
-  void take(const boost::json::object& line) {
-    std::optional<check::Seen> seen = check::read_seen(line);
-    if (!seen) {
+  void add(const boost::json::object& line) {
+    std::optional<check::Event> event = check::parse_event(line);
+    if (!event) {
       return;
     }
-    if (out_.events == 0) {
-      begun_us_ = seen->stamp.us;
+    if (summary_.events == 0) {
+      start_us_ = event->hlc.us;
     }
-    ++out_.events;
-    nodes_.insert(seen->node);
-    out_.us = std::max(out_.us, since_begun(*seen));
-    out_.term_max = std::max(out_.term_max, seen->term);
-    take_body(*seen);
+    ++summary_.events;
+    nodes_.insert(event->node);
+    summary_.duration_us = std::max(summary_.duration_us, offset_us(*event));
+    summary_.term_max = std::max(summary_.term_max, event->term);
+    add_body(*event);
     const boost::json::object* details = find_object(line, "d");
-    take_type(text_of(line, "type"), details ? *details : nothing_, *seen);
-    checker_.put(std::move(*seen), 0);
+    add_by_type(get_string(line, "type"), details ? *details : no_details_, *event);
+    checker_.add(std::move(*event), 0);
   }
 
-  Outline finish() {
+  RunSummary finish() {
     checker_.finish();
-    out_.nodes = nodes_.size();
-    out_.verdict = checker_.verdict();
-    std::sort(out_.answer_us.begin(), out_.answer_us.end());
-    return std::move(out_);
+    summary_.nodes = nodes_.size();
+    summary_.verdict = checker_.verdict();
+    std::sort(summary_.latencies_us.begin(), summary_.latencies_us.end());
+    return std::move(summary_);
   }
 
  private:
-  std::int64_t since_begun(const check::Seen& seen) const { return seen.stamp.us - begun_us_; }
+  std::int64_t offset_us(const check::Event& event) const { return event.hlc.us - start_us_; }
 
-  Step step(const check::Seen& seen, std::string what) const {
-    return {std::move(what), id_of(seen), since_begun(seen)};
+  Milestone make_milestone(const check::Event& event, std::string description) const {
+    return {std::move(description), check::event_id(event), offset_us(event)};
   }
 
-  void take_body(const check::Seen& seen) {
+  void add_body(const check::Event& event) {
     std::visit(overloaded{
-                   [&](const check::RoleChange& it) { take_role(seen, it.to); },
-                   [&](const check::Commit& it) { take_commit(seen, it.to.index); },
-                   [&](const check::Apply& it) { take_entries(seen, it); },
-                   [&](const check::Truncate&) { ++out_.truncations; },
-                   [&](const check::Snapshot& it) { out_.installs += it.installed ? 1 : 0; },
+                   [&](const check::RoleChange& change) { add_role_change(event, change.to); },
+                   [&](const check::Commit& commit) { add_commit(event, commit.to.index); },
+                   [&](const check::Apply& apply) { add_applied_entries(event, apply); },
+                   [&](const check::Truncate&) { ++summary_.truncations; },
+                   [&](const check::Snapshot& snapshot) {
+                     summary_.snapshots_installed += snapshot.installed ? 1 : 0;
+                   },
                    [](const auto&) {},
                },
-               seen.body);
+               event.body);
   }
 
-  void take_role(const check::Seen& seen, const std::string& role) {
-    const std::string term = " in term " + std::to_string(seen.term);
-    out_.roles[seen.node].push_back(step(seen, role + term));
+  void add_role_change(const check::Event& event, const std::string& role) {
+    const std::string term = fmt::format(" in term {}", event.term);
+    summary_.roles[event.node].push_back(make_milestone(event, role + term));
     if (role == "leader") {
-      out_.leaders.push_back(step(seen, seen.node + term));
+      summary_.leaders.push_back(make_milestone(event, event.node + term));
     }
   }
 
-  void take_commit(const check::Seen& seen, std::uint64_t index) {
-    out_.committed = std::max(out_.committed, index);
+  void add_commit(const check::Event& event, std::uint64_t index) {
+    summary_.commit_index = std::max(summary_.commit_index, index);
     for (; index >= next_commit_; next_commit_ *= 10) {
-      out_.commits.push_back(step(seen, "index " + std::to_string(next_commit_) + " committed"));
+      summary_.commits.push_back(
+          make_milestone(event, fmt::format("index {} committed", next_commit_)));
     }
   }
 
-  void take_entries(const check::Seen& seen, const check::Apply& it) {
-    for (std::size_t i = 0; i < it.chains.size(); ++i) {
-      out_.entries.try_emplace(it.first + i,
-                               AppliedEntry{it.chains[i], id_of(seen), since_begun(seen)});
+  void add_applied_entries(const check::Event& event, const check::Apply& apply) {
+    for (std::size_t i = 0; i < apply.log_hashes.size(); ++i) {
+      summary_.entries.try_emplace(
+          apply.first + i,
+          AppliedEntry{apply.log_hashes[i], check::event_id(event), offset_us(event)});
     }
   }
 
-  void take_type(std::string_view type,
-                 const boost::json::object& details,
-                 const check::Seen& seen) {
+  void add_by_type(std::string_view type,
+                   const boost::json::object& details,
+                   const check::Event& event) {
     if (type == "msg.send") {
-      ++out_.sent;
+      ++summary_.messages_sent;
     } else if (type == "msg.drop") {
-      ++out_.lost;
+      ++summary_.messages_lost;
     } else if (type == "client.resp") {
-      take_answer(details);
+      add_response(details);
     } else if (type == "fault.begin") {
-      out_.faults.push_back(step(seen, std::string(text_of(details, "kind"))));
+      summary_.faults.push_back(make_milestone(event, std::string(get_string(details, "kind"))));
     }
   }
 
-  void take_answer(const boost::json::object& details) {
-    const std::string_view status = text_of(details, "status");
-    ++(status == "ok" || status == "missing" ? out_.answers_ok : out_.answers_other);
-    if (const auto us = number_of(details, "us")) {
-      out_.answer_us.push_back(*us);
+  void add_response(const boost::json::object& details) {
+    const std::string_view status = get_string(details, "status");
+    ++(status == "ok" || status == "missing" ? summary_.responses_ok : summary_.responses_other);
+    if (const auto us = get_uint(details, "us")) {
+      summary_.latencies_us.push_back(*us);
     }
   }
 
-  Outline out_;
-  Checker checker_{true};
+  RunSummary summary_;
+  check::Checker checker_{true};
   std::set<std::string> nodes_;
-  boost::json::object nothing_;
-  std::int64_t begun_us_ = 0;
+  boost::json::object no_details_;
+  std::int64_t start_us_ = 0;
   std::uint64_t next_commit_ = 1;
 };
 
 }  // namespace
 
-Outline outline_of(std::string_view text) {
-  Reader reader;
-  each_recorded(text, [&](std::string_view line) {
+RunSummary summarize_run(std::string_view text) {
+  Summarizer summarizer;
+  check::for_each_event_line(text, [&](std::string_view line) {
     boost::json::monotonic_resource storage;
     const auto value = parse_json(line, &storage);
     if (value && value->is_object()) {
-      reader.take(value->get_object());
+      summarizer.add(value->get_object());
     }
   });
-  return reader.finish();
+  return summarizer.finish();
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::compare

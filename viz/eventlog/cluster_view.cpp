@@ -2,27 +2,29 @@
 
 #include "viz/ingest/ingest.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <string_view>
 #include <tuple>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 namespace {
 
 template <class Field, class Value>
-void set_if(Field& field, const std::optional<Value>& value) {
+void assign_if_set(Field& field, const std::optional<Value>& value) {
   if (value) {
     field = *value;
   }
 }
 
-void raise_if(std::uint64_t& field, const std::optional<std::uint64_t>& value) {
+void raise_if_set(std::uint64_t& field, const std::optional<std::uint64_t>& value) {
   field = std::max(field, value.value_or(0));
 }
 
 // Numbers order the events of one incarnation; log lines have only their time.
-bool is_older(const StoredEvent& event, const NodeState& node) {
+bool is_stale(const ingest::StoredEvent& event, const NodeState& node) {
   if (event.seq == 0) {
     return event.time_ns < node.time_ns;
   }
@@ -30,50 +32,58 @@ bool is_older(const StoredEvent& event, const NodeState& node) {
 }
 
 // Not where it is only the beginning of a longer one, as 10.0.0.1:110 is of 10.0.0.1:11000.
-void replace_word(std::string& text, const std::string& word, const std::string& by) {
+void replace_address(std::string& text,
+                     const std::string& address,
+                     const std::string& replacement) {
   constexpr std::string_view digits = "0123456789";
-  for (std::size_t at = 0; !word.empty() && (at = text.find(word, at)) != std::string::npos;) {
-    const std::size_t end = at + word.size();
-    const bool whole = end == text.size() || digits.find(text[end]) == std::string_view::npos;
-    if (whole) {
-      text.replace(at, word.size(), by);
+  for (std::size_t pos = 0;
+       !address.empty() && (pos = text.find(address, pos)) != std::string::npos;) {
+    const std::size_t end = pos + address.size();
+    const bool is_full_match =
+        end == text.size() || digits.find(text[end]) == std::string_view::npos;
+    if (is_full_match) {
+      text.replace(pos, address.size(), replacement);
     }
-    at += whole ? by.size() : word.size();
+    pos += is_full_match ? replacement.size() : address.size();
   }
 }
 
 }  // namespace
 
-Alive alive(const NodeState& node, std::int64_t now_us) {
+Liveness liveness_of(const NodeState& node, std::int64_t now_us) {
   if (node.stopped) {
-    return Alive::stopped;
+    return Liveness::stopped;
   }
-  const bool reports = !node.inferred;
-  return reports && now_us - node.last_seen_us >= View::silent_us ? Alive::silent : Alive::up;
+  const bool sends_heartbeats = !node.inferred;
+  return sends_heartbeats && now_us - node.last_seen_us >= ClusterView::silence_timeout_us
+             ? Liveness::silent
+             : Liveness::up;
 }
 
-void View::apply(const StoredEvent& event) {
+void ClusterView::apply(const ingest::StoredEvent& event) {
   ++counters_.events;
   counters_.late += event.late ? 1U : 0U;
   counters_.gaps += event.dropped ? 1U : 0U;
-  if (event.of_member) {
+  if (event.from_member) {
     apply_to_node(event);
   }
   if (event.type == "check.violation" && event.module == "vizor") {
-    add_violation(event.message, event.text);
+    add_violation(event.message, event.description);
   }
   if (event.fault) {
-    faults_.take(with_names(*event.fault), event.node);
+    faults_.apply(resolve_addresses(*event.fault), event.node);
   }
 }
 
-void View::set_received(std::uint64_t duplicates, std::uint64_t malformed, std::uint64_t refused) {
+void ClusterView::set_ingest_counters(std::uint64_t duplicates,
+                                      std::uint64_t malformed,
+                                      std::uint64_t rejected) {
   counters_.duplicates = duplicates;
   counters_.malformed = malformed;
-  counters_.refused = refused;
+  counters_.rejected = rejected;
 }
 
-std::vector<std::string> View::voters() const {
+std::vector<std::string> ClusterView::voters() const {
   if (!voters_.empty()) {
     return voters_;
   }
@@ -84,32 +94,33 @@ std::vector<std::string> View::voters() const {
   return names;
 }
 
-std::int64_t View::ahead_us() const {
-  std::vector<std::int64_t> ahead;
+std::int64_t ClusterView::median_clock_offset_us() const {
+  std::vector<std::int64_t> offsets_us;
   for (const auto& [name, node] : nodes_) {
-    ahead.push_back(node.time_ns / 1000 - node.last_seen_us);
+    offsets_us.push_back(node.time_ns / 1000 - node.last_seen_us);
   }
-  if (ahead.empty()) {
+  if (offsets_us.empty()) {
     return 0;
   }
-  const auto middle = ahead.begin() + static_cast<std::ptrdiff_t>(ahead.size() / 2);
-  std::nth_element(ahead.begin(), middle, ahead.end());
-  return *middle;
+  const auto median = offsets_us.begin() + static_cast<std::ptrdiff_t>(offsets_us.size() / 2);
+  std::nth_element(offsets_us.begin(), median, offsets_us.end());
+  return *median;
 }
 
-void View::apply_to_node(const StoredEvent& event) {
-  if (!event.run.empty() && event.run != run_) {
-    begin_run(event.run, event.arrived_us);
+void ClusterView::apply_to_node(const ingest::StoredEvent& event) {
+  if (!event.cluster_id.empty() && event.cluster_id != cluster_id_) {
+    switch_cluster(event.cluster_id, event.arrived_us);
   }
-  if (!nodes_.contains(event.node) && nodes_.size() >= nodes_max && !make_room(event.arrived_us)) {
+  if (!nodes_.contains(event.node) && nodes_.size() >= nodes_max &&
+      !evict_silent_node(event.arrived_us)) {
     return;
   }
   NodeState& node = nodes_[event.node];
-  if (!event.run.empty() && event.run != node.run) {
-    node = {.run = event.run};
+  if (!event.cluster_id.empty() && event.cluster_id != node.cluster_id) {
+    node = {.cluster_id = event.cluster_id};
   }
   node.last_seen_us = std::max(node.last_seen_us, event.arrived_us);
-  if (is_older(event, node)) {
+  if (is_stale(event, node)) {
     return;
   }
   node.time_ns = event.time_ns;
@@ -117,38 +128,38 @@ void View::apply_to_node(const StoredEvent& event) {
     node.seq = event.seq;
     node.incarnation = event.incarnation;
   }
-  change(node, event);
+  apply_change(node, event);
   if (event.change.started) {
-    faults_.process_began(event.node);
+    faults_.on_node_started(event.node);
   }
   if (!event.change.voters.empty()) {
     voters_ = event.change.voters;
   }
   if (event.change.members) {
-    note_members(*event.change.members);
+    update_members(*event.change.members);
   }
-  note_leader(event);
-  forget_removed(event.arrived_us);
+  record_leader(event);
+  evict_removed_nodes(event.arrived_us);
 }
 
 // As Ingest does.
-bool View::make_room(std::int64_t now_us) {
-  const auto silent = std::ranges::min_element(
+bool ClusterView::evict_silent_node(std::int64_t now_us) {
+  const auto stalest = std::ranges::min_element(
       nodes_, {}, [](const auto& node) { return node.second.last_seen_us; });
-  if (now_us - silent->second.last_seen_us < Ingest::gives_way_after_us) {
+  if (now_us - stalest->second.last_seen_us < ingest::Ingester::evict_after_us) {
     return false;
   }
-  nodes_.erase(silent);
+  nodes_.erase(stalest);
   return true;
 }
 
 // Who joins reads old entries: they change nothing.
-void View::note_members(const MemberList& members) {
+void ClusterView::update_members(const ingest::MemberList& members) {
   if (members.index < members_.index) {
     return;
   }
   removed_.insert(members_.names.begin(), members_.names.end());
-  removed_.insert(members.voters_before.begin(), members.voters_before.end());
+  removed_.insert(members.old_voters.begin(), members.old_voters.end());
   for (const std::string& name : members.names) {
     removed_.erase(name);
   }
@@ -160,92 +171,95 @@ void View::note_members(const MemberList& members) {
 
 // A server that was removed, or has not come over from an earlier life of the cluster, belongs to
 // the past as soon as it tells no more.
-void View::forget_removed(std::int64_t now_us) {
+void ClusterView::evict_removed_nodes(std::int64_t now_us) {
   std::erase_if(nodes_, [&](const auto& node) {
-    const std::string& run = node.second.run;
-    const bool is_past = removed_.contains(node.first) || (!run.empty() && run != run_);
-    return is_past && alive(node.second, now_us) != Alive::up;
+    const std::string& cluster_id = node.second.cluster_id;
+    const bool is_former_member =
+        removed_.contains(node.first) || (!cluster_id.empty() && cluster_id != cluster_id_);
+    return is_former_member && liveness_of(node.second, now_us) != Liveness::up;
   });
 }
 
 // A new life of the cluster: nodes of the old one that report no more, and its terms, do not count.
-void View::begin_run(const std::string& run, std::int64_t now_us) {
+void ClusterView::switch_cluster(const std::string& cluster_id, std::int64_t now_us) {
   std::erase_if(nodes_, [&](const auto& node) {
-    return !node.second.run.empty() && alive(node.second, now_us) != Alive::up;
+    return !node.second.cluster_id.empty() && liveness_of(node.second, now_us) != Liveness::up;
   });
-  leaders_.clear();
+  leader_by_term_.clear();
   voters_.clear();
   members_ = {};
   removed_.clear();
-  run_ = run;
+  cluster_id_ = cluster_id;
 }
 
-void View::change(NodeState& node, const StoredEvent& event) {
-  const NodeChange& change = event.change;
+void ClusterView::apply_change(NodeState& node, const ingest::StoredEvent& event) {
+  const ingest::NodeChange& change = event.change;
   node.inferred = event.inferred || (event.seq == 0 && node.inferred);
   if (change.term && *change.term > node.term) {
     node.vote.clear();
     node.leader.clear();
   }
-  set_if(node.term, change.term);
-  set_if(node.role, change.role);
-  set_if(node.leader, change.leader);
-  set_if(node.vote, change.vote);
-  set_if(node.http, change.http);
-  set_if(node.raft, change.raft);
-  if (change.at_least) {
-    raise_if(node.commit, change.commit);
-    raise_if(node.applied, change.applied);
+  assign_if_set(node.term, change.term);
+  assign_if_set(node.role, change.role);
+  assign_if_set(node.leader, change.leader);
+  assign_if_set(node.vote, change.vote);
+  assign_if_set(node.http_address, change.http_address);
+  assign_if_set(node.raft_address, change.raft_address);
+  if (change.is_lower_bound) {
+    raise_if_set(node.commit_index, change.commit_index);
+    raise_if_set(node.applied_index, change.applied_index);
   } else {
-    set_if(node.commit, change.commit);
-    set_if(node.applied, change.applied);
+    assign_if_set(node.commit_index, change.commit_index);
+    assign_if_set(node.applied_index, change.applied_index);
   }
-  set_if(node.last, change.last);
-  node.last = std::max(node.last, change.commit.value_or(0));
+  assign_if_set(node.last_index, change.last_index);
+  node.last_index = std::max(node.last_index, change.commit_index.value_or(0));
   node.stopped = change.stopped;
 }
 
-void View::note_leader(const StoredEvent& event) {
-  if (event.change.fresh) {
-    leaders_.clear();
+void ClusterView::record_leader(const ingest::StoredEvent& event) {
+  if (event.change.empty_state) {
+    leader_by_term_.clear();
   }
   const NodeState& node = nodes_[event.node];
   // Term 0 has no leader: log lines did not tell the term.
   if (event.change.role != "leader" || node.term == 0) {
     return;
   }
-  const auto [known, is_new] = leaders_.emplace(node.term, event.node);
-  if (leaders_.size() > terms_max) {
-    leaders_.erase(leaders_.begin());
+  const auto [existing, is_new] = leader_by_term_.emplace(node.term, event.node);
+  if (leader_by_term_.size() > terms_max) {
+    leader_by_term_.erase(leader_by_term_.begin());
   }
-  if (is_new || known->second == event.node) {
+  if (is_new || existing->second == event.node) {
     return;
   }
-  add_violation("election safety",
-                "two leaders in term " + std::to_string(node.term) + ": " + known->second +
-                    " and " + event.node);
+  add_violation(
+      "election safety",
+      fmt::format("two leaders in term {}: {} and {}", node.term, existing->second, event.node));
 }
 
-void View::add_violation(const std::string& rule, const std::string& text) {
-  const bool told = std::any_of(
-      violations_.begin(), violations_.end(), [&](const Violation& it) { return it.text == text; });
-  if (!told && violations_.size() < violations_max) {
-    violations_.push_back({rule, text, counters_.events - 1});
+void ClusterView::add_violation(const std::string& invariant, const std::string& message) {
+  const bool is_duplicate =
+      std::any_of(violations_.begin(), violations_.end(), [&](const Violation& violation) {
+        return violation.message == message;
+      });
+  if (!is_duplicate && violations_.size() < violations_max) {
+    violations_.push_back({invariant, message, counters_.events - 1});
   }
 }
 
 // Addresses become the names of the nodes that have them.
-FaultChange View::with_names(FaultChange fault) const {
+ingest::FaultChange ClusterView::resolve_addresses(ingest::FaultChange fault) const {
   for (const auto& [name, node] : nodes_) {
-    for (const std::string& address : {node.http, node.raft}) {
+    for (const std::string& address : {node.http_address, node.raft_address}) {
       std::replace(fault.nodes.begin(), fault.nodes.end(), address, name);
-      replace_word(fault.text, address, name);
+      replace_address(fault.description, address, name);
     }
   }
   return fault;
 }
 
-std::uint64_t highest(const View& view, std::uint64_t NodeState::*field) {
+std::uint64_t max_over_nodes(const ClusterView& view, std::uint64_t NodeState::*field) {
   std::uint64_t value = 0;
   for (const auto& [name, node] : view.nodes()) {
     value = std::max(value, node.*field);
@@ -253,4 +267,4 @@ std::uint64_t highest(const View& view, std::uint64_t NodeState::*field) {
   return value;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

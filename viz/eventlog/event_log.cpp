@@ -5,136 +5,140 @@
 #include "viz/eventlog/log_observations.hpp"
 #include "viz/eventlog/synthetic_events.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
-Record::Record(JournalLimits limits) : journal_(limits) {}
+EventLog::EventLog(JournalLimits limits) : journal_(limits) {}
 
-void Record::take(std::vector<StoredEvent> events, std::int64_t now_us) {
-  for (StoredEvent& event : events) {
-    gaps_.announce(event);
-    if (event.seen) {
-      checker_.put(std::move(*std::exchange(event.seen, std::nullopt)), now_us);
+void EventLog::add(std::vector<ingest::StoredEvent> events, std::int64_t now_us) {
+  for (ingest::StoredEvent& event : events) {
+    gap_detector_.record_reported_drop(event);
+    if (event.check_event) {
+      checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
     }
-    order_.put(std::move(event), now_us);
+    reorder_buffer_.add(std::move(event), now_us);
   }
 }
 
-bool Record::settle(std::int64_t now_us) {
-  std::vector<StoredEvent> settled;
-  order_.settle(now_us, settled);
-  for (StoredEvent& event : settled) {
-    for (StoredEvent& gap : gaps_.check(event)) {
+bool EventLog::flush_ordered(std::int64_t now_us) {
+  std::vector<ingest::StoredEvent> ordered;
+  reorder_buffer_.drain_ordered(now_us, ordered);
+  for (ingest::StoredEvent& event : ordered) {
+    for (ingest::StoredEvent& gap : gap_detector_.detect(event)) {
       append(std::move(gap));
     }
-    std::optional<StoredEvent> heard = event_of_hearsay(event, view_);
+    std::optional<ingest::StoredEvent> inferred = event_from_peer_report(event, view_);
     append(std::move(event));
-    if (heard) {
-      append(std::move(*heard));
+    if (inferred) {
+      append(std::move(*inferred));
     }
   }
-  const std::uint64_t told = findings_;
-  tell_findings(now_us);
-  return !settled.empty() || findings_ > told;
+  const std::uint64_t previous_finding_count = finding_count_;
+  emit_findings(now_us);
+  return !ordered.empty() || finding_count_ > previous_finding_count;
 }
 
-void Record::replay(StoredEvent event) {
-  event.arrived_us = std::max(arrived_us_, event.at_us);
+void EventLog::replay(ingest::StoredEvent event) {
+  event.arrived_us = std::max(last_arrival_us_, event.wall_us);
   const std::int64_t now_us = event.arrived_us;
-  gaps_.announce(event);
-  if (event.seen) {
-    checker_.put(std::move(*std::exchange(event.seen, std::nullopt)), now_us);
+  gap_detector_.record_reported_drop(event);
+  if (event.check_event) {
+    checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
   }
-  for (StoredEvent& gap : gaps_.check(event)) {
+  for (ingest::StoredEvent& gap : gap_detector_.detect(event)) {
     append(std::move(gap));
   }
   append(std::move(event));
-  tell_findings(now_us);
+  emit_findings(now_us);
 }
 
-void Record::end_replay() {
+void EventLog::finish_replay() {
   checker_.finish();
-  tell_findings(arrived_us_);
-  ended_ = true;
+  emit_findings(last_arrival_us_);
+  replay_finished_ = true;
 }
 
-void Record::tell_findings(std::int64_t now_us) {
-  constexpr std::int64_t check_every_us = 250'000;
-  if (now_us - checked_us_ >= check_every_us) {
-    checker_.settle(now_us);
-    checked_us_ = now_us;
+void EventLog::emit_findings(std::int64_t now_us) {
+  constexpr std::int64_t check_interval_us = 250'000;
+  if (now_us - last_check_us_ >= check_interval_us) {
+    checker_.tick(now_us);
+    last_check_us_ = now_us;
   }
-  for (const CheckFinding& finding : checker_.take_new()) {
-    append(told_event(finding, ++findings_, now_us));
+  for (const check::PropertyFinding& finding : checker_.drain_new_findings()) {
+    append(make_finding_event(finding, ++finding_count_, now_us));
   }
 }
 
-void Record::count_received(std::uint64_t duplicates,
-                            std::uint64_t malformed,
-                            std::uint64_t refused) {
+void EventLog::add_ingest_counts(std::uint64_t duplicates,
+                                 std::uint64_t malformed,
+                                 std::uint64_t rejected) {
   duplicates_ += duplicates;
   malformed_ += malformed;
-  refused_ += refused;
-  view_.set_received(duplicates_, malformed_, refused_);
+  rejected_ += rejected;
+  view_.set_ingest_counters(duplicates_, malformed_, rejected_);
 }
 
 // A keyframe shows who is silent as of the event before it, so that it is the same however often
 // the events are replayed.
-void Record::append(StoredEvent event) {
-  if (journal_.wants_keyframe()) {
-    journal_.put_keyframe(state_json(view_, arrived_us_));
+void EventLog::append(ingest::StoredEvent event) {
+  if (journal_.needs_keyframe()) {
+    journal_.add_keyframe(health_json(view_, last_arrival_us_));
   }
-  arrived_us_ = std::max(arrived_us_, event.arrived_us);
-  tell_story(event);
-  const std::size_t violations = view_.violations().size();
+  last_arrival_us_ = std::max(last_arrival_us_, event.arrived_us);
+  update_timeline(event);
+  const std::size_t previous_violation_count = view_.violations().size();
   view_.apply(event);
-  if (event.inferred && view_.violations().size() > violations) {
-    tell_violation(event);
+  if (event.inferred && view_.violations().size() > previous_violation_count) {
+    add_violation_to_timeline(event);
   }
-  journal_.append(reader_json(event, journal_.next()), event.type, event.arrived_us);
+  journal_.append(to_journal_json(event, journal_.next()), event.type, event.arrived_us);
 }
 
 // Before the view learns of it: what a log line says is news only against what was known.
-void Record::tell_story(StoredEvent& event) {
-  const auto tell = [this](story::Sign& sign) {
-    if (sign.proof.empty()) {
-      sign.proof = "#" + std::to_string(journal_.next());
+void EventLog::update_timeline(ingest::StoredEvent& event) {
+  const auto observe = [this](timeline::Observation& observation) {
+    if (observation.evidence.empty()) {
+      observation.evidence = fmt::format("#{}", journal_.next());
     }
-    teller_.take(sign);
+    timeline_builder_.add(observation);
   };
-  if (event.sign) {
-    tell(*event.sign);
+  if (event.observation) {
+    observe(*event.observation);
   } else if (event.seq == 0) {
-    for (story::Sign& sign : signs_of_line(event, view_)) {
-      tell(sign);
+    for (timeline::Observation& observation : infer_observations(event, view_)) {
+      observe(observation);
     }
   }
 }
 
 // The checker does not look at what was read out of log lines; the view counts their leaders.
-void Record::tell_violation(const StoredEvent& event) {
+void EventLog::add_violation_to_timeline(const ingest::StoredEvent& event) {
   const Violation& violation = view_.violations().back();
   const std::int64_t at_us = event.time_ns / 1000;
-  teller_.take({.when = {at_us, at_us},
-                .member = "",
-                .term = event.term,
-                .proof = "#" + std::to_string(journal_.next()),
-                .inferred = true,
-                .body = story::RuleBroken{violation.rule, violation.text}});
+  timeline_builder_.add(
+      {.when = {at_us, at_us},
+       .member = "",
+       .term = event.term,
+       .evidence = fmt::format("#{}", journal_.next()),
+       .inferred = true,
+       .body = timeline::InvariantViolated{violation.invariant, violation.message}});
 }
 
-story::Story Record::story(std::int64_t now_us) const {
-  return ended_ ? teller_.ended() : teller_.live(now_us + view_.ahead_us());
+timeline::Timeline EventLog::timeline(std::int64_t now_us) const {
+  return replay_finished_ ? timeline_builder_.build_final()
+                          : timeline_builder_.build_live(now_us + view_.median_clock_offset_us());
 }
 
-std::string Record::state(std::int64_t now_us) const {
-  const story::Story told = story(now_us);
-  return state_json(view_, now_us, &told);
+std::string EventLog::health_json_at(std::int64_t now_us) const {
+  const timeline::Timeline current = timeline(now_us);
+  return health_json(view_, now_us, &current);
 }
 
-std::string reader_json(const StoredEvent& event, std::uint64_t number) {
+std::string to_journal_json(const ingest::StoredEvent& event, std::uint64_t number) {
   std::string out = event.json;
   while (!out.empty() && out.back() != '}') {
     out.pop_back();
@@ -145,13 +149,13 @@ std::string reader_json(const StoredEvent& event, std::uint64_t number) {
   out += ",\"n\":";
   append_number(out, number);
   out += ",\"at\":";
-  append_number(out, event.at_us);
+  append_number(out, event.wall_us);
   if (event.late) {
     out += ",\"late\":true";
   }
   out += ",\"text\":";
-  append_ascii(out, event.text);
+  append_ascii_json_string(out, event.description);
   return out + "}";
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -2,71 +2,75 @@
 
 #include <algorithm>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 namespace {
 
-constexpr const char* maker = "chaos";
+constexpr const char* injector_name = "chaos";
 
 }  // namespace
 
-bool Faults::take(const FaultChange& fault, const std::string& by) {
+bool FaultTracker::apply(const ingest::FaultChange& fault, const std::string& reporter) {
   if (fault.begins) {
-    return begin(fault, by);
+    return activate(fault, reporter);
   }
-  return std::erase_if(known_, [&](const Known& it) {
-           const bool is_meant = by == maker
-                                     ? it.made && (fault.nodes.empty() || it.on == fault.nodes)
-                                     : it.carrier == by;
-           return it.told.id == fault.id && is_meant;
+  return std::erase_if(faults_, [&](const ActiveFault& entry) {
+           const bool matches = reporter == injector_name
+                                    ? entry.reported_by_injector &&
+                                          (fault.nodes.empty() || entry.targets == fault.nodes)
+                                    : entry.reporting_node == reporter;
+           return entry.fault.id == fault.id && matches;
          }) > 0;
 }
 
 // What the other of the two told before is completed; what the same one did is replaced.
-bool Faults::begin(const FaultChange& fault, const std::string& by) {
-  const bool is_made = by == maker;
-  const auto find = [&](auto tells) {
-    return std::find_if(known_.begin(), known_.end(), [&](const Known& it) {
-      return it.told.id == fault.id && tells(it);
+bool FaultTracker::activate(const ingest::FaultChange& fault, const std::string& reporter) {
+  const bool from_injector = reporter == injector_name;
+  const auto find = [&](auto predicate) {
+    return std::find_if(faults_.begin(), faults_.end(), [&](const ActiveFault& entry) {
+      return entry.fault.id == fault.id && predicate(entry);
     });
   };
-  auto same = find([&](const Known& it) {
-    return is_made ? it.made && it.on == fault.nodes : it.carrier == by;
+  auto existing = find([&](const ActiveFault& entry) {
+    return from_injector ? entry.reported_by_injector && entry.targets == fault.nodes
+                         : entry.reporting_node == reporter;
   });
-  if (same == known_.end()) {
-    same = find([&](const Known& it) { return is_made ? !it.made : it.carrier.empty(); });
+  if (existing == faults_.end()) {
+    existing = find([&](const ActiveFault& entry) {
+      return from_injector ? !entry.reported_by_injector : entry.reporting_node.empty();
+    });
   }
-  const bool is_news = same == known_.end();
-  if (is_news) {
-    if (known_.size() >= count_max) {
+  const bool is_new = existing == faults_.end();
+  if (is_new) {
+    if (faults_.size() >= faults_max) {
       return false;
     }
-    same = known_.emplace(known_.end());
+    existing = faults_.emplace(faults_.end());
   }
-  if (is_made || !same->made) {
-    same->told = fault;
+  if (from_injector || !existing->reported_by_injector) {
+    existing->fault = fault;
   }
-  if (is_made) {
-    same->made = true;
-    same->on = fault.nodes;
+  if (from_injector) {
+    existing->reported_by_injector = true;
+    existing->targets = fault.nodes;
   } else {
-    same->carrier = by;
+    existing->reporting_node = reporter;
   }
-  if (!same->carrier.empty()) {
-    same->told.nodes = {same->carrier};
+  if (!existing->reporting_node.empty()) {
+    existing->fault.nodes = {existing->reporting_node};
   }
-  return is_news;
+  return is_new;
 }
 
-void Faults::process_began(const std::string& node) {
-  std::erase_if(known_, [&](const Known& it) { return it.carrier == node; });
+void FaultTracker::on_node_started(const std::string& node) {
+  std::erase_if(faults_, [&](const ActiveFault& entry) { return entry.reporting_node == node; });
 }
 
-std::vector<FaultChange> Faults::in_force() const {
-  std::vector<FaultChange> faults;
-  for (const Known& known : known_) {
-    faults.push_back(known.told);
+std::vector<ingest::FaultChange> FaultTracker::active() const {
+  std::vector<ingest::FaultChange> faults;
+  for (const ActiveFault& entry : faults_) {
+    faults.push_back(entry.fault);
   }
   return faults;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -6,33 +6,33 @@
 #include <string>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
 // The faults in force. Who makes a fault tells of it, and the node that carries it out does too, by
 // the same id: that is one fault, in the words of who makes it and with the node's own name.
-class Faults {
+class FaultTracker {
  public:
   // The next ones are left out.
-  static constexpr std::size_t count_max = 64;
+  static constexpr std::size_t faults_max = 64;
 
   // `by` is who tells it: a node, or "chaos". Returns whether that is news.
-  bool take(const FaultChange& fault, const std::string& by);
+  bool apply(const ingest::FaultChange& fault, const std::string& reporter);
   // What a process does to its own links ends with it, and nobody tells.
-  void process_began(const std::string& node);
+  void on_node_started(const std::string& node);
 
-  std::vector<FaultChange> in_force() const;
+  std::vector<ingest::FaultChange> active() const;
 
  private:
-  struct Known {
-    std::string carrier;          // the node that told it; empty: none did
-    bool made = false;            // its maker told it,
-    std::vector<std::string> on;  // as one on these
-    FaultChange told;
+  struct ActiveFault {
+    std::string reporting_node;         // the node that told it; empty: none did
+    bool reported_by_injector = false;  // its maker told it,
+    std::vector<std::string> targets;   // as one on these
+    ingest::FaultChange fault;
   };
 
-  bool begin(const FaultChange& fault, const std::string& by);
+  bool activate(const ingest::FaultChange& fault, const std::string& reporter);
 
-  std::vector<Known> known_;
+  std::vector<ActiveFault> faults_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -6,6 +6,7 @@
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -19,7 +20,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
 namespace {
 
@@ -27,29 +28,29 @@ namespace fs = std::filesystem;
 namespace json = boost::json;
 
 constexpr std::size_t buffer_bytes_max = 256 << 10;
-constexpr std::string_view name_begin = "events-";
-constexpr std::string_view name_end = ".ndjson";
-constexpr std::size_t time_digits = 20;
+constexpr std::string_view file_name_prefix = "events-";
+constexpr std::string_view file_name_suffix = ".ndjson";
+constexpr std::size_t timestamp_digits = 20;
 
-std::string message_of(int error) { return std::system_category().message(error); }
+std::string errno_message(int error) { return std::system_category().message(error); }
 
 // The time in a file's name; -1 for a file of somebody else.
-std::int64_t begun_us_of(const std::string& name) {
-  if (name.size() != name_begin.size() + time_digits + name_end.size() ||
-      !name.starts_with(name_begin) || !name.ends_with(name_end)) {
+std::int64_t parse_file_start_us(const std::string& name) {
+  if (name.size() != file_name_prefix.size() + timestamp_digits + file_name_suffix.size() ||
+      !name.starts_with(file_name_prefix) || !name.ends_with(file_name_suffix)) {
     return -1;
   }
   std::int64_t value = -1;
-  const char* from = name.data() + name_begin.size();
-  const auto [end, error] = std::from_chars(from, from + time_digits, value);
-  return error == std::errc() && end == from + time_digits ? value : -1;
+  const char* digits = name.data() + file_name_prefix.size();
+  const auto [end, error] = std::from_chars(digits, digits + timestamp_digits, value);
+  return error == std::errc() && end == digits + timestamp_digits ? value : -1;
 }
 
 // How much of `text` was written.
-std::size_t write_all(int descriptor, std::string_view text) {
+std::size_t write_all(int fd, std::string_view text) {
   std::size_t written = 0;
   while (written < text.size()) {
-    const ssize_t count = ::write(descriptor, text.data() + written, text.size() - written);
+    const ssize_t count = ::write(fd, text.data() + written, text.size() - written);
     if (count < 0 && errno == EINTR) {
       continue;
     }
@@ -61,13 +62,13 @@ std::size_t write_all(int descriptor, std::string_view text) {
   return written;
 }
 
-void read_mark(std::string_view line, std::string& node, std::int64_t& arrived_us) {
+void parse_arrival_marker(std::string_view line, std::string& node, std::int64_t& arrived_us) {
   json::monotonic_resource storage;
   const auto value = parse_json(line, &storage);
   if (value && value->is_object()) {
-    const json::object& mark = value->get_object();
-    arrived_us = static_cast<std::int64_t>(number_of(mark, "arrived_us").value_or(0));
-    node = text_of(mark, "node");
+    const json::object& marker = value->get_object();
+    arrived_us = static_cast<std::int64_t>(get_uint(marker, "arrived_us").value_or(0));
+    node = get_string(marker, "node");
   }
 }
 
@@ -82,56 +83,58 @@ EventFiles::EventFiles(EventFilesOptions options) : options_(std::move(options))
     fs::permissions(options_.directory, fs::perms::owner_all, error);
   }
   if (error) {
-    throw std::runtime_error("-store: cannot create the directory " + options_.directory + ": " +
-                             error.message());
+    throw std::runtime_error(fmt::format(
+        "-store: cannot create the directory {}: {}", options_.directory, error.message()));
   }
   lock_directory();
-  list_files();
+  scan_directory();
 }
 
 EventFiles::~EventFiles() {
-  if (descriptor_ >= 0) {
-    ::close(descriptor_);
+  if (fd_ >= 0) {
+    ::close(fd_);
   }
-  ::close(lock_);
+  ::close(lock_fd_);
 }
 
 void EventFiles::lock_directory() {
   const std::string path = options_.directory + "/lock";
-  lock_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (lock_ < 0) {
-    throw std::runtime_error("-store: cannot write to the directory " + options_.directory + ": " +
-                             message_of(errno));
+  lock_fd_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (lock_fd_ < 0) {
+    throw std::runtime_error(fmt::format(
+        "-store: cannot write to the directory {}: {}", options_.directory, errno_message(errno)));
   }
-  if (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
-    ::close(lock_);
-    throw std::runtime_error("-store: another vizor is using " + options_.directory +
-                             "; stop it, or choose another directory");
+  if (::flock(lock_fd_, LOCK_EX | LOCK_NB) != 0) {
+    ::close(lock_fd_);
+    throw std::runtime_error(
+        fmt::format("-store: another vizor is using {}; stop it, or choose another directory",
+                    options_.directory));
   }
 }
 
-void EventFiles::list_files() {
+void EventFiles::scan_directory() {
   std::uint64_t bytes = 0;
   for (const fs::directory_entry& entry : fs::directory_iterator(options_.directory)) {
-    const std::int64_t begun_us = begun_us_of(entry.path().filename().string());
-    if (begun_us >= 0) {
-      files_.push_back({begun_us, entry.file_size()});
+    const std::int64_t start_us = parse_file_start_us(entry.path().filename().string());
+    if (start_us >= 0) {
+      files_.push_back({start_us, entry.file_size()});
       bytes += files_.back().bytes;
     }
   }
   std::sort(files_.begin(), files_.end(), [](const File& a, const File& b) {
-    return a.begun_us < b.begun_us;
+    return a.start_us < b.start_us;
   });
   bytes_ = bytes;
 }
 
-std::string EventFiles::path_of(const File& file) const {
-  std::string time = std::to_string(file.begun_us);
-  time.insert(0, time_digits - time.size(), '0');
-  return options_.directory + "/" + std::string(name_begin) + time + std::string(name_end);
+std::string EventFiles::file_path(const File& file) const {
+  std::string timestamp = std::to_string(file.start_us);
+  timestamp.insert(0, timestamp_digits - timestamp.size(), '0');
+  return fmt::format(
+      "{}/{}{}{}", options_.directory, file_name_prefix, timestamp, file_name_suffix);
 }
 
-void EventFiles::read(std::uint64_t bytes_max, const Take& take) const {
+void EventFiles::for_each_line(std::uint64_t bytes_max, const LineCallback& on_line) const {
   auto first = files_.end();
   std::uint64_t bytes = 0;
   while (first != files_.begin() && bytes + std::prev(first)->bytes <= bytes_max) {
@@ -139,15 +142,15 @@ void EventFiles::read(std::uint64_t bytes_max, const Take& take) const {
     bytes += first->bytes;
   }
   for (; first != files_.end(); ++first) {
-    std::ifstream file(path_of(*first), std::ios::binary);
+    std::ifstream file(file_path(*first), std::ios::binary);
     std::string line;
     std::string node;
-    std::int64_t arrived_us = first->begun_us;
+    std::int64_t arrived_us = first->start_us;
     while (std::getline(file, line)) {
-      if (is_arrival_mark(line)) {
-        read_mark(line, node, arrived_us);
+      if (check::is_arrival_marker(line)) {
+        parse_arrival_marker(line, node, arrived_us);
       } else {
-        take(line, node, arrived_us);
+        on_line(line, node, arrived_us);
       }
     }
   }
@@ -157,10 +160,10 @@ void EventFiles::append(std::string_view document, std::string_view node, std::i
   if (arrived_us != arrived_us_ || node != node_) {
     arrived_us_ = arrived_us;
     node_ = node;
-    buffer_ += arrival_mark_begin;
+    buffer_ += check::arrival_marker_prefix;
     append_number(buffer_, arrived_us);
     buffer_ += ",\"node\":";
-    append_ascii(buffer_, node);
+    append_ascii_json_string(buffer_, node);
     buffer_ += "}\n";
   }
   const std::size_t begin = buffer_.size();
@@ -179,70 +182,69 @@ void EventFiles::append(std::string_view document, std::string_view node, std::i
 }
 
 void EventFiles::flush(std::int64_t now_us) {
-  if (!buffer_.empty() && (descriptor_ >= 0 || open_next(now_us))) {
+  if (!buffer_.empty() && (fd_ >= 0 || open_next_file(now_us))) {
     File& file = files_.back();
-    const std::size_t written = write_all(descriptor_, buffer_);
+    const std::size_t written = write_all(fd_, buffer_);
     if (written == buffer_.size()) {
       file.bytes += written;
       bytes_ += written;
       if (failing_) {
         failing_ = false;
-        options_.say(
-            LogNotice::info("storing events again",
-                            {{"directory", options_.directory}, {"lost_lines", lost_.load()}}));
+        options_.logger(LogNotice::info(
+            "storing events again",
+            {{"directory", options_.directory}, {"lost_lines", lost_lines_.load()}}));
       }
     } else {
       const int error = errno;
       // Half a line would be taken for a broken one.
-      if (::ftruncate(descriptor_, static_cast<off_t>(file.bytes)) != 0) {
-        ::close(std::exchange(descriptor_, -1));
+      if (::ftruncate(fd_, static_cast<off_t>(file.bytes)) != 0) {
+        ::close(std::exchange(fd_, -1));
       }
-      fail(message_of(error));
+      on_write_error(errno_message(error));
     }
   }
   arrived_us_ = -1;  // what follows may stand behind lines that are lost, or in another file
   buffer_.clear();
   buffered_lines_ = 0;
-  if (descriptor_ >= 0 && files_.back().bytes >= options_.file_bytes_max) {
-    ::close(std::exchange(descriptor_, -1));
+  if (fd_ >= 0 && files_.back().bytes >= options_.file_bytes_max) {
+    ::close(std::exchange(fd_, -1));
   }
-  drop_old(now_us);
+  enforce_retention(now_us);
 }
 
 void EventFiles::close(std::int64_t now_us) {
   flush(now_us);
-  if (descriptor_ >= 0) {
-    ::close(std::exchange(descriptor_, -1));
+  if (fd_ >= 0) {
+    ::close(std::exchange(fd_, -1));
   }
 }
 
-bool EventFiles::open_next(std::int64_t now_us) {
-  const std::int64_t after_us = files_.empty() ? 0 : files_.back().begun_us + 1;
-  const File file{.begun_us = std::max(now_us, after_us), .bytes = 0};
-  descriptor_ =
-      ::open(path_of(file).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
-  if (descriptor_ < 0) {
-    fail(message_of(errno));
+bool EventFiles::open_next_file(std::int64_t now_us) {
+  const std::int64_t earliest_us = files_.empty() ? 0 : files_.back().start_us + 1;
+  const File file{.start_us = std::max(now_us, earliest_us), .bytes = 0};
+  fd_ = ::open(file_path(file).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
+  if (fd_ < 0) {
+    on_write_error(errno_message(errno));
     return false;
   }
   files_.push_back(file);
   return true;
 }
 
-void EventFiles::fail(const std::string& what) {
-  lost_ += buffered_lines_;
+void EventFiles::on_write_error(const std::string& error) {
+  lost_lines_ += buffered_lines_;
   if (!failing_) {
     failing_ = true;
-    options_.say(LogNotice::error("cannot store events; continuing in memory",
-                                  {{"directory", options_.directory}, {"error", what}}));
+    options_.logger(LogNotice::error("cannot store events; continuing in memory",
+                                     {{"directory", options_.directory}, {"error", error}}));
   }
 }
 
-void EventFiles::drop_old(std::int64_t now_us) {
+void EventFiles::enforce_retention(std::int64_t now_us) {
   while (files_.size() > 1 &&
-         (bytes_ > options_.bytes_max || files_[1].begun_us < now_us - options_.age_us_max)) {
+         (bytes_ > options_.bytes_max || files_[1].start_us < now_us - options_.age_us_max)) {
     std::error_code error;
-    fs::remove(path_of(files_.front()), error);
+    fs::remove(file_path(files_.front()), error);
     if (error) {
       return;
     }
@@ -253,31 +255,32 @@ void EventFiles::drop_old(std::int64_t now_us) {
 
 std::uint64_t restore(const EventFiles& files,
                       std::uint64_t bytes_max,
-                      Ingest& ingest,
-                      Record& record) {
+                      ingest::Ingester& ingest,
+                      EventLog& event_log) {
   std::uint64_t documents = 0;
   std::int64_t now_us = 0;
-  files.read(bytes_max, [&](std::string_view line, std::string_view node, std::int64_t arrived_us) {
-    if (arrived_us > now_us) {
-      record.take(ingest.flush(arrived_us), arrived_us);
-      record.settle(arrived_us);
-      now_us = arrived_us;
-    }
-    Intake in = ingest.take(line, "", node, now_us);
-    documents += in.accepted;
-    record.take(std::move(in.events), now_us);
-  });
+  files.for_each_line(bytes_max,
+                      [&](std::string_view line, std::string_view node, std::int64_t arrived_us) {
+                        if (arrived_us > now_us) {
+                          event_log.add(ingest.flush(arrived_us), arrived_us);
+                          event_log.flush_ordered(arrived_us);
+                          now_us = arrived_us;
+                        }
+                        ingest::IngestResult result = ingest.ingest_body(line, "", node, now_us);
+                        documents += result.accepted;
+                        event_log.add(std::move(result.events), now_us);
+                      });
   return documents;
 }
 
-FileFigures replay_lines(std::string_view text, Record& record) {
-  const FileFigures figures = each_recorded(text, [&](std::string_view line) {
-    if (auto event = read_event_line(line)) {
-      record.replay(std::move(*event));
+check::FileStats replay_recording(std::string_view text, EventLog& event_log) {
+  const check::FileStats stats = check::for_each_event_line(text, [&](std::string_view line) {
+    if (auto event = ingest::parse_event_line(line)) {
+      event_log.replay(std::move(*event));
     }
   });
-  record.end_replay();
-  return figures;
+  event_log.finish_replay();
+  return stats;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

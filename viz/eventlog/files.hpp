@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
 struct EventFilesOptions {
   std::string directory;  // made when it is missing
@@ -21,7 +21,7 @@ struct EventFilesOptions {
   std::uint64_t bytes_max = std::uint64_t{2} << 30;
   std::int64_t age_us_max = std::int64_t{24} * 3600 * 1'000'000;
   // Sentences for the operator.
-  NoticeLogger say = [](const LogNotice&) {};
+  NoticeLogger logger = [](const LogNotice&) {};
 };
 
 // What came in and was new, kept in files: one document a line, as it came, in the order of
@@ -39,10 +39,10 @@ class EventFiles {
   EventFiles(const EventFiles&) = delete;
   EventFiles& operator=(const EventFiles&) = delete;
 
-  using Take =
+  using LineCallback =
       std::function<void(std::string_view line, std::string_view node, std::int64_t arrived_us)>;
   // What earlier vizors kept, oldest first: of the newest files as many as `bytes_max` allows.
-  void read(std::uint64_t bytes_max, const Take& take) const;
+  void for_each_line(std::uint64_t bytes_max, const LineCallback& on_line) const;
 
   // One thread may do these three. `node` is the name of documents that bring none.
   void append(std::string_view document, std::string_view node, std::int64_t arrived_us);
@@ -52,24 +52,24 @@ class EventFiles {
   // Any thread.
   std::uint64_t bytes() const { return bytes_; }
 
-  std::uint64_t lost() const { return lost_; }
+  std::uint64_t lost_lines() const { return lost_lines_; }
 
  private:
   struct File {
-    std::int64_t begun_us = 0;
+    std::int64_t start_us = 0;
     std::uint64_t bytes = 0;
   };
 
-  std::string path_of(const File& file) const;
-  void list_files();
+  std::string file_path(const File& file) const;
+  void scan_directory();
   void lock_directory();
-  bool open_next(std::int64_t now_us);
-  void drop_old(std::int64_t now_us);
-  void fail(const std::string& what);
+  bool open_next_file(std::int64_t now_us);
+  void enforce_retention(std::int64_t now_us);
+  void on_write_error(const std::string& error);
 
   EventFilesOptions options_;
-  int lock_ = -1;
-  int descriptor_ = -1;
+  int lock_fd_ = -1;
+  int fd_ = -1;
   std::deque<File> files_;  // by age; the last one is written when `descriptor_` is open
   std::string buffer_;
   std::uint64_t buffered_lines_ = 0;
@@ -77,7 +77,7 @@ class EventFiles {
   std::int64_t arrived_us_ = -1;
   bool failing_ = false;
   std::atomic<std::uint64_t> bytes_ = 0;
-  std::atomic<std::uint64_t> lost_ = 0;
+  std::atomic<std::uint64_t> lost_lines_ = 0;
 };
 
 // Lets what earlier vizors kept come in again, at its old times: `ingest` knows afterwards what
@@ -85,10 +85,10 @@ class EventFiles {
 // number of documents.
 std::uint64_t restore(const EventFiles& files,
                       std::uint64_t bytes_max,
-                      Ingest& ingest,
-                      Record& record);
+                      ingest::Ingester& ingest,
+                      EventLog& event_log);
 
 // Fills a record with recorded event lines, as if each had arrived when its clock says.
-FileFigures replay_lines(std::string_view text, Record& record);
+check::FileStats replay_recording(std::string_view text, EventLog& event_log);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

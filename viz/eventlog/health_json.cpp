@@ -4,11 +4,12 @@
 #include "viz/json_value.hpp"
 
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
 namespace {
 
@@ -16,33 +17,33 @@ namespace json = boost::json;
 
 constexpr std::string_view separator = " · ";
 
-std::string_view name_of(Alive alive) {
-  switch (alive) {
-    case Alive::up:
+std::string_view name_of(Liveness liveness) {
+  switch (liveness) {
+    case Liveness::up:
       return "up";
-    case Alive::silent:
+    case Liveness::silent:
       return "silent";
-    case Alive::stopped:
+    case Liveness::stopped:
       return "stopped";
   }
   return "";
 }
 
 // The state as of a time, and as the story tells it, where there is one.
-class Telling {
+class HealthSummary {
  public:
-  Telling(const View& view, const story::Story* story, std::int64_t now_us)
-      : view_(view), story_(story), now_us_(now_us) {}
+  HealthSummary(const ClusterView& view, const timeline::Timeline* timeline, std::int64_t now_us)
+      : view_(view), timeline_(timeline), now_us_(now_us) {}
 
   // What the others say of a node, the story knows at once, and the view not at all.
-  Alive alive(const std::string& name, const NodeState& node) const {
-    using Is = story::MemberState::Is;
-    const story::MemberState* told = told_of(name);
-    if (told == nullptr || told->is == Is::unknown || told->is == Is::absent) {
-      return viz::alive(node, now_us_);
+  Liveness liveness(const std::string& name, const NodeState& node) const {
+    using Role = timeline::MemberState::Role;
+    const timeline::MemberState* member = find_member_state(name);
+    if (member == nullptr || member->role == Role::unknown || member->role == Role::absent) {
+      return liveness_of(node, now_us_);
     }
-    const bool is_up = told->is != Is::down && !told->stands_still;
-    return is_up ? Alive::up : node.stopped ? Alive::stopped : Alive::silent;
+    const bool is_up = member->role != Role::down && !member->paused;
+    return is_up ? Liveness::up : node.stopped ? Liveness::stopped : Liveness::silent;
   }
 
   // Who leads the highest term among those that are up; empty: nobody.
@@ -50,7 +51,7 @@ class Telling {
     std::string leader;
     std::uint64_t term = 0;
     for (const auto& [name, node] : view_.nodes()) {
-      if (node.role == "leader" && alive(name, node) == Alive::up &&
+      if (node.role == "leader" && liveness(name, node) == Liveness::up &&
           (leader.empty() || node.term > term)) {
         leader = name;
         term = node.term;
@@ -62,8 +63,8 @@ class Telling {
   // "node0 is down. node2 leads · 2 of 3 up · 15 committed"
   std::string text() const {
     std::string text;
-    for (const story::Text& sentence : story_->now.head) {
-      text += (text.empty() ? "" : " ") + to_text(sentence);
+    for (const timeline::Text& title : timeline_->now.title) {
+      text += (text.empty() ? "" : " ") + timeline::to_text(title);
     }
     if (view_.nodes().empty()) {
       return text;
@@ -71,66 +72,66 @@ class Telling {
     if (text.ends_with('.')) {
       text.pop_back();
     }
-    text += std::string(separator) + census() + std::string(separator);
-    text += std::to_string(highest(view_, &NodeState::commit)) + " committed";
-    return text + faults();
+    text += std::string(separator) + format_up_count() + std::string(separator);
+    text += fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
+    return text + format_faults();
   }
 
  private:
-  const story::MemberState* told_of(const std::string& name) const {
-    if (story_ == nullptr) {
+  const timeline::MemberState* find_member_state(const std::string& name) const {
+    if (timeline_ == nullptr) {
       return nullptr;
     }
-    const std::vector<std::string>& members = story_->members;
-    const auto place =
+    const std::vector<std::string>& members = timeline_->members;
+    const auto index =
         static_cast<std::size_t>(std::find(members.begin(), members.end(), name) - members.begin());
-    const story::States& states = story_->now.states;
-    return place < states.size() ? &states[place] : nullptr;
+    const timeline::MemberStates& states = timeline_->now.states;
+    return index < states.size() ? &states[index] : nullptr;
   }
 
-  std::string census() const {
+  std::string format_up_count() const {
     const std::vector<std::string> voters = view_.voters();
-    const auto up = std::count_if(voters.begin(), voters.end(), [&](const std::string& name) {
+    const auto up_count = std::count_if(voters.begin(), voters.end(), [&](const std::string& name) {
       const auto node = view_.nodes().find(name);
-      return node != view_.nodes().end() && alive(name, node->second) == Alive::up;
+      return node != view_.nodes().end() && liveness(name, node->second) == Liveness::up;
     });
-    return std::to_string(up) + " of " + std::to_string(voters.size()) + " up";
+    return fmt::format("{} of {} up", up_count, voters.size());
   }
 
-  std::string faults() const {
+  std::string format_faults() const {
     std::string kinds;
-    for (const FaultChange& fault : view_.faults()) {
+    for (const ingest::FaultChange& fault : view_.faults()) {
       if (kinds.find(fault.kind) == std::string::npos) {
         kinds += (kinds.empty() ? "" : ", ") + (fault.kind.empty() ? "a fault" : fault.kind);
       }
     }
-    return kinds.empty() ? kinds : std::string(separator) + kinds + " active";
+    return kinds.empty() ? kinds : fmt::format("{}{} active", separator, kinds);
   }
 
-  const View& view_;
-  const story::Story* story_;
+  const ClusterView& view_;
+  const timeline::Timeline* timeline_;
   std::int64_t now_us_;
 };
 
-json::object node_json(const NodeState& node, Alive alive) {
+json::object node_json(const NodeState& node, Liveness liveness) {
   return {{"role", string_value(node.role)},
           {"term", node.term},
-          {"commit", node.commit},
-          {"applied", node.applied},
-          {"last", node.last},
+          {"commit", node.commit_index},
+          {"applied", node.applied_index},
+          {"last", node.last_index},
           {"leader", string_or_null(node.leader)},
           {"vote", string_or_null(node.vote)},
-          {"alive", name_of(alive)},
+          {"alive", name_of(liveness)},
           {"inc", node.incarnation},
           {"inferred", node.inferred},
           {"last_seen", static_cast<std::uint64_t>(node.last_seen_us)}};
 }
 
-json::object fault_json(const FaultChange& fault) {
+json::object fault_json(const ingest::FaultChange& fault) {
   return {{"id", string_value(fault.id)},
           {"kind", string_value(fault.kind)},
           {"nodes", to_json_array(fault.nodes, string_value)},
-          {"text", string_value(fault.text)}};
+          {"text", string_value(fault.description)}};
 }
 
 json::object counters_json(const Counters& counters) {
@@ -139,40 +140,45 @@ json::object counters_json(const Counters& counters) {
                       {"malformed", counters.malformed},
                       {"gaps", counters.gaps},
                       {"late", counters.late}};
-  if (counters.refused > 0) {
-    object["refused"] = counters.refused;
+  if (counters.rejected > 0) {
+    object["refused"] = counters.rejected;
   }
   return object;
 }
 
 json::object violation_json(const Violation& violation) {
-  return {{"rule", string_value(violation.rule)},
-          {"text", string_value(violation.text)},
-          {"n", violation.number}};
+  return {{"rule", string_value(violation.invariant)},
+          {"text", string_value(violation.message)},
+          {"n", violation.event_number}};
 }
 
 }  // namespace
 
-json::object state_object(const View& view, std::int64_t now_us, const story::Story* story) {
-  const Telling telling(view, story, now_us);
-  json::object verdict{{"level", story == nullptr ? "warn" : name_of(story->now.level)},
-                       {"text", string_value(story == nullptr ? "" : telling.text())}};
+json::object health_object(const ClusterView& view,
+                           std::int64_t now_us,
+                           const timeline::Timeline* timeline) {
+  const HealthSummary summary(view, timeline, now_us);
+  json::object health{
+      {"level", timeline == nullptr ? "warn" : timeline::name_of(timeline->now.level)},
+      {"text", string_value(timeline == nullptr ? "" : summary.text())}};
   json::object nodes;
   for (const auto& [name, node] : view.nodes()) {
-    nodes[valid_utf8(name)] = node_json(node, telling.alive(name, node));
+    nodes[to_valid_utf8(name)] = node_json(node, summary.liveness(name, node));
   }
-  return {{"verdict", std::move(verdict)},
-          {"leader", string_or_null(telling.leader())},
-          {"term", highest(view, &NodeState::term)},
-          {"commit", highest(view, &NodeState::commit)},
+  return {{"verdict", std::move(health)},
+          {"leader", string_or_null(summary.leader())},
+          {"term", max_over_nodes(view, &NodeState::term)},
+          {"commit", max_over_nodes(view, &NodeState::commit_index)},
           {"nodes", std::move(nodes)},
           {"faults", to_json_array(view.faults(), fault_json)},
           {"counters", counters_json(view.counters())},
           {"violations", to_json_array(view.violations(), violation_json)}};
 }
 
-std::string state_json(const View& view, std::int64_t now_us, const story::Story* story) {
-  return json::serialize(state_object(view, now_us, story));
+std::string health_json(const ClusterView& view,
+                        std::int64_t now_us,
+                        const timeline::Timeline* timeline) {
+  return json::serialize(health_object(view, now_us, timeline));
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -9,135 +9,137 @@
 #include <limits>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
 namespace {
 
-constexpr std::size_t block_bytes_most = 64 << 10;
+constexpr std::size_t block_bytes_limit = 64 << 10;
 // A small journal drops small blocks.
-constexpr std::size_t blocks_least = 16;
+constexpr std::size_t blocks_min = 16;
 
 }  // namespace
 
 Journal::Journal(JournalLimits limits)
     : limits_(limits),
       block_bytes_max_(
-          std::clamp<std::size_t>(limits.bytes_max / blocks_least, 1, block_bytes_most)) {
-  type_number("other");
+          std::clamp<std::size_t>(limits.bytes_max / blocks_min, 1, block_bytes_limit)) {
+  intern_type("other");
 }
 
 bool Journal::is_full(const Block& block) const {
-  return block.places.size() >= block_events_max || block.text.size() >= block_bytes_max_;
+  return block.entries.size() >= block_events_max || block.text.size() >= block_bytes_max_;
 }
 
-std::size_t Journal::weight_of(const Block& block) {
-  return sizeof(Block) + block.places.capacity() * sizeof(Place) + block.text.capacity();
+std::size_t Journal::approximate_bytes(const Block& block) {
+  return sizeof(Block) + block.entries.capacity() * sizeof(IndexEntry) + block.text.capacity();
 }
 
 void Journal::append(std::string_view json, std::string_view type, std::int64_t arrived_us) {
   if (blocks_.empty() || is_full(blocks_.back())) {
-    open_block();
+    start_block();
   }
   Block& block = blocks_.back();
-  bytes_ -= weight_of(block);
+  bytes_ -= approximate_bytes(block);
   block.text += json;
-  block.places.push_back(
-      {arrived_us, static_cast<std::uint32_t>(block.text.size()), type_number(type)});
-  bytes_ += weight_of(block);
+  block.entries.push_back(
+      {arrived_us, static_cast<std::uint32_t>(block.text.size()), intern_type(type)});
+  bytes_ += approximate_bytes(block);
   ++next_;
-  drop_beyond_limits();
+  enforce_limits();
 }
 
 // The one that was the newest grows no more, and one that was new becomes old.
-void Journal::open_block() {
+void Journal::start_block() {
   if (!blocks_.empty()) {
     Block& full = blocks_.back();
-    bytes_ -= weight_of(full);
+    bytes_ -= approximate_bytes(full);
     full.text.shrink_to_fit();
-    full.places.shrink_to_fit();
-    bytes_ += weight_of(full);
+    full.entries.shrink_to_fit();
+    bytes_ += approximate_bytes(full);
   }
-  if (blocks_.size() >= plain_blocks) {
-    Block& old = blocks_[blocks_.size() - plain_blocks];
-    bytes_ -= weight_of(old);
-    old.packed_from = old.text.size();
-    old.text = pack(old.text);
-    bytes_ += weight_of(old);
+  if (blocks_.size() >= uncompressed_blocks) {
+    Block& old = blocks_[blocks_.size() - uncompressed_blocks];
+    bytes_ -= approximate_bytes(old);
+    old.uncompressed_bytes = old.text.size();
+    old.text = zlib_compress(old.text);
+    bytes_ += approximate_bytes(old);
   }
   blocks_.push_back({.first = next_});
-  bytes_ += weight_of(blocks_.back());
+  bytes_ += approximate_bytes(blocks_.back());
 }
 
 // The newest block stays even if it is larger than everything.
-void Journal::drop_beyond_limits() {
+void Journal::enforce_limits() {
   while (blocks_.size() > 1 && bytes_ > limits_.bytes_max) {
-    drop_block();
+    drop_oldest_block();
   }
   if (next_ - first_ > limits_.events_max) {
     first_ = next_ - limits_.events_max;
   }
   while (blocks_.size() > 1 && blocks_[1].first <= first_) {
-    drop_block();
+    drop_oldest_block();
   }
-  drop_keyframes();
+  drop_stale_keyframes();
 }
 
-void Journal::drop_block() {
-  bytes_ -= weight_of(blocks_.front());
+void Journal::drop_oldest_block() {
+  bytes_ -= approximate_bytes(blocks_.front());
   blocks_.pop_front();
   first_ = std::max(first_, blocks_.front().first);
-  drop_keyframes();
+  drop_stale_keyframes();
 }
 
-void Journal::drop_keyframes() {
+void Journal::drop_stale_keyframes() {
   while (!keyframes_.empty() && keyframes_.front().number < first_) {
     bytes_ -= keyframes_.front().state.capacity();
     keyframes_.pop_front();
   }
 }
 
-const Journal::Block& Journal::block_of(std::uint64_t number) const {
+const Journal::Block& Journal::find_block(std::uint64_t number) const {
   ensure(number >= first_ && number < next_, "an event is read only while the journal has it");
-  const auto behind = std::upper_bound(
+  const auto upper = std::upper_bound(
       blocks_.begin(), blocks_.end(), number, [](std::uint64_t wanted, const Block& block) {
         return wanted < block.first;
       });
-  return *std::prev(behind);
+  return *std::prev(upper);
 }
 
-const std::string& Journal::text_of_block(const Block& block) const {
-  if (block.packed_from == 0) {
+const std::string& Journal::block_text(const Block& block) const {
+  if (block.uncompressed_bytes == 0) {
     return block.text;
   }
-  if (unpacked_first_ != block.first) {
-    unpacked_ = unpack(block.text, block.packed_from);
-    unpacked_first_ = block.first;
+  if (cached_block_first_ != block.first) {
+    cached_text_ = zlib_decompress(block.text, block.uncompressed_bytes);
+    cached_block_first_ = block.first;
   }
-  return unpacked_;
+  return cached_text_;
 }
 
-JournalItem Journal::at(std::uint64_t number) const {
-  const Block& block = block_of(number);
-  const std::size_t at = number - block.first;
-  const std::size_t begin = at == 0 ? 0 : block.places[at - 1].end;
-  const std::string_view text = text_of_block(block);
-  return {text.substr(begin, block.places[at].end - begin), block.places[at].arrived_us};
+JournalEntry Journal::at(std::uint64_t number) const {
+  const Block& block = find_block(number);
+  const std::size_t index = number - block.first;
+  const std::size_t begin = index == 0 ? 0 : block.entries[index - 1].end_offset;
+  const std::string_view text = block_text(block);
+  return {text.substr(begin, block.entries[index].end_offset - begin),
+          block.entries[index].arrived_us};
 }
 
 std::int64_t Journal::arrived_us(std::uint64_t number) const {
-  const Block& block = block_of(number);
-  return block.places[number - block.first].arrived_us;
+  const Block& block = find_block(number);
+  return block.entries[number - block.first].arrived_us;
 }
 
-std::optional<std::uint64_t> Journal::newest_of(std::string_view type, std::uint64_t before) const {
-  const auto wanted = type_numbers_.find(type);
-  if (wanted == type_numbers_.end()) {
+std::optional<std::uint64_t> Journal::find_last_of_type(std::string_view type,
+                                                        std::uint64_t before) const {
+  const auto wanted = type_ids_.find(type);
+  if (wanted == type_ids_.end()) {
     return std::nullopt;
   }
   for (auto block = blocks_.rbegin(); block != blocks_.rend(); ++block) {
-    const std::uint64_t end = std::min(before, block->first + block->places.size());
+    const std::uint64_t end = std::min(before, block->first + block->entries.size());
     for (std::uint64_t number = end; number > std::max(block->first, first_); --number) {
-      if (block->places[number - 1 - block->first].type == wanted->second) {
+      if (block->entries[number - 1 - block->first].type_id == wanted->second) {
         return number - 1;
       }
     }
@@ -145,131 +147,135 @@ std::optional<std::uint64_t> Journal::newest_of(std::string_view type, std::uint
   return std::nullopt;
 }
 
-void Journal::put_keyframe(std::string state) {
+void Journal::add_keyframe(std::string state) {
   state.shrink_to_fit();
   bytes_ += state.capacity();
   keyframes_.push_back({next(), std::move(state)});
 }
 
-const Journal::Keyframe* Journal::keyframe_before(std::uint64_t number) const {
-  const auto behind = std::upper_bound(
-      keyframes_.begin(), keyframes_.end(), number, [](std::uint64_t wanted, const Keyframe& it) {
-        return wanted < it.number;
-      });
-  if (behind != keyframes_.begin()) {
-    return &*std::prev(behind);
+const Journal::Keyframe* Journal::find_keyframe(std::uint64_t number) const {
+  const auto upper = std::upper_bound(
+      keyframes_.begin(),
+      keyframes_.end(),
+      number,
+      [](std::uint64_t wanted, const Keyframe& keyframe) { return wanted < keyframe.number; });
+  if (upper != keyframes_.begin()) {
+    return &*std::prev(upper);
   }
-  return behind == keyframes_.end() ? nullptr : &*behind;
+  return upper == keyframes_.end() ? nullptr : &*upper;
 }
 
-std::map<std::string, std::uint64_t> Journal::count_types(std::uint64_t from,
-                                                          std::uint64_t to) const {
+std::map<std::string, std::uint64_t> Journal::count_by_type(std::uint64_t from,
+                                                            std::uint64_t to) const {
   std::vector<std::uint64_t> counts(type_names_.size(), 0);
   const std::uint64_t end = std::min(to, next_);
   for (std::uint64_t number = std::max(from, first_); number < end;) {
-    const Block& block = block_of(number);
-    const std::uint64_t stop = std::min(end, block.first + block.places.size());
-    for (; number < stop; ++number) {
-      ++counts[block.places[number - block.first].type];
+    const Block& block = find_block(number);
+    const std::uint64_t block_end = std::min(end, block.first + block.entries.size());
+    for (; number < block_end; ++number) {
+      ++counts[block.entries[number - block.first].type_id];
     }
   }
-  std::map<std::string, std::uint64_t> named;
+  std::map<std::string, std::uint64_t> counts_by_name;
   for (std::size_t type = 0; type < counts.size(); ++type) {
     if (counts[type] > 0) {
-      named[type_names_[type]] = counts[type];
+      counts_by_name[type_names_[type]] = counts[type];
     }
   }
-  return named;
+  return counts_by_name;
 }
 
-std::uint16_t Journal::type_number(std::string_view type) {
-  const auto known = type_numbers_.find(type);
-  if (known != type_numbers_.end()) {
-    return known->second;
+std::uint16_t Journal::intern_type(std::string_view type) {
+  const auto existing = type_ids_.find(type);
+  if (existing != type_ids_.end()) {
+    return existing->second;
   }
   if (type_names_.size() >= types_max) {
     return 0;
   }
-  const auto number = static_cast<std::uint16_t>(type_names_.size());
+  const auto id = static_cast<std::uint16_t>(type_names_.size());
   type_names_.emplace_back(type);
-  type_numbers_.emplace(std::string(type), number);
-  return number;
+  type_ids_.emplace(std::string(type), id);
+  return id;
 }
 
 namespace {
 
-struct LowerHash {
-  std::size_t operator()(char c) const { return static_cast<unsigned char>(lower(c)); }
+struct CaseInsensitiveHash {
+  std::size_t operator()(char c) const { return static_cast<unsigned char>(to_lower(c)); }
 };
 
-struct LowerEqual {
-  bool operator()(char a, char b) const { return lower(a) == lower(b); }
+struct CaseInsensitiveEqual {
+  bool operator()(char a, char b) const { return to_lower(a) == to_lower(b); }
 };
 
 class Searcher {
  public:
   explicit Searcher(std::string_view text)
-      : searcher_(text.begin(), text.end(), LowerHash(), LowerEqual()) {}
+      : searcher_(text.begin(), text.end(), CaseInsensitiveHash(), CaseInsensitiveEqual()) {}
 
-  bool finds(std::string_view event) const {
+  bool matches(std::string_view event) const {
     return std::search(event.begin(), event.end(), searcher_) != event.end();
   }
 
  private:
-  std::boyer_moore_horspool_searcher<std::string_view::const_iterator, LowerHash, LowerEqual>
+  std::boyer_moore_horspool_searcher<std::string_view::const_iterator,
+                                     CaseInsensitiveHash,
+                                     CaseInsensitiveEqual>
       searcher_;
 };
 
 }  // namespace
 
-Matches search(const Journal& journal,
-               std::string_view text,
-               std::uint64_t from,
-               std::size_t matches_max,
-               std::size_t bytes_max) {
+SearchResult search(const Journal& journal,
+                    std::string_view text,
+                    std::uint64_t from,
+                    std::size_t matches_max,
+                    std::size_t bytes_max) {
   const Searcher searcher(text);
-  Matches found;
+  SearchResult result;
   std::size_t bytes = 0;
-  found.next = std::clamp(from, journal.first(), journal.next());
-  while (found.next < journal.next() && found.numbers.size() < matches_max && bytes < bytes_max) {
-    const std::string_view event = journal.at(found.next).json;
+  result.next = std::clamp(from, journal.first(), journal.next());
+  while (result.next < journal.next() && result.numbers.size() < matches_max && bytes < bytes_max) {
+    const std::string_view event = journal.at(result.next).json;
     bytes += event.size();
-    if (searcher.finds(event)) {
-      found.numbers.push_back(found.next);
+    if (searcher.matches(event)) {
+      result.numbers.push_back(result.next);
     }
-    ++found.next;
+    ++result.next;
   }
-  return found;
+  return result;
 }
 
-Matches search_back(const Journal& journal,
-                    std::string_view text,
-                    std::uint64_t before,
-                    std::size_t matches_max,
-                    std::size_t bytes_max,
-                    std::string_view type) {
+SearchResult search_backward(const Journal& journal,
+                             std::string_view text,
+                             std::uint64_t before,
+                             std::size_t matches_max,
+                             std::size_t bytes_max,
+                             std::string_view type) {
   const Searcher searcher(text);
-  Matches found;
+  SearchResult result;
   std::size_t bytes = 0;
-  found.next = std::clamp(before, journal.first(), journal.next());
-  while (found.next > journal.first() && found.numbers.size() < matches_max && bytes < bytes_max) {
+  result.next = std::clamp(before, journal.first(), journal.next());
+  while (result.next > journal.first() && result.numbers.size() < matches_max &&
+         bytes < bytes_max) {
     const std::optional<std::uint64_t> newest =
-        type.empty() ? found.next - 1 : journal.newest_of(type, found.next);
-    found.next = newest.value_or(journal.first());
+        type.empty() ? result.next - 1 : journal.find_last_of_type(type, result.next);
+    result.next = newest.value_or(journal.first());
     if (!newest) {
       break;
     }
-    const std::string_view event = journal.at(found.next).json;
+    const std::string_view event = journal.at(result.next).json;
     // The next one of a type may lie in another block, which is unpacked for it alone.
-    bytes += type.empty() ? event.size() : block_bytes_most;
-    if (searcher.finds(event)) {
-      found.numbers.push_back(found.next);
+    bytes += type.empty() ? event.size() : block_bytes_limit;
+    if (searcher.matches(event)) {
+      result.numbers.push_back(result.next);
     }
   }
-  return found;
+  return result;
 }
 
-Histogram histogram(const Journal& journal, std::int64_t width_us, std::size_t bins_max) {
+Histogram build_histogram(const Journal& journal, std::int64_t width_us, std::size_t bins_max) {
   Histogram out{.width_us = width_us};
   if (journal.first() == journal.next()) {
     return out;
@@ -281,32 +287,32 @@ Histogram histogram(const Journal& journal, std::int64_t width_us, std::size_t b
   out.begin_us = first * width_us;
   out.bins.resize(static_cast<std::size_t>(last - first + 1));
   constexpr std::uint64_t none = std::numeric_limits<std::uint64_t>::max();
-  out.starts.resize(out.bins.size(), none);
+  out.first_numbers.resize(out.bins.size(), none);
   // In one pass, since a page asks for all of a long record every few seconds.
-  const std::size_t types = journal.type_names().size();
-  std::vector<std::uint64_t> counts(out.bins.size() * types, 0);
-  journal.visit_all([&](std::uint64_t number, std::int64_t arrived_us, std::size_t type) {
+  const std::size_t type_count = journal.type_names().size();
+  std::vector<std::uint64_t> counts(out.bins.size() * type_count, 0);
+  journal.for_each_event([&](std::uint64_t number, std::int64_t arrived_us, std::size_t type) {
     const std::int64_t bin = std::min(arrived_us / width_us, last) - first;
     if (bin >= 0) {
-      const auto at = static_cast<std::size_t>(bin);
-      out.starts[at] = std::min(out.starts[at], number);
-      ++counts[at * types + type];
+      const auto index = static_cast<std::size_t>(bin);
+      out.first_numbers[index] = std::min(out.first_numbers[index], number);
+      ++counts[index * type_count + type];
     }
   });
   for (std::size_t i = 0; i < counts.size(); ++i) {
     if (counts[i] > 0) {
-      out.bins[i / types][journal.type_names()[i % types]] = counts[i];
+      out.bins[i / type_count][journal.type_names()[i % type_count]] = counts[i];
     }
   }
   // Events stand in the order of causes, so a bin may begin before an older one.
   std::uint64_t next = journal.next();
-  for (auto start = out.starts.rbegin(); start != out.starts.rend(); ++start) {
+  for (auto start = out.first_numbers.rbegin(); start != out.first_numbers.rend(); ++start) {
     *start = next = std::min(*start, next);
   }
   return out;
 }
 
-Histogram histogram_of_all(const Journal& journal, std::size_t bins_max) {
+Histogram build_full_histogram(const Journal& journal, std::size_t bins_max) {
   if (journal.first() == journal.next()) {
     return {.width_us = 1};
   }
@@ -314,7 +320,8 @@ Histogram histogram_of_all(const Journal& journal, std::size_t bins_max) {
   const std::int64_t newest = journal.arrived_us(journal.next() - 1);
   // One bin less: the range seldom begins where a bin does.
   const auto bins = static_cast<std::int64_t>(std::max<std::size_t>(bins_max, 2)) - 1;
-  return histogram(journal, std::max<std::int64_t>((newest - oldest) / bins + 1, 1), bins_max);
+  return build_histogram(
+      journal, std::max<std::int64_t>((newest - oldest) / bins + 1, 1), bins_max);
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -5,57 +5,59 @@
 #include <optional>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 namespace {
 
-std::vector<story::Body> news_in(const StoredEvent& event, const NodeState& known) {
-  const NodeChange& change = event.change;
-  const bool later = event.term > known.term;
-  std::vector<story::Body> news;
+std::vector<timeline::Body> infer_changes(const ingest::StoredEvent& event,
+                                          const NodeState& previous) {
+  const ingest::NodeChange& change = event.change;
+  const bool is_new_term = event.term > previous.term;
+  std::vector<timeline::Body> changes;
   // Of the lines that a program says when it starts, one counts.
-  const bool starts = event.type == "node.start";
-  if (starts) {
-    news.emplace_back(story::Started{.had_data = event.term > 0, .voters = {}});
+  const bool is_start = event.type == "node.start";
+  if (is_start) {
+    changes.emplace_back(timeline::Started{.had_data = event.term > 0, .voters = {}});
   }
-  if (change.stopped && !known.stopped) {
-    news.emplace_back(story::Ended{});
+  if (change.stopped && !previous.stopped) {
+    changes.emplace_back(timeline::Exited{});
   }
-  const std::optional<story::Role> role = story::role_named(change.role.value_or(""));
-  if (role && !starts && !change.stopped && (change.role != known.role || known.stopped)) {
-    news.emplace_back(story::RoleTaken{.role = *role});
+  const std::optional<timeline::Role> role = timeline::parse_role(change.role.value_or(""));
+  if (role && !is_start && !change.stopped && (change.role != previous.role || previous.stopped)) {
+    changes.emplace_back(timeline::RoleChanged{.role = *role});
   }
-  const std::string& leader = change.leader ? *change.leader : known.leader;
-  if (!leader.empty() && leader != event.node && (leader != known.leader || later)) {
-    news.emplace_back(story::Follows{leader});
+  const std::string& leader = change.leader ? *change.leader : previous.leader;
+  if (!leader.empty() && leader != event.node && (leader != previous.leader || is_new_term)) {
+    changes.emplace_back(timeline::Following{leader});
   }
-  if (change.vote && !change.vote->empty() && (change.vote != known.vote || later)) {
-    news.emplace_back(story::VoteAnswered{.candidate = *change.vote, .granted = true});
+  if (change.vote && !change.vote->empty() && (change.vote != previous.vote || is_new_term)) {
+    changes.emplace_back(timeline::VoteCast{.candidate = *change.vote, .granted = true});
   }
-  if (news.empty() && (later || known.stopped)) {
-    news.emplace_back(story::Spoke{});
+  if (changes.empty() && (is_new_term || previous.stopped)) {
+    changes.emplace_back(timeline::Alive{});
   }
-  return news;
+  return changes;
 }
 
 }  // namespace
 
-std::vector<story::Sign> signs_of_line(const StoredEvent& event, const View& before) {
-  std::vector<story::Sign> signs;
-  if (!event.of_member) {
-    return signs;
+std::vector<timeline::Observation> infer_observations(const ingest::StoredEvent& event,
+                                                      const ClusterView& view) {
+  std::vector<timeline::Observation> observations;
+  if (!event.from_member) {
+    return observations;
   }
-  const auto known = before.nodes().find(event.node);
+  const auto node = view.nodes().find(event.node);
   const std::int64_t at_us = event.time_ns / 1000;
-  for (story::Body& body :
-       news_in(event, known == before.nodes().end() ? NodeState() : known->second)) {
-    signs.push_back({.when = {at_us, at_us},
-                     .member = event.node,
-                     .term = event.term,
-                     .proof = "",
-                     .inferred = true,
-                     .body = std::move(body)});
+  for (timeline::Body& body :
+       infer_changes(event, node == view.nodes().end() ? NodeState() : node->second)) {
+    observations.push_back({.when = {at_us, at_us},
+                            .member = event.node,
+                            .term = event.term,
+                            .evidence = "",
+                            .inferred = true,
+                            .body = std::move(body)});
   }
-  return signs;
+  return observations;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -6,10 +6,11 @@
 
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 
 // What a log line of another program says for the story, as far as it says more than `before`, the
 // view without it: such lines repeat themselves.
-std::vector<story::Sign> signs_of_line(const StoredEvent& event, const View& before);
+std::vector<timeline::Observation> infer_observations(const ingest::StoredEvent& event,
+                                                      const ClusterView& view);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

@@ -4,145 +4,146 @@
 #include <limits>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::eventlog {
 namespace {
 
 // How long the best measurement of a clock is believed: between one and two of these.
 constexpr std::int64_t clock_window_us = 5'000'000;
-constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
+constexpr std::int64_t no_offset = std::numeric_limits<std::int64_t>::max();
 
 }  // namespace
 
-void Order::put(StoredEvent event, std::int64_t now_us) {
-  note(event, now_us);
+void ReorderBuffer::add(ingest::StoredEvent event, std::int64_t now_us) {
+  update_node_clock(event, now_us);
   event.arrived_us = now_us;
-  if (place_of(event) < settled_) {
-    bound_settled(now_us);
+  if (hlc_of(event) < released_) {
+    clamp_released(now_us);
   }
-  if (place_of(event) < settled_) {
+  if (hlc_of(event) < released_) {
     event.late = true;
     late_.push_back(std::move(event));
     return;
   }
-  Key key(event.time_ns, event.counter, event.node, event.seq, ++arrivals_);
+  Key key(event.time_ns, event.hlc_counter, event.node, event.seq, ++arrival_count_);
   pending_.emplace(std::move(key), std::move(event));
 }
 
-void Order::settle(std::int64_t now_us, std::vector<StoredEvent>& out) {
-  const auto earlier = [](const StoredEvent& a, const StoredEvent& b) {
-    return std::tie(a.time_ns, a.counter, a.node, a.seq) <
-           std::tie(b.time_ns, b.counter, b.node, b.seq);
+void ReorderBuffer::drain_ordered(std::int64_t now_us, std::vector<ingest::StoredEvent>& out) {
+  const auto earlier = [](const ingest::StoredEvent& a, const ingest::StoredEvent& b) {
+    return std::tie(a.time_ns, a.hlc_counter, a.node, a.seq) <
+           std::tie(b.time_ns, b.hlc_counter, b.node, b.seq);
   };
   std::stable_sort(late_.begin(), late_.end(), earlier);
   std::move(late_.begin(), late_.end(), std::back_inserter(out));
   late_.clear();
 
-  const std::int64_t slowest_us = slowest_ahead_us(now_us);
+  const std::int64_t min_offset_us = min_clock_offset_us(now_us);
   std::size_t excess = pending_.size() > pending_max ? pending_.size() - pending_max : 0;
-  const Place until = settled_until(now_us, slowest_us, excess);
+  const HlcTime limit = release_limit(now_us, min_offset_us, excess);
   for (auto it = pending_.begin(); it != pending_.end();) {
-    const Place place = place_of(it->second);
-    const bool far_ahead = lead_us(it->second.node, slowest_us) > lead_us_max;
-    const bool waited = now_us - it->second.arrived_us >= hold_us || excess > 0;
-    if (far_ahead ? !waited : place > until) {
+    const HlcTime hlc = hlc_of(it->second);
+    const bool far_ahead = skew_us(it->second.node, min_offset_us) > skew_us_max;
+    const bool hold_expired = now_us - it->second.arrived_us >= hold_us || excess > 0;
+    if (far_ahead ? !hold_expired : hlc > limit) {
       ++it;
       continue;
     }
-    settled_ = far_ahead ? settled_ : std::max(settled_, place);
+    released_ = far_ahead ? released_ : std::max(released_, hlc);
     out.push_back(std::move(it->second));
     it = pending_.erase(it);
   }
 }
 
-Order::Place Order::settled_until(std::int64_t now_us,
-                                  std::int64_t slowest_us,
-                                  std::size_t& excess) const {
-  Place until = watermark(now_us, slowest_us);
+ReorderBuffer::HlcTime ReorderBuffer::release_limit(std::int64_t now_us,
+                                                    std::int64_t min_offset_us,
+                                                    std::size_t& excess) const {
+  HlcTime limit = watermark(now_us, min_offset_us);
   for (const auto& [key, event] : pending_) {
-    const std::int64_t lead = lead_us(event.node, slowest_us);
-    if (lead > lead_us_max) {
+    const std::int64_t skew = skew_us(event.node, min_offset_us);
+    if (skew > skew_us_max) {
       continue;
     }
-    if (excess > 0 || now_us - event.arrived_us >= hold_us + lead) {
-      until = std::max(until, place_of(event));
+    if (excess > 0 || now_us - event.arrived_us >= hold_us + skew) {
+      limit = std::max(limit, hlc_of(event));
       excess -= excess > 0 ? 1 : 0;
     }
   }
-  return until;
+  return limit;
 }
 
-void Order::note(const StoredEvent& event, std::int64_t now_us) {
-  const std::int64_t ahead_us = event.time_ns / 1000 - now_us;
+void ReorderBuffer::update_node_clock(const ingest::StoredEvent& event, std::int64_t now_us) {
+  const std::int64_t offset_us = event.time_ns / 1000 - now_us;
   const bool is_new = !nodes_.contains(event.node);
   if (is_new && nodes_.size() >= nodes_max) {
-    forget_silent_nodes();
+    evict_stalest_node();
   }
-  Node& node = nodes_[event.node];
+  NodeClock& node = nodes_[event.node];
   if (is_new) {
-    node = {.newest = place_of(event),
-            .reported_us = now_us,
-            .ahead_us = ahead_us,
-            .ahead_before_us = ahead_us,
-            .ahead_since_us = now_us};
+    node = {.latest = hlc_of(event),
+            .last_seen_us = now_us,
+            .offset_us = offset_us,
+            .previous_offset_us = offset_us,
+            .window_start_us = now_us};
   }
-  if (now_us - node.ahead_since_us > clock_window_us) {
-    node.ahead_before_us = node.ahead_us;
-    node.ahead_us = ahead_us;
-    node.ahead_since_us = now_us;
+  if (now_us - node.window_start_us > clock_window_us) {
+    node.previous_offset_us = node.offset_us;
+    node.offset_us = offset_us;
+    node.window_start_us = now_us;
   }
-  node.ahead_us = std::max(node.ahead_us, ahead_us);
-  node.newest = std::max(node.newest, place_of(event));
-  node.reported_us = now_us;
+  node.offset_us = std::max(node.offset_us, offset_us);
+  node.latest = std::max(node.latest, hlc_of(event));
+  node.last_seen_us = now_us;
 }
 
-void Order::forget_silent_nodes() {
-  const auto longest =
+void ReorderBuffer::evict_stalest_node() {
+  const auto stalest =
       std::min_element(nodes_.begin(), nodes_.end(), [](const auto& a, const auto& b) {
-        return a.second.reported_us < b.second.reported_us;
+        return a.second.last_seen_us < b.second.last_seen_us;
       });
-  nodes_.erase(longest);
+  nodes_.erase(stalest);
 }
 
-bool Order::is_live(const Node& node, std::int64_t now_us) const {
-  return now_us - node.reported_us < live_us;
+bool ReorderBuffer::is_live(const NodeClock& node, std::int64_t now_us) const {
+  return now_us - node.last_seen_us < liveness_timeout_us;
 }
 
-std::int64_t Order::slowest_ahead_us(std::int64_t now_us) const {
-  std::int64_t slowest = never;
+std::int64_t ReorderBuffer::min_clock_offset_us(std::int64_t now_us) const {
+  std::int64_t min_offset_us = no_offset;
   for (const auto& [name, node] : nodes_) {
     if (is_live(node, now_us)) {
-      slowest = std::min(slowest, std::max(node.ahead_us, node.ahead_before_us));
+      min_offset_us = std::min(min_offset_us, std::max(node.offset_us, node.previous_offset_us));
     }
   }
-  return slowest;
+  return min_offset_us;
 }
 
-std::int64_t Order::lead_us(const std::string& name, std::int64_t slowest_us) const {
+std::int64_t ReorderBuffer::skew_us(const std::string& name, std::int64_t min_offset_us) const {
   const auto node = nodes_.find(name);
-  if (node == nodes_.end() || slowest_us == never) {
+  if (node == nodes_.end() || min_offset_us == no_offset) {
     return 0;
   }
-  const std::int64_t ahead = std::max(node->second.ahead_us, node->second.ahead_before_us);
-  return std::max<std::int64_t>(0, ahead - slowest_us);
+  const std::int64_t offset_us = std::max(node->second.offset_us, node->second.previous_offset_us);
+  return std::max<std::int64_t>(0, offset_us - min_offset_us);
 }
 
-Order::Place Order::watermark(std::int64_t now_us, std::int64_t slowest_us) const {
-  const Node* slowest = nullptr;
+ReorderBuffer::HlcTime ReorderBuffer::watermark(std::int64_t now_us,
+                                                std::int64_t min_offset_us) const {
+  const NodeClock* slowest = nullptr;
   for (const auto& [name, node] : nodes_) {
-    if (is_live(node, now_us) && lead_us(name, slowest_us) <= lead_us_max &&
-        (slowest == nullptr || node.newest < slowest->newest)) {
+    if (is_live(node, now_us) && skew_us(name, min_offset_us) <= skew_us_max &&
+        (slowest == nullptr || node.latest < slowest->latest)) {
       slowest = &node;
     }
   }
-  return slowest == nullptr ? Place{} : slowest->newest;
+  return slowest == nullptr ? HlcTime{} : slowest->latest;
 }
 
 // When a node with a slower clock begins to report, what the others settled is not its past.
-void Order::bound_settled(std::int64_t now_us) {
-  const std::int64_t slowest_us = slowest_ahead_us(now_us);
-  if (slowest_us != never) {
-    settled_ = std::min(settled_, Place{(now_us + slowest_us) * 1000, 0});
+void ReorderBuffer::clamp_released(std::int64_t now_us) {
+  const std::int64_t min_offset_us = min_clock_offset_us(now_us);
+  if (min_offset_us != no_offset) {
+    released_ = std::min(released_, HlcTime{(now_us + min_offset_us) * 1000, 0});
   }
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::eventlog

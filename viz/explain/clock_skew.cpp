@@ -9,146 +9,157 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
 // What both ends say of one connection is no further apart, also on a busy machine.
-constexpr std::int64_t at_once_us = 300'000;
-constexpr std::int64_t quarter_hour_us = 900 * us_per_s;
+constexpr std::int64_t simultaneous_us = 300'000;
+constexpr std::int64_t quarter_hour_us = 900 * logformat::us_per_s;
 
 // Clocks are off by a little, or by their zone. Logs of different days are neither.
-bool is_likely(std::int64_t apart_us) {
-  constexpr std::int64_t little_us = 600 * us_per_s;
-  constexpr std::int64_t zones_us = 26 * 3600 * us_per_s;
-  const std::int64_t over_us = std::abs(apart_us) % quarter_hour_us;
-  const std::int64_t beside_us = std::min(over_us, quarter_hour_us - over_us);
-  return std::abs(apart_us) < little_us ||
-         (std::abs(apart_us) < zones_us && beside_us < 2 * us_per_s);
+bool is_plausible_skew(std::int64_t skew_us) {
+  constexpr std::int64_t drift_max_us = 600 * logformat::us_per_s;
+  constexpr std::int64_t zone_offset_max_us = 26 * 3600 * logformat::us_per_s;
+  const std::int64_t remainder_us = std::abs(skew_us) % quarter_hour_us;
+  const std::int64_t distance_us = std::min(remainder_us, quarter_hour_us - remainder_us);
+  return std::abs(skew_us) < drift_max_us ||
+         (std::abs(skew_us) < zone_offset_max_us && distance_us < 2 * logformat::us_per_s);
 }
 
 // How many lie from the one at `from` on within the span.
-std::ptrdiff_t count_from(const std::vector<std::int64_t>& sorted, std::int64_t from_us) {
-  return std::upper_bound(sorted.begin(), sorted.end(), from_us + at_once_us) -
+std::ptrdiff_t count_in_window(const std::vector<std::int64_t>& sorted, std::int64_t from_us) {
+  return std::upper_bound(sorted.begin(), sorted.end(), from_us + simultaneous_us) -
          std::lower_bound(sorted.begin(), sorted.end(), from_us);
 }
 
 }  // namespace
 
-void Clocks::note(const Fact& fact) {
-  if (fact.what == What::line || fact.what == What::native) {
+void ClockSkewEstimator::observe(const LogRecord& record) {
+  if (record.kind == RecordKind::line || record.kind == RecordKind::native) {
     return;
   }
-  speakers_.insert(fact.speaker);
-  if (fact.what == What::connected) {
-    return note_link(fact, seen_.up);
+  sources_.insert(record.source);
+  if (record.kind == RecordKind::connected) {
+    return record_connection_time(record, connections_.established);
   }
-  if (fact.what == What::connection &&
-      fact.choice == static_cast<std::uint8_t>(story::Connection::Loss::broke_off)) {
-    return note_link(fact, seen_.ended);
+  if (record.kind == RecordKind::connection_lost &&
+      record.subtype == static_cast<std::uint8_t>(timeline::Connection::Loss::reset)) {
+    return record_connection_time(record, connections_.lost);
   }
-  if (fact.what == What::clock_ahead) {
+  if (record.kind == RecordKind::clock_ahead) {
     // Measured over a round trip, and told only beyond a second.
-    constexpr std::int64_t slack_us = us_per_s;
-    const auto ahead_us = static_cast<std::int64_t>(fact.a);
-    told_[{fact.speaker, fact.other}] = {-ahead_us - slack_us, -ahead_us + slack_us};
+    constexpr std::int64_t slack_us = logformat::us_per_s;
+    const auto ahead_us = static_cast<std::int64_t>(record.arg1);
+    reported_[{record.source, record.peer}] = {-ahead_us - slack_us, -ahead_us + slack_us};
     return;
   }
-  const bool asks = fact.what == What::asked_vote;
-  const bool hears = fact.what == What::got_vote;
+  const bool is_request = record.kind == RecordKind::vote_requested;
+  const bool is_reply_received = record.kind == RecordKind::vote_reply_received;
   // Who hears a leader gives no answer, and tells its own term and not that of the question.
-  const bool answers =
-      fact.what == What::vote &&
-      fact.choice != static_cast<std::uint8_t>(story::VoteAnswered::Refusal::leader_alive);
-  if ((!asks && !hears && !answers) || fact.term == 0) {
+  const bool is_reply_sent =
+      record.kind == RecordKind::vote &&
+      record.subtype != static_cast<std::uint8_t>(timeline::VoteCast::RejectReason::leader_alive);
+  if ((!is_request && !is_reply_received && !is_reply_sent) || record.term == 0) {
     return;
   }
-  Answer& answer = answers_[asks || hears ? Which{fact.term, fact.speaker, fact.other}
-                                          : Which{fact.term, fact.other, fact.speaker}];
-  (asks ? answer.asked : hears ? answer.heard : answer.answered) = fact.when;
-  if (answers_.size() > answers_max) {
-    answers_.erase(answers_.begin());
+  VoteExchange& exchange = exchanges_[is_request || is_reply_received
+                                          ? ExchangeKey{record.term, record.source, record.peer}
+                                          : ExchangeKey{record.term, record.peer, record.source}];
+  (is_request          ? exchange.request_sent
+   : is_reply_received ? exchange.reply_received
+                       : exchange.reply_sent) = record.when;
+  if (exchanges_.size() > exchanges_max) {
+    exchanges_.erase(exchanges_.begin());
   }
 }
 
-void Clocks::cut(Spans& spans, Key one, Key other, Span span) {
-  if (one > other) {
-    std::swap(one, other);
-    span = {-span.high_us, -span.low_us};
+void ClockSkewEstimator::intersect(BoundsByPair& bounds_by_pair,
+                                   MemberKey first,
+                                   MemberKey second,
+                                   SkewBounds bounds) {
+  if (first > second) {
+    std::swap(first, second);
+    bounds = {-bounds.high_us, -bounds.low_us};
   }
-  const auto [known, added] = spans.try_emplace({one, other}, span);
-  const Span both{std::max(known->second.low_us, span.low_us),
-                  std::min(known->second.high_us, span.high_us)};
+  const auto [existing, inserted] = bounds_by_pair.try_emplace({first, second}, bounds);
+  const SkewBounds intersection{std::max(existing->second.low_us, bounds.low_us),
+                                std::min(existing->second.high_us, bounds.high_us)};
   // Nothing in common: a clock was set in between. The last one counts.
-  known->second = both.low_us <= both.high_us ? both : span;
+  existing->second = intersection.low_us <= intersection.high_us ? intersection : bounds;
 }
 
 // 0 when it is possible; else a whole number of quarters of an hour, as between zones, if that is.
-std::int64_t Clocks::apart_us(const Span& span) {
-  if (span.low_us <= 0 && span.high_us >= 0) {
+std::int64_t ClockSkewEstimator::estimate_skew_us(const SkewBounds& bounds) {
+  if (bounds.low_us <= 0 && bounds.high_us >= 0) {
     return 0;
   }
-  constexpr std::int64_t quarter_us = 900 * us_per_s;
-  const std::int64_t middle_us = span.low_us + (span.high_us - span.low_us) / 2;
+  constexpr std::int64_t quarter_us = 900 * logformat::us_per_s;
+  const std::int64_t middle_us = bounds.low_us + (bounds.high_us - bounds.low_us) / 2;
   const std::int64_t zone_us =
       std::llround(static_cast<double>(middle_us) / static_cast<double>(quarter_us)) * quarter_us;
-  return zone_us != 0 && zone_us >= span.low_us && zone_us <= span.high_us ? zone_us : middle_us;
+  return zone_us != 0 && zone_us >= bounds.low_us && zone_us <= bounds.high_us ? zone_us
+                                                                               : middle_us;
 }
 
-void Clocks::settle(const Names& names) {
-  std::set<Key> speaking;
-  for (const Key speaker : speakers_) {
-    speaking.insert(names.member_of(speaker));
+void ClockSkewEstimator::finalize(const MemberNames& names) {
+  std::set<MemberKey> members;
+  for (const MemberKey source : sources_) {
+    members.insert(names.resolve(source));
   }
-  alone_ = speaking.size() < 2;
-  Spans spans;
-  for (const auto& [pair, span] : told_) {
-    cut(spans, names.member_of(pair.first), names.member_of(pair.second), span);
+  single_source_ = members.size() < 2;
+  BoundsByPair bounds_by_pair;
+  for (const auto& [pair, bounds] : reported_) {
+    intersect(bounds_by_pair, names.resolve(pair.first), names.resolve(pair.second), bounds);
   }
-  for (const auto& [which, answer] : answers_) {
-    const Key candidate = names.member_of(which.candidate);
-    const Key voter = names.member_of(which.voter);
-    if (answer.asked && answer.answered && answer.heard && candidate != voter) {
-      cut(spans,
-          candidate,
-          voter,
-          {answer.answered->from_us - answer.heard->to_us,
-           answer.answered->to_us - answer.asked->from_us});
+  for (const auto& [key, exchange] : exchanges_) {
+    const MemberKey candidate = names.resolve(key.candidate);
+    const MemberKey voter = names.resolve(key.voter);
+    if (exchange.request_sent && exchange.reply_sent && exchange.reply_received &&
+        candidate != voter) {
+      intersect(bounds_by_pair,
+                candidate,
+                voter,
+                {exchange.reply_sent->from_us - exchange.reply_received->to_us,
+                 exchange.reply_sent->to_us - exchange.request_sent->from_us});
     }
   }
-  compare_answers(names, spans);
-  const Seen seen{joined(seen_.up, names), joined(seen_.ended, names)};
-  std::set<Key> open;
-  for (auto& [pair, span] : spans) {
-    refine(span, apart(seen, pair.first, pair.second));
-    open.insert(pair.first);
-    open.insert(pair.second);
+  compare_one_way_votes(names, bounds_by_pair);
+  const ConnectionTimes connections{group_by_member(connections_.established, names),
+                                    group_by_member(connections_.lost, names)};
+  std::set<MemberKey> remaining;
+  for (auto& [pair, bounds] : bounds_by_pair) {
+    refine(bounds, connection_skews(connections, pair.first, pair.second));
+    remaining.insert(pair.first);
+    remaining.insert(pair.second);
   }
-  const std::set<Key> known = open;
-  while (!open.empty()) {
-    const Offsets offsets = connected(spans, *open.begin());
-    const std::int64_t right_us = usual(offsets);
+  const std::set<MemberKey> compared = remaining;
+  while (!remaining.empty()) {
+    const Offsets offsets = offsets_from(bounds_by_pair, *remaining.begin());
+    const std::int64_t baseline_us = most_common_offset(offsets);
     for (const auto& [member, offset_us] : offsets) {
-      open.erase(member);
-      if (!is_same(offset_us, right_us)) {
-        shifts_[member] = right_us - offset_us;
+      remaining.erase(member);
+      if (!is_same_offset(offset_us, baseline_us)) {
+        shifts_[member] = baseline_us - offset_us;
       }
     }
   }
-  compare_links(seen, names, known);
+  compare_connections(connections, names, compared);
 }
 
 // The clocks of all that are connected with `first`, compared with its own.
-Clocks::Offsets Clocks::connected(const Spans& spans, Key first) {
-  Offsets offsets = {{first, 0}};
-  std::vector<Key> reached = {first};
-  for (std::size_t at = 0; at < reached.size(); ++at) {
-    for (const auto& [pair, span] : spans) {
-      const bool forward = pair.first == reached[at];
-      const Key other = forward ? pair.second : pair.first;
-      if ((forward || pair.second == reached[at]) && !offsets.contains(other)) {
-        offsets[other] = offsets[reached[at]] + (forward ? apart_us(span) : -apart_us(span));
-        reached.push_back(other);
+ClockSkewEstimator::Offsets ClockSkewEstimator::offsets_from(const BoundsByPair& bounds_by_pair,
+                                                             MemberKey reference) {
+  Offsets offsets = {{reference, 0}};
+  std::vector<MemberKey> reached = {reference};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    for (const auto& [pair, bounds] : bounds_by_pair) {
+      const bool forward = pair.first == reached[i];
+      const MemberKey neighbor = forward ? pair.second : pair.first;
+      if ((forward || pair.second == reached[i]) && !offsets.contains(neighbor)) {
+        offsets[neighbor] =
+            offsets[reached[i]] + (forward ? estimate_skew_us(bounds) : -estimate_skew_us(bounds));
+        reached.push_back(neighbor);
       }
     }
   }
@@ -156,84 +167,89 @@ Clocks::Offsets Clocks::connected(const Spans& spans, Key first) {
 }
 
 // The time that most clocks show.
-std::int64_t Clocks::usual(const Offsets& offsets) {
-  const auto agree = [&](std::int64_t offset_us) {
-    return std::count_if(offsets.begin(), offsets.end(), [&](const auto& it) {
-      return is_same(it.second, offset_us);
+std::int64_t ClockSkewEstimator::most_common_offset(const Offsets& offsets) {
+  const auto count_agreeing = [&](std::int64_t offset_us) {
+    return std::count_if(offsets.begin(), offsets.end(), [&](const auto& entry) {
+      return is_same_offset(entry.second, offset_us);
     });
   };
-  const auto most = std::max_element(offsets.begin(), offsets.end(), [&](auto& a, auto& b) {
-    return agree(a.second) < agree(b.second);
+  const auto most_common = std::max_element(offsets.begin(), offsets.end(), [&](auto& a, auto& b) {
+    return count_agreeing(a.second) < count_agreeing(b.second);
   });
-  return most->second;
+  return most_common->second;
 }
 
 // As well as an election can tell it.
-bool Clocks::is_same(std::int64_t one_us, std::int64_t other_us) {
+bool ClockSkewEstimator::is_same_offset(std::int64_t first_us, std::int64_t second_us) {
   constexpr std::int64_t precision_us = 20'000;
-  return std::abs(one_us - other_us) < precision_us;
+  return std::abs(first_us - second_us) < precision_us;
 }
 
 // ---- Skew estimates from connections ----
 // Both ends log a new connection at nearly the same moment, which relates the clocks of members
 // that took part in no election.
 
-void Clocks::note_link(const Fact& fact, Links& links) {
-  if (links.size() >= pairs_max && !links.contains({fact.speaker, fact.other})) {
+void ClockSkewEstimator::record_connection_time(const LogRecord& record,
+                                                TimesByPair& times_by_pair) {
+  if (times_by_pair.size() >= pairs_max && !times_by_pair.contains({record.source, record.peer})) {
     return;
   }
-  std::deque<std::int64_t>& times = links[{fact.speaker, fact.other}];
-  if (times.empty() || fact.told_us - times.back() > us_per_s) {
-    times.push_back(fact.told_us);
+  std::deque<std::int64_t>& times = times_by_pair[{record.source, record.peer}];
+  if (times.empty() || record.logged_us - times.back() > logformat::us_per_s) {
+    times.push_back(record.logged_us);
   }
-  if (times.size() > links_max) {
+  if (times.size() > times_per_pair_max) {
     times.pop_front();
   }
 }
 
-Clocks::Links Clocks::joined(const Links& links, const Names& names) {
-  Links all;
-  for (const auto& [ends, times] : links) {
-    auto& of_both = all[{names.member_of(ends.first), names.member_of(ends.second)}];
-    of_both.insert(of_both.end(), times.begin(), times.end());
+ClockSkewEstimator::TimesByPair ClockSkewEstimator::group_by_member(
+    const TimesByPair& times_by_pair, const MemberNames& names) {
+  TimesByPair grouped;
+  for (const auto& [pair, times] : times_by_pair) {
+    auto& merged = grouped[{names.resolve(pair.first), names.resolve(pair.second)}];
+    merged.insert(merged.end(), times.begin(), times.end());
   }
-  return all;
+  return grouped;
 }
 
 // The clock of `other` minus that of `one`, if what both say was of the same moment: that they are
 // connected with each other, or that a third one came or went.
-std::vector<std::int64_t> Clocks::apart(const Seen& seen, Key one, Key other) {
-  std::vector<std::int64_t> apart_us;
-  const auto compare = [&](const Links& links, Key of_one, Key of_other) {
-    const auto ones = links.find({one, of_one});
-    const auto others = links.find({other, of_other});
-    if (ones == links.end() || others == links.end()) {
-      return;
-    }
-    for (const std::int64_t one_us : ones->second) {
-      for (const std::int64_t other_us : others->second) {
-        apart_us.push_back(other_us - one_us);
-      }
-    }
-  };
-  compare(seen.up, other, one);
-  for (const auto& [ends, times] : seen.ended) {
-    if (ends.first == one && ends.second != other) {
-      compare(seen.ended, ends.second, ends.second);
-      compare(seen.up, ends.second, ends.second);
+std::vector<std::int64_t> ClockSkewEstimator::connection_skews(const ConnectionTimes& connections,
+                                                               MemberKey first,
+                                                               MemberKey second) {
+  std::vector<std::int64_t> skews_us;
+  const auto compare =
+      [&](const TimesByPair& times_by_pair, MemberKey first_peer, MemberKey second_peer) {
+        const auto first_times = times_by_pair.find({first, first_peer});
+        const auto second_times = times_by_pair.find({second, second_peer});
+        if (first_times == times_by_pair.end() || second_times == times_by_pair.end()) {
+          return;
+        }
+        for (const std::int64_t first_us : first_times->second) {
+          for (const std::int64_t second_us : second_times->second) {
+            skews_us.push_back(second_us - first_us);
+          }
+        }
+      };
+  compare(connections.established, second, first);
+  for (const auto& [pair, times] : connections.lost) {
+    if (pair.first == first && pair.second != second) {
+      compare(connections.lost, pair.second, pair.second);
+      compare(connections.established, pair.second, pair.second);
     }
   }
-  return apart_us;
+  return skews_us;
 }
 
 // An election of which only whole seconds are told says that a clock is off, and not by how much.
-void Clocks::refine(Span& span, const std::vector<std::int64_t>& links_us) {
-  if (apart_us(span) % quarter_hour_us == 0) {
+void ClockSkewEstimator::refine(SkewBounds& bounds, const std::vector<std::int64_t>& skews_us) {
+  if (estimate_skew_us(bounds) % quarter_hour_us == 0) {
     return;
   }
-  for (const std::int64_t us : links_us) {
-    if (us >= span.low_us && us <= span.high_us) {
-      span = {us, us};
+  for (const std::int64_t us : skews_us) {
+    if (us >= bounds.low_us && us <= bounds.high_us) {
+      bounds = {us, us};
       return;
     }
   }
@@ -241,92 +257,101 @@ void Clocks::refine(Span& span, const std::vector<std::int64_t>& links_us) {
 
 // The candidate may have heard no answer. Two that took the same time came at once, since who stood
 // still answers all at the same moment.
-void Clocks::compare_answers(const Names& names, Spans& spans) const {
-  constexpr std::int64_t same_us = 20'000;
-  std::map<std::pair<Key, Key>, std::int64_t> last_us;
-  for (const auto& [which, answer] : answers_) {
-    const std::pair pair(names.member_of(which.candidate), names.member_of(which.voter));
-    const bool is_exact = answer.asked && answer.answered && !answer.heard &&
-                          answer.asked->from_us == answer.asked->to_us &&
-                          answer.answered->from_us == answer.answered->to_us;
+void ClockSkewEstimator::compare_one_way_votes(const MemberNames& names,
+                                               BoundsByPair& bounds_by_pair) const {
+  constexpr std::int64_t tolerance_us = 20'000;
+  std::map<std::pair<MemberKey, MemberKey>, std::int64_t> last_skew_us;
+  for (const auto& [key, exchange] : exchanges_) {
+    const std::pair pair(names.resolve(key.candidate), names.resolve(key.voter));
+    const bool is_exact = exchange.request_sent && exchange.reply_sent &&
+                          !exchange.reply_received &&
+                          exchange.request_sent->from_us == exchange.request_sent->to_us &&
+                          exchange.reply_sent->from_us == exchange.reply_sent->to_us;
     if (!is_exact || pair.first == pair.second ||
-        spans.contains(std::minmax(pair.first, pair.second))) {
+        bounds_by_pair.contains(std::minmax(pair.first, pair.second))) {
       continue;
     }
-    const std::int64_t apart_us = answer.answered->from_us - answer.asked->from_us;
-    const auto [known, added] = last_us.try_emplace(pair, apart_us);
-    if (!added && std::abs(known->second - apart_us) < same_us) {
-      cut(spans, pair.first, pair.second, {apart_us - 2 * same_us, apart_us});
+    const std::int64_t skew_us = exchange.reply_sent->from_us - exchange.request_sent->from_us;
+    const auto [previous, inserted] = last_skew_us.try_emplace(pair, skew_us);
+    if (!inserted && std::abs(previous->second - skew_us) < tolerance_us) {
+      intersect(bounds_by_pair, pair.first, pair.second, {skew_us - 2 * tolerance_us, skew_us});
     }
-    known->second = apart_us;
+    previous->second = skew_us;
   }
 }
 
 // What is to be added to the times of a member, by those whose clocks are known.
-std::optional<std::int64_t> Clocks::shift_by_links(const Seen& seen,
-                                                   Key member,
-                                                   const std::set<Key>& known) const {
-  std::vector<std::int64_t> apart_us;
-  for (const Key other : known) {
-    const auto shift = shifts_.find(other);
+std::optional<std::int64_t> ClockSkewEstimator::shift_from_connections(
+    const ConnectionTimes& connections,
+    MemberKey member,
+    const std::set<MemberKey>& compared) const {
+  std::vector<std::int64_t> skews_us;
+  for (const MemberKey reference : compared) {
+    const auto shift = shifts_.find(reference);
     const std::int64_t shift_us = shift == shifts_.end() ? 0 : shift->second;
-    for (const std::int64_t us : apart(seen, other, member)) {
-      apart_us.push_back(us - shift_us);
+    for (const std::int64_t us : connection_skews(connections, reference, member)) {
+      skews_us.push_back(us - shift_us);
     }
   }
-  std::sort(apart_us.begin(), apart_us.end());
-  const std::ptrdiff_t right = count_from(apart_us, -at_once_us / 2);
-  std::ptrdiff_t most = 1;  // a single one may be chance
-  std::int64_t off_us = 0;
-  bool is_open = false;  // another time fits as well
-  for (const std::int64_t us : apart_us) {
-    const std::ptrdiff_t count = count_from(apart_us, us);
-    if (count > std::max(most, right) && is_likely(us)) {
-      most = count;
-      off_us = us;
-      is_open = false;
-    } else if (count == most && us - off_us > at_once_us && is_likely(us)) {
-      is_open = true;
+  std::sort(skews_us.begin(), skews_us.end());
+  const std::ptrdiff_t zero_skew_count = count_in_window(skews_us, -simultaneous_us / 2);
+  std::ptrdiff_t best_count = 1;  // a single one may be chance
+  std::int64_t best_skew_us = 0;
+  bool is_ambiguous = false;  // another time fits as well
+  for (const std::int64_t us : skews_us) {
+    const std::ptrdiff_t count = count_in_window(skews_us, us);
+    if (count > std::max(best_count, zero_skew_count) && is_plausible_skew(us)) {
+      best_count = count;
+      best_skew_us = us;
+      is_ambiguous = false;
+    } else if (count == best_count && us - best_skew_us > simultaneous_us &&
+               is_plausible_skew(us)) {
+      is_ambiguous = true;
     }
   }
-  if (off_us == 0 || is_open) {
-    return right > 0 ? std::optional<std::int64_t>(0) : std::nullopt;
+  if (best_skew_us == 0 || is_ambiguous) {
+    return zero_skew_count > 0 ? std::optional<std::int64_t>(0) : std::nullopt;
   }
   const std::int64_t zone_us =
-      std::llround(static_cast<double>(off_us) / static_cast<double>(quarter_hour_us)) *
+      std::llround(static_cast<double>(best_skew_us) / static_cast<double>(quarter_hour_us)) *
       quarter_hour_us;
-  return zone_us != 0 && std::abs(off_us - zone_us) < 2 * us_per_s ? -zone_us : -off_us;
+  return zone_us != 0 && std::abs(best_skew_us - zone_us) < 2 * logformat::us_per_s ? -zone_us
+                                                                                    : -best_skew_us;
 }
 
 // The first one that another can be compared with.
-Key Clocks::first_of(const Seen& seen) const {
-  constexpr std::size_t few = 64;
-  for (const Key one : unknown_) {
-    const bool fits = unknown_.size() <= few &&
-                      std::any_of(unknown_.begin(), unknown_.end(), [&](const Key other) {
-                        return other != one && shift_by_links(seen, other, {one});
-                      });
-    if (fits) {
-      return one;
+MemberKey ClockSkewEstimator::choose_reference(const ConnectionTimes& connections) const {
+  constexpr std::size_t members_max = 64;
+  for (const MemberKey candidate : uncompared_) {
+    const bool is_comparable =
+        uncompared_.size() <= members_max &&
+        std::any_of(uncompared_.begin(), uncompared_.end(), [&](const MemberKey member) {
+          return member != candidate && shift_from_connections(connections, member, {candidate});
+        });
+    if (is_comparable) {
+      return candidate;
     }
   }
-  return *unknown_.begin();
+  return *uncompared_.begin();
 }
 
-void Clocks::compare_links(const Seen& seen, const Names& names, std::set<Key> known) {
-  unknown_.clear();
-  for (const Key speaker : speakers_) {
-    if (const Key member = names.member_of(speaker); !known.contains(member)) {
-      unknown_.insert(member);
+void ClockSkewEstimator::compare_connections(const ConnectionTimes& connections,
+                                             const MemberNames& names,
+                                             std::set<MemberKey> compared) {
+  uncompared_.clear();
+  for (const MemberKey source : sources_) {
+    if (const MemberKey member = names.resolve(source); !compared.contains(member)) {
+      uncompared_.insert(member);
     }
   }
-  if (known.empty() && !unknown_.empty()) {
-    known.insert(unknown_.extract(first_of(seen)).value());
+  if (compared.empty() && !uncompared_.empty()) {
+    compared.insert(uncompared_.extract(choose_reference(connections)).value());
   }
-  for (bool found = true; found;) {
-    found = false;
-    for (auto it = unknown_.begin(); it != unknown_.end();) {
-      const std::optional<std::int64_t> shift_us = shift_by_links(seen, *it, known);
+  for (bool progressed = true; progressed;) {
+    progressed = false;
+    for (auto it = uncompared_.begin(); it != uncompared_.end();) {
+      const std::optional<std::int64_t> shift_us =
+          shift_from_connections(connections, *it, compared);
       if (!shift_us) {
         ++it;
         continue;
@@ -334,30 +359,31 @@ void Clocks::compare_links(const Seen& seen, const Names& names, std::set<Key> k
       if (*shift_us != 0) {
         shifts_[*it] = *shift_us;
       }
-      known.insert(*it);
-      it = unknown_.erase(it);
-      found = true;
+      compared.insert(*it);
+      it = uncompared_.erase(it);
+      progressed = true;
     }
   }
   // The clock that most members have is the right one.
   Offsets shifts;
-  for (const Key member : known) {
+  for (const MemberKey member : compared) {
     const auto shift = shifts_.find(member);
     shifts[member] = shift == shifts_.end() ? 0 : shift->second;
   }
-  const auto agree = [&](std::int64_t shift_us) {
-    return std::count_if(
-        shifts.begin(), shifts.end(), [&](auto& it) { return is_same(it.second, shift_us); });
+  const auto count_agreeing = [&](std::int64_t shift_us) {
+    return std::count_if(shifts.begin(), shifts.end(), [&](auto& entry) {
+      return is_same_offset(entry.second, shift_us);
+    });
   };
-  const std::int64_t right_us = shifts.empty() ? 0 : usual(shifts);
-  if (agree(right_us) > agree(0)) {
+  const std::int64_t baseline_us = shifts.empty() ? 0 : most_common_offset(shifts);
+  if (count_agreeing(baseline_us) > count_agreeing(0)) {
     shifts_.clear();
     for (const auto& [member, shift_us] : shifts) {
-      if (!is_same(shift_us, right_us)) {
-        shifts_[member] = shift_us - right_us;
+      if (!is_same_offset(shift_us, baseline_us)) {
+        shifts_[member] = shift_us - baseline_us;
       }
     }
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -12,88 +12,96 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 // How far the clocks of members are apart. An election bounds it: the voter answered after it was
 // asked, and before its answer was there. So the voter's clock minus the candidate's lies between
 // `answered - heard` and `answered - asked`.
-class Clocks {
+class ClockSkewEstimator {
  public:
   // Answers that wait for their other half; the oldest go.
-  static constexpr std::size_t answers_max = 1 << 14;
+  static constexpr std::size_t exchanges_max = 1 << 14;
   // Connections that are compared: of so many pairs, the newest of each.
   static constexpr std::size_t pairs_max = 4096;
-  static constexpr std::size_t links_max = 32;
+  static constexpr std::size_t times_per_pair_max = 32;
 
   // Call it for each fact with its own times, in whatever order the files come.
-  void note(const Fact& fact);
+  void observe(const LogRecord& record);
   // Call it when names are settled.
-  void settle(const Names& names);
+  void finalize(const MemberNames& names);
 
   // Members whose clocks are off: what is to be added to their times, so that all are by one clock.
-  const std::map<Key, std::int64_t>& shifted() const { return shifts_; }
+  const std::map<MemberKey, std::int64_t>& shifts() const { return shifts_; }
 
   // Only one member speaks: nothing is compared with its times.
-  bool is_alone() const { return alone_; }
+  bool has_single_source() const { return single_source_; }
 
   // Members that nothing compares with the others.
-  const std::set<Key>& unknown() const { return unknown_; }
+  const std::set<MemberKey>& uncompared() const { return uncompared_; }
 
  private:
-  struct Answer {
-    std::optional<story::When> asked;
-    std::optional<story::When> answered;
-    std::optional<story::When> heard;
+  struct VoteExchange {
+    std::optional<timeline::TimeRange> request_sent;
+    std::optional<timeline::TimeRange> reply_sent;
+    std::optional<timeline::TimeRange> reply_received;
   };
 
   // The second clock minus the first.
-  struct Span {
+  struct SkewBounds {
     std::int64_t low_us = 0;
     std::int64_t high_us = 0;
   };
 
-  struct Which {
+  struct ExchangeKey {
     std::uint64_t term = 0;
-    Key candidate = 0;
-    Key voter = 0;
-    auto operator<=>(const Which&) const = default;
+    MemberKey candidate = 0;
+    MemberKey voter = 0;
+    auto operator<=>(const ExchangeKey&) const = default;
   };
 
-  using Offsets = std::map<Key, std::int64_t>;
-  using Spans = std::map<std::pair<Key, Key>, Span>;
+  using Offsets = std::map<MemberKey, std::int64_t>;
+  using BoundsByPair = std::map<std::pair<MemberKey, MemberKey>, SkewBounds>;
   // By who says it, and of whom.
-  using Links = std::map<std::pair<Key, Key>, std::deque<std::int64_t>>;
+  using TimesByPair = std::map<std::pair<MemberKey, MemberKey>, std::deque<std::int64_t>>;
 
   // When members say that they are connected with others, and that others have ended.
-  struct Seen {
-    Links up;
-    Links ended;
+  struct ConnectionTimes {
+    TimesByPair established;
+    TimesByPair lost;
   };
 
-  static void cut(Spans& spans, Key one, Key other, Span span);
-  static std::int64_t apart_us(const Span& span);
-  static Offsets connected(const Spans& spans, Key first);
-  static std::int64_t usual(const Offsets& offsets);
-  static bool is_same(std::int64_t one_us, std::int64_t other_us);
+  static void intersect(BoundsByPair& bounds_by_pair,
+                        MemberKey first,
+                        MemberKey second,
+                        SkewBounds bounds);
+  static std::int64_t estimate_skew_us(const SkewBounds& bounds);
+  static Offsets offsets_from(const BoundsByPair& bounds_by_pair, MemberKey reference);
+  static std::int64_t most_common_offset(const Offsets& offsets);
+  static bool is_same_offset(std::int64_t first_us, std::int64_t second_us);
 
-  static void note_link(const Fact& fact, Links& links);
-  static Links joined(const Links& links, const Names& names);
-  static std::vector<std::int64_t> apart(const Seen& seen, Key one, Key other);
-  static void refine(Span& span, const std::vector<std::int64_t>& links_us);
-  void compare_answers(const Names& names, Spans& spans) const;
-  Key first_of(const Seen& seen) const;
-  void compare_links(const Seen& seen, const Names& names, std::set<Key> known);
-  std::optional<std::int64_t> shift_by_links(const Seen& seen,
-                                             Key member,
-                                             const std::set<Key>& known) const;
+  static void record_connection_time(const LogRecord& record, TimesByPair& times_by_pair);
+  static TimesByPair group_by_member(const TimesByPair& times_by_pair, const MemberNames& names);
+  static std::vector<std::int64_t> connection_skews(const ConnectionTimes& connections,
+                                                    MemberKey first,
+                                                    MemberKey second);
+  static void refine(SkewBounds& bounds, const std::vector<std::int64_t>& skews_us);
+  void compare_one_way_votes(const MemberNames& names, BoundsByPair& bounds_by_pair) const;
+  MemberKey choose_reference(const ConnectionTimes& connections) const;
+  void compare_connections(const ConnectionTimes& connections,
+                           const MemberNames& names,
+                           std::set<MemberKey> compared);
+  std::optional<std::int64_t> shift_from_connections(const ConnectionTimes& connections,
+                                                     MemberKey member,
+                                                     const std::set<MemberKey>& compared) const;
 
-  std::map<Which, Answer> answers_;
-  std::map<std::pair<Key, Key>, Span> told_;  // by the members' own measurements
-  std::map<Key, std::int64_t> shifts_;        // by member
-  Seen seen_;
-  std::set<Key> speakers_;
-  std::set<Key> unknown_;
-  bool alone_ = false;
+  std::map<ExchangeKey, VoteExchange> exchanges_;
+  std::map<std::pair<MemberKey, MemberKey>, SkewBounds>
+      reported_;                              // by the members' own measurements
+  std::map<MemberKey, std::int64_t> shifts_;  // by member
+  ConnectionTimes connections_;
+  std::set<MemberKey> sources_;
+  std::set<MemberKey> uncompared_;
+  bool single_source_ = false;
 };
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -11,507 +11,551 @@
 #include <set>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using story::RoleTaken;
-
 // Lines of one start that are no further apart belong together.
-constexpr std::int64_t start_us = 5 * us_per_s;
+constexpr std::int64_t start_window_us = 5 * logformat::us_per_s;
 // Who ends, or hears nobody, has said all about it after so long.
-constexpr std::int64_t aftermath_us = 2 * us_per_s;
+constexpr std::int64_t defer_window_us = 2 * logformat::us_per_s;
 // Who wakes up tells for so long whom it had not heard, and reaches them again meanwhile.
-constexpr std::int64_t waking_us = 300'000;
+constexpr std::int64_t resume_window_us = 300'000;
 
-bool is_silence(const Fact& fact) {
-  return fact.what == What::lost_too ||
-         (fact.what == What::connection &&
-          static_cast<story::Connection::Loss>(fact.choice) == story::Connection::Loss::silence);
+bool is_silence(const LogRecord& record) {
+  return record.kind == RecordKind::stream_lost ||
+         (record.kind == RecordKind::connection_lost &&
+          static_cast<timeline::Connection::Loss>(record.subtype) ==
+              timeline::Connection::Loss::timeout);
 }
 
 // etcd gives a stream up after 5 s without a byte, and an idle one has a byte every 1.7 s. So who
 // is heard last by somebody may have been heard by another a little later.
-constexpr std::int64_t idle_us = 1'700'000;
+constexpr std::int64_t stream_keepalive_us = 1'700'000;
 // A member that began so shortly ago has not met the others yet.
-constexpr std::int64_t meeting_us = 5 * us_per_s;
+constexpr std::int64_t connect_grace_us = 5 * logformat::us_per_s;
 
 }  // namespace
 
-Meaning::Meaning(const Names& names, const Openings& openings, Place place, SignOrder::Take take)
-    : names_(&names), openings_(&openings), place_(std::move(place)), order_(std::move(take)) {}
+Correlator::Correlator(const MemberNames& names,
+                       const InitialStates& initial_states,
+                       LocationFormatter format_location,
+                       ObservationSorter::ObservationCallback on_observation)
+    : names_(&names),
+      initial_states_(&initial_states),
+      format_location_(std::move(format_location)),
+      sorter_(std::move(on_observation)) {}
 
-std::vector<std::string> Meaning::names_of(const std::vector<Key>& keys) const {
+std::vector<std::string> Correlator::names_of(const std::vector<MemberKey>& keys) const {
   std::vector<std::string> names;
-  for (const Key key : keys) {
+  for (const MemberKey key : keys) {
     names.push_back(names_->name_of(key));
   }
   return names;
 }
 
-void Meaning::tell(const Fact& fact, story::Body body, std::uint64_t term) {
-  order_.put({.when = fact.when,
-              .member = names_->name_of(fact.speaker),
-              .term = term,
-              .proof = place_(fact),
-              .inferred = true,
-              .body = std::move(body)},
-             told_us_);
+void Correlator::emit(const LogRecord& record, timeline::Body body, std::uint64_t term) {
+  sorter_.add({.when = record.when,
+               .member = names_->name_of(record.source),
+               .term = term,
+               .evidence = format_location_(record),
+               .inferred = true,
+               .body = std::move(body)},
+              logged_us_);
 }
 
-void Meaning::take(const Fact& fact) {
-  told_us_ = std::max(told_us_, fact.told_us);
-  Member& member = members_[names_->member_of(fact.speaker)];
-  if (!member.first_us) {
-    member.first_us = fact.told_us;
-    open(fact, member);
+void Correlator::add(const LogRecord& record) {
+  logged_us_ = std::max(logged_us_, record.logged_us);
+  Member& member = members_[names_->resolve(record.source)];
+  if (!member.first_line_us) {
+    member.first_line_us = record.logged_us;
+    emit_initial_state(record, member);
   }
-  if (member.start && fact.told_us - member.start->told_us > start_us) {
-    tell_start(member);
+  if (member.start && record.logged_us - member.start->logged_us > start_window_us) {
+    emit_start(member);
   }
-  if (waiting_ > 0) {
-    pass(fact);
+  if (deferred_count_ > 0) {
+    flush_expired(record);
   }
-  if (!is_silence(fact)) {
-    member.before_us = member.spoke.to_us;
-    member.spoke = fact.when;
-    member.spoke_us = member.silences.empty() ? fact.told_us : member.spoke_us;
+  if (!is_silence(record)) {
+    member.previous_active_us = member.last_active.to_us;
+    member.last_active = record.when;
+    member.active_before_silence_us =
+        member.silences.empty() ? record.logged_us : member.active_before_silence_us;
   }
-  switch (fact.what) {
-    case What::began:
-    case What::found:
-      return on_began(fact, member);
-    case What::role:
-      return on_role(fact, member);
-    case What::higher_term:
-    case What::no_majority:
-    case What::told_to_stand:
-      return on_reason(fact, member);
-    case What::follows:
-      return on_follows(fact, member);
-    case What::got_vote:
-    case What::asked_vote:
-    case What::vote:
-    case What::pre_vote:
-      return on_vote(fact, member);
-    case What::connection:
-    case What::lost_too:
-    case What::connected:
-    case What::unreachable:
-      return on_connection(fact, member);
-    case What::unanswered:
-      return tell(fact, story::Unanswered{.by = names_->name_of(fact.other)});
-    case What::transfer:
-      return on_transfer(fact, member);
-    case What::voters:
-    case What::added:
-    case What::promoted:
-    case What::removed:
-      return on_membership(fact, member);
-    case What::ended:
-      return on_end(fact, member);
-    case What::native:
-      return on_native(fact);
-    case What::line:
+  switch (record.kind) {
+    case RecordKind::started:
+    case RecordKind::state_loaded:
+      return on_start(record, member);
+    case RecordKind::role_changed:
+      return on_role_change(record, member);
+    case RecordKind::higher_term:
+    case RecordKind::quorum_lost:
+    case RecordKind::transfer_requested:
+      return on_role_reason(record, member);
+    case RecordKind::following:
+      return on_following(record, member);
+    case RecordKind::vote_reply_received:
+    case RecordKind::vote_requested:
+    case RecordKind::vote:
+    case RecordKind::pre_vote:
+      return on_vote(record, member);
+    case RecordKind::connection_lost:
+    case RecordKind::stream_lost:
+    case RecordKind::connected:
+    case RecordKind::probe_failed:
+      return on_connection(record, member);
+    case RecordKind::vote_request_failed:
+      return emit(record, timeline::VoteRequestFailed{.peer = names_->name_of(record.peer)});
+    case RecordKind::transfer:
+      return on_transfer(record, member);
+    case RecordKind::voters:
+    case RecordKind::member_added:
+    case RecordKind::member_promoted:
+    case RecordKind::member_removed:
+      return on_membership(record, member);
+    case RecordKind::exited:
+      return on_exit(record, member);
+    case RecordKind::native:
+      return on_native(record);
+    case RecordKind::line:
       return;
-    case What::succeeds:
-    case What::serves:
-    case What::thrown_away:
-    case What::slow_disk:
-    case What::late_heartbeat:
-    case What::caught_up:
-    case What::refused:
-    case What::full:
-    case What::rule_broken:
-    case What::clock_ahead:
-    case What::stood_still:
-      return on_other(fact, member);
+    case RecordKind::leader_changed:
+    case RecordKind::serving:
+    case RecordKind::log_truncated:
+    case RecordKind::slow_disk:
+    case RecordKind::late_heartbeat:
+    case RecordKind::snapshot_installed:
+    case RecordKind::request_rejected:
+    case RecordKind::quota_alarm:
+    case RecordKind::invariant_violated:
+    case RecordKind::clock_ahead:
+    case RecordKind::paused:
+      return on_other(record, member);
   }
 }
 
-void Meaning::finish() {
+void Correlator::finish() {
   for (auto& [key, member] : members_) {
-    tell_start(member);
-    judge_silences(member);
-    tell_farewell(member);
+    emit_start(member);
+    resolve_deferred(member);
+    emit_shutdown(member);
   }
-  order_.finish();
+  sorter_.finish();
 }
 
 // Several lines tell of one start, each with a little more.
-void Meaning::on_began(const Fact& fact, Member& member) {
-  tell_farewell(member);
-  judge_silences(member);
-  const bool is_second = member.start && std::exchange(member.start->goes_on, false);
-  const bool is_first = fact.what == What::began && fact.a != 0 && !is_second;
-  if (is_first) {
-    tell_unseen_end(fact, member);
-    tell_start(member);
+void Correlator::on_start(const LogRecord& record, Member& member) {
+  emit_shutdown(member);
+  resolve_deferred(member);
+  const bool is_second_line =
+      member.start && std::exchange(member.start->expects_second_line, false);
+  const bool is_first_line =
+      record.kind == RecordKind::started && record.arg1 != 0 && !is_second_line;
+  if (is_first_line) {
+    emit_unlogged_exit(record, member);
+    emit_start(member);
   }
-  if (!member.start && !(member.reads_past && fact.what == What::found)) {
+  if (!member.start && !(member.is_replaying && record.kind == RecordKind::state_loaded)) {
     const std::uint64_t term = member.term;
-    member = Member{.first_us = member.first_us};
+    member = Member{.first_line_us = member.first_line_us};
     member.term = term;
-    member.reads_past = true;
-    member.start = Start{.told_us = fact.told_us,
-                         .sign = {.when = fact.when,
-                                  .member = names_->name_of(fact.speaker),
-                                  .term = 0,
-                                  .proof = place_(fact),
-                                  .inferred = true,
-                                  .body = story::Started{}}};
+    member.is_replaying = true;
+    member.start = PendingStart{.logged_us = record.logged_us,
+                                .observation = {.when = record.when,
+                                                .member = names_->name_of(record.source),
+                                                .term = 0,
+                                                .evidence = format_location_(record),
+                                                .inferred = true,
+                                                .body = timeline::Started{}}};
   }
   if (!member.start) {
     return;
   }
-  member.start->goes_on = fact.what == What::began && fact.a == 2;
-  if (fact.what == What::found) {
-    member.start->sign.term = fact.term;
-    member.start->past = fact.term > 0 || fact.a > 0 ? Past::some : Past::none;
-    member.last = fact.a;
-  } else if (static_cast<Past>(fact.choice) != Past::unknown && !is_second) {
-    member.start->past = static_cast<Past>(fact.choice);
+  member.start->expects_second_line = record.kind == RecordKind::started && record.arg1 == 2;
+  if (record.kind == RecordKind::state_loaded) {
+    member.start->observation.term = record.term;
+    member.start->prior_data =
+        record.term > 0 || record.arg1 > 0 ? PriorData::present : PriorData::none;
+    member.last_index = record.arg1;
+  } else if (static_cast<PriorData>(record.subtype) != PriorData::unknown && !is_second_line) {
+    member.start->prior_data = static_cast<PriorData>(record.subtype);
   }
 }
 
-void Meaning::tell_start(Member& member) {
+void Correlator::emit_start(Member& member) {
   if (!member.start) {
     return;
   }
-  Start start = std::move(*member.start);
+  PendingStart start = std::move(*member.start);
   member.start.reset();
-  start.sign.body =
-      story::Started{.had_data = start.past == Past::some, .voters = names_of(member.voters)};
-  for (const Key voter : member.voters) {
-    belongs_.try_emplace(names_->member_of(voter), true);
+  start.observation.body = timeline::Started{.had_data = start.prior_data == PriorData::present,
+                                             .voters = names_of(member.voters)};
+  for (const MemberKey voter : member.voters) {
+    is_member_.try_emplace(names_->resolve(voter), true);
   }
-  order_.put(std::move(start.sign), told_us_);
+  sorter_.add(std::move(start.observation), logged_us_);
 }
 
-void Meaning::on_reason(const Fact& fact, Member& member) {
-  if (fact.what == What::higher_term && fact.b == 1 && member.start) {
-    join(fact, member);
+void Correlator::on_role_reason(const LogRecord& record, Member& member) {
+  if (record.kind == RecordKind::higher_term && record.arg2 == 1 && member.start) {
+    emit_join(record, member);
   }
-  member.by = fact.other;
-  member.why = fact.what == What::higher_term   ? RoleTaken::Why::higher_term
-               : fact.choice != 0               ? static_cast<RoleTaken::Why>(fact.choice)
-               : fact.what == What::no_majority ? RoleTaken::Why::no_majority
-                                                : RoleTaken::Why::asked;
+  member.triggered_by = record.peer;
+  member.reason =
+      record.kind == RecordKind::higher_term ? timeline::RoleChanged::Reason::higher_term
+      : record.subtype != 0 ? static_cast<timeline::RoleChanged::Reason>(record.subtype)
+      : record.kind == RecordKind::quorum_lost ? timeline::RoleChanged::Reason::quorum_lost
+                                               : timeline::RoleChanged::Reason::transfer_requested;
 }
 
-void Meaning::on_role(const Fact& fact, Member& member) {
-  const auto role = static_cast<story::Role>(fact.choice);
-  const std::uint64_t term = fact.term == 0 ? member.term : fact.term;
+void Correlator::on_role_change(const LogRecord& record, Member& member) {
+  const auto role = static_cast<timeline::Role>(record.subtype);
+  const std::uint64_t term = record.term == 0 ? member.term : record.term;
   member.term = term;
-  if (role != story::Role::follower) {
-    member.reads_past = false;
-    tell_start(member);
-  } else if (member.reads_past && member.why == RoleTaken::Why::unknown) {
+  if (role != timeline::Role::follower) {
+    member.is_replaying = false;
+    emit_start(member);
+  } else if (member.is_replaying && member.reason == timeline::RoleChanged::Reason::unknown) {
     return;  // each start says so
   }
-  RoleTaken taken{.role = role, .why = std::exchange(member.why, RoleTaken::Why::unknown)};
-  if (taken.why == RoleTaken::Why::higher_term) {
-    taken.by = names_->name_of(member.by);
-    taken.why = member.hands_over ? RoleTaken::Why::handed_over : taken.why;
+  timeline::RoleChanged change{
+      .role = role, .reason = std::exchange(member.reason, timeline::RoleChanged::Reason::unknown)};
+  if (change.reason == timeline::RoleChanged::Reason::higher_term) {
+    change.term_source = names_->name_of(member.triggered_by);
+    change.reason =
+        member.is_transferring ? timeline::RoleChanged::Reason::transferred : change.reason;
   }
-  if (role == story::Role::candidate) {
+  if (role == timeline::Role::candidate) {
     member.votes.clear();
-    order_.stands_in(term, fact.when.from_us);
-  } else if (role == story::Role::leader) {
-    taken.votes = names_of(member.votes);
-    member.leader = fact.term == 0 ? std::optional(names_->name_of(fact.speaker)) : member.leader;
+    sorter_.record_campaign(term, record.when.from_us);
+  } else if (role == timeline::Role::leader) {
+    change.votes = names_of(member.votes);
+    member.leader =
+        record.term == 0 ? std::optional(names_->name_of(record.source)) : member.leader;
   } else {
-    member.hands_over = false;
+    member.is_transferring = false;
   }
-  tell(fact, std::move(taken), term);
+  emit(record, std::move(change), term);
 }
 
-void Meaning::on_follows(const Fact& fact, Member& member) {
-  std::string leader = fact.other == 0 ? std::string() : names_->name_of(fact.other);
-  const bool begins = member.reads_past && leader.empty() && !member.leader;
-  if (std::exchange(member.leader, leader) != leader && !begins) {
-    const bool late = leader.empty() && fact.choice == static_cast<std::uint8_t>(Following::late);
-    tell(fact, story::Follows{.leader = std::move(leader), .late = late}, fact.term);
+void Correlator::on_following(const LogRecord& record, Member& member) {
+  std::string leader = record.peer == 0 ? std::string() : names_->name_of(record.peer);
+  const bool is_initial = member.is_replaying && leader.empty() && !member.leader;
+  if (std::exchange(member.leader, leader) != leader && !is_initial) {
+    const bool start_unknown =
+        leader.empty() && record.subtype == static_cast<std::uint8_t>(LeaderStatus::start_unknown);
+    emit(record,
+         timeline::Following{.leader = std::move(leader), .start_unknown = start_unknown},
+         record.term);
   }
 }
 
-void Meaning::on_vote(const Fact& fact, Member& member) {
-  member.last = std::max(member.last, fact.b);
-  if (fact.what == What::got_vote) {
-    if (fact.choice == 0 &&
-        std::find(member.votes.begin(), member.votes.end(), fact.other) == member.votes.end()) {
-      member.votes.push_back(fact.other);
-    } else if (fact.choice == 1) {
-      tell(fact, story::RefusalHeard{.from = names_->name_of(fact.other)}, fact.term);
+void Correlator::on_vote(const LogRecord& record, Member& member) {
+  member.last_index = std::max(member.last_index, record.arg2);
+  if (record.kind == RecordKind::vote_reply_received) {
+    if (record.subtype == 0 &&
+        std::find(member.votes.begin(), member.votes.end(), record.peer) == member.votes.end()) {
+      member.votes.push_back(record.peer);
+    } else if (record.subtype == 1) {
+      emit(record, timeline::VoteRejected{.from = names_->name_of(record.peer)}, record.term);
     }
     return;
   }
-  const auto refusal = static_cast<story::VoteAnswered::Refusal>(fact.choice);
-  const bool granted = refusal == story::VoteAnswered::Refusal::none;
-  if (fact.what == What::asked_vote) {
-    return learn_voters({fact.speaker, fact.other}, fact, member);
+  const auto reject_reason = static_cast<timeline::VoteCast::RejectReason>(record.subtype);
+  const bool granted = reject_reason == timeline::VoteCast::RejectReason::none;
+  if (record.kind == RecordKind::vote_requested) {
+    return learn_voters({record.source, record.peer}, record, member);
   }
-  std::string candidate = names_->name_of(fact.other);
+  std::string candidate = names_->name_of(record.peer);
   // It has won without this answer; that it was a no means nothing any more.
   const bool is_late = member.leader == candidate;
   if (is_late && !granted) {
     return;
   }
-  tell(fact,
-       story::VoteAnswered{.candidate = std::move(candidate),
-                           .granted = granted,
-                           .pre = fact.what == What::pre_vote,
-                           .refusal = refusal,
-                           .lacks = granted ? 0 : fact.a},
-       fact.what == What::vote ? fact.term : 0);
+  emit(record,
+       timeline::VoteCast{.candidate = std::move(candidate),
+                          .granted = granted,
+                          .pre_vote = record.kind == RecordKind::pre_vote,
+                          .reject_reason = reject_reason,
+                          .missing_entries = granted ? 0 : record.arg1},
+       record.kind == RecordKind::vote ? record.term : 0);
 }
 
-void Meaning::on_transfer(const Fact& fact, Member& member) {
-  const auto phase = static_cast<story::Transfer::Phase>(fact.choice);
-  const bool begins = phase == story::Transfer::Phase::begun;
-  if (begins && fact.term != 0) {
-    order_.is_told_to_stand_in(fact.term + 1, fact.when.from_us);
+void Correlator::on_transfer(const LogRecord& record, Member& member) {
+  const auto phase = static_cast<timeline::LeadershipTransfer::Phase>(record.subtype);
+  const bool is_begin = phase == timeline::LeadershipTransfer::Phase::started;
+  if (is_begin && record.term != 0) {
+    sorter_.record_transfer(record.term + 1, record.when.from_us);
   }
-  if (begins && std::exchange(member.hands_over, true)) {
+  if (is_begin && std::exchange(member.is_transferring, true)) {
     return;
   }
-  tell(fact, story::Transfer{.to = names_->name_of(fact.other), .phase = phase});
+  emit(record, timeline::LeadershipTransfer{.to = names_->name_of(record.peer), .phase = phase});
 }
 
 // Who is told to end still has things to say: it hands over, and takes leave. The end is its last
 // word.
-void Meaning::on_end(const Fact& fact, Member& member) {
-  if (std::exchange(member.ended, true)) {
+void Correlator::on_exit(const LogRecord& record, Member& member) {
+  if (std::exchange(member.exited, true)) {
     return;
   }
-  if (static_cast<story::Ended::Why>(fact.choice) == story::Ended::Why::asked) {
-    member.farewell = fact;
-    ++waiting_;
+  if (static_cast<timeline::Exited::Reason>(record.subtype) ==
+      timeline::Exited::Reason::requested) {
+    member.pending_shutdown = record;
+    ++deferred_count_;
   } else {
-    tell(fact,
-         story::Ended{.why = static_cast<story::Ended::Why>(fact.choice), .error = fact.text});
+    emit(record,
+         timeline::Exited{.reason = static_cast<timeline::Exited::Reason>(record.subtype),
+                          .error = record.text});
   }
 }
 
-void Meaning::tell_farewell(Member& member) {
-  if (member.farewell) {
-    Fact fact = *std::exchange(member.farewell, std::nullopt);
-    --waiting_;
-    fact.when = {member.spoke.from_us + 1, member.spoke.to_us + 1};
-    tell(fact, story::Ended{.why = story::Ended::Why::asked, .error = {}});
+void Correlator::emit_shutdown(Member& member) {
+  if (member.pending_shutdown) {
+    LogRecord record = *std::exchange(member.pending_shutdown, std::nullopt);
+    --deferred_count_;
+    record.when = {member.last_active.from_us + 1, member.last_active.to_us + 1};
+    emit(record, timeline::Exited{.reason = timeline::Exited::Reason::requested, .error = {}});
   }
 }
 
-void Meaning::pass(const Fact& fact) {
+void Correlator::flush_expired(const LogRecord& record) {
   for (auto& [key, member] : members_) {
-    const bool is_over =
-        !member.silences.empty() && told_us_ - member.silences.front().told_us > aftermath_us;
-    const bool is_back =
-        !member.reached.empty() && told_us_ - member.reached.front().told_us > waking_us;
-    if (is_over || is_back) {
-      judge_silences(member);
+    const bool is_expired = !member.silences.empty() &&
+                            logged_us_ - member.silences.front().logged_us > defer_window_us;
+    const bool has_reconnected =
+        !member.reconnects.empty() &&
+        logged_us_ - member.reconnects.front().logged_us > resume_window_us;
+    if (is_expired || has_reconnected) {
+      resolve_deferred(member);
     }
     // Who begins anew has said its last word before.
-    const bool begins = fact.what == What::began && names_->member_of(fact.speaker) == key;
-    if (member.farewell && (begins || told_us_ - member.spoke.to_us > aftermath_us)) {
-      tell_farewell(member);
+    const bool is_restart =
+        record.kind == RecordKind::started && names_->resolve(record.source) == key;
+    if (member.pending_shutdown &&
+        (is_restart || logged_us_ - member.last_active.to_us > defer_window_us)) {
+      emit_shutdown(member);
     }
   }
 }
 
-void Meaning::tell_broken(const Fact& fact, std::string_view rule, std::string text) {
-  tell(fact, story::RuleBroken{.rule = std::string(rule), .text = std::move(text)});
+void Correlator::emit_violation(const LogRecord& record,
+                                std::string_view invariant,
+                                std::string text) {
+  emit(
+      record,
+      timeline::InvariantViolated{.invariant = std::string(invariant), .message = std::move(text)});
 }
 
 // An event of graftd says itself what it means.
-void Meaning::on_native(const Fact& fact) {
+void Correlator::on_native(const LogRecord& record) {
   boost::json::monotonic_resource storage;
-  const auto value = parse_json(fact.text, &storage);
+  const auto value = parse_json(record.text, &storage);
   if (value && value->is_object()) {
-    if (std::optional<story::Sign> sign = story::read_sign(value->get_object())) {
-      order_.put(std::move(*sign), told_us_);
+    if (std::optional<timeline::Observation> observation =
+            timeline::parse_observation(value->get_object())) {
+      sorter_.add(std::move(*observation), logged_us_);
     }
   }
 }
 
-void Meaning::on_other(const Fact& fact, Member& member) {
-  const auto a_us = static_cast<std::int64_t>(fact.a);
-  const std::string other = fact.other == 0 ? std::string() : names_->name_of(fact.other);
-  if (fact.what == What::serves) {
-    member.reads_past = false;
-    tell_start(member);
-  } else if (fact.what == What::thrown_away) {
-    const std::uint64_t guessed = member.last >= fact.a ? member.last - fact.a + 1 : 0;
-    tell(fact, story::ThrownAway{.first = fact.a, .count = fact.b == 0 ? guessed : fact.b});
-  } else if (fact.what == What::succeeds) {
-    tell(fact,
-         story::Succeeded{.leader = other, .before = names_->name_of(static_cast<Key>(fact.a))});
-  } else if (fact.what == What::slow_disk) {
-    tell(fact, story::SlowDisk{.took_us = a_us});
-  } else if (fact.what == What::late_heartbeat) {
-    member.mute_us = member.silences.empty() ? 0 : fact.when.from_us;
-    tell(fact, story::LateHeartbeat{.to = other, .late_us = a_us});
-  } else if (fact.what == What::caught_up) {
-    tell(fact,
-         story::CaughtUp{
-             .from = other, .bytes = fact.a, .took_us = static_cast<std::int64_t>(fact.b)});
-  } else if (fact.what == What::refused) {
-    tell(fact, story::Refused{.requests = 1, .why = fact.text});
-  } else if (fact.what == What::full) {
-    tell(fact, story::Full{.begins = fact.a == 1, .by = other});
-  } else if (fact.what == What::stood_still) {
-    tell(fact, story::StoodStill{.for_us = a_us, .at_least = true});
-  } else if (fact.what == What::rule_broken) {
-    tell(fact, story::RuleBroken{.rule = "same-data", .text = fact.text});
+void Correlator::on_other(const LogRecord& record, Member& member) {
+  const auto duration_us = static_cast<std::int64_t>(record.arg1);
+  const std::string peer = record.peer == 0 ? std::string() : names_->name_of(record.peer);
+  if (record.kind == RecordKind::serving) {
+    member.is_replaying = false;
+    emit_start(member);
+  } else if (record.kind == RecordKind::log_truncated) {
+    const std::uint64_t estimated_count =
+        member.last_index >= record.arg1 ? member.last_index - record.arg1 + 1 : 0;
+    emit(record,
+         timeline::LogTruncated{.first_index = record.arg1,
+                                .count = record.arg2 == 0 ? estimated_count : record.arg2});
+  } else if (record.kind == RecordKind::leader_changed) {
+    emit(record,
+         timeline::LeaderChanged{
+             .leader = peer,
+             .previous_leader = names_->name_of(static_cast<MemberKey>(record.arg1))});
+  } else if (record.kind == RecordKind::slow_disk) {
+    emit(record, timeline::SlowDisk{.duration_us = duration_us});
+  } else if (record.kind == RecordKind::late_heartbeat) {
+    member.last_heartbeat_us = member.silences.empty() ? 0 : record.when.from_us;
+    emit(record, timeline::LateHeartbeat{.to = peer, .delay_us = duration_us});
+  } else if (record.kind == RecordKind::snapshot_installed) {
+    emit(record,
+         timeline::SnapshotInstalled{.from = peer,
+                                     .bytes = record.arg1,
+                                     .duration_us = static_cast<std::int64_t>(record.arg2)});
+  } else if (record.kind == RecordKind::request_rejected) {
+    emit(record, timeline::RequestsRejected{.requests = 1, .reason = record.text});
+  } else if (record.kind == RecordKind::quota_alarm) {
+    emit(record, timeline::QuotaAlarm{.active = record.arg1 == 1, .member = peer});
+  } else if (record.kind == RecordKind::paused) {
+    emit(record, timeline::Paused{.duration_us = duration_us, .is_lower_bound = true});
+  } else if (record.kind == RecordKind::invariant_violated) {
+    emit(record, timeline::InvariantViolated{.invariant = "same-data", .message = record.text});
   }
 }
 
 // ---- Connections between members ----
 
 // The same is said of each of the streams between two members, and again and again by probes.
-void Meaning::on_connection(const Fact& fact, Member& member) {
-  using Loss = story::Connection::Loss;
-  if (member.ended || member.leaves || fact.other == 0) {
+void Correlator::on_connection(const LogRecord& record, Member& member) {
+  using Loss = timeline::Connection::Loss;
+  if (member.exited || member.is_removed || record.peer == 0) {
     return;
   }
-  Connected& known = member.connections[names_->member_of(fact.other)];
-  if (fact.what == What::connected) {
+  PeerConnection& connection = member.connections[names_->resolve(record.peer)];
+  if (record.kind == RecordKind::connected) {
     // It was called before it was back.
-    waiting_ -= std::erase_if(member.silences, [&](const Fact& silence) {
-      return silence.b == 0 && fact.told_us - silence.told_us < us_per_s &&
-             names_->member_of(silence.other) == names_->member_of(fact.other);
+    deferred_count_ -= std::erase_if(member.silences, [&](const LogRecord& silence) {
+      return silence.arg2 == 0 && record.logged_us - silence.logged_us < logformat::us_per_s &&
+             names_->resolve(silence.peer) == names_->resolve(record.peer);
     });
-    if (member.silences.empty() && member.reached.empty()) {
-      return reach(fact, member);
+    if (member.silences.empty() && member.reconnects.empty()) {
+      return mark_connected(record, member);
     }
-    member.reached.push_back(fact);
-    ++waiting_;
+    member.reconnects.push_back(record);
+    ++deferred_count_;
     return;
   }
-  const Loss loss = static_cast<Loss>(fact.choice);
-  if (fact.what == What::lost_too) {
-    const auto before =
-        std::find_if(member.silences.begin(), member.silences.end(), [&](const Fact& silence) {
-          return names_->member_of(silence.other) == names_->member_of(fact.other);
+  const Loss loss = static_cast<Loss>(record.subtype);
+  if (record.kind == RecordKind::stream_lost) {
+    const auto earlier =
+        std::find_if(member.silences.begin(), member.silences.end(), [&](const LogRecord& silence) {
+          return names_->resolve(silence.peer) == names_->resolve(record.peer);
         });
-    if (before != member.silences.end()) {
-      Fact silence = fact;
-      silence.when.from_us -= before->told_us - before->when.from_us;
+    if (earlier != member.silences.end()) {
+      LogRecord silence = record;
+      silence.when.from_us -= earlier->logged_us - earlier->when.from_us;
       silence.when.to_us = silence.when.from_us;
-      hear_silence(silence, member);
+      defer_silence(silence, member);
     }
-  } else if (fact.what == What::unreachable) {
-    const bool is_old = known.link == Link::up || member.reads_past;
-    const bool begins = known.link == Link::unknown && fact.told_us - *member.first_us < meeting_us;
-    if (!is_old && !begins) {
-      lose(fact, member, Loss::refused);
+  } else if (record.kind == RecordKind::probe_failed) {
+    const bool is_stale = connection.state == LinkState::up || member.is_replaying;
+    const bool is_starting_up = connection.state == LinkState::unknown &&
+                                record.logged_us - *member.first_line_us < connect_grace_us;
+    if (!is_stale && !is_starting_up) {
+      mark_disconnected(record, member, Loss::refused);
     }
-  } else if (loss == Loss::silence && known.link != Link::down && !fact.awake) {
-    hear_silence(fact, member);
+  } else if (loss == Loss::timeout && connection.state != LinkState::down &&
+             !record.source_was_running) {
+    defer_silence(record, member);
   } else {
-    lose(fact, member, loss);
+    mark_disconnected(record, member, loss);
   }
 }
 
-void Meaning::reach(const Fact& fact, Member& member) {
-  Connected& known = member.connections[names_->member_of(fact.other)];
-  if (std::exchange(known.link, Link::up) != Link::up) {
-    tell(fact, story::Connection{.peer = names_->name_of(fact.other), .up = true});
+void Correlator::mark_connected(const LogRecord& record, Member& member) {
+  PeerConnection& connection = member.connections[names_->resolve(record.peer)];
+  if (std::exchange(connection.state, LinkState::up) != LinkState::up) {
+    emit(record, timeline::Connection{.peer = names_->name_of(record.peer), .up = true});
   }
 }
 
-void Meaning::lose(const Fact& fact, Member& member, story::Connection::Loss loss) {
-  using Loss = story::Connection::Loss;
-  Connected& known = member.connections[names_->member_of(fact.other)];
-  if (known.link == Link::down && loss == Loss::silence &&
-      (known.loss == Loss::refused || known.loss == Loss::broke_off)) {
+void Correlator::mark_disconnected(const LogRecord& record,
+                                   Member& member,
+                                   timeline::Connection::Loss loss) {
+  using Loss = timeline::Connection::Loss;
+  PeerConnection& connection = member.connections[names_->resolve(record.peer)];
+  if (connection.state == LinkState::down && loss == Loss::timeout &&
+      (connection.loss == Loss::refused || connection.loss == Loss::reset)) {
     return;  // its process is gone, so nobody hears it
   }
-  if (known.link != Link::down || (loss != known.loss && loss != Loss::other)) {
+  if (connection.state != LinkState::down || (loss != connection.loss && loss != Loss::other)) {
     // Who closes its connections in good order is gone from then on, and not when others call it.
-    const bool was_closed = known.link == Link::down && known.loss == Loss::closed;
-    known = {Link::down, loss, was_closed ? known.since : fact.when};
-    Fact first = fact;
-    first.when = known.since;
-    tell(first,
-         story::Connection{
-             .peer = names_->name_of(fact.other), .up = false, .loss = loss, .had = fact.b == 1});
+    const bool was_closed = connection.state == LinkState::down && connection.loss == Loss::closed;
+    connection = {LinkState::down, loss, was_closed ? connection.since : record.when};
+    LogRecord first = record;
+    first.when = connection.since;
+    emit(first,
+         timeline::Connection{.peer = names_->name_of(record.peer),
+                              .up = false,
+                              .loss = loss,
+                              .was_up = record.arg2 == 1});
   }
 }
 
 // Who wakes up believes that all others were silent, so this is judged a little later.
-void Meaning::hear_silence(const Fact& fact, Member& member) {
-  std::int64_t& heard_us = heard_[names_->member_of(fact.other)];
-  heard_us = std::max(heard_us, fact.when.from_us);
+void Correlator::defer_silence(const LogRecord& record, Member& member) {
+  std::int64_t& last_contact_us = last_contact_us_[names_->resolve(record.peer)];
+  last_contact_us = std::max(last_contact_us, record.when.from_us);
   if (member.silences.empty()) {
-    member.followed = member.leader;
+    member.leader_before_silence = member.leader;
   }
-  member.silences.push_back(fact);
-  ++waiting_;
+  member.silences.push_back(record);
+  ++deferred_count_;
 }
 
 // Whoever hears no leader stands for election, and a leader that hears too few gives up. One that
 // wrote nothing of that did not run; nor did a leader that sent nothing while it heard nothing.
-bool Meaning::has_slept(const Member& member, const std::map<Key, Fact>& silences) const {
-  constexpr std::size_t usual = 3;  // where nobody says how many there are
+bool Correlator::was_paused(const Member& member,
+                            const std::map<MemberKey, LogRecord>& silences) const {
+  constexpr std::size_t default_voters = 3;  // where nobody says how many there are
   const std::size_t voters =
-      std::max(member.voters.empty() ? usual : member.voters.size(), silences.size() + 1);
-  const bool heard_too_few = voters - silences.size() <= voters / 2;
-  const bool heard_no_leader = std::any_of(silences.begin(), silences.end(), [&](const auto& it) {
-    return member.followed == names_->name_of(it.first);
+      std::max(member.voters.empty() ? default_voters : member.voters.size(), silences.size() + 1);
+  const bool lost_quorum = voters - silences.size() <= voters / 2;
+  const bool lost_leader = std::any_of(silences.begin(), silences.end(), [&](const auto& entry) {
+    return member.leader_before_silence == names_->name_of(entry.first);
   });
-  const bool sent_nothing = std::all_of(silences.begin(), silences.end(), [&](const auto& it) {
-    return member.mute_us != 0 && member.mute_us < it.second.when.from_us + idle_us;
+  const bool sent_nothing = std::all_of(silences.begin(), silences.end(), [&](const auto& entry) {
+    return member.last_heartbeat_us != 0 &&
+           member.last_heartbeat_us < entry.second.when.from_us + stream_keepalive_us;
   });
-  return (heard_too_few || heard_no_leader || sent_nothing) &&
-         std::all_of(silences.begin(), silences.end(), [&](const auto& it) {
-           return member.spoke_us <= it.second.when.from_us;
+  return (lost_quorum || lost_leader || sent_nothing) &&
+         std::all_of(silences.begin(), silences.end(), [&](const auto& entry) {
+           return member.active_before_silence_us <= entry.second.when.from_us;
          });
 }
 
 // Who wakes up hears others again at once. Who does not was awake, and patient: with an election
 // timeout of 5 s, as many set it, silence is told before anybody asks for votes.
-void Meaning::judge_silences(Member& member) {
-  const std::vector<Fact> reached = std::exchange(member.reached, {});
-  waiting_ -= reached.size();
-  judge(member, reached);
-  member.mute_us = 0;
-  for (const Fact& fact : reached) {
-    reach(fact, member);
+void Correlator::resolve_deferred(Member& member) {
+  const std::vector<LogRecord> reconnects = std::exchange(member.reconnects, {});
+  deferred_count_ -= reconnects.size();
+  classify_silences(member, reconnects);
+  member.last_heartbeat_us = 0;
+  for (const LogRecord& record : reconnects) {
+    mark_connected(record, member);
   }
 }
 
-void Meaning::judge(Member& member, const std::vector<Fact>& reached) {
+void Correlator::classify_silences(Member& member, const std::vector<LogRecord>& reconnects) {
   if (member.silences.empty()) {
     return;
   }
-  std::map<Key, Fact> silences;  // of each peer the last one: it was still heard then
-  for (Fact& fact : std::exchange(member.silences, {})) {
-    --waiting_;
-    Fact& last = silences.try_emplace(names_->member_of(fact.other), fact).first->second;
-    last.when = last.when.from_us < fact.when.from_us ? fact.when : last.when;
+  std::map<MemberKey, LogRecord> silences;  // of each peer the last one: it was still heard then
+  for (LogRecord& record : std::exchange(member.silences, {})) {
+    --deferred_count_;
+    LogRecord& last = silences.try_emplace(names_->resolve(record.peer), record).first->second;
+    last.when = last.when.from_us < record.when.from_us ? record.when : last.when;
   }
-  const bool is_back = std::any_of(reached.begin(), reached.end(), [&](const Fact& fact) {
-    return silences.contains(names_->member_of(fact.other));
-  });
-  if (!is_back || !has_slept(member, silences)) {
-    for (auto& [peer, fact] : silences) {
-      const std::int64_t heard_us = heard_[peer];
-      if (heard_us - fact.when.from_us < idle_us) {
-        fact.when = {std::max(fact.when.from_us, heard_us), std::max(fact.when.to_us, heard_us)};
+  const bool has_reconnected =
+      std::any_of(reconnects.begin(), reconnects.end(), [&](const LogRecord& record) {
+        return silences.contains(names_->resolve(record.peer));
+      });
+  if (!has_reconnected || !was_paused(member, silences)) {
+    for (auto& [peer, record] : silences) {
+      const std::int64_t last_contact_us = last_contact_us_[peer];
+      if (last_contact_us - record.when.from_us < stream_keepalive_us) {
+        record.when = {std::max(record.when.from_us, last_contact_us),
+                       std::max(record.when.to_us, last_contact_us)};
       }
-      lose(fact, member, story::Connection::Loss::silence);
+      mark_disconnected(record, member, timeline::Connection::Loss::timeout);
     }
-  } else if (member.spoke_us != 0) {  // else its log begins here, and it is not known
-    Fact first = silences.begin()->second;
+  } else if (member.active_before_silence_us !=
+             0) {  // else its log begins here, and it is not known
+    LogRecord first = silences.begin()->second;
     // The others may have missed it earlier.
-    const auto heard = heard_.find(names_->member_of(first.speaker));
-    if (heard != heard_.end() && heard->second >= member.spoke_us) {
-      first.when.from_us = std::min(first.when.from_us, heard->second);
+    const auto last_contact = last_contact_us_.find(names_->resolve(first.source));
+    if (last_contact != last_contact_us_.end() &&
+        last_contact->second >= member.active_before_silence_us) {
+      first.when.from_us = std::min(first.when.from_us, last_contact->second);
     }
     first.when.to_us = first.when.from_us;
-    tell(first, story::StoodStill{.for_us = first.told_us - first.when.from_us});
+    emit(first, timeline::Paused{.duration_us = first.logged_us - first.when.from_us});
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

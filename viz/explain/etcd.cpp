@@ -5,93 +5,104 @@
 #include <algorithm>
 #include <array>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
 // A stream is given up after so long without a byte.
-constexpr std::int64_t silence_us = 5 * us_per_s;
+constexpr std::int64_t stream_timeout_us = 5 * logformat::us_per_s;
 
 // A journal leaves the level out. These words are of a process that ends, and of nothing else.
-bool sounds_last(std::string_view message) {
-  constexpr std::array<std::string_view, 6> begins = {"tocommit(",
-                                                      "raft save ",
-                                                      "cannot commit tx (",
-                                                      "create wal error",
-                                                      "read wal error",
-                                                      "WAL error ("};
+bool is_fatal_message(std::string_view message) {
+  constexpr std::array<std::string_view, 6> prefixes = {"tocommit(",
+                                                        "raft save ",
+                                                        "cannot commit tx (",
+                                                        "create wal error",
+                                                        "read wal error",
+                                                        "WAL error ("};
   return message.find(" state.commit ") != std::string_view::npos ||
          message.ends_with(" has already been bootstrapped") ||
-         std::any_of(begins.begin(), begins.end(), [&](std::string_view begin) {
-           return message.starts_with(begin);
+         std::any_of(prefixes.begin(), prefixes.end(), [&](std::string_view prefix) {
+           return message.starts_with(prefix);
          });
 }
 
 // What etcd's text logs write last: capnslog's critical, and raft's own.
-bool is_last(const Line& line) {
-  return (line.form == Form::etcd_text && line.level == "C") ||
-         (line.form == Form::raft_text && (line.level == "PANIC" || line.level == "FATAL")) ||
-         (line.form == Form::bare && sounds_last(line.message));
+bool is_fatal_line(const logformat::Line& line) {
+  return (line.format == logformat::Format::etcd_text && line.level == "C") ||
+         (line.format == logformat::Format::raft_text &&
+          (line.level == "PANIC" || line.level == "FATAL")) ||
+         (line.format == logformat::Format::bare && is_fatal_message(line.message));
 }
 
 // It says that the other one takes nothing, and not that it says nothing: whoever reads from it
 // tells that.
-bool is_stuck_write(std::string_view error) {
+bool is_write_timeout(std::string_view error) {
   return error.find("write tcp ") != std::string_view::npos &&
          error.find("i/o timeout") != std::string_view::npos;
 }
 
 }  // namespace
 
-void add_loss(std::string_view peer, std::string_view error, Names& names, Told& told) {
-  const auto loss = loss_in(error);
-  const Key other = names.key(Names::Kind::id, peer);
+void add_connection_loss(std::string_view peer,
+                         std::string_view error,
+                         MemberNames& names,
+                         ParsedLine& parsed) {
+  const auto loss = classify_connection_error(error);
+  const MemberKey peer_key = names.intern(MemberNames::Kind::id, peer);
   // A member that has just started does not know its peers yet; one that was removed is refused.
-  if (!loss || other == 0 || is_stuck_write(error) ||
+  if (!loss || peer_key == 0 || is_write_timeout(error) ||
       error.find("permanently removed") != std::string_view::npos) {
     return;
   }
-  Fact& fact = told.add(What::connection, other);
-  fact.choice = static_cast<std::uint8_t>(*loss);
-  fact.b = error.find("dial ") == std::string_view::npos ? 1 : 0;
+  LogRecord& record = parsed.add(RecordKind::connection_lost, peer_key);
+  record.subtype = static_cast<std::uint8_t>(*loss);
+  record.arg2 = error.find("dial ") == std::string_view::npos ? 1 : 0;
   if (error.find("i/o timeout") != std::string_view::npos &&
       error.find("failed to dial") == std::string_view::npos) {
-    fact.when.from_us = -silence_us;
+    record.when.from_us = -stream_timeout_us;
   }
 }
 
-void add_probe(std::string_view peer, std::string_view error, Names& names, Told& told) {
-  if (loss_in(error) == story::Connection::Loss::refused) {
-    told.add(What::unreachable, names.key(Names::Kind::id, peer));
+void add_probe_failure(std::string_view peer,
+                       std::string_view error,
+                       MemberNames& names,
+                       ParsedLine& parsed) {
+  if (classify_connection_error(error) == timeline::Connection::Loss::refused) {
+    parsed.add(RecordKind::probe_failed, names.intern(MemberNames::Kind::id, peer));
   }
 }
 
 // "tocommit(8) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or lost?":
 // without the question.
-void add_failure(std::string_view words, Told& told) {
-  const std::size_t end = words.ends_with('?') ? words.rfind(". ") : std::string_view::npos;
-  Fact& fact = told.add(What::ended);
-  fact.choice = static_cast<std::uint8_t>(story::Ended::Why::failed);
-  fact.text = words.substr(0, end);
+void add_fatal_error(std::string_view message, ParsedLine& parsed) {
+  const std::size_t end = message.ends_with('?') ? message.rfind(". ") : std::string_view::npos;
+  LogRecord& record = parsed.add(RecordKind::exited);
+  record.subtype = static_cast<std::uint8_t>(timeline::Exited::Reason::failed);
+  record.text = message.substr(0, end);
 }
 
-void read_etcd(Line& line, Names& names, Told& told) {
-  if (read_raft_message(line.message, names, told)) {
+void parse_etcd_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed) {
+  if (parse_etcd_raft_message(line.message, names, parsed)) {
     return;
   }
-  if (line.form == Form::etcd_json) {
-    read_server_fields(line, names, told);
-  } else if (!read_server_text(line.message, names, told) && is_last(line)) {
-    add_failure(line.message, told);
+  if (line.format == logformat::Format::etcd_json) {
+    parse_etcd_server_json(line, names, parsed);
+  } else if (!parse_etcd_server_text(line.message, names, parsed) && is_fatal_line(line)) {
+    add_fatal_error(line.message, parsed);
   }
 }
 
-void add_slow(What what, Key other, std::int64_t took_us, std::int64_t began_us, Told& told) {
+void add_duration_record(RecordKind kind,
+                         MemberKey peer,
+                         std::int64_t took_us,
+                         std::int64_t before_line_us,
+                         ParsedLine& parsed) {
   if (took_us > 0) {
-    Fact& fact = told.add(what, other);
-    fact.a = static_cast<std::uint64_t>(took_us);
-    fact.when.from_us = -began_us;
+    LogRecord& record = parsed.add(kind, peer);
+    record.arg1 = static_cast<std::uint64_t>(took_us);
+    record.when.from_us = -before_line_us;
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

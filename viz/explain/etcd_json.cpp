@@ -5,196 +5,221 @@
 #include <string_view>
 #include <unordered_map>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using Phase = story::Transfer::Phase;
-using Why = story::Ended::Why;
+using Phase = timeline::LeadershipTransfer::Phase;
+using ExitReason = timeline::Exited::Reason;
 
-std::int64_t duration_in(std::string_view text) { return read_duration(text).value_or(0); }
+std::int64_t duration_us_or_zero(std::string_view text) {
+  return logformat::parse_duration_us(text).value_or(0);
+}
 
 // "node0=http://127.0.0.1:2380,node1=http://..." also names members whose log is missing.
-void learn_cluster(std::string_view list, Names& names) {
+void parse_initial_cluster(std::string_view list, MemberNames& names) {
   while (!list.empty()) {
-    const std::string_view one = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(one.size() + 1, list.size()));
-    const std::size_t equals = one.find('=');
+    const std::string_view item = list.substr(0, list.find(','));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
+    const std::size_t equals = item.find('=');
     if (equals != std::string_view::npos) {
-      names.call(names.key(Names::Kind::address, one.substr(equals + 1)),
-                 Names::Rank::name,
-                 one.substr(0, equals));
+      names.add_name(names.intern(MemberNames::Kind::address, item.substr(equals + 1)),
+                     MemberNames::NameRank::member_name,
+                     item.substr(0, equals));
     }
   }
 }
 
-void read_start(Fields& fields, Names& names, Told& told) {
-  told.begins = true;
-  told.program = "etcd";
-  told.version = fields["etcd-version"];
-  told.name = fields["name"];
+void parse_start(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.is_process_start = true;
+  parsed.program = "etcd";
+  parsed.version = fields["etcd-version"];
+  parsed.self_name = fields["name"];
   const std::string_view initialized = fields["member-initialized"];
-  Fact& fact = told.add(What::began);
-  fact.a = 1;
-  fact.choice = choice_of(initialized == "true"    ? Past::some
-                          : initialized == "false" ? Past::none
-                                                   : Past::unknown);
-  learn_cluster(fields["initial-cluster"], names);
+  LogRecord& record = parsed.add(RecordKind::started);
+  record.arg1 = 1;
+  record.subtype = to_subtype(initialized == "true"    ? PriorData::present
+                              : initialized == "false" ? PriorData::none
+                                                       : PriorData::unknown);
+  parse_initial_cluster(fields["initial-cluster"], names);
 }
 
-void read_published(Fields& fields, Names&, Told& told) {
-  told.name = between(fields["local-member-attributes"], "{Name:", " ClientURLs:");
-  told.add(What::serves);
+void parse_published(logformat::Fields& fields, MemberNames&, ParsedLine& parsed) {
+  parsed.self_name = text_between(fields["local-member-attributes"], "{Name:", " ClientURLs:");
+  parsed.add(RecordKind::serving);
 }
 
-void read_lost_stream(Fields& fields, Names& names, Told& told) {
-  add_loss(fields["remote-peer-id"], fields["error"], names, told);
+void parse_lost_stream(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  add_connection_loss(fields["remote-peer-id"], fields["error"], names, parsed);
 }
 
-void read_inactive(Fields& fields, Names& names, Told& told) {
-  add_loss(fields["peer-id"], fields["error"], names, told);
+void parse_peer_inactive(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  add_connection_loss(fields["peer-id"], fields["error"], names, parsed);
 }
 
-void read_active(Fields& fields, Names& names, Told& told) {
-  told.add(What::connected, id_key(names, fields["peer-id"]));
+void parse_peer_active(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::connected, intern_id(names, fields["peer-id"]));
 }
 
-void read_probe(Fields& fields, Names& names, Told& told) {
+void parse_probe_failure(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   const std::string_view peer = fields["remote-peer-id"];
-  add_probe(peer.empty() ? fields["remote-member-id"] : peer, fields["error"], names, told);
+  add_probe_failure(
+      peer.empty() ? fields["remote-member-id"] : peer, fields["error"], names, parsed);
 }
 
-void read_drift(Fields& fields, Names& names, Told& told) {
-  add_slow(What::clock_ahead,
-           id_key(names, fields["remote-peer-id"]),
-           duration_in(fields["clock-drift"]),
-           0,
-           told);
+void parse_clock_drift(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  add_duration_record(RecordKind::clock_ahead,
+                      intern_id(names, fields["remote-peer-id"]),
+                      duration_us_or_zero(fields["clock-drift"]),
+                      0,
+                      parsed);
 }
 
-void read_slow_sync(Fields& fields, Names&, Told& told) {
-  const std::int64_t took_us = duration_in(fields["took"]);
-  add_slow(What::slow_disk, 0, took_us, took_us, told);
+void parse_slow_fsync(logformat::Fields& fields, MemberNames&, ParsedLine& parsed) {
+  const std::int64_t took_us = duration_us_or_zero(fields["took"]);
+  add_duration_record(RecordKind::slow_disk, 0, took_us, took_us, parsed);
 }
 
 // It was allowed two intervals, and exceeded them by so much.
-void read_late_heartbeat(Fields& fields, Names& names, Told& told) {
-  const std::int64_t late_us = duration_in(fields["exceeded-duration"]);
-  const std::int64_t interval_us = duration_in(fields["heartbeat-interval"]);
-  add_slow(
-      What::late_heartbeat, id_key(names, fields["to"]), late_us, late_us + 2 * interval_us, told);
+void parse_late_heartbeat(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  const std::int64_t late_us = duration_us_or_zero(fields["exceeded-duration"]);
+  const std::int64_t interval_us = duration_us_or_zero(fields["heartbeat-interval"]);
+  add_duration_record(RecordKind::late_heartbeat,
+                      intern_id(names, fields["to"]),
+                      late_us,
+                      late_us + 2 * interval_us,
+                      parsed);
 }
 
-void read_added(Fields& fields, Names& names, Told& told) {
-  const Key member = id_key(names, fields["added-peer-id"]);
+void parse_member_added(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  const MemberKey member = intern_id(names, fields["added-peer-id"]);
   std::string_view urls = fields["added-peer-peer-urls"];
   urls.remove_prefix(std::min(urls.find_first_not_of("[\""), urls.size()));
-  names.same(member, names.key(Names::Kind::address, urls));
-  told.add(What::added, member).a = fields["added-peer-is-learner"] == "true" ? 1 : 0;
+  names.merge(member, names.intern(MemberNames::Kind::address, urls));
+  parsed.add(RecordKind::member_added, member).arg1 =
+      fields["added-peer-is-learner"] == "true" ? 1 : 0;
 }
 
-void read_removed(Fields& fields, Names& names, Told& told) {
-  told.add(What::removed, id_key(names, fields["removed-remote-peer-id"]));
+void parse_member_removed(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::member_removed, intern_id(names, fields["removed-remote-peer-id"]));
 }
 
-void read_promoted(Fields& fields, Names& names, Told& told) {
-  told.add(What::promoted, id_key(names, fields["promoted-member-id"]));
+void parse_member_promoted(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::member_promoted, intern_id(names, fields["promoted-member-id"]));
 }
 
-void read_transfer(Fields& fields, Names& names, Told& told, Phase phase) {
+void parse_transfer(logformat::Fields& fields,
+                    MemberNames& names,
+                    ParsedLine& parsed,
+                    Phase phase) {
   const std::string_view to = fields["transferee-member-id"];
-  told.add(What::transfer, id_key(names, to.empty() ? fields["new-leader-member-id"] : to)).choice =
-      choice_of(phase);
+  parsed
+      .add(RecordKind::transfer, intern_id(names, to.empty() ? fields["new-leader-member-id"] : to))
+      .subtype = to_subtype(phase);
 }
 
-void read_snapshot(Fields& fields, Names& names, Told& told) {
-  const std::int64_t took_us = duration_in(fields["download-took"]);
-  Fact& fact = told.add(What::caught_up, id_key(names, fields["remote-snapshot-sender-id"]));
-  fact.a = Words(fields["incoming-snapshot-size-bytes"]).number().value_or(0);
-  fact.b = static_cast<std::uint64_t>(std::max<std::int64_t>(took_us, 0));
-  fact.when.from_us = -std::max<std::int64_t>(took_us, 0);
+void parse_snapshot(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  const std::int64_t took_us = duration_us_or_zero(fields["download-took"]);
+  LogRecord& record = parsed.add(RecordKind::snapshot_installed,
+                                 intern_id(names, fields["remote-snapshot-sender-id"]));
+  record.arg1 = Scanner(fields["incoming-snapshot-size-bytes"]).consume_number().value_or(0);
+  record.arg2 = static_cast<std::uint64_t>(std::max<std::int64_t>(took_us, 0));
+  record.when.from_us = -std::max<std::int64_t>(took_us, 0);
 }
 
-void read_alarm(Fields& fields, Names& names, Told& told, bool begins) {
+void parse_alarm(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed, bool raised) {
   if (fields["alarm"] == "NOSPACE") {
-    told.add(What::full, id_key(names, fields["from"])).a = begins ? 1 : 0;
+    parsed.add(RecordKind::quota_alarm, intern_id(names, fields["from"])).arg1 = raised ? 1 : 0;
   }
 }
 
-void read_hashes(Fields&, Names&, Told& told) {
-  told.add(What::rule_broken).text = "the data of two members differ";
+void parse_hash_mismatch(logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+  parsed.add(RecordKind::invariant_violated).text = "the data of two members differ";
 }
 
-void read_server_error(Fields& fields, Names&, Told& told) { add_failure(fields["error"], told); }
+void parse_server_error(logformat::Fields& fields, MemberNames&, ParsedLine& parsed) {
+  add_fatal_error(fields["error"], parsed);
+}
 
-using Read = void (*)(Fields&, Names&, Told&);
+using FieldParser = void (*)(logformat::Fields&, MemberNames&, ParsedLine&);
 
-const std::unordered_map<std::string_view, Read>& json_readers() {
-  static const std::unordered_map<std::string_view, Read> all = {
-      {"starting an etcd server", read_start},
+const std::unordered_map<std::string_view, FieldParser>& json_parsers() {
+  static const std::unordered_map<std::string_view, FieldParser> parsers = {
+      {"starting an etcd server", parse_start},
       {"starting local member",
-       [](Fields&, Names&, Told& told) { told.add(What::began).choice = choice_of(Past::none); }},
+       [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+         parsed.add(RecordKind::started).subtype = to_subtype(PriorData::none);
+       }},
       {"restarting local member",
-       [](Fields&, Names&, Told& told) { told.add(What::began).choice = choice_of(Past::some); }},
-      {"published local member to cluster through raft", read_published},
+       [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+         parsed.add(RecordKind::started).subtype = to_subtype(PriorData::present);
+       }},
+      {"published local member to cluster through raft", parse_published},
       {"received signal; shutting down",
-       [](Fields&, Names&, Told& told) { told.add(What::ended).choice = choice_of(Why::asked); }},
-      {"lost TCP streaming connection with remote peer", read_lost_stream},
-      {"peer became inactive (message send to peer failed)", read_inactive},
-      {"peer became active", read_active},
-      {"prober detected unhealthy status", read_probe},
-      {"failed to reach the peer URL", read_probe},
-      {"prober found high clock drift", read_drift},
-      {"slow fdatasync", read_slow_sync},
+       [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+         parsed.add(RecordKind::exited).subtype = to_subtype(ExitReason::requested);
+       }},
+      {"lost TCP streaming connection with remote peer", parse_lost_stream},
+      {"peer became inactive (message send to peer failed)", parse_peer_inactive},
+      {"peer became active", parse_peer_active},
+      {"prober detected unhealthy status", parse_probe_failure},
+      {"failed to reach the peer URL", parse_probe_failure},
+      {"prober found high clock drift", parse_clock_drift},
+      {"slow fdatasync", parse_slow_fsync},
       {"leader failed to send out heartbeat on time; took too long, leader is overloaded likely "
        "from slow disk",
-       read_late_heartbeat},
-      {"added member", read_added},
-      {"removed member", read_removed},
-      {"promote member", read_promoted},
+       parse_late_heartbeat},
+      {"added member", parse_member_added},
+      {"removed member", parse_member_removed},
+      {"promote member", parse_member_promoted},
       {"leadership transfer starting",
-       [](Fields& fields, Names& names, Told& told) {
-         read_transfer(fields, names, told, Phase::begun);
+       [](logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+         parse_transfer(fields, names, parsed, Phase::started);
        }},
       {"leadership transfer finished",
-       [](Fields& fields, Names& names, Told& told) {
-         read_transfer(fields, names, told, Phase::done);
+       [](logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+         parse_transfer(fields, names, parsed, Phase::done);
        }},
       {"leadership transfer failed",
-       [](Fields& fields, Names& names, Told& told) {
-         read_transfer(fields, names, told, Phase::failed);
+       [](logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+         parse_transfer(fields, names, parsed, Phase::failed);
        }},
-      {"received and saved database snapshot", read_snapshot},
+      {"received and saved database snapshot", parse_snapshot},
       {"alarm raised",
-       [](Fields& fields, Names& names, Told& told) { read_alarm(fields, names, told, true); }},
+       [](logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+         parse_alarm(fields, names, parsed, true);
+       }},
       {"alarm disarmed",
-       [](Fields& fields, Names& names, Told& told) { read_alarm(fields, names, told, false); }},
-      {"found different hash values from remote peer", read_hashes},
-      {"same compact revision then hashes must match", read_hashes},
-      {"Detected compaction hash mismatch", read_hashes},
-      {"server error", read_server_error},
+       [](logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+         parse_alarm(fields, names, parsed, false);
+       }},
+      {"found different hash values from remote peer", parse_hash_mismatch},
+      {"same compact revision then hashes must match", parse_hash_mismatch},
+      {"Detected compaction hash mismatch", parse_hash_mismatch},
+      {"server error", parse_server_error},
   };
-  return all;
+  return parsers;
 }
 
 // zap ends the process after these.
-bool is_last(std::string_view level) { return level == "fatal" || level == "panic"; }
+bool is_fatal_level(std::string_view level) { return level == "fatal" || level == "panic"; }
 
 }  // namespace
 
-bool read_server_fields(Line& line, Names& names, Told& told) {
-  const auto reader = json_readers().find(line.message);
-  if (reader != json_readers().end()) {
-    reader->second(line.fields, names, told);
-    told.cluster = line.fields["cluster-id"];
-  } else if (is_last(line.level)) {
+bool parse_etcd_server_json(logformat::Line& line, MemberNames& names, ParsedLine& parsed) {
+  const auto parser = json_parsers().find(line.message);
+  if (parser != json_parsers().end()) {
+    parser->second(line.fields, names, parsed);
+    parsed.cluster_id = line.fields["cluster-id"];
+  } else if (is_fatal_level(line.level)) {
     const std::string_view error = line.fields["error"];
-    add_failure(std::string(line.message) + (error.empty() ? "" : ": " + std::string(error)), told);
+    add_fatal_error(std::string(line.message) + (error.empty() ? "" : ": " + std::string(error)),
+                    parsed);
   }
-  if (const std::string_view own = line.fields["local-member-id"]; !own.empty()) {
-    told.own = id_key(names, own);
+  if (const std::string_view self = line.fields["local-member-id"]; !self.empty()) {
+    parsed.self = intern_id(names, self);
   }
-  return reader != json_readers().end();
+  return parser != json_parsers().end();
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -6,201 +6,219 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using story::Role;
-using Refusal = story::VoteAnswered::Refusal;
+using RejectReason = timeline::VoteCast::RejectReason;
 
 // "raft.node: X elected leader Y at term N"
-bool read_leader_seen(Words words, Names& names, Told& told) {
-  const std::string_view own = words.hex();
+bool parse_leader_seen(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view self = scanner.consume_hex();
   std::string_view leader;
-  std::string_view until_then;
-  if (words.take(" elected leader ")) {
-    leader = words.hex();
-  } else if (words.take(" changed leader from ")) {
-    until_then = words.hex();
-    leader = words.take(" to ") ? words.hex() : std::string_view();
-  } else if (words.take(" lost leader ")) {
-    until_then = words.hex();
+  std::string_view previous_leader;
+  if (scanner.consume(" elected leader ")) {
+    leader = scanner.consume_hex();
+  } else if (scanner.consume(" changed leader from ")) {
+    previous_leader = scanner.consume_hex();
+    leader = scanner.consume(" to ") ? scanner.consume_hex() : std::string_view();
+  } else if (scanner.consume(" lost leader ")) {
+    previous_leader = scanner.consume_hex();
   } else {
     return false;
   }
-  told.own = id_key(names, own);
-  if (words.take(" at term ")) {
-    told.add(What::follows, id_key(names, leader), words.number().value_or(0)).b =
-        id_key(names, until_then);
+  parsed.self = intern_id(names, self);
+  if (scanner.consume(" at term ")) {
+    parsed
+        .add(RecordKind::following, intern_id(names, leader), scanner.consume_number().value_or(0))
+        .arg2 = intern_id(names, previous_leader);
   }
   return true;
 }
 
 // "newRaft X [peers: [], term: 2, commit: 70, applied: 0, lastindex: 71, lastterm: 2]"
-bool read_new_raft(Words words, Names& names, Told& told) {
-  told.own = id_key(names, words.hex());
-  Fact& fact = told.add(What::found, 0, number_behind(words.rest(), " term: "));
-  fact.a = number_behind(words.rest(), "lastindex: ");
+bool parse_new_raft(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  parsed.self = intern_id(names, scanner.consume_hex());
+  LogRecord& record =
+      parsed.add(RecordKind::state_loaded, 0, number_after(scanner.remaining(), " term: "));
+  record.arg1 = number_after(scanner.remaining(), "lastindex: ");
   return true;
 }
 
-bool read_role(Words words, Told& told) {
-  constexpr std::array<std::pair<std::string_view, Role>, 4> roles = {
-      {{"follower at term ", Role::follower},
-       {"pre-candidate at term ", Role::pre_candidate},
-       {"candidate at term ", Role::candidate},
-       {"leader at term ", Role::leader}}};
+bool parse_role_change(Scanner scanner, ParsedLine& parsed) {
+  constexpr std::array<std::pair<std::string_view, timeline::Role>, 4> roles = {
+      {{"follower at term ", timeline::Role::follower},
+       {"pre-candidate at term ", timeline::Role::pre_candidate},
+       {"candidate at term ", timeline::Role::candidate},
+       {"leader at term ", timeline::Role::leader}}};
   for (const auto& [name, role] : roles) {
-    if (words.take(name)) {
-      told.add(What::role, 0, words.number().value_or(0)).choice = choice_of(role);
+    if (scanner.consume(name)) {
+      parsed.add(RecordKind::role_changed, 0, scanner.consume_number().value_or(0)).subtype =
+          to_subtype(role);
       return true;
     }
   }
   return false;
 }
 
-Refusal refusal_of(std::string_view voter, std::string_view candidate, std::uint64_t& lacks) {
-  const std::uint64_t own_term = number_behind(voter, "logterm: ");
-  const std::uint64_t own_last = number_behind(voter, "index: ");
-  const std::uint64_t term = number_behind(candidate, "logterm: ");
-  const std::uint64_t last = number_behind(candidate, "index: ");
-  if (term > own_term || (term == own_term && last >= own_last)) {
-    return Refusal::already_voted;
+RejectReason infer_reject_reason(std::string_view voter,
+                                 std::string_view candidate,
+                                 std::uint64_t& missing_entries) {
+  const std::uint64_t voter_term = number_after(voter, "logterm: ");
+  const std::uint64_t voter_index = number_after(voter, "index: ");
+  const std::uint64_t candidate_term = number_after(candidate, "logterm: ");
+  const std::uint64_t candidate_index = number_after(candidate, "index: ");
+  if (candidate_term > voter_term ||
+      (candidate_term == voter_term && candidate_index >= voter_index)) {
+    return RejectReason::already_voted;
   }
-  lacks = term == own_term ? own_last - last : 0;
-  return Refusal::log_behind;
+  missing_entries = candidate_term == voter_term ? voter_index - candidate_index : 0;
+  return RejectReason::log_behind;
 }
 
 // "cast MsgVote for Y [logterm: 2, index: 70] at term 6", "rejected", "ignored ... lease is not
 // expired"; before etcd 3.1 "voted for". `state` is what the voter had.
-bool read_vote(Words words, std::string_view state, Names& names, Told& told) {
-  const bool granted = words.take("cast ") || words.take("voted ");
-  const bool rejected = !granted && words.take("rejected ");
-  if (!granted && !rejected && !words.take("ignored ")) {
+bool parse_vote(Scanner scanner, std::string_view state, MemberNames& names, ParsedLine& parsed) {
+  const bool granted = scanner.consume("cast ") || scanner.consume("voted ");
+  const bool rejected = !granted && scanner.consume("rejected ");
+  if (!granted && !rejected && !scanner.consume("ignored ")) {
     return false;
   }
-  const bool pre = words.take("MsgPreVote ");
-  words.take("MsgVote ");
-  words.take("vote ");
-  if (!words.take("for ") && !words.take("from ")) {
+  const bool pre_vote = scanner.consume("MsgPreVote ");
+  scanner.consume("MsgVote ");
+  scanner.consume("vote ");
+  if (!scanner.consume("for ") && !scanner.consume("from ")) {
     return false;
   }
-  const Key candidate = id_key(names, words.hex());
-  const std::string_view asked = words.until("] at term ");
-  Fact& fact = told.add(pre ? What::pre_vote : What::vote, candidate, words.number().value_or(0));
-  fact.b = number_behind(state, "index: ");
-  const Refusal by_logs = refusal_of(state, asked, fact.a);
-  fact.choice = choice_of(granted ? Refusal::none : rejected ? by_logs : Refusal::leader_alive);
+  const MemberKey candidate = intern_id(names, scanner.consume_hex());
+  const std::string_view candidate_state = scanner.consume_until("] at term ");
+  LogRecord& record = parsed.add(pre_vote ? RecordKind::pre_vote : RecordKind::vote,
+                                 candidate,
+                                 scanner.consume_number().value_or(0));
+  record.arg2 = number_after(state, "index: ");
+  const RejectReason log_reason = infer_reject_reason(state, candidate_state, record.arg1);
+  record.subtype = to_subtype(granted    ? RejectReason::none
+                              : rejected ? log_reason
+                                         : RejectReason::leader_alive);
   if (!rejected) {
     // That it voted for a log that is behind must never be: `a` says so to the check of it.
-    fact.a = granted && by_logs == Refusal::log_behind ? 1 : 0;
+    record.arg1 = granted && log_reason == RejectReason::log_behind ? 1 : 0;
   }
   return true;
 }
 
 // Behind "X [logterm: a, index: b, vote: v] " or "X [term: a] ".
-bool read_in_brackets(Words words, Names& names, Told& told) {
-  const std::string_view state = words.until("] ");
-  if (read_vote(words, state, names, told)) {
+bool parse_bracketed_message(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view state = scanner.consume_until("] ");
+  if (parse_vote(scanner, state, names, parsed)) {
     return true;
   }
-  if (words.take("sent MsgVote request to ")) {
-    const Key voter = id_key(names, words.hex());
-    words.take(" at term ");
-    told.add(What::asked_vote, voter, words.number().value_or(0)).b =
-        number_behind(state, "index: ");
+  if (scanner.consume("sent MsgVote request to ")) {
+    const MemberKey voter = intern_id(names, scanner.consume_hex());
+    scanner.consume(" at term ");
+    parsed.add(RecordKind::vote_requested, voter, scanner.consume_number().value_or(0)).arg2 =
+        number_after(state, "index: ");
     return true;
   }
-  if (words.take("starts to transfer leadership to ")) {
-    told.add(What::transfer, id_key(names, words.hex()), number_behind(state, "term ")).choice =
-        choice_of(story::Transfer::Phase::begun);
+  if (scanner.consume("starts to transfer leadership to ")) {
+    parsed
+        .add(RecordKind::transfer,
+             intern_id(names, scanner.consume_hex()),
+             number_after(state, "term "))
+        .subtype = to_subtype(timeline::LeadershipTransfer::Phase::started);
     return true;
   }
-  if (words.take("received MsgTimeoutNow from ")) {
-    told.add(What::told_to_stand, id_key(names, words.hex()));
+  if (scanner.consume("received MsgTimeoutNow from ")) {
+    parsed.add(RecordKind::transfer_requested, intern_id(names, scanner.consume_hex()));
     return true;
   }
-  if (words.take("received a ") && !words.until(" message with higher term from ").empty()) {
-    const Key other = id_key(names, words.hex());
-    Fact& fact = told.add(What::higher_term, other, number_behind(words.rest(), "[term: "));
-    fact.a = number_behind(state, "term: ");
-    fact.b = fact.a == 0 ? 1 : 0;
+  if (scanner.consume("received a ") &&
+      !scanner.consume_until(" message with higher term from ").empty()) {
+    const MemberKey peer = intern_id(names, scanner.consume_hex());
+    LogRecord& record =
+        parsed.add(RecordKind::higher_term, peer, number_after(scanner.remaining(), "[term: "));
+    record.arg1 = number_after(state, "term: ");
+    record.arg2 = record.arg1 == 0 ? 1 : 0;
     return true;
   }
   return false;
 }
 
 // "received MsgVoteResp from Y at term N"; "rejection from" is no vote, but an answer.
-bool read_answer(Words words, Names& names, Told& told) {
-  if (!words.take("received MsgVoteResp ")) {
+bool parse_vote_reply(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  if (!scanner.consume("received MsgVoteResp ")) {
     return false;
   }
-  const bool rejected = words.take("rejection ");
-  if (!words.take("from ")) {
+  const bool rejected = scanner.consume("rejection ");
+  if (!scanner.consume("from ")) {
     return false;
   }
-  const Key voter = id_key(names, words.hex());
-  words.take(" at term ");
-  told.add(What::got_vote, voter, words.number().value_or(0)).choice = rejected ? 1 : 0;
+  const MemberKey voter = intern_id(names, scanner.consume_hex());
+  scanner.consume(" at term ");
+  parsed.add(RecordKind::vote_reply_received, voter, scanner.consume_number().value_or(0)).subtype =
+      rejected ? 1 : 0;
   return true;
 }
 
 // "voters=(1 2 3) learners=(4)": ids in decimal here, and nowhere else.
-bool read_voters(Words words, Names& names, Told& told) {
-  if (!words.take("voters=(")) {
+bool parse_voters(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  if (!scanner.consume("voters=(")) {
     return false;
   }
-  std::vector<Key> voters;
-  while (const auto id = words.number()) {
+  std::vector<MemberKey> voters;
+  while (const auto id = scanner.consume_number()) {
     std::array<char, 16> digits{};
     const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), *id, 16).ptr;
-    voters.push_back(id_key(names, {digits.data(), end}));
-    words.take(" ");
+    voters.push_back(intern_id(names, {digits.data(), end}));
+    scanner.consume(" ");
   }
-  told.add(What::voters).text = text_of_keys(voters);
+  parsed.add(RecordKind::voters).text = encode_keys(voters);
   return true;
 }
 
 // "found conflict at index I [existing term: a, conflicting term: b]" names no member.
-bool read_nameless(Words words, Told& told) {
-  if (!words.take("found conflict at index ")) {
+bool parse_log_conflict(Scanner scanner, ParsedLine& parsed) {
+  if (!scanner.consume("found conflict at index ")) {
     return false;
   }
-  told.add(What::thrown_away).a = words.number().value_or(0);
+  parsed.add(RecordKind::log_truncated).arg1 = scanner.consume_number().value_or(0);
   return true;
 }
 
 }  // namespace
 
-bool read_raft_message(std::string_view message, Names& names, Told& told) {
-  Words words(message);
-  if (words.take("raft.node: ")) {
-    return read_leader_seen(words, names, told);
+bool parse_etcd_raft_message(std::string_view message, MemberNames& names, ParsedLine& parsed) {
+  Scanner scanner(message);
+  if (scanner.consume("raft.node: ")) {
+    return parse_leader_seen(scanner, names, parsed);
   }
-  if (words.take("newRaft ")) {
-    return read_new_raft(words, names, told);
+  if (scanner.consume("newRaft ")) {
+    return parse_new_raft(scanner, names, parsed);
   }
-  if (read_nameless(words, told)) {
+  if (parse_log_conflict(scanner, parsed)) {
     return true;
   }
-  const std::string_view own = words.hex();
-  if (own.empty() || !words.take(" ")) {
+  const std::string_view self = scanner.consume_hex();
+  if (self.empty() || !scanner.consume(" ")) {
     return false;
   }
-  const bool read = (words.take("became ") && read_role(words, told)) ||
-                    (words.take("[") && read_in_brackets(words, names, told)) ||
-                    read_answer(words, names, told) ||
-                    (words.take("switched to configuration ") && read_voters(words, names, told));
-  if (words.take("stepped down to follower since quorum is not active")) {
-    told.add(What::no_majority);
-  } else if (words.take("no leader at term ")) {
-    told.add(What::refused, 0, words.number().value_or(0)).text = "no leader";
-  } else if (!read && !words.take("is starting a new election") && !words.take("has received ") &&
+  const bool recognized =
+      (scanner.consume("became ") && parse_role_change(scanner, parsed)) ||
+      (scanner.consume("[") && parse_bracketed_message(scanner, names, parsed)) ||
+      parse_vote_reply(scanner, names, parsed) ||
+      (scanner.consume("switched to configuration ") && parse_voters(scanner, names, parsed));
+  if (scanner.consume("stepped down to follower since quorum is not active")) {
+    parsed.add(RecordKind::quorum_lost);
+  } else if (scanner.consume("no leader at term ")) {
+    parsed.add(RecordKind::request_rejected, 0, scanner.consume_number().value_or(0)).text =
+        "no leader";
+  } else if (!recognized && !scanner.consume("is starting a new election") &&
+             !scanner.consume("has received ") &&
              message.find(" message with lower term ") == std::string_view::npos) {
     return false;
   }
-  told.own = id_key(names, own);
+  parsed.self = intern_id(names, self);
   return true;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

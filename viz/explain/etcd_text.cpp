@@ -6,206 +6,217 @@
 #include <string>
 #include <string_view>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using Phase = story::Transfer::Phase;
-using Why = story::Ended::Why;
+using Phase = timeline::LeadershipTransfer::Phase;
+using ExitReason = timeline::Exited::Reason;
 
-void read_start(Words words, Names&, Told& told) {
-  told.begins = true;
-  told.program = "etcd";
-  told.version = words.rest();
-  told.add(What::began).a = 1;
+void parse_start(Scanner scanner, MemberNames&, ParsedLine& parsed) {
+  parsed.is_process_start = true;
+  parsed.program = "etcd";
+  parsed.version = scanner.remaining();
+  parsed.add(RecordKind::started).arg1 = 1;
 }
 
-void read_name(Words words, Names&, Told& told) { told.name = words.rest(); }
+void parse_name(Scanner scanner, MemberNames&, ParsedLine& parsed) {
+  parsed.self_name = scanner.remaining();
+}
 
 // "8364ea7a5a9e6c77 in cluster c41579c44a7c4275"
-void read_fresh(Words words, Names& names, Told& told) {
-  told.own = id_key(names, words.hex());
-  told.add(What::began).choice = choice_of(Past::none);
+void parse_first_start(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  parsed.self = intern_id(names, scanner.consume_hex());
+  parsed.add(RecordKind::started).subtype = to_subtype(PriorData::none);
 }
 
-void read_restart(Words words, Names& names, Told& told) {
-  told.own = id_key(names, words.hex());
-  told.add(What::began).choice = choice_of(Past::some);
+void parse_restart(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  parsed.self = intern_id(names, scanner.consume_hex());
+  parsed.add(RecordKind::started).subtype = to_subtype(PriorData::present);
 }
 
-void read_published(Words words, Names&, Told& told) {
-  told.name = words.until(" ClientURLs:");
-  told.add(What::serves);
+void parse_published(Scanner scanner, MemberNames&, ParsedLine& parsed) {
+  parsed.self_name = scanner.consume_until(" ClientURLs:");
+  parsed.add(RecordKind::serving);
 }
 
-void read_signal(Words words, Names&, Told& told) {
-  if (words.rest().find(" signal, shutting down") != std::string_view::npos) {
-    told.add(What::ended).choice = choice_of(Why::asked);
+void parse_signal(Scanner scanner, MemberNames&, ParsedLine& parsed) {
+  if (scanner.remaining().find(" signal, shutting down") != std::string_view::npos) {
+    parsed.add(RecordKind::exited).subtype = to_subtype(ExitReason::requested);
   }
 }
 
 // "8364ea7a5a9e6c77 (stream Message reader)": the first one is followed by the reason, and for the
 // others it is the same.
-void read_lost_stream(Words words, Names& names, Told& told) {
-  const std::string_view peer = words.hex();
-  if (words.rest().ends_with(" reader)")) {
-    told.add(What::lost_too, id_key(names, peer)).b = 1;
+void parse_lost_stream(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view peer = scanner.consume_hex();
+  if (scanner.remaining().ends_with(" reader)")) {
+    parsed.add(RecordKind::stream_lost, intern_id(names, peer)).arg2 = 1;
   }
 }
 
 // "8364ea7a5a9e6c77 on stream Message (unexpected EOF)"
-void read_failed_stream(Words words, Names& names, Told& told) {
-  const std::string_view peer = words.hex();
-  add_loss(peer, words.rest(), names, told);
+void parse_failed_stream(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view peer = scanner.consume_hex();
+  add_connection_loss(peer, scanner.remaining(), names, parsed);
 }
 
-void read_peer(Words words, Names& names, Told& told) {
-  const std::string_view peer = words.hex();
-  if (words.take(" became active")) {
-    told.add(What::connected, id_key(names, peer));
+void parse_peer_active(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view peer = scanner.consume_hex();
+  if (scanner.consume(" became active")) {
+    parsed.add(RecordKind::connected, intern_id(names, peer));
   }
 }
 
-void read_probe(Words words, Names& names, Told& told) {
-  const std::string_view peer = words.hex();
-  add_probe(peer, words.rest(), names, told);
+void parse_probe_failure(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view peer = scanner.consume_hex();
+  add_probe_failure(peer, scanner.remaining(), names, parsed);
 }
 
 // "http://10.0.0.1:2380) of member 8364ea7a5a9e6c77 (Get ...: connection refused)"
-void read_unreached(Words words, Names& names, Told& told) {
-  words.until(") of member ");
-  read_probe(words, names, told);
+void parse_unreachable_peer(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  scanner.consume_until(") of member ");
+  parse_probe_failure(scanner, names, parsed);
 }
 
 // "8364ea7a5a9e6c77 is too high [4.2s > 1s]"
-void read_drift(Words words, Names& names, Told& told) {
-  const Key peer = id_key(names, words.hex());
-  const auto ahead = read_duration(between(words.rest(), "[", " > "));
-  add_slow(What::clock_ahead, peer, ahead.value_or(0), 0, told);
+void parse_clock_drift(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const MemberKey peer = intern_id(names, scanner.consume_hex());
+  const auto ahead = logformat::parse_duration_us(text_between(scanner.remaining(), "[", " > "));
+  add_duration_record(RecordKind::clock_ahead, peer, ahead.value_or(0), 0, parsed);
 }
 
-void read_slow_sync(Words words, Names&, Told& told) {
-  const std::int64_t took_us = read_duration(words.until(",")).value_or(0);
-  add_slow(What::slow_disk, 0, took_us, took_us, told);
+void parse_slow_fsync(Scanner scanner, MemberNames&, ParsedLine& parsed) {
+  const std::int64_t took_us = logformat::parse_duration_us(scanner.consume_until(",")).value_or(0);
+  add_duration_record(RecordKind::slow_disk, 0, took_us, took_us, parsed);
 }
 
 // "100ms timeout for 1.4s, to 8364ea7a5a9e6c77)"; before etcd 3.4 without whom.
-void read_late_heartbeat(Words words, Names& names, Told& told) {
-  const std::int64_t interval_us = read_duration(words.until(" timeout for ")).value_or(0);
-  const std::string_view rest = words.rest();
-  const std::int64_t late_us = read_duration(rest.substr(0, rest.find_first_of(",)"))).value_or(0);
-  const std::string_view to = between(rest, ", to ", ")");
-  add_slow(What::late_heartbeat, id_key(names, to), late_us, late_us + 2 * interval_us, told);
+void parse_late_heartbeat(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::int64_t interval_us =
+      logformat::parse_duration_us(scanner.consume_until(" timeout for ")).value_or(0);
+  const std::string_view rest = scanner.remaining();
+  const std::int64_t late_us =
+      logformat::parse_duration_us(rest.substr(0, rest.find_first_of(",)"))).value_or(0);
+  const std::string_view to = text_between(rest, ", to ", ")");
+  add_duration_record(
+      RecordKind::late_heartbeat, intern_id(names, to), late_us, late_us + 2 * interval_us, parsed);
 }
 
 // "8364ea7a5a9e6c77 [http://127.0.0.11:26480] to cluster c41579c44a7c4275"; one "from store" is
 // what a start finds.
-void read_added(Words words, Names& names, Told& told) {
-  const Key member = id_key(names, words.hex());
-  names.same(member, names.key(Names::Kind::address, between(words.rest(), "[", "]")));
-  if (words.rest().find("from store") == std::string_view::npos) {
-    told.add(What::added, member);
+void parse_member_added(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const MemberKey member = intern_id(names, scanner.consume_hex());
+  names.merge(
+      member,
+      names.intern(MemberNames::Kind::address, text_between(scanner.remaining(), "[", "]")));
+  if (scanner.remaining().find("from store") == std::string_view::npos) {
+    parsed.add(RecordKind::member_added, member);
   }
 }
 
-void read_removed(Words words, Names& names, Told& told) {
-  told.add(What::removed, id_key(names, words.hex()));
+void parse_member_removed(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::member_removed, intern_id(names, scanner.consume_hex()));
 }
 
-void read_removed_self(Words, Names&, Told& told) {
-  add_failure("the member has been permanently removed from the cluster", told);
+void parse_self_removed(Scanner, MemberNames&, ParsedLine& parsed) {
+  add_fatal_error("the member has been permanently removed from the cluster", parsed);
 }
 
 // "8364ea7a5a9e6c77"
-void read_alarm(Words words, Names& names, Told& told) {
-  told.add(What::full, id_key(names, words.hex())).a = 1;
+void parse_alarm(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::quota_alarm, intern_id(names, scanner.consume_hex())).arg1 = 1;
 }
 
 // "action:DEACTIVATE memberID:9469... alarm:NOSPACE "
-void read_no_alarm(Words words, Names&, Told& told) {
-  if (words.rest().find("NOSPACE") != std::string_view::npos) {
-    told.add(What::full);
+void parse_alarm_disarmed(Scanner scanner, MemberNames&, ParsedLine& parsed) {
+  if (scanner.remaining().find("NOSPACE") != std::string_view::npos) {
+    parsed.add(RecordKind::quota_alarm);
   }
 }
 
 // "[index: 20180, from: 873f87b14fc8619c, ... took: 572ms]"
-void read_snapshot(Words words, Names& names, Told& told) {
-  const std::string_view from = Words(between(words.rest(), "from: ", "]")).hex();
-  const std::int64_t took_us = read_duration(between(words.rest(), "took: ", "]")).value_or(0);
-  Fact& fact = told.add(What::caught_up, id_key(names, from));
-  fact.b = static_cast<std::uint64_t>(std::max<std::int64_t>(took_us, 0));
-  fact.when.from_us = -std::max<std::int64_t>(took_us, 0);
+void parse_snapshot(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view from =
+      Scanner(text_between(scanner.remaining(), "from: ", "]")).consume_hex();
+  const std::int64_t took_us =
+      logformat::parse_duration_us(text_between(scanner.remaining(), "took: ", "]")).value_or(0);
+  LogRecord& record = parsed.add(RecordKind::snapshot_installed, intern_id(names, from));
+  record.arg2 = static_cast<std::uint64_t>(std::max<std::int64_t>(took_us, 0));
+  record.when.from_us = -std::max<std::int64_t>(took_us, 0);
 }
 
-struct Reader {
-  std::string_view begin;
-  void (*read)(Words, Names&, Told&);
+struct TextParser {
+  std::string_view prefix;
+  void (*parse)(Scanner, MemberNames&, ParsedLine&);
 };
 
-constexpr std::array text_readers = {
-    Reader{"etcd Version: ", read_start},
-    Reader{"name = ", read_name},
-    Reader{"starting member ", read_fresh},
-    Reader{"restarting member ", read_restart},
-    Reader{"published {Name:", read_published},
-    Reader{"received ", read_signal},
-    Reader{"lost the TCP streaming connection with peer ", read_lost_stream},
-    Reader{"failed to read ", read_failed_stream},
-    Reader{"failed to dial ", read_failed_stream},
-    Reader{"failed to write ", read_failed_stream},
-    Reader{"failed to heartbeat ", read_failed_stream},
-    Reader{"peer ", read_peer},
-    Reader{"health check for peer ", read_probe},
-    Reader{"failed to reach the peerURL(", read_unreached},
-    Reader{"the clock difference against peer ", read_drift},
-    Reader{"sync duration of ", read_slow_sync},
-    Reader{"failed to send out heartbeat on time (exceeded the ", read_late_heartbeat},
-    Reader{"added member ", read_added},
-    Reader{"removed member ", read_removed},
-    Reader{"the member has been permanently removed", read_removed_self},
-    Reader{"alarm NOSPACE raised by peer ", read_alarm},
-    Reader{"alarm disarmed ", read_no_alarm},
-    Reader{"successfully received and saved database snapshot ", read_snapshot},
-    Reader{"received and saved database snapshot ", read_snapshot},
+constexpr std::array text_parsers = {
+    TextParser{"etcd Version: ", parse_start},
+    TextParser{"name = ", parse_name},
+    TextParser{"starting member ", parse_first_start},
+    TextParser{"restarting member ", parse_restart},
+    TextParser{"published {Name:", parse_published},
+    TextParser{"received ", parse_signal},
+    TextParser{"lost the TCP streaming connection with peer ", parse_lost_stream},
+    TextParser{"failed to read ", parse_failed_stream},
+    TextParser{"failed to dial ", parse_failed_stream},
+    TextParser{"failed to write ", parse_failed_stream},
+    TextParser{"failed to heartbeat ", parse_failed_stream},
+    TextParser{"peer ", parse_peer_active},
+    TextParser{"health check for peer ", parse_probe_failure},
+    TextParser{"failed to reach the peerURL(", parse_unreachable_peer},
+    TextParser{"the clock difference against peer ", parse_clock_drift},
+    TextParser{"sync duration of ", parse_slow_fsync},
+    TextParser{"failed to send out heartbeat on time (exceeded the ", parse_late_heartbeat},
+    TextParser{"added member ", parse_member_added},
+    TextParser{"removed member ", parse_member_removed},
+    TextParser{"the member has been permanently removed", parse_self_removed},
+    TextParser{"alarm NOSPACE raised by peer ", parse_alarm},
+    TextParser{"alarm disarmed ", parse_alarm_disarmed},
+    TextParser{"successfully received and saved database snapshot ", parse_snapshot},
+    TextParser{"received and saved database snapshot ", parse_snapshot},
 };
 
 // "X starts leadership transfer from X to Y"
-bool read_transfer(Words words, Names& names, Told& told) {
-  const std::string_view own = words.hex();
-  const bool begins = words.take(" starts leadership transfer from ");
-  const bool ends = !begins && words.take(" finished leadership transfer from ");
-  const bool fails = !begins && !ends && words.take(" failed to transfer leadership");
-  if (own.empty() || (!begins && !ends && !fails)) {
+bool parse_transfer(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view self = scanner.consume_hex();
+  const bool started = scanner.consume(" starts leadership transfer from ");
+  const bool finished = !started && scanner.consume(" finished leadership transfer from ");
+  const bool failed = !started && !finished && scanner.consume(" failed to transfer leadership");
+  if (self.empty() || (!started && !finished && !failed)) {
     return false;
   }
-  words.hex();
-  const Key to = words.take(" to ") ? id_key(names, words.hex()) : 0;
-  told.own = id_key(names, own);
-  told.add(What::transfer, to).choice = choice_of(begins ? Phase::begun
-                                                  : ends ? Phase::done
-                                                         : Phase::failed);
+  scanner.consume_hex();
+  const MemberKey to = scanner.consume(" to ") ? intern_id(names, scanner.consume_hex()) : 0;
+  parsed.self = intern_id(names, self);
+  parsed.add(RecordKind::transfer, to).subtype = to_subtype(started    ? Phase::started
+                                                            : finished ? Phase::done
+                                                                       : Phase::failed);
   return true;
 }
 
 // "starting member X in cluster C", "added member X [...] to cluster C"
-std::string_view cluster_in(std::string_view message) {
+std::string_view find_cluster_id(std::string_view message) {
   constexpr std::string_view label = " cluster ";
-  const std::size_t at = message.find(label);
-  return at == std::string_view::npos ? "" : Words(message.substr(at + label.size())).hex();
+  const std::size_t pos = message.find(label);
+  return pos == std::string_view::npos ? ""
+                                       : Scanner(message.substr(pos + label.size())).consume_hex();
 }
 
 }  // namespace
 
-bool read_server_text(std::string_view message, Names& names, Told& told) {
-  const auto reader = std::find_if(text_readers.begin(), text_readers.end(), [&](const Reader& it) {
-    return message.starts_with(it.begin);
-  });
-  if (reader == text_readers.end()) {
-    return read_transfer(Words(message), names, told);
+bool parse_etcd_server_text(std::string_view message, MemberNames& names, ParsedLine& parsed) {
+  const auto parser =
+      std::find_if(text_parsers.begin(), text_parsers.end(), [&](const TextParser& candidate) {
+        return message.starts_with(candidate.prefix);
+      });
+  if (parser == text_parsers.end()) {
+    return parse_transfer(Scanner(message), names, parsed);
   }
-  reader->read(Words(message.substr(reader->begin.size())), names, told);
-  told.cluster = cluster_in(message);
+  parser->parse(Scanner(message.substr(parser->prefix.size())), names, parsed);
+  parsed.cluster_id = find_cluster_id(message);
   return true;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -5,26 +5,27 @@
 #include "viz/ingest/native.hpp"
 
 #include <boost/json/object.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <string_view>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
 constexpr char separator = '\x1f';
 constexpr std::size_t message_bytes_max = 300;
 
-std::string_view take_part(std::string_view& text) {
+std::string_view consume_field(std::string_view& text) {
   const std::size_t end = std::min(text.find(separator), text.size());
-  const std::string_view part = text.substr(0, end);
+  const std::string_view field = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
-  return part;
+  return field;
 }
 
-std::string level_of(std::string_view level) {
+std::string normalize_level(std::string_view level) {
   if (level.empty()) {
     return "unknown";
   }
@@ -48,60 +49,60 @@ std::string level_of(std::string_view level) {
 }
 
 // The type by which graftd's own nodes tell the same.
-std::string_view type_of(What what) {
-  switch (what) {
-    case What::began:
-    case What::found:
+std::string_view event_type_for(RecordKind kind) {
+  switch (kind) {
+    case RecordKind::started:
+    case RecordKind::state_loaded:
       return "node.start";
-    case What::ended:
+    case RecordKind::exited:
       return "node.stop";
-    case What::role:
+    case RecordKind::role_changed:
       return "role.change";
-    case What::higher_term:
+    case RecordKind::higher_term:
       return "term.change";
-    case What::no_majority:
+    case RecordKind::quorum_lost:
       return "quorum.check";
-    case What::follows:
-    case What::succeeds:
+    case RecordKind::following:
+    case RecordKind::leader_changed:
       return "leader.seen";
-    case What::vote:
-    case What::pre_vote:
+    case RecordKind::vote:
+    case RecordKind::pre_vote:
       return "vote";
-    case What::connection:
-    case What::connected:
-    case What::lost_too:
-    case What::unreachable:
-    case What::unanswered:
+    case RecordKind::connection_lost:
+    case RecordKind::connected:
+    case RecordKind::stream_lost:
+    case RecordKind::probe_failed:
+    case RecordKind::vote_request_failed:
       return "peer.conn";
-    case What::transfer:
-    case What::told_to_stand:
+    case RecordKind::transfer:
+    case RecordKind::transfer_requested:
       return "transfer";
-    case What::added:
-    case What::promoted:
-    case What::removed:
+    case RecordKind::member_added:
+    case RecordKind::member_promoted:
+    case RecordKind::member_removed:
       return "config.change";
-    case What::thrown_away:
+    case RecordKind::log_truncated:
       return "log.truncate";
-    case What::caught_up:
+    case RecordKind::snapshot_installed:
       return "snap.install";
-    case What::refused:
-    case What::full:
+    case RecordKind::request_rejected:
+    case RecordKind::quota_alarm:
       return "client.resp";
-    case What::slow_disk:
+    case RecordKind::slow_disk:
       return "disk.slow";
-    case What::late_heartbeat:
+    case RecordKind::late_heartbeat:
       return "heartbeat.late";
-    case What::clock_ahead:
+    case RecordKind::clock_ahead:
       return "clock.est";
-    case What::rule_broken:
+    case RecordKind::invariant_violated:
       return "check.violation";
-    case What::line:
-    case What::native:
-    case What::stood_still:
-    case What::serves:
-    case What::got_vote:
-    case What::asked_vote:
-    case What::voters:
+    case RecordKind::line:
+    case RecordKind::native:
+    case RecordKind::paused:
+    case RecordKind::serving:
+    case RecordKind::vote_reply_received:
+    case RecordKind::vote_requested:
+    case RecordKind::voters:
       return "log";
   }
   return "log";
@@ -109,87 +110,90 @@ std::string_view type_of(What what) {
 
 }  // namespace
 
-std::string text_of_line(const Line& line) {
+std::string encode_line(const logformat::Line& line) {
   std::string text;
-  for (const std::string_view part : {line.level, line.module, line.caller}) {
-    text += prefix_of(part, 64);
+  for (const std::string_view field : {line.level, line.module, line.caller}) {
+    text += truncate_utf8(field, 64);
     text += separator;
   }
-  return text + std::string(prefix_of(line.message, message_bytes_max));
+  return text + std::string(truncate_utf8(line.message, message_bytes_max));
 }
 
-void EventMaker::put(const Fact& fact, const std::string& place) {
-  if (fact.what == What::native) {
+void EventBuilder::add(const LogRecord& record, const std::string& location) {
+  if (record.kind == RecordKind::native) {
     finish();
-    if (std::optional<StoredEvent> event = read_event_line(fact.text)) {
-      take_(std::move(*event));
+    if (std::optional<ingest::StoredEvent> event = ingest::parse_event_line(record.text)) {
+      on_event_(std::move(*event));
     }
-  } else if (fact.what == What::line) {
-    begin(fact, place);
+  } else if (record.kind == RecordKind::line) {
+    begin_event(record, location);
   } else if (event_) {
-    add(fact);
+    apply_record(record);
   }
 }
 
-void EventMaker::begin(const Fact& fact, const std::string& place) {
+void EventBuilder::begin_event(const LogRecord& record, const std::string& location) {
   finish();
-  std::string_view rest = fact.text;
-  StoredEvent& event = event_.emplace();
-  event.origin = static_cast<Form>(fact.choice) == Form::hclog_json ? Origin::hclog : Origin::text;
-  event.node = names_->name_of(fact.speaker);
+  std::string_view rest = record.text;
+  ingest::StoredEvent& event = event_.emplace();
+  event.origin = static_cast<logformat::Format>(record.subtype) == logformat::Format::hclog_json
+                     ? ingest::Origin::hclog
+                     : ingest::Origin::text;
+  event.node = names_->name_of(record.source);
   event.type = "log";
-  event.at_us = fact.when.from_us;
-  event.time_ns = fact.when.from_us * 1000;
-  event.level = level_of(take_part(rest));
-  event.module = take_part(rest);
-  event.caller = take_part(rest);
+  event.wall_us = record.when.from_us;
+  event.time_ns = record.when.from_us * 1000;
+  event.level = normalize_level(consume_field(rest));
+  event.module = consume_field(rest);
+  event.caller = consume_field(rest);
   event.message = rest;
-  event.text = event.node + ": " + event.message;
-  place_ = place;
+  event.description = fmt::format("{}: {}", event.node, event.message);
+  location_ = location;
 }
 
-void EventMaker::add(const Fact& fact) {
+void EventBuilder::apply_record(const LogRecord& record) {
   constexpr std::array<std::string_view, 5> roles = {
       "follower", "learner", "pre-candidate", "candidate", "leader"};
-  StoredEvent& event = *event_;
-  NodeChange& change = event.change;
-  event.of_member = true;
+  ingest::StoredEvent& event = *event_;
+  ingest::NodeChange& change = event.change;
+  event.from_member = true;
   if (event.type == "log") {
-    event.type = type_of(fact.what);
+    event.type = event_type_for(record.kind);
   }
-  if (fact.term != 0 && (fact.what == What::role || fact.what == What::follows)) {
-    event.term = fact.term;
-    change.term = fact.term;
+  if (record.term != 0 &&
+      (record.kind == RecordKind::role_changed || record.kind == RecordKind::following)) {
+    event.term = record.term;
+    change.term = record.term;
   }
-  if (fact.what == What::role) {
-    change.role = roles.at(fact.choice);
-  } else if (fact.what == What::follows) {
-    change.leader = fact.other == 0 ? std::string() : names_->name_of(fact.other);
-  } else if (fact.what == What::vote && fact.choice == 0) {
-    change.vote = names_->name_of(fact.other);
-  } else if (fact.what == What::began) {
+  if (record.kind == RecordKind::role_changed) {
+    change.role = roles.at(record.subtype);
+  } else if (record.kind == RecordKind::following) {
+    change.leader = record.peer == 0 ? std::string() : names_->name_of(record.peer);
+  } else if (record.kind == RecordKind::vote && record.subtype == 0) {
+    change.vote = names_->name_of(record.peer);
+  } else if (record.kind == RecordKind::started) {
     change.started = true;
-  } else if (fact.what == What::ended) {
+  } else if (record.kind == RecordKind::exited) {
     change.stopped = true;
   }
-  event.inferred = !(change == NodeChange());
+  event.inferred = !(change == ingest::NodeChange());
 }
 
-void EventMaker::skip() { finish(); }
+void EventBuilder::skip() { finish(); }
 
-void EventMaker::finish() {
+void EventBuilder::finish() {
   if (!event_) {
     return;
   }
-  StoredEvent event = std::move(*event_);
+  ingest::StoredEvent event = std::move(*event_);
   event_.reset();
-  static const boost::json::object nothing;
-  event.json = envelope_json(event) + ",\"id\":";
-  append_ascii(event.json, place_);
-  event.json += ",\"d\":{" + meaning_json(event, nothing) + "\"msg\":";
-  append_ascii(event.json, event.message);
+  static const boost::json::object empty_line;
+  event.json = ingest::format_envelope_json(event) + ",\"id\":";
+  append_ascii_json_string(event.json, location_);
+  event.json += ",\"d\":{" + ingest::format_inferred_details(event, empty_line) + "\"msg\":";
+  append_ascii_json_string(event.json, event.message);
   event.json += "}}";
-  take_(std::move(event));
+  on_event_(std::move(event));
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

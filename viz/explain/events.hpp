@@ -10,31 +10,31 @@
 #include <string>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 // Log lines as events for the page, with what was read out of them marked as such.
-class EventMaker {
+class EventBuilder {
  public:
-  EventMaker(const Names& names, std::function<void(StoredEvent)> take)
-      : names_(&names), take_(std::move(take)) {}
+  EventBuilder(const MemberNames& names, std::function<void(ingest::StoredEvent)> on_event)
+      : names_(&names), on_event_(std::move(on_event)) {}
 
   // What::line begins an event, and the facts of the line follow it. `place`: "node0.log:17".
-  void put(const Fact& fact, const std::string& place);
+  void add(const LogRecord& record, const std::string& location);
   // The line is left out, and its facts.
   void skip();
   void finish();
 
  private:
-  void begin(const Fact& fact, const std::string& place);
-  void add(const Fact& fact);
+  void begin_event(const LogRecord& record, const std::string& location);
+  void apply_record(const LogRecord& record);
 
-  const Names* names_;
-  std::function<void(StoredEvent)> take_;
-  std::optional<StoredEvent> event_;
-  std::string place_;
+  const MemberNames* names_;
+  std::function<void(ingest::StoredEvent)> on_event_;
+  std::optional<ingest::StoredEvent> event_;
+  std::string location_;
 };
 
 // What is kept of a line for it: level, package, place in the source, message.
-std::string text_of_line(const Line& line);
+std::string encode_line(const logformat::Line& line);
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

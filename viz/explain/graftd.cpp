@@ -9,163 +9,177 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using WhyTaken = story::RoleTaken::Why;
+using RoleReason = timeline::RoleChanged::Reason;
 
-Key node(std::string_view name, Names& names) { return names.key(Names::Kind::id, name); }
+MemberKey intern_node(std::string_view name, MemberNames& names) {
+  return names.intern(MemberNames::Kind::id, name);
+}
 
 // Parses a field such as "node0,node1,node2".
-std::vector<Key> nodes_in(std::string_view list, Names& names) {
-  std::vector<Key> nodes;
+std::vector<MemberKey> parse_node_list(std::string_view list, MemberNames& names) {
+  std::vector<MemberKey> nodes;
   while (!list.empty()) {
     const std::size_t end = std::min(list.find(','), list.size());
-    nodes.push_back(node(list.substr(0, end), names));
+    nodes.push_back(intern_node(list.substr(0, end), names));
     list.remove_prefix(std::min(end + 1, list.size()));
   }
   return nodes;
 }
 
 // Records that there is no leader. `before` is the leader of the previous term, or 0 if unknown.
-void add_loss(Key before, std::uint64_t term, std::string_view for_how_long, Told& told) {
-  Fact& fact = told.add(What::follows, 0, term > 0 ? term - 1 : 0);
-  fact.a = before;
-  fact.when.from_us = -read_duration(for_how_long).value_or(0);
+void add_leader_lost(MemberKey previous_leader,
+                     std::uint64_t term,
+                     std::string_view duration,
+                     ParsedLine& parsed) {
+  LogRecord& record = parsed.add(RecordKind::following, 0, term > 0 ? term - 1 : 0);
+  record.arg1 = previous_leader;
+  record.when.from_us = -logformat::parse_duration_us(duration).value_or(0);
   // Short periods without a leader are not logged (cmd/nodelog/operator_log.cpp).
-  fact.choice = choice_of(for_how_long.empty() ? Following::late : Following::begins);
+  record.subtype =
+      to_subtype(duration.empty() ? LeaderStatus::start_unknown : LeaderStatus::changed);
 }
 
 // Reads "elected leader" and "following leader".
-void read_leader(Key leader, Fields& fields, Names& names, Told& told) {
-  const std::uint64_t term = Words(fields["term"]).number().value_or(0);
+void parse_leader(MemberKey leader,
+                  logformat::Fields& fields,
+                  MemberNames& names,
+                  ParsedLine& parsed) {
+  const std::uint64_t term = Scanner(fields["term"]).consume_number().value_or(0);
   const bool is_transfer = fields["reason"] == "transfer";
-  told.add(What::serves);
+  parsed.add(RecordKind::serving);
   if (fields.has("previous_leader")) {
-    const Key before = node(fields["previous_leader"], names);
-    add_loss(before, term, fields["leaderless_for"], told);
+    const MemberKey previous_leader = intern_node(fields["previous_leader"], names);
+    add_leader_lost(previous_leader, term, fields["leaderless_for"], parsed);
     if (is_transfer) {
-      told.facts.back().choice = choice_of(Following::begins);
-      told.add(What::told_to_stand, before);
+      parsed.records.back().subtype = to_subtype(LeaderStatus::changed);
+      parsed.add(RecordKind::transfer_requested, previous_leader);
     }
   }
-  if (leader == told.own) {
-    told.add(What::role, 0, term).choice = choice_of(story::Role::candidate);
-    for (const Key voter : nodes_in(fields["voted_by"], names)) {
-      told.add(What::got_vote, voter, term);
+  if (leader == parsed.self) {
+    parsed.add(RecordKind::role_changed, 0, term).subtype = to_subtype(timeline::Role::candidate);
+    for (const MemberKey voter : parse_node_list(fields["voted_by"], names)) {
+      parsed.add(RecordKind::vote_reply_received, voter, term);
     }
-    told.add(What::role, 0, term).choice = choice_of(story::Role::leader);
+    parsed.add(RecordKind::role_changed, 0, term).subtype = to_subtype(timeline::Role::leader);
   }
-  told.add(What::follows, leader, term);
+  parsed.add(RecordKind::following, leader, term);
 }
 
 // Reads "stepped down as leader".
-void read_loss_of_leadership(Fields& fields, Names& names, Told& told) {
-  constexpr std::array<std::pair<std::string_view, WhyTaken>, 4> reasons = {{
-      {"quorum-lost", WhyTaken::no_majority},
-      {"disk-stalled", WhyTaken::disk},
-      {"removed", WhyTaken::removed},
-      {"higher-term", WhyTaken::higher_term},
+void parse_step_down(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  constexpr std::array<std::pair<std::string_view, RoleReason>, 4> reasons = {{
+      {"quorum-lost", RoleReason::quorum_lost},
+      {"disk-stalled", RoleReason::disk_stalled},
+      {"removed", RoleReason::removed},
+      {"higher-term", RoleReason::higher_term},
   }};
-  const std::string_view why = fields["reason"];
-  if (why == "transfer") {
-    told.add(What::transfer, node(fields["successor"], names)).choice =
-        choice_of(story::Transfer::Phase::done);
+  const std::string_view reason_text = fields["reason"];
+  if (reason_text == "transfer") {
+    parsed.add(RecordKind::transfer, intern_node(fields["successor"], names)).subtype =
+        to_subtype(timeline::LeadershipTransfer::Phase::done);
   }
   for (const auto& [name, reason] : reasons) {
-    if (why == name) {
-      told.add(What::no_majority).choice = choice_of(reason);
+    if (reason_text == name) {
+      parsed.add(RecordKind::quorum_lost).subtype = to_subtype(reason);
     }
   }
-  told.add(What::role).choice = choice_of(story::Role::follower);
-  const bool is_order = why == "transfer" || why == "removed";
-  told.add(What::follows).choice = choice_of(is_order ? Following::begins : Following::late);
+  parsed.add(RecordKind::role_changed).subtype = to_subtype(timeline::Role::follower);
+  const bool is_orderly = reason_text == "transfer" || reason_text == "removed";
+  parsed.add(RecordKind::following).subtype =
+      to_subtype(is_orderly ? LeaderStatus::changed : LeaderStatus::start_unknown);
 }
 
 // Classifies the `error` field of a lost connection, which quotes the operating system.
-story::Connection::Loss graftd_connection_loss(std::string_view error) {
-  using Loss = story::Connection::Loss;
-  const bool is_silent = error.find("timed out") != nowhere ||
-                         error.find("unreachable") != nowhere ||
-                         error.find("No route") != nowhere || error.find("silent") != nowhere;
-  return error.find("Connection refused") != nowhere ? Loss::refused
-         : is_silent                                 ? Loss::silence
-                                                     : Loss::other;
+timeline::Connection::Loss classify_graftd_connection_error(std::string_view error) {
+  using Loss = timeline::Connection::Loss;
+  const bool is_silent = error.find("timed out") != npos || error.find("unreachable") != npos ||
+                         error.find("No route") != npos || error.find("silent") != npos;
+  return error.find("Connection refused") != npos ? Loss::refused
+         : is_silent                              ? Loss::timeout
+                                                  : Loss::other;
 }
 
 // A loss is logged after it has lasted for a second, which a node checks once a second.
-void read_lost(Key peer, story::Connection::Loss loss, Told& told) {
-  Fact& fact = told.add(What::connection, peer);
-  fact.choice = choice_of(loss);
-  fact.awake = true;
-  fact.when = {-2 * us_per_s, -us_per_s};
+void add_peer_lost(MemberKey peer, timeline::Connection::Loss loss, ParsedLine& parsed) {
+  LogRecord& record = parsed.add(RecordKind::connection_lost, peer);
+  record.subtype = to_subtype(loss);
+  record.source_was_running = true;
+  record.when = {-2 * logformat::us_per_s, -logformat::us_per_s};
 }
 
 // Reads "member added", "member promoted" and "member removed".
-void read_member(What what, Fields& fields, Names& names, Told& told) {
-  told.add(what, node(fields["member"], names)).a = fields["role"] == "learner" ? 1 : 0;
+void parse_member_change(RecordKind kind,
+                         logformat::Fields& fields,
+                         MemberNames& names,
+                         ParsedLine& parsed) {
+  parsed.add(kind, intern_node(fields["member"], names)).arg1 = fields["role"] == "learner" ? 1 : 0;
   if (fields.has("voters")) {
-    Fact& fact = told.add(What::voters);
-    fact.text = text_of_keys(nodes_in(fields["voters"], names));
-    fact.b = 1;
+    LogRecord& record = parsed.add(RecordKind::voters);
+    record.text = encode_keys(parse_node_list(fields["voters"], names));
+    record.arg2 = 1;
   }
 }
 
 // A start has two lines when there is no data yet.
-void read_first_start(bool founds, Told& told) {
-  told.begins = true;
-  Fact& fact = told.add(What::began);
-  fact.a = 2;
-  fact.choice = choice_of(Past::none);
-  if (founds) {
-    told.add(What::voters).text = text_of_keys({told.own});
+void add_first_start(bool bootstraps, ParsedLine& parsed) {
+  parsed.is_process_start = true;
+  LogRecord& record = parsed.add(RecordKind::started);
+  record.arg1 = 2;
+  record.subtype = to_subtype(PriorData::none);
+  if (bootstraps) {
+    parsed.add(RecordKind::voters).text = encode_keys({parsed.self});
   }
 }
 
 }  // namespace
 
-void read_graftd(Line& line, Names& names, Told& told) {
-  told.own = node(line.speaker, names);
+void parse_graftd_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed) {
+  parsed.self = intern_node(line.source, names);
   const std::string_view message = line.message;
-  Fields& fields = line.fields;
+  logformat::Fields& fields = line.fields;
   if (message == "started graftd") {
-    told.begins = true;
-    told.version = fields["version"];
-    Fact& fact = told.add(What::began);
-    fact.a = 1;
-    fact.choice = choice_of(Past::some);
+    parsed.is_process_start = true;
+    parsed.version = fields["version"];
+    LogRecord& record = parsed.add(RecordKind::started);
+    record.arg1 = 1;
+    record.subtype = to_subtype(PriorData::present);
   } else if (message == "bootstrapping cluster from -peers") {
-    read_first_start(true, told);
+    add_first_start(true, parsed);
   } else if (message == "looking for a cluster to join") {
-    read_first_start(false, told);
+    add_first_start(false, parsed);
   } else if (message == "no leader; writes are unavailable on this node") {
-    add_loss(0, 0, fields["duration"], told);
+    add_leader_lost(0, 0, fields["duration"], parsed);
   } else if (message == "shutting down") {
-    told.add(What::ended).choice = choice_of(story::Ended::Why::asked);
+    parsed.add(RecordKind::exited).subtype = to_subtype(timeline::Exited::Reason::requested);
   } else if (message == "stopped" && fields["exit_code"] != "0") {
-    Fact& fact = told.add(What::ended);
-    fact.choice = choice_of(story::Ended::Why::failed);
-    fact.text = "exit code " + std::string(fields["exit_code"]);
+    LogRecord& record = parsed.add(RecordKind::exited);
+    record.subtype = to_subtype(timeline::Exited::Reason::failed);
+    record.text = "exit code " + std::string(fields["exit_code"]);
   } else if (message == "elected leader") {
-    read_leader(told.own, fields, names, told);
+    parse_leader(parsed.self, fields, names, parsed);
   } else if (message == "following leader") {
-    read_leader(node(fields["leader"], names), fields, names, told);
+    parse_leader(intern_node(fields["leader"], names), fields, names, parsed);
   } else if (message == "stepped down as leader") {
-    read_loss_of_leadership(fields, names, told);
+    parse_step_down(fields, names, parsed);
   } else if (message == "lost connection to peer") {
-    read_lost(node(fields["peer"], names), graftd_connection_loss(fields["error"]), told);
+    add_peer_lost(intern_node(fields["peer"], names),
+                  classify_graftd_connection_error(fields["error"]),
+                  parsed);
   } else if (message == "peer is connected but not responding") {
-    read_lost(node(fields["peer"], names), story::Connection::Loss::silence, told);
+    add_peer_lost(intern_node(fields["peer"], names), timeline::Connection::Loss::timeout, parsed);
   } else if (message == "peer is reachable again" || message == "connected to peer") {
-    told.add(What::connected, node(fields["peer"], names));
+    parsed.add(RecordKind::connected, intern_node(fields["peer"], names));
   } else if (message == "member added") {
-    read_member(What::added, fields, names, told);
+    parse_member_change(RecordKind::member_added, fields, names, parsed);
   } else if (message == "member promoted") {
-    read_member(What::promoted, fields, names, told);
+    parse_member_change(RecordKind::member_promoted, fields, names, parsed);
   } else if (message == "member removed") {
-    read_member(What::removed, fields, names, told);
+    parse_member_change(RecordKind::member_removed, fields, names, parsed);
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

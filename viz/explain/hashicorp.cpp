@@ -8,315 +8,336 @@
 #include <string>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using Message = HashicorpMessage;
-using Refusal = story::VoteAnswered::Refusal;
-using Role = story::Role;
+using Message = ingest::HashicorpMessage;
+using RejectReason = timeline::VoteCast::RejectReason;
+using Role = timeline::Role;
 
-std::uint64_t number_in(std::string_view text) { return Words(text).number().value_or(0); }
+std::uint64_t number_or_zero(std::string_view text) {
+  return Scanner(text).consume_number().value_or(0);
+}
 
-std::string_view first_of(Fields& fields, std::string_view one, std::string_view other) {
-  const std::string_view value = fields[one];
-  return value.empty() ? fields[other] : value;
+std::string_view field_or_fallback(logformat::Fields& fields,
+                                   std::string_view name,
+                                   std::string_view fallback) {
+  const std::string_view value = fields[name];
+  return value.empty() ? fields[fallback] : value;
 }
 
 // "[::]:8201" is what a server listens at, and "x.x.x.x:4647" what people make of an address before
 // they show it: all servers may be called so.
-bool is_nobody(std::string_view server) {
+bool is_wildcard_address(std::string_view server) {
   const std::size_t port = server.rfind(':');
   return port != std::string_view::npos &&
          server.substr(0, port).find_first_not_of("0.:[]xX*") == std::string_view::npos;
 }
 
-Key key_of(Names::Kind kind, std::string_view server, Names& names) {
-  return is_nobody(server) ? 0 : names.key(kind, server);
+MemberKey intern_server(MemberNames::Kind kind, std::string_view server, MemberNames& names) {
+  return is_wildcard_address(server) ? 0 : names.intern(kind, server);
 }
 
 // "Node at 10.0.0.1:8300 [Leader]" is the speaker itself.
-void learn_own(std::string_view node, Names& names, Told& told) {
-  told.own = key_of(Names::Kind::address, between(node, "Node at ", " ["), names);
+void parse_self_address(std::string_view node, MemberNames& names, ParsedLine& parsed) {
+  parsed.self =
+      intern_server(MemberNames::Kind::address, text_between(node, "Node at ", " ["), names);
 }
 
 // Consul and Nomad call their servers by name, and raft by id and address.
-Key named(std::string_view name, Names& names) {
-  const Key key = names.key(Names::Kind::place, name);
-  names.call(key, Names::Rank::name, name);
+MemberKey intern_name(std::string_view name, MemberNames& names) {
+  const MemberKey key = names.intern(MemberNames::Kind::log_segment, name);
+  names.add_name(key, MemberNames::NameRank::member_name, name);
   return key;
 }
 
 // Returns the key of `server`, or 0 if it has none, and records that its ID and its address belong
 // to one member.
-Key register_server(const HashicorpServer& server, Names& names) {
-  const Key id = key_of(Names::Kind::id, server.id, names);
-  const Key address = key_of(Names::Kind::address, server.address, names);
-  names.same(id, address);
+MemberKey register_server(const ingest::HashicorpServer& server, MemberNames& names) {
+  const MemberKey id = intern_server(MemberNames::Kind::id, server.id, names);
+  const MemberKey address = intern_server(MemberNames::Kind::address, server.address, names);
+  names.merge(id, address);
   return id == 0 ? address : id;
 }
 
-Key server_in(std::string_view text, Names& names) {
-  return register_server(parse_hashicorp_server(text), names);
+MemberKey parse_server(std::string_view text, MemberNames& names) {
+  return register_server(ingest::parse_hashicorp_server(text), names);
 }
 
-void add_voters(std::string_view list, Names& names, Told& told) {
-  std::vector<Key> voters;
-  for (const HashicorpServer& server : parse_hashicorp_servers(list)) {
-    if (const Key key = register_server(server, names); key != 0 && server.voter) {
+void add_voters(std::string_view list, MemberNames& names, ParsedLine& parsed) {
+  std::vector<MemberKey> voters;
+  for (const ingest::HashicorpServer& server : ingest::parse_hashicorp_servers(list)) {
+    if (const MemberKey key = register_server(server, names); key != 0 && server.voter) {
       voters.push_back(key);
     }
   }
   if (!voters.empty()) {
-    told.add(What::voters).text = text_of_keys(voters);
+    parsed.add(RecordKind::voters).text = encode_keys(voters);
   }
 }
 
-void read_initial(Fields& fields, Names& names, Told& told) {
-  told.begins = true;
-  Fact& fact = told.add(What::began);
-  fact.a = 1;
+void parse_initial_configuration(logformat::Fields& fields,
+                                 MemberNames& names,
+                                 ParsedLine& parsed) {
+  parsed.is_process_start = true;
+  LogRecord& record = parsed.add(RecordKind::started);
+  record.arg1 = 1;
   // A cluster is founded by entry 1, before this line; who is started again may have no later one.
-  const std::uint64_t index = number_in(fields["index"]);
-  fact.choice = choice_of(index > 1 ? Past::some : index == 1 ? Past::unknown : Past::none);
-  add_voters(fields["servers"], names, told);
+  const std::uint64_t index = number_or_zero(fields["index"]);
+  record.subtype = to_subtype(index > 1    ? PriorData::present
+                              : index == 1 ? PriorData::unknown
+                                           : PriorData::none);
+  add_voters(fields["servers"], names, parsed);
 }
 
-void read_follower(Fields& fields, Names& names, Told& told) {
-  learn_own(fields["follower"], names, told);
-  told.add(What::role).choice = choice_of(Role::follower);
+void parse_entering_follower(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parse_self_address(fields["follower"], names, parsed);
+  parsed.add(RecordKind::role_changed).subtype = to_subtype(Role::follower);
   if (!fields.has("leader") && !fields.has("leader-address")) {
     return;  // until 2016 it does not say whether there is one
   }
-  const std::string_view by_id = first_of(fields, "leader-id", "leader-address");
+  const std::string_view by_id = field_or_fallback(fields, "leader-id", "leader-address");
   const std::string_view leader = by_id.empty() ? fields["leader"] : by_id;
-  const Key key = server_in(leader, names);
+  const MemberKey key = parse_server(leader, names);
   if (key != 0 || leader.empty()) {
-    told.add(What::follows, key);
+    parsed.add(RecordKind::following, key);
   }
 }
 
-void add_follows(Key leader, Following how, Told& told) {
-  told.add(What::follows, leader).choice = choice_of(how);
+void add_following(MemberKey leader, LeaderStatus status, ParsedLine& parsed) {
+  parsed.add(RecordKind::following, leader).subtype = to_subtype(status);
 }
 
-void read_candidate(Fields& fields, Names& names, Told& told) {
-  learn_own(fields["node"], names, told);
-  told.add(What::role, 0, number_in(fields["term"])).choice = choice_of(Role::candidate);
+void parse_entering_candidate(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parse_self_address(fields["node"], names, parsed);
+  parsed.add(RecordKind::role_changed, 0, number_or_zero(fields["term"])).subtype =
+      to_subtype(Role::candidate);
 }
 
-void read_leader(Fields& fields, Names& names, Told& told) {
-  learn_own(fields["leader"], names, told);
-  told.add(What::role).choice = choice_of(Role::leader);
+void parse_entering_leader(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parse_self_address(fields["leader"], names, parsed);
+  parsed.add(RecordKind::role_changed).subtype = to_subtype(Role::leader);
 }
 
-void read_timeout(Fields& fields, Names& names, Told& told) {
-  const std::string_view leader = first_of(fields, "last-leader-id", "last-leader-addr");
-  add_follows(0, Following::misses, told);
-  told.facts.back().a = server_in(leader.empty() ? fields["last-leader"] : leader, names);
+void parse_heartbeat_timeout(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  const std::string_view leader = field_or_fallback(fields, "last-leader-id", "last-leader-addr");
+  add_following(0, LeaderStatus::timed_out, parsed);
+  parsed.records.back().arg1 = parse_server(leader.empty() ? fields["last-leader"] : leader, names);
 }
 
 // A new leader names all others.
-void read_peer(Fields& fields, Names& names, Told& told) {
-  told.peers.push_back(server_in(fields["peer"], names));
+void parse_replication_started(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.peers.push_back(parse_server(fields["peer"], names));
 }
 
 // A candidate's first vote is its own.
-void read_vote(Fields& fields, Names& names, Told& told) {
-  const Key from = server_in(fields["from"], names);
+void parse_vote_granted(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  const MemberKey from = parse_server(fields["from"], names);
   if (from == 0) {
     return;
   }
   const std::string_view term = fields["term"];
-  told.add(What::got_vote, from, number_in(term));
+  parsed.add(RecordKind::vote_reply_received, from, number_or_zero(term));
   if (fields["tally"] == "1" || term.ends_with("Tally: 1")) {
-    told.own = from;
+    parsed.self = from;
   }
 }
 
 // "507.8ms"; as JSON it is a number of nanoseconds.
-std::int64_t duration_us(std::string_view text) {
+std::int64_t parse_hclog_duration_us(std::string_view text) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string_view::npos;
-  return is_number ? static_cast<std::int64_t>(number_in(text) / 1000)
-                   : read_duration(text).value_or(0);
+  return is_number ? static_cast<std::int64_t>(number_or_zero(text) / 1000)
+                   : logformat::parse_duration_us(text).value_or(0);
 }
 
-void read_silence(Fields& fields, Names& names, Told& told) {
-  Fact& fact = told.add(What::connection, server_in(fields["server-id"], names));
-  fact.choice = choice_of(story::Connection::Loss::silence);
-  fact.when.from_us = -std::max<std::int64_t>(duration_us(fields["time"]), 0);
-  fact.a = 1;  // only a leader says so
-  fact.awake = true;
+void parse_contact_failed(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  LogRecord& record =
+      parsed.add(RecordKind::connection_lost, parse_server(fields["server-id"], names));
+  record.subtype = to_subtype(timeline::Connection::Loss::timeout);
+  record.when.from_us = -std::max<std::int64_t>(parse_hclog_duration_us(fields["time"]), 0);
+  record.arg1 = 1;  // only a leader says so
+  record.source_was_running = true;
 }
 
-void read_failure(Fields& fields, Names& names, Told& told) {
-  const auto loss = loss_in(fields["error"]);
-  const Key peer = server_in(first_of(fields, "peer", "target"), names);
+void parse_rpc_failure(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  const auto loss = classify_connection_error(fields["error"]);
+  const MemberKey peer = parse_server(field_or_fallback(fields, "peer", "target"), names);
   if (loss && peer != 0) {
-    Fact& fact = told.add(What::connection, peer);
+    LogRecord& record = parsed.add(RecordKind::connection_lost, peer);
     // A candidate may have been cut off itself, and its old connections were given up meanwhile.
-    const bool is_old = fields.has("target") && *loss == story::Connection::Loss::broke_off;
-    fact.choice = choice_of(is_old ? story::Connection::Loss::other : *loss);
-    fact.b = fields["error"].find("dial ") == std::string_view::npos ? 1 : 0;
-    fact.awake = true;
+    const bool is_stale = fields.has("target") && *loss == timeline::Connection::Loss::reset;
+    record.subtype = to_subtype(is_stale ? timeline::Connection::Loss::other : *loss);
+    record.arg2 = fields["error"].find("dial ") == std::string_view::npos ? 1 : 0;
+    record.source_was_running = true;
   }
 }
 
-void read_pipeline(Fields& fields, Names& names, Told& told) {
-  told.add(What::connected, server_in(fields["peer"], names));
+void parse_pipelining(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::connected, parse_server(fields["peer"], names));
 }
 
-void read_newer_term(Fields& fields, Names& names, Told& told) {
-  told.add(What::higher_term, server_in(fields["peer"], names));
+void parse_newer_term(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::higher_term, parse_server(fields["peer"], names));
 }
 
-void refuse(Key candidate, Refusal refusal, std::uint64_t lacks, Told& told) {
+void add_vote_rejection(MemberKey candidate,
+                        RejectReason reason,
+                        std::uint64_t missing_entries,
+                        ParsedLine& parsed) {
   if (candidate != 0) {
-    Fact& fact = told.add(What::vote, candidate);
-    fact.choice = choice_of(refusal);
-    fact.a = lacks;
+    LogRecord& record = parsed.add(RecordKind::vote, candidate);
+    record.subtype = to_subtype(reason);
+    record.arg1 = missing_entries;
   }
 }
 
-void read_has_leader(Fields& fields, Names& names, Told& told) {
-  refuse(server_in(fields["from"], names), Refusal::leader_alive, 0, told);
-  if (const Key leader = server_in(first_of(fields, "leader-id", "leader"), names); leader != 0) {
-    add_follows(leader, Following::goes_on, told);
+void parse_rejected_has_leader(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  add_vote_rejection(parse_server(fields["from"], names), RejectReason::leader_alive, 0, parsed);
+  if (const MemberKey leader =
+          parse_server(field_or_fallback(fields, "leader-id", "leader"), names);
+      leader != 0) {
+    add_following(leader, LeaderStatus::unchanged, parsed);
   }
 }
 
 // Before 2020: "(own, candidate's".
-void read_index_behind(Fields& fields, Names& names, Told& told) {
-  Words both(fields["indexes"]);
-  std::uint64_t own = number_in(fields["last-index"]);
-  std::uint64_t other = number_in(fields["last-candidate-index"]);
-  if (const auto first = both.number()) {
-    own = *first;
-    other = both.take(", ") ? both.number().value_or(own) : own;
+void parse_rejected_last_index(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  Scanner indexes(fields["indexes"]);
+  std::uint64_t voter_index = number_or_zero(fields["last-index"]);
+  std::uint64_t candidate_index = number_or_zero(fields["last-candidate-index"]);
+  if (const auto first = indexes.consume_number()) {
+    voter_index = *first;
+    candidate_index =
+        indexes.consume(", ") ? indexes.consume_number().value_or(voter_index) : voter_index;
   }
-  refuse(server_in(fields["candidate"], names),
-         Refusal::log_behind,
-         own > other ? own - other : 0,
-         told);
+  add_vote_rejection(parse_server(fields["candidate"], names),
+                     RejectReason::log_behind,
+                     voter_index > candidate_index ? voter_index - candidate_index : 0,
+                     parsed);
 }
 
-void read_term_behind(Fields& fields, Names& names, Told& told) {
-  refuse(server_in(fields["candidate"], names), Refusal::log_behind, 0, told);
+void parse_rejected_last_term(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  add_vote_rejection(parse_server(fields["candidate"], names), RejectReason::log_behind, 0, parsed);
 }
 
 // `command` is a word or its number; before 2020: "AddStaging (ID, ADDRESS)".
-void read_configuration(Fields& fields, Names& names, Told& told) {
+void parse_configuration_change(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   const std::string_view change = fields["change"];
   const std::string_view command = change.empty() ? fields["command"] : change;
   std::string_view server = fields["server-id"];
   if (server.empty()) {
-    server = between(change, "(", ",");
+    server = text_between(change, "(", ",");
   }
-  const Key member = server_in(server, names);
-  names.same(member, server_in(fields["server-addr"], names));
-  add_voters(fields["servers"], names, told);
+  const MemberKey member = parse_server(server, names);
+  names.merge(member, parse_server(fields["server-addr"], names));
+  add_voters(fields["servers"], names, parsed);
   constexpr std::string_view add_nonvoter = "1";
   constexpr std::string_view remove_server = "3";
-  const bool removes = command.starts_with("RemoveServer") || command == remove_server;
-  const bool learns = command.starts_with("AddNonvoter") || command == add_nonvoter;
-  if (command.starts_with("Add") || command == "0" || learns) {
-    told.add(What::added, member).a = learns ? 1 : 0;
-  } else if (removes) {
-    told.add(What::removed, member);
+  const bool is_removal = command.starts_with("RemoveServer") || command == remove_server;
+  const bool is_nonvoter = command.starts_with("AddNonvoter") || command == add_nonvoter;
+  if (command.starts_with("Add") || command == "0" || is_nonvoter) {
+    parsed.add(RecordKind::member_added, member).arg1 = is_nonvoter ? 1 : 0;
+  } else if (is_removal) {
+    parsed.add(RecordKind::member_removed, member);
   }
 }
 
-void read_cut_log(Fields& fields, Names&, Told& told) {
-  Fact& fact = told.add(What::thrown_away);
-  fact.a = number_in(fields["from"]);
-  const std::uint64_t last = number_in(fields["to"]);
-  fact.b = last >= fact.a ? last - fact.a + 1 : 0;
+void parse_log_truncation(logformat::Fields& fields, MemberNames&, ParsedLine& parsed) {
+  LogRecord& record = parsed.add(RecordKind::log_truncated);
+  record.arg1 = number_or_zero(fields["from"]);
+  const std::uint64_t last = number_or_zero(fields["to"]);
+  record.arg2 = last >= record.arg1 ? last - record.arg1 + 1 : 0;
 }
 
-void read_new_leader(Fields& fields, Names& names, Told& told) {
-  add_follows(named(fields["payload"], names), Following::named, told);
+void parse_new_leader(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
+  add_following(intern_name(fields["payload"], names), LeaderStatus::announced, parsed);
 }
 
 // "consul-2 (Addr: tcp/10.0.0.2:8300) (DC: dc1)"
-void read_server(Fields& fields, Names& names, Told&) {
+void parse_adding_server(logformat::Fields& fields, MemberNames& names, ParsedLine&) {
   const std::string_view server = fields["server"];
-  std::string_view address = between(server, " (Addr: ", ")");
+  std::string_view address = text_between(server, " (Addr: ", ")");
   address.remove_prefix(std::min(address.find('/') + 1, address.size()));
-  names.same(key_of(Names::Kind::address, address, names),
-             named(server.substr(0, server.find(" (")), names));
+  names.merge(intern_server(MemberNames::Kind::address, address, names),
+              intern_name(server.substr(0, server.find(" (")), names));
 }
 
 // A hang-up makes them read their settings anew. Before 2020 blanks stand in front.
-void read_signal(Fields& fields, Names&, Told& told) {
+void parse_signal(logformat::Fields& fields, MemberNames&, ParsedLine& parsed) {
   const std::string_view signal = fields["signal"];
   if (signal.ends_with("terminated") || signal.ends_with("interrupt") || signal.ends_with("quit")) {
-    told.add(What::ended).choice = choice_of(story::Ended::Why::asked);
+    parsed.add(RecordKind::exited).subtype = to_subtype(timeline::Exited::Reason::requested);
   }
 }
 
-void read_end(Fields&, Names&, Told& told) {
-  told.add(What::ended).choice = choice_of(story::Ended::Why::asked);
+void parse_shutdown(logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+  parsed.add(RecordKind::exited).subtype = to_subtype(timeline::Exited::Reason::requested);
 }
 
-using Read = void (*)(Fields&, Names&, Told&);
+using FieldParser = void (*)(logformat::Fields&, MemberNames&, ParsedLine&);
 
 // Returns the function that extracts the facts of `message`, or null if the message has none.
-Read reader_for(Message message) {
+FieldParser parser_for(Message message) {
   switch (message) {
     case Message::initial_configuration:
-      return read_initial;
+      return parse_initial_configuration;
     case Message::entering_follower:
-      return read_follower;
+      return parse_entering_follower;
     case Message::entering_candidate:
-      return read_candidate;
+      return parse_entering_candidate;
     case Message::entering_leader:
-      return read_leader;
+      return parse_entering_leader;
     case Message::heartbeat_timeout:
-      return read_timeout;
+      return parse_heartbeat_timeout;
     case Message::vote_granted:
-      return read_vote;
+      return parse_vote_granted;
     case Message::contact_failed:
-      return read_silence;
+      return parse_contact_failed;
     case Message::quorum_lost:
-      return [](Fields&, Names&, Told& told) { told.add(What::no_majority); };
+      return [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+        parsed.add(RecordKind::quorum_lost);
+      };
     case Message::heartbeat_failed:
     case Message::append_entries_failed:
     case Message::request_vote_failed:
-      return read_failure;
+      return parse_rpc_failure;
     case Message::pipelining:
-      return read_pipeline;
+      return parse_pipelining;
     case Message::replication_started:
-      return read_peer;
+      return parse_replication_started;
     case Message::peer_has_newer_term:
-      return read_newer_term;
+      return parse_newer_term;
     case Message::vote_rejected_has_leader:
-      return read_has_leader;
+      return parse_rejected_has_leader;
     case Message::vote_rejected_last_index:
-      return read_index_behind;
+      return parse_rejected_last_index;
     case Message::vote_rejected_last_term:
-      return read_term_behind;
+      return parse_rejected_last_term;
     case Message::updating_configuration:
-      return read_configuration;
+      return parse_configuration_change;
     case Message::clearing_log_suffix:
-      return read_cut_log;
+      return parse_log_truncation;
     case Message::snapshot_installed:
-      return [](Fields&, Names&, Told& told) { told.add(What::caught_up); };
+      return [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+        parsed.add(RecordKind::snapshot_installed);
+      };
     case Message::new_leader_elected:
-      return read_new_leader;
+      return parse_new_leader;
     case Message::adding_server:
-      return read_server;
+      return parse_adding_server;
     case Message::caught_signal:
-      return read_signal;
+      return parse_signal;
     case Message::shutting_down:
     case Message::exited:
     case Message::vault_sealed:  // Vault's last line; a sealed server no longer takes part.
-      return read_end;
+      return parse_shutdown;
     default:
       return nullptr;
   }
 }
 
-std::string_view program_of(std::string_view module) {
+std::string_view program_for_module(std::string_view module) {
   if (module.starts_with("agent.server") || module.starts_with("consul")) {
     return "Consul";
   }
@@ -327,15 +348,15 @@ std::string_view program_of(std::string_view module) {
 }
 
 // "Failed to contact A in 630ms": what stands between the words becomes fields, in their order.
-struct Prose {
-  std::string_view begin;
-  std::string_view then;  // ends the first field; empty: it goes on to the end
+struct LegacyPattern {
+  std::string_view prefix;
+  std::string_view separator;  // ends the first field; empty: it goes on to the end
   Message message;
-  std::string_view first;
-  std::string_view second;
+  std::string_view first_field;
+  std::string_view second_field;
 };
 
-constexpr std::array<Prose, 27> sentences = {{
+constexpr std::array<LegacyPattern, 27> legacy_patterns = {{
     {"Heartbeat timeout from \"",
      "\" reached, starting election",
      Message::heartbeat_timeout,
@@ -394,34 +415,34 @@ constexpr std::array<Prose, 27> sentences = {{
 }};
 
 // "Node at A [Follower] entering Follower state (Leader: "B")"
-bool read_role(Line& line) {
+bool convert_legacy_role_message(logformat::Line& line) {
   constexpr std::string_view in_term = " in term ";
   constexpr std::string_view leader = "(Leader: \"";
 
-  struct RoleSentence {
-    std::string_view words;
+  struct RolePattern {
+    std::string_view marker;
     Message message;
     std::string_view node_field;
   };
 
-  constexpr std::array<RoleSentence, 3> roles = {
+  constexpr std::array<RolePattern, 3> roles = {
       {{"] entering Follower state", Message::entering_follower, "follower"},
        {"] entering Candidate state", Message::entering_candidate, "node"},
        {"] entering Leader state", Message::entering_leader, "leader"}}};
   const std::string_view text = line.message;
-  for (const auto& [words, message, node] : roles) {
-    const std::size_t at = text.find(words);
-    if (at == std::string_view::npos || !text.starts_with("Node at ")) {
+  for (const auto& [marker, message, node] : roles) {
+    const std::size_t pos = text.find(marker);
+    if (pos == std::string_view::npos || !text.starts_with("Node at ")) {
       continue;
     }
-    line.message = hashicorp_message_text(message);
-    line.fields.add(node, text.substr(0, at + 1));
+    line.message = ingest::hashicorp_message_text(message);
+    line.fields.add(node, text.substr(0, pos + 1));
     const std::size_t term = text.find(in_term);
     if (term != std::string_view::npos) {
       line.fields.add("term", text.substr(term + in_term.size()));
     }
     if (text.find(leader) != std::string_view::npos) {
-      line.fields.add("leader-address", between(text, leader, "\")"));
+      line.fields.add("leader-address", text_between(text, leader, "\")"));
     }
     return true;
   }
@@ -430,45 +451,47 @@ bool read_role(Line& line) {
 
 // Before 2020 the library logged sentences, such as `Heartbeat timeout from "A" reached, starting
 // election`. Rewrites such a line to the current message and fields.
-void convert_legacy_sentence(Line& line) {
-  if (read_role(line)) {
+void convert_legacy_message(logformat::Line& line) {
+  if (convert_legacy_role_message(line)) {
     return;
   }
-  for (const Prose& prose : sentences) {
+  for (const LegacyPattern& pattern : legacy_patterns) {
     const std::string_view text = line.message;
-    if (!text.starts_with(prose.begin)) {
+    if (!text.starts_with(pattern.prefix)) {
       continue;
     }
-    const std::string_view rest = text.substr(prose.begin.size());
-    const std::size_t end = prose.then.empty() ? rest.size() : rest.find(prose.then);
+    const std::string_view rest = text.substr(pattern.prefix.size());
+    const std::size_t end = pattern.separator.empty() ? rest.size() : rest.find(pattern.separator);
     if (end == std::string_view::npos) {
       continue;
     }
-    line.message = hashicorp_message_text(prose.message);
-    line.fields.add(prose.first, rest.substr(0, end));
-    line.fields.add(prose.second, rest.substr(std::min(end + prose.then.size(), rest.size())));
+    line.message = ingest::hashicorp_message_text(pattern.message);
+    line.fields.add(pattern.first_field, rest.substr(0, end));
+    line.fields.add(pattern.second_field,
+                    rest.substr(std::min(end + pattern.separator.size(), rest.size())));
     return;
   }
 }
 
 }  // namespace
 
-void read_hashicorp(Line& line, Names& names, Told& told) {
-  constexpr std::string_view library = "raft: ";  // Nomad in 2019: "nomad: raft: Election won"
-  if (line.message.starts_with(library)) {
-    line.message.remove_prefix(library.size());
+void parse_hashicorp_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed) {
+  constexpr std::string_view library_prefix =
+      "raft: ";  // Nomad in 2019: "nomad: raft: Election won"
+  if (line.message.starts_with(library_prefix)) {
+    line.message.remove_prefix(library_prefix.size());
   }
   if (line.fields.size() == 0) {
-    convert_legacy_sentence(line);
+    convert_legacy_message(line);
   }
-  if (const Read read = reader_for(parse_hashicorp_message(line.message))) {
-    read(line.fields, names, told);
+  if (const FieldParser parse = parser_for(ingest::parse_hashicorp_message(line.message))) {
+    parse(line.fields, names, parsed);
   }
-  told.terse = true;
-  for (Fact& fact : told.facts) {
-    fact.terse = true;
+  parsed.needs_inference = true;
+  for (LogRecord& record : parsed.records) {
+    record.needs_inference = true;
   }
-  told.program = program_of(line.module);
+  parsed.program = program_for_module(line.module);
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

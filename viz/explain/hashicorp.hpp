@@ -3,9 +3,9 @@
 #include "viz/explain/log_record.hpp"
 #include "viz/logformat/envelope.hpp"
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 // What a line of hashicorp/raft, or of Consul, Nomad or Vault around it, says.
-void read_hashicorp(Line& line, Names& names, Told& told);
+void parse_hashicorp_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed);
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -3,266 +3,283 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-using story::Role;
-
 // Lines that a server writes one after the other.
-constexpr std::int64_t in_a_row_us = 100'000;
+constexpr std::int64_t consecutive_lines_us = 100'000;
 // A leader hears of its successor at once, unless it does not run, or nothing reaches it.
-constexpr std::int64_t unaware_us = 1'000'000;
+constexpr std::int64_t stale_leader_us = 1'000'000;
 
-bool tells_of_silence(const Fact& fact) {
-  return static_cast<story::Connection::Loss>(fact.choice) == story::Connection::Loss::silence;
+bool is_silence_loss(const LogRecord& record) {
+  return static_cast<timeline::Connection::Loss>(record.subtype) ==
+         timeline::Connection::Loss::timeout;
 }
 
 }  // namespace
 
-void Unsaid::take(const Fact& fact) {
-  if (!fact.terse) {
-    return note(fact);
+void HashicorpInference::add(const LogRecord& record) {
+  if (!record.needs_inference) {
+    return pass_through(record);
   }
-  const Key speaker = names_->member_of(fact.speaker);
-  Server& server = servers_[speaker];
-  const bool stands = fact.what == What::role && static_cast<Role>(fact.choice) == Role::candidate;
-  if (server.misses && !stands) {
-    miss(server, 0);
+  const MemberKey source = names_->resolve(record.source);
+  Server& server = servers_[source];
+  const bool is_campaigning = record.kind == RecordKind::role_changed &&
+                              static_cast<Role>(record.subtype) == Role::candidate;
+  if (server.pending_timeout && !is_campaigning) {
+    resolve_timeout(server, 0);
   }
-  server.speaks = true;
-  add(fact, speaker, server);
-  server.spoke_us = fact.told_us;
+  server.has_log = true;
+  dispatch(record, source, server);
+  server.last_logged_us = record.logged_us;
 }
 
 // Where a log begins in the middle, the first word of a leader may be that it is lost.
-void Unsaid::note(const Fact& fact) {
-  if (fact.what == What::follows && fact.other == 0 && fact.a != 0 && reign_.leader == 0) {
-    Fact followed = fact;
-    followed.other = static_cast<Key>(fact.a);
-    followed.when = {fact.when.from_us - 1, fact.when.from_us - 1};
-    take_(followed);
+void HashicorpInference::pass_through(const LogRecord& record) {
+  if (record.kind == RecordKind::following && record.peer == 0 && record.arg1 != 0 &&
+      known_leader_.leader == 0) {
+    LogRecord inferred = record;
+    inferred.peer = static_cast<MemberKey>(record.arg1);
+    inferred.when = {record.when.from_us - 1, record.when.from_us - 1};
+    emit_(inferred);
   }
-  if (fact.what == What::follows && fact.other != 0) {
-    reign_.leader = fact.other;
+  if (record.kind == RecordKind::following && record.peer != 0) {
+    known_leader_.leader = record.peer;
   }
-  take_(fact);
+  emit_(record);
 }
 
-void Unsaid::finish() {
+void HashicorpInference::finish() {
   for (auto& [key, server] : servers_) {
-    if (server.misses) {
-      miss(server, 0);
+    if (server.pending_timeout) {
+      resolve_timeout(server, 0);
     }
   }
 }
 
-void Unsaid::add(const Fact& fact, Key speaker, Server& server) {
-  if (fact.what == What::began) {
-    server =
-        Server{.speaks = true, .role = Role::follower, .since_us = fact.when.to_us, .misses = {}};
-  } else if (fact.what == What::role) {
-    return on_role(fact, speaker, server);
-  } else if (fact.what == What::follows) {
-    return on_follows(fact, speaker, server);
-  } else if (fact.what == What::no_majority || fact.what == What::higher_term) {
-    return on_reason(fact, speaker, server);
-  } else if (fact.what == What::connection && tells_of_silence(fact)) {
-    return on_silence(fact, speaker, server);
-  } else if (fact.what == What::connected) {
-    return on_connected(fact, speaker, server);
+void HashicorpInference::dispatch(const LogRecord& record, MemberKey source, Server& server) {
+  if (record.kind == RecordKind::started) {
+    server = Server{.has_log = true,
+                    .role = Role::follower,
+                    .since_us = record.when.to_us,
+                    .pending_timeout = {}};
+  } else if (record.kind == RecordKind::role_changed) {
+    return on_role_change(record, source, server);
+  } else if (record.kind == RecordKind::following) {
+    return on_following(record, source, server);
+  } else if (record.kind == RecordKind::quorum_lost || record.kind == RecordKind::higher_term) {
+    return on_step_down_reason(record, source, server);
+  } else if (record.kind == RecordKind::connection_lost && is_silence_loss(record)) {
+    return on_silence(record, source, server);
+  } else if (record.kind == RecordKind::connected) {
+    return on_connected(record, source, server);
   }
-  take_(fact);
+  emit_(record);
 }
 
 // ---- roles ----
 
-void Unsaid::on_role(const Fact& fact, Key speaker, Server& server) {
-  const auto role = static_cast<Role>(fact.choice);
-  Fact told = fact;
+void HashicorpInference::on_role_change(const LogRecord& record, MemberKey source, Server& server) {
+  const auto role = static_cast<Role>(record.subtype);
+  LogRecord adjusted = record;
   if (role == Role::candidate) {
-    if (server.misses) {
-      miss(server, fact.term - 1);
-    } else if (server.role == Role::follower && tells_patience_) {
+    if (server.pending_timeout) {
+      resolve_timeout(server, record.term - 1);
+    } else if (server.role == Role::follower && logs_timeouts_) {
       // There is one other way to stand for election: the leader says so.
-      told.what = What::told_to_stand;
-      told.other = server.follows;
-      take_(std::exchange(told, fact));
+      adjusted.kind = RecordKind::transfer_requested;
+      adjusted.peer = server.leader;
+      emit_(std::exchange(adjusted, record));
     }
-    server.term = fact.term;
-    server.follows = 0;
+    server.term = record.term;
+    server.leader = 0;
   } else if (role == Role::leader) {
-    server.term = fact.term == 0 ? server.term : fact.term;
-    server.follows = speaker;
-    server.since_us = server.won_us = fact.when.from_us;
-    reign_ = {speaker, server.term, fact.when.from_us};
-  } else if (is_fresh(fact, server)) {
-    told.when = {server.heard_us, server.heard_us};
+    server.term = record.term == 0 ? server.term : record.term;
+    server.leader = source;
+    server.since_us = server.elected_us = record.when.from_us;
+    known_leader_ = {source, server.term, record.when.from_us};
+  } else if (just_lost_contact(record, server)) {
+    adjusted.when = {server.last_contact_us, server.last_contact_us};
   }
   server.role = role;
-  take_(told);
+  emit_(adjusted);
 }
 
 // It has told just now whom it does not reach.
-bool Unsaid::is_fresh(const Fact& fact, const Server& server) const {
-  return server.heard_us != 0 && fact.told_us - server.heard_told_us < in_a_row_us;
+bool HashicorpInference::just_lost_contact(const LogRecord& record, const Server& server) const {
+  return server.last_contact_us != 0 &&
+         record.logged_us - server.contact_logged_us < consecutive_lines_us;
 }
 
 // Why a leader gives up.
-void Unsaid::on_reason(const Fact& fact, Key speaker, Server& server) {
-  lead(fact, speaker, server);
+void HashicorpInference::on_step_down_reason(const LogRecord& record,
+                                             MemberKey source,
+                                             Server& server) {
+  infer_leadership(record, source, server);
   // It looks more often than that whether a majority is there; so it did not run.
-  const bool is_late = fact.what == What::no_majority
-                           ? !is_fresh(fact, server)
-                           : reign_.leader != speaker && reign_.term > server.term &&
-                                 fact.told_us - reign_.since_us > unaware_us;
-  if (server.role == Role::leader && is_late && server.missed_us > server.spoke_us) {
-    Fact still = fact;
-    still.what = What::stood_still;
-    still.when = {server.missed_us, server.missed_us};
-    still.a =
-        static_cast<std::uint64_t>(std::max<std::int64_t>(fact.told_us - server.missed_us, 0));
-    take_(still);
+  const bool is_late = record.kind == RecordKind::quorum_lost
+                           ? !just_lost_contact(record, server)
+                           : known_leader_.leader != source && known_leader_.term > server.term &&
+                                 record.logged_us - known_leader_.since_us > stale_leader_us;
+  if (server.role == Role::leader && is_late && server.silent_since_us > server.last_logged_us) {
+    LogRecord pause = record;
+    pause.kind = RecordKind::paused;
+    pause.when = {server.silent_since_us, server.silent_since_us};
+    pause.arg1 = static_cast<std::uint64_t>(
+        std::max<std::int64_t>(record.logged_us - server.silent_since_us, 0));
+    emit_(pause);
   }
-  take_(fact);
+  emit_(record);
 }
 
 // Only a leader says this. Where its log begins in the middle, nothing else does.
-void Unsaid::lead(const Fact& fact, Key speaker, Server& server) {
+void HashicorpInference::infer_leadership(const LogRecord& record,
+                                          MemberKey source,
+                                          Server& server) {
   if (server.role) {
     return;
   }
   server.role = Role::leader;
-  server.since_us = fact.when.from_us - 1;
-  if (reign_.leader == 0) {
-    Fact leads = fact;
-    leads.when = {server.since_us, server.since_us};
-    follow(leads, speaker, 0, server);
+  server.since_us = record.when.from_us - 1;
+  if (known_leader_.leader == 0) {
+    LogRecord inferred = record;
+    inferred.when = {server.since_us, server.since_us};
+    emit_following(inferred, source, 0, server);
   }
 }
 
 // ---- who follows whom ----
 
 // A server with a log of its own leads when it says so.
-bool Unsaid::may_lead(Key server) const {
-  const auto known = servers_.find(server);
-  return known == servers_.end() || !known->second.speaks || !known->second.role ||
-         known->second.role == Role::leader;
+bool HashicorpInference::may_lead(MemberKey server) const {
+  const auto found = servers_.find(server);
+  return found == servers_.end() || !found->second.has_log || !found->second.role ||
+         found->second.role == Role::leader;
 }
 
-void Unsaid::follow(Fact fact, Key leader, std::uint64_t term, Server& server) {
-  fact.what = What::follows;
-  fact.choice = static_cast<std::uint8_t>(Following::begins);
-  fact.other = leader;
-  fact.term = term;
-  server.follows = leader;
+void HashicorpInference::emit_following(LogRecord record,
+                                        MemberKey leader,
+                                        std::uint64_t term,
+                                        Server& server) {
+  record.kind = RecordKind::following;
+  record.subtype = static_cast<std::uint8_t>(LeaderStatus::changed);
+  record.peer = leader;
+  record.term = term;
+  server.leader = leader;
   server.term = std::max(server.term, term);
-  server.since_us = fact.when.from_us;
-  if (reign_.leader == 0 || term > reign_.term) {
-    reign_ = {leader, term, fact.when.from_us};
+  server.since_us = record.when.from_us;
+  if (known_leader_.leader == 0 || term > known_leader_.term) {
+    known_leader_ = {leader, term, record.when.from_us};
   }
-  take_(fact);
+  emit_(record);
 }
 
-void Unsaid::on_follows(const Fact& fact, Key speaker, Server& server) {
-  const auto how = static_cast<Following>(fact.choice);
-  if (how == Following::misses) {
-    tells_patience_ = true;
-    server.misses = fact;
+void HashicorpInference::on_following(const LogRecord& record, MemberKey source, Server& server) {
+  const auto status = static_cast<LeaderStatus>(record.subtype);
+  if (status == LeaderStatus::timed_out) {
+    logs_timeouts_ = true;
+    server.pending_timeout = record;
     return;
   }
-  const Key leader = names_->member_of(fact.other);
+  const MemberKey leader = names_->resolve(record.peer);
   if (leader == 0) {
-    Fact told = fact;
-    if (is_fresh(fact, server)) {
-      told.when = {server.heard_us, server.heard_us};
+    LogRecord adjusted = record;
+    if (just_lost_contact(record, server)) {
+      adjusted.when = {server.last_contact_us, server.last_contact_us};
     }
-    server.follows = 0;
-    return take_(told);
+    server.leader = 0;
+    return emit_(adjusted);
   }
-  const bool is_known =
-      server.role == Role::leader || leader == speaker || server.follows == leader;
-  const bool is_nobody = how == Following::named && !names_->is_server(leader);
-  const std::uint64_t term = reign_.leader == leader ? reign_.term : server.term;
-  if (how == Following::named && !is_known && term == 0) {
-    name_leader(fact, leader, server);
+  const bool is_known = server.role == Role::leader || leader == source || server.leader == leader;
+  const bool is_unknown_server = status == LeaderStatus::announced && !names_->is_server(leader);
+  const std::uint64_t term = known_leader_.leader == leader ? known_leader_.term : server.term;
+  if (status == LeaderStatus::announced && !is_known && term == 0) {
+    on_leader_announced(record, leader, server);
   }
-  if (is_known || is_nobody || !may_lead(leader) || term == 0) {
+  if (is_known || is_unknown_server || !may_lead(leader) || term == 0) {
     return;  // it says so when it misses that leader
   }
-  Fact told = fact;
-  if (how == Following::goes_on && server.since_us != 0) {
-    told.when.from_us = std::min(server.since_us + 1, told.when.to_us);
+  LogRecord adjusted = record;
+  if (status == LeaderStatus::unchanged && server.since_us != 0) {
+    adjusted.when.from_us = std::min(server.since_us + 1, adjusted.when.to_us);
   }
-  follow(told, leader, term, server);
+  emit_following(adjusted, leader, term, server);
 }
 
 // Where neither log is there, all that is known is that another one leads, or the same one anew.
-void Unsaid::name_leader(const Fact& fact, Key leader, Server& server) {
-  const Key before = std::exchange(server.named, leader);
-  const auto known = servers_.find(leader);
-  if (before != 0 && (known == servers_.end() || !known->second.speaks)) {
-    Fact told = fact;
-    told.what = What::succeeds;
-    told.other = leader;
-    told.a = before;
-    take_(told);
+void HashicorpInference::on_leader_announced(const LogRecord& record,
+                                             MemberKey leader,
+                                             Server& server) {
+  const MemberKey previous_leader = std::exchange(server.announced_leader, leader);
+  const auto found = servers_.find(leader);
+  if (previous_leader != 0 && (found == servers_.end() || !found->second.has_log)) {
+    LogRecord adjusted = record;
+    adjusted.kind = RecordKind::leader_changed;
+    adjusted.peer = leader;
+    adjusted.arg1 = previous_leader;
+    emit_(adjusted);
   }
 }
 
 // It followed until now whom it misses, in the term before the one that it stands in. 0: not known.
-void Unsaid::miss(Server& server, std::uint64_t term) {
-  Fact fact = *std::exchange(server.misses, std::nullopt);
-  const Key leader = names_->member_of(static_cast<Key>(fact.a));
-  const std::int64_t since_us = std::max(fact.when.from_us - patience_us_min, server.since_us + 1);
-  fact.when = {since_us, std::max(since_us, fact.when.to_us - patience_us_min)};
-  if (leader != 0 && server.follows != leader && may_lead(leader)) {
-    Fact followed = fact;
-    followed.when.from_us = server.since_us == 0 ? since_us - 1 : server.since_us;
-    followed.when.to_us = std::max(followed.when.from_us, since_us - 1);
-    follow(followed, leader, reign_.leader == leader ? reign_.term : term, server);
+void HashicorpInference::resolve_timeout(Server& server, std::uint64_t term) {
+  LogRecord record = *std::exchange(server.pending_timeout, std::nullopt);
+  const MemberKey leader = names_->resolve(static_cast<MemberKey>(record.arg1));
+  const std::int64_t since_us =
+      std::max(record.when.from_us - heartbeat_timeout_min_us, server.since_us + 1);
+  record.when = {since_us, std::max(since_us, record.when.to_us - heartbeat_timeout_min_us)};
+  if (leader != 0 && server.leader != leader && may_lead(leader)) {
+    LogRecord inferred = record;
+    inferred.when.from_us = server.since_us == 0 ? since_us - 1 : server.since_us;
+    inferred.when.to_us = std::max(inferred.when.from_us, since_us - 1);
+    emit_following(
+        inferred, leader, known_leader_.leader == leader ? known_leader_.term : term, server);
   }
-  server.follows = 0;
+  server.leader = 0;
   server.since_us = since_us;
   if (leader != 0) {
-    Server& its = servers_[leader];
-    its.missed_us = its.missed_us > its.spoke_us ? its.missed_us : since_us;
+    Server& leader_state = servers_[leader];
+    leader_state.silent_since_us = leader_state.silent_since_us > leader_state.last_logged_us
+                                       ? leader_state.silent_since_us
+                                       : since_us;
   }
-  take_(fact);
+  emit_(record);
 }
 
 // ---- connections ----
 
 // That a candidate reaches nobody says nothing of the others, but why it is not elected.
-void Unsaid::on_silence(Fact fact, Key speaker, Server& server) {
-  if (fact.a == 1) {
-    lead(fact, speaker, server);
+void HashicorpInference::on_silence(LogRecord record, MemberKey source, Server& server) {
+  if (record.arg1 == 1) {
+    infer_leadership(record, source, server);
     // Who was not heard since the election may have been away before.
-    fact.b = fact.when.from_us - server.won_us > in_a_row_us ? 1 : 0;
+    record.arg2 = record.when.from_us - server.elected_us > consecutive_lines_us ? 1 : 0;
   }
   if (server.role != Role::leader) {
-    fact.what = What::unanswered;
-    return take_(fact);
+    record.kind = RecordKind::vote_request_failed;
+    return emit_(record);
   }
-  const bool more = fact.told_us - server.heard_told_us < in_a_row_us;
-  server.heard_us = more ? std::max(server.heard_us, fact.when.from_us) : fact.when.from_us;
-  server.heard_told_us = fact.told_us;
-  take_(fact);
+  const bool is_consecutive = record.logged_us - server.contact_logged_us < consecutive_lines_us;
+  server.last_contact_us =
+      is_consecutive ? std::max(server.last_contact_us, record.when.from_us) : record.when.from_us;
+  server.contact_logged_us = record.logged_us;
+  emit_(record);
 }
 
 // Who takes entries from a leader follows it.
-void Unsaid::on_connected(const Fact& fact, Key speaker, Server& server) {
-  lead(fact, speaker, server);
-  take_(fact);
-  const auto peer = servers_.find(names_->member_of(fact.other));
-  if (peer == servers_.end() || !peer->second.speaks || peer->second.follows == speaker ||
+void HashicorpInference::on_connected(const LogRecord& record, MemberKey source, Server& server) {
+  infer_leadership(record, source, server);
+  emit_(record);
+  const auto peer = servers_.find(names_->resolve(record.peer));
+  if (peer == servers_.end() || !peer->second.has_log || peer->second.leader == source ||
       server.role != Role::leader || server.term == 0) {
     return;
   }
-  Fact followed = fact;
-  followed.speaker = fact.other;
+  LogRecord inferred = record;
+  inferred.source = record.peer;
   peer->second.role = Role::follower;
-  follow(followed, speaker, server.term, peer->second);
+  emit_following(inferred, source, server.term, peer->second);
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -6,162 +6,173 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
 // What is told so soon after the first line may have begun before it.
-constexpr std::int64_t early_us = 10 * us_per_s;
+constexpr std::int64_t lookback_window_us = 10 * logformat::us_per_s;
 // A member that did not begin in this log has run for so long before it says something new about
 // the others.
-constexpr std::int64_t settled_us = 2 * us_per_s;
+constexpr std::int64_t startup_window_us = 2 * logformat::us_per_s;
 
 }  // namespace
 
-void Openings::note(std::uint32_t run, const Fact& fact) {
-  if (fact.what == What::line || fact.what == What::native) {
+void InitialStates::observe(std::uint32_t run, const LogRecord& record) {
+  if (record.kind == RecordKind::line || record.kind == RecordKind::native) {
     return;
   }
-  if (fact.what == What::role && static_cast<story::Role>(fact.choice) == story::Role::leader &&
-      won_.size() < terms_max) {
-    won_.insert(fact.term);
-  } else if (fact.what == What::asked_vote) {
-    ask(fact);
+  if (record.kind == RecordKind::role_changed &&
+      static_cast<timeline::Role>(record.subtype) == timeline::Role::leader &&
+      won_terms_.size() < terms_max) {
+    won_terms_.insert(record.term);
+  } else if (record.kind == RecordKind::vote_requested) {
+    observe_vote_request(record);
   }
-  if (begins_.size() >= logs_max && !begins_.contains({run, fact.speaker})) {
+  if (log_starts_.size() >= logs_max && !log_starts_.contains({run, record.source})) {
     return;
   }
-  Begin& begin =
-      begins_.try_emplace({run, fact.speaker}, Begin{.first_us = fact.told_us, .opening = {}})
+  LogStart& start =
+      log_starts_
+          .try_emplace({run, record.source}, LogStart{.first_us = record.logged_us, .state = {}})
           .first->second;
-  if (fact.told_us - begin.first_us < early_us) {
-    begin.opening.before_us = std::max(begin.opening.before_us, begin.first_us - fact.when.from_us);
+  if (record.logged_us - start.first_us < lookback_window_us) {
+    start.state.lookback_us =
+        std::max(start.state.lookback_us, start.first_us - record.when.from_us);
   }
-  if (begin.known_us == 0) {
-    look(fact, begin);
+  if (start.known_us == 0) {
+    update_start(record, start);
   }
 }
 
-void Openings::look(const Fact& fact, Begin& begin) {
-  std::uint64_t& term = begin.opening.term;
-  if (fact.what == What::began || fact.what == What::found) {
-    begin.known_us = fact.told_us;
-  } else if (fact.what == What::follows) {
-    begin.known_us = fact.told_us;
-    begin.opening.leader = static_cast<Key>(fact.b);
-    term = term == 0 && fact.term > 1 ? fact.term - 1 : std::max<std::uint64_t>(term, 1);
-  } else if (fact.what == What::no_majority) {
-    begin.gave_up = true;
-  } else if (fact.what == What::higher_term && term == 0) {
-    term = fact.a;
-  } else if (fact.what == What::role && term == 0) {
-    const auto role = static_cast<story::Role>(fact.choice);
-    const bool same = begin.gave_up || role == story::Role::pre_candidate;
-    term = same                             ? fact.term
-           : role == story::Role::candidate ? fact.term - std::min<std::uint64_t>(fact.term, 1)
-                                            : 0;
+void InitialStates::update_start(const LogRecord& record, LogStart& start) {
+  std::uint64_t& term = start.state.term;
+  if (record.kind == RecordKind::started || record.kind == RecordKind::state_loaded) {
+    start.known_us = record.logged_us;
+  } else if (record.kind == RecordKind::following) {
+    start.known_us = record.logged_us;
+    start.state.leader = static_cast<MemberKey>(record.arg2);
+    term = term == 0 && record.term > 1 ? record.term - 1 : std::max<std::uint64_t>(term, 1);
+  } else if (record.kind == RecordKind::quorum_lost) {
+    start.stepped_down = true;
+  } else if (record.kind == RecordKind::higher_term && term == 0) {
+    term = record.arg1;
+  } else if (record.kind == RecordKind::role_changed && term == 0) {
+    const auto role = static_cast<timeline::Role>(record.subtype);
+    const bool keeps_term = start.stepped_down || role == timeline::Role::pre_candidate;
+    term = keeps_term ? record.term
+           : role == timeline::Role::candidate
+               ? record.term - std::min<std::uint64_t>(record.term, 1)
+               : 0;
   }
 }
 
 // The first one that asks asks all who belonged to the cluster when these logs began.
-void Openings::ask(const Fact& fact) {
-  const bool same =
-      !asked_.voters.empty() && asked_.voters.front() == fact.speaker && asked_.term == fact.term;
-  if (!same && (asked_.voters.empty() || fact.told_us < asked_.told_us)) {
-    asked_ = {.told_us = fact.told_us, .term = fact.term, .voters = {fact.speaker, fact.other}};
-  } else if (same && std::find(asked_.voters.begin(), asked_.voters.end(), fact.other) ==
-                         asked_.voters.end()) {
-    asked_.voters.push_back(fact.other);
+void InitialStates::observe_vote_request(const LogRecord& record) {
+  const bool is_same_round = !first_round_.voters.empty() &&
+                             first_round_.voters.front() == record.source &&
+                             first_round_.term == record.term;
+  if (!is_same_round &&
+      (first_round_.voters.empty() || record.logged_us < first_round_.logged_us)) {
+    first_round_ = {
+        .logged_us = record.logged_us, .term = record.term, .voters = {record.source, record.peer}};
+  } else if (is_same_round &&
+             std::find(first_round_.voters.begin(), first_round_.voters.end(), record.peer) ==
+                 first_round_.voters.end()) {
+    first_round_.voters.push_back(record.peer);
   }
 }
 
 // Lines that name their speaker and those that do not were noted apart.
-void Openings::settle(const Names& names) {
-  std::map<Key, Begin> firsts;
-  for (const auto& [of, begin] : begins_) {
-    const Key member = names.member_of(of.second);
-    const auto [known, added] = firsts.try_emplace(member, begin);
-    if (added) {
+void InitialStates::finalize(const MemberNames& names) {
+  std::map<MemberKey, LogStart> earliest;
+  for (const auto& [log_key, start] : log_starts_) {
+    const MemberKey member = names.resolve(log_key.second);
+    const auto [existing, inserted] = earliest.try_emplace(member, start);
+    if (inserted) {
       continue;
     }
-    Begin& first = known->second;
-    const std::int64_t first_us = std::min(first.first_us, begin.first_us);
-    const std::int64_t from_us = std::min(first.first_us - first.opening.before_us,
-                                          begin.first_us - begin.opening.before_us);
-    if (first.known_us == 0 || (begin.known_us != 0 && begin.known_us < first.known_us)) {
-      first = begin;
+    LogStart& first = existing->second;
+    const std::int64_t first_us = std::min(first.first_us, start.first_us);
+    const std::int64_t from_us = std::min(first.first_us - first.state.lookback_us,
+                                          start.first_us - start.state.lookback_us);
+    if (first.known_us == 0 || (start.known_us != 0 && start.known_us < first.known_us)) {
+      first = start;
     }
     first.first_us = first_us;
-    first.opening.before_us = first_us - from_us;
+    first.state.lookback_us = first_us - from_us;
   }
   members_.clear();
-  for (const auto& [member, begin] : firsts) {
-    if (begin.opening.leader != 0 && !won_.contains(begin.opening.term)) {
-      members_.emplace(member, begin.opening);
+  for (const auto& [member, start] : earliest) {
+    if (start.state.leader != 0 && !won_terms_.contains(start.state.term)) {
+      members_.emplace(member, start.state);
     }
   }
 }
 
-const Openings::Opening* Openings::of(Key member) const {
+const InitialStates::InitialState* InitialStates::find(MemberKey member) const {
   const auto found = members_.find(member);
   return found == members_.end() ? nullptr : &found->second;
 }
 
 // ---- what that means ----
 
-void Meaning::open(const Fact& first, Member& member) {
-  const Openings::Opening* before = openings_->of(names_->member_of(first.speaker));
-  if (before == nullptr) {
+void Correlator::emit_initial_state(const LogRecord& first, Member& member) {
+  const InitialStates::InitialState* initial = initial_states_->find(names_->resolve(first.source));
+  if (initial == nullptr) {
     return;
   }
-  Fact fact = first;
-  fact.when.from_us = first.told_us - before->before_us - 1;
-  fact.when.to_us = fact.when.from_us;
-  if (belongs_.empty()) {
-    learn_voters(openings_->voters(), fact, member);
+  LogRecord record = first;
+  record.when.from_us = first.logged_us - initial->lookback_us - 1;
+  record.when.to_us = record.when.from_us;
+  if (is_member_.empty()) {
+    learn_voters(initial_states_->voters(), record, member);
   }
-  member.term = before->term;
-  member.leader = names_->name_of(before->leader);
-  tell(fact, story::Follows{.leader = *member.leader}, before->term);
+  member.term = initial->term;
+  member.leader = names_->name_of(initial->leader);
+  emit(record, timeline::Following{.leader = *member.leader}, initial->term);
 }
 
 // A process that begins anew has ended before, also when nobody saw it. Members that begin together
 // were gone together, the leader first.
-void Meaning::tell_unseen_end(const Fact& begin, const Member& member) {
-  constexpr std::int64_t together_us = 5 * us_per_s;
-  if (begin.told_us - began_us_ > together_us) {
-    first_began_us_ = begin.when.from_us;
+void Correlator::emit_unlogged_exit(const LogRecord& start_record, const Member& member) {
+  constexpr std::int64_t group_start_window_us = 5 * logformat::us_per_s;
+  if (start_record.logged_us - last_start_us_ > group_start_window_us) {
+    group_start_us_ = start_record.when.from_us;
   }
-  began_us_ = begin.told_us;
+  last_start_us_ = start_record.logged_us;
   // Where a file ends and the next one begins, whole seconds may be out of order.
-  if (member.ended || begin.told_us - *member.first_us < us_per_s) {
+  if (member.exited || start_record.logged_us - *member.first_line_us < logformat::us_per_s) {
     return;
   }
-  Fact end = begin;
-  const bool led = member.leader == names_->name_of(begin.speaker);
-  end.when.from_us = std::max(first_began_us_ - (led ? 2 : 1), member.before_us + 1);
-  end.when.to_us = end.when.from_us;
-  tell(end, story::Ended{.why = story::Ended::Why::unseen, .error = {}});
+  LogRecord exit_record = start_record;
+  const bool was_leader = member.leader == names_->name_of(start_record.source);
+  exit_record.when.from_us =
+      std::max(group_start_us_ - (was_leader ? 2 : 1), member.previous_active_us + 1);
+  exit_record.when.to_us = exit_record.when.from_us;
+  emit(exit_record, timeline::Exited{.reason = timeline::Exited::Reason::unlogged, .error = {}});
 }
 
 // A log that begins within a start tells of members that are not new. Then no other tells the same.
-bool Meaning::is_confirmed(const Fact& change) {
-  const Key speaker = names_->member_of(change.speaker);
-  const auto [known, added] =
-      joined_.try_emplace(names_->member_of(change.other), speaker, change.told_us);
-  if (!added && change.told_us - known->second.second > us_per_s) {
-    known->second = {speaker, change.told_us};
+bool Correlator::is_corroborated(const LogRecord& change) {
+  const MemberKey source = names_->resolve(change.source);
+  const auto [existing, inserted] =
+      reported_joins_.try_emplace(names_->resolve(change.peer), source, change.logged_us);
+  if (!inserted && change.logged_us - existing->second.second > logformat::us_per_s) {
+    existing->second = {source, change.logged_us};
   }
-  return known->second.first != speaker;
+  return existing->second.first != source;
 }
 
 // ---- who belongs to the cluster, as its members say when that changes ----
 
 // A log that begins in the middle does not say who belongs to the cluster, but whom it asks.
-void Meaning::learn_voters(const std::vector<Key>& voters, const Fact& fact, Member& member) {
+void Correlator::learn_voters(const std::vector<MemberKey>& voters,
+                              const LogRecord& record,
+                              Member& member) {
   bool is_new = false;
-  for (const Key voter : voters) {
-    if (belongs_.try_emplace(names_->member_of(voter), true).second) {
+  for (const MemberKey voter : voters) {
+    if (is_member_.try_emplace(names_->resolve(voter), true).second) {
       is_new = true;
       if (std::find(member.voters.begin(), member.voters.end(), voter) == member.voters.end()) {
         member.voters.push_back(voter);
@@ -169,71 +180,73 @@ void Meaning::learn_voters(const std::vector<Key>& voters, const Fact& fact, Mem
     }
   }
   if (is_new) {
-    tell(fact, story::MembersChanged{.voters = names_of(member.voters)});
+    emit(record, timeline::MembershipChanged{.voters = names_of(member.voters)});
   }
 }
 
 // All members tell each change.
-bool Meaning::is_repeated(const Fact& change) {
-  const Key other = names_->member_of(change.other);
-  const auto known = belongs_.find(other);
-  if (change.what == What::promoted) {
-    return !votes_.insert(other).second;
+bool Correlator::is_duplicate_change(const LogRecord& change) {
+  const MemberKey peer = names_->resolve(change.peer);
+  const auto existing = is_member_.find(peer);
+  if (change.kind == RecordKind::member_promoted) {
+    return !voters_.insert(peer).second;
   }
-  if (change.what == What::removed) {
-    votes_.erase(other);
-    return known != belongs_.end() && !known->second;
+  if (change.kind == RecordKind::member_removed) {
+    voters_.erase(peer);
+    return existing != is_member_.end() && !existing->second;
   }
-  if (change.a == 0) {
-    votes_.insert(other);
+  if (change.arg1 == 0) {
+    voters_.insert(peer);
   }
   // A log that begins with a change has told all members, and then who is new.
-  constexpr std::size_t many = 2;
-  constexpr std::int64_t at_once_us = 100'000;
-  const bool is_explained = belongs_.size() >= many && change.told_us - learned_us_ < at_once_us;
-  learned_us_ = is_explained ? 0 : learned_us_;
-  return known != belongs_.end() && known->second && !is_explained;
+  constexpr std::size_t members_min = 2;
+  constexpr std::int64_t same_change_us = 100'000;
+  const bool is_explained =
+      is_member_.size() >= members_min && change.logged_us - voters_learned_us_ < same_change_us;
+  voters_learned_us_ = is_explained ? 0 : voters_learned_us_;
+  return existing != is_member_.end() && existing->second && !is_explained;
 }
 
 // Who has no term yet, and hears of one, comes to a cluster that was there before.
-void Meaning::join(const Fact& fact, const Member& member) {
-  if (!std::exchange(belongs_[names_->member_of(fact.speaker)], true)) {
-    tell(fact,
-         story::MembersChanged{.added = {names_->name_of(fact.speaker)},
-                               .voters = names_of(member.voters)});
+void Correlator::emit_join(const LogRecord& record, const Member& member) {
+  if (!std::exchange(is_member_[names_->resolve(record.source)], true)) {
+    emit(record,
+         timeline::MembershipChanged{.added = {names_->name_of(record.source)},
+                                     .voters = names_of(member.voters)});
   }
 }
 
-void Meaning::on_membership(const Fact& fact, Member& member) {
-  member.leaves =
-      member.leaves || (fact.what == What::removed && !member.reads_past &&
-                        names_->member_of(fact.other) == names_->member_of(fact.speaker));
-  if (fact.what == What::voters) {
-    member.voters = keys_in(fact.text);
-    if (fact.b == 1) {
-      tell(fact, story::MembersChanged{.voters = names_of(member.voters)});
+void Correlator::on_membership(const LogRecord& record, Member& member) {
+  member.is_removed =
+      member.is_removed || (record.kind == RecordKind::member_removed && !member.is_replaying &&
+                            names_->resolve(record.peer) == names_->resolve(record.source));
+  if (record.kind == RecordKind::voters) {
+    member.voters = decode_keys(record.text);
+    if (record.arg2 == 1) {
+      emit(record, timeline::MembershipChanged{.voters = names_of(member.voters)});
       return;
     }
-    if (!member.reads_past && belongs_.empty()) {
-      learn_voters(member.voters, fact, member);
-      learned_us_ = fact.told_us;
+    if (!member.is_replaying && is_member_.empty()) {
+      learn_voters(member.voters, record, member);
+      voters_learned_us_ = record.logged_us;
     }
     return;
   }
-  const bool is_early = fact.told_us - *member.first_us < settled_us && !is_confirmed(fact);
-  if (member.reads_past || is_early || fact.other == 0) {
+  const bool is_early =
+      record.logged_us - *member.first_line_us < startup_window_us && !is_corroborated(record);
+  if (member.is_replaying || is_early || record.peer == 0) {
     return;
   }
-  if (is_repeated(fact)) {
+  if (is_duplicate_change(record)) {
     return;
   }
-  belongs_[names_->member_of(fact.other)] = fact.what != What::removed;
-  story::MembersChanged change{.voters = names_of(member.voters)};
-  (fact.what == What::added      ? change.added
-   : fact.what == What::promoted ? change.promoted
-                                 : change.removed)
-      .push_back(names_->name_of(fact.other));
-  tell(fact, std::move(change));
+  is_member_[names_->resolve(record.peer)] = record.kind != RecordKind::member_removed;
+  timeline::MembershipChanged change{.voters = names_of(member.voters)};
+  (record.kind == RecordKind::member_added      ? change.added
+   : record.kind == RecordKind::member_promoted ? change.promoted
+                                                : change.removed)
+      .push_back(names_->name_of(record.peer));
+  emit(record, std::move(change));
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

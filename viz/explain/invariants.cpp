@@ -1,116 +1,129 @@
 #include "viz/explain/invariants.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-std::string in_term(std::uint64_t term) { return " in term " + std::to_string(term); }
+std::string in_term(std::uint64_t term) { return fmt::format(" in term {}", term); }
 
-void keep_newest(std::map<std::uint64_t, Key>& by_term) {
-  if (by_term.size() > Rules::terms_max) {
+void evict_oldest_term(std::map<std::uint64_t, MemberKey>& by_term) {
+  if (by_term.size() > InvariantChecker::terms_max) {
     by_term.erase(by_term.begin());
   }
 }
 
 }  // namespace
 
-std::string_view name_of(Rule rule) {
-  switch (rule) {
-    case Rule::election_safety:
+std::string_view name_of(Invariant invariant) {
+  switch (invariant) {
+    case Invariant::election_safety:
       return "election-safety";
-    case Rule::one_vote:
+    case Invariant::one_vote:
       return "one-vote";
-    case Rule::election_quorum:
+    case Invariant::election_quorum:
       return "election-quorum";
-    case Rule::monotonic:
+    case Invariant::monotonic:
       return "monotonic";
-    case Rule::complete_vote:
+    case Invariant::complete_vote:
       return "complete-vote";
   }
   return "";
 }
 
-void Rules::count(Rule rule,
-                  bool holds,
-                  const Fact& fact,
-                  const std::function<std::string()>& text) {
-  ++looked_.at(static_cast<std::size_t>(rule));
-  if (!holds) {
-    broken_(rule, fact, text());
+void InvariantChecker::check(Invariant invariant,
+                             bool condition,
+                             const LogRecord& record,
+                             const std::function<std::string()>& describe) {
+  ++check_counts_.at(static_cast<std::size_t>(invariant));
+  if (!condition) {
+    on_violation_(invariant, record, describe());
   }
 }
 
-void Rules::look(const Fact& fact) {
-  const Key speaker = names_->member_of(fact.speaker);
-  Member& member = members_[speaker];
-  const auto role = static_cast<story::Role>(fact.choice);
-  if (fact.what == What::found && fact.term == 0) {
+void InvariantChecker::observe(const LogRecord& record) {
+  const MemberKey source = names_->resolve(record.source);
+  Member& member = members_[source];
+  const auto role = static_cast<timeline::Role>(record.subtype);
+  if (record.kind == RecordKind::state_loaded && record.term == 0) {
     member = {};  // an empty directory: another server, whatever it is called
   }
-  if ((fact.what == What::role || fact.what == What::found) && fact.term != 0) {
-    const std::uint64_t known = std::exchange(member.term, fact.term);
-    if (known != 0) {
-      count(Rule::monotonic, fact.term >= known, fact, [&] {
-        return names_->name_of(speaker) + " went back from term " + std::to_string(known) +
-               " to term " + std::to_string(fact.term);
+  if ((record.kind == RecordKind::role_changed || record.kind == RecordKind::state_loaded) &&
+      record.term != 0) {
+    const std::uint64_t previous = std::exchange(member.term, record.term);
+    if (previous != 0) {
+      check(Invariant::monotonic, record.term >= previous, record, [&] {
+        return fmt::format(
+            "{} went back from term {} to term {}", names_->name_of(source), previous, record.term);
       });
     }
   }
-  if (fact.what == What::voters) {
-    member.voters = fact.text.size() / sizeof(Key);
-  } else if (fact.what == What::role && role == story::Role::candidate && fact.term != 0) {
-    member.stands_in = fact.term;
+  if (record.kind == RecordKind::voters) {
+    member.voter_count = record.text.size() / sizeof(MemberKey);
+  } else if (record.kind == RecordKind::role_changed && role == timeline::Role::candidate &&
+             record.term != 0) {
+    member.campaign_term = record.term;
     member.votes.clear();
-    vote(fact, speaker, speaker);
-  } else if (fact.what == What::got_vote && fact.choice == 0) {
-    member.votes.push_back(names_->member_of(fact.other));
-  } else if (fact.what == What::vote && fact.choice == 0 && fact.term != 0) {
-    vote(fact, speaker, names_->member_of(fact.other));
-    count(Rule::complete_vote, fact.a == 0, fact, [&] {
-      return names_->name_of(speaker) + " voted for " + names_->name_of(fact.other) +
-             ", whose log was behind its own";
+    check_vote(record, source, source);
+  } else if (record.kind == RecordKind::vote_reply_received && record.subtype == 0) {
+    member.votes.push_back(names_->resolve(record.peer));
+  } else if (record.kind == RecordKind::vote && record.subtype == 0 && record.term != 0) {
+    check_vote(record, source, names_->resolve(record.peer));
+    check(Invariant::complete_vote, record.arg1 == 0, record, [&] {
+      return fmt::format("{} voted for {}, whose log was behind its own",
+                         names_->name_of(source),
+                         names_->name_of(record.peer));
     });
-  } else if (fact.what == What::role && role == story::Role::leader) {
-    lead(fact, speaker);
+  } else if (record.kind == RecordKind::role_changed && role == timeline::Role::leader) {
+    check_leader(record, source);
   }
 }
 
-void Rules::vote(const Fact& fact, Key voter, Key candidate) {
-  auto& voted = members_[voter].voted;
-  const Key known = voted.try_emplace(fact.term, candidate).first->second;
-  keep_newest(voted);
-  count(Rule::one_vote, known == candidate, fact, [&] {
-    return names_->name_of(voter) + " voted for " + names_->name_of(known) + " and for " +
-           names_->name_of(candidate) + in_term(fact.term);
+void InvariantChecker::check_vote(const LogRecord& record, MemberKey voter, MemberKey candidate) {
+  auto& voted_for = members_[voter].voted_for;
+  const MemberKey previous = voted_for.try_emplace(record.term, candidate).first->second;
+  evict_oldest_term(voted_for);
+  check(Invariant::one_vote, previous == candidate, record, [&] {
+    return fmt::format("{} voted for {} and for {}{}",
+                       names_->name_of(voter),
+                       names_->name_of(previous),
+                       names_->name_of(candidate),
+                       in_term(record.term));
   });
 }
 
 // hashicorp/raft does not say the term again when it is won.
-void Rules::lead(const Fact& fact, Key leader) {
+void InvariantChecker::check_leader(const LogRecord& record, MemberKey leader) {
   Member& member = members_[leader];
-  const std::uint64_t term = fact.term == 0 ? member.stands_in : fact.term;
+  const std::uint64_t term = record.term == 0 ? member.campaign_term : record.term;
   if (term == 0) {
     return;
   }
-  const Key known = leaders_.try_emplace(term, leader).first->second;
-  keep_newest(leaders_);
-  count(Rule::election_safety, known == leader, fact, [&] {
-    return names_->name_of(known) + " and " + names_->name_of(leader) + " were both leader" +
-           in_term(term);
+  const MemberKey previous = leaders_.try_emplace(term, leader).first->second;
+  evict_oldest_term(leaders_);
+  check(Invariant::election_safety, previous == leader, record, [&] {
+    return fmt::format("{} and {} were both leader{}",
+                       names_->name_of(previous),
+                       names_->name_of(leader),
+                       in_term(term));
   });
   // Where the log has the whole election, it has all votes that counted.
-  if (member.stands_in == term && member.voters > 0 && !member.votes.empty()) {
+  if (member.campaign_term == term && member.voter_count > 0 && !member.votes.empty()) {
     member.votes.push_back(leader);
     std::sort(member.votes.begin(), member.votes.end());
     const auto end = std::unique(member.votes.begin(), member.votes.end());
-    const auto votes = static_cast<std::size_t>(end - member.votes.begin());
-    count(Rule::election_quorum, votes > member.voters / 2, fact, [&] {
-      return names_->name_of(leader) + " became leader" + in_term(term) + " with " +
-             std::to_string(votes) + " of " + std::to_string(member.voters) + " votes";
+    const auto vote_count = static_cast<std::size_t>(end - member.votes.begin());
+    check(Invariant::election_quorum, vote_count > member.voter_count / 2, record, [&] {
+      return fmt::format("{} became leader{} with {} of {} votes",
+                         names_->name_of(leader),
+                         in_term(term),
+                         vote_count,
+                         member.voter_count);
     });
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -4,164 +4,173 @@
 #include <tuple>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
-void Owners::Log::hear(const Told& told) {
-  if (!told.terse) {
+void LogAttribution::LogInfo::observe(const ParsedLine& parsed) {
+  if (!parsed.needs_inference) {
     return;
   }
-  terse = true;
-  known = known || told.own != 0;
-  others.insert(told.peers.begin(), told.peers.end());
-  names_all = names_all || leads || !told.peers.empty();
-  for (const Fact& fact : told.facts) {
-    commands = commands || (fact.what == What::connection && fact.a == 1);
-    if (fact.what == What::follows && static_cast<Following>(fact.choice) != Following::named) {
-      leaders.insert(fact.other != 0 ? fact.other : static_cast<Key>(fact.a));
+  needs_inference = true;
+  is_attributed = is_attributed || parsed.self != 0;
+  peers.insert(parsed.peers.begin(), parsed.peers.end());
+  lists_all_peers = lists_all_peers || is_leader || !parsed.peers.empty();
+  for (const LogRecord& record : parsed.records) {
+    acts_as_leader =
+        acts_as_leader || (record.kind == RecordKind::connection_lost && record.arg1 == 1);
+    if (record.kind == RecordKind::following &&
+        static_cast<LeaderStatus>(record.subtype) != LeaderStatus::announced) {
+      leaders.insert(record.peer != 0 ? record.peer : static_cast<MemberKey>(record.arg1));
     }
-    if (fact.what == What::voters) {
-      servers = keys_in(fact.text);
-    } else if (fact.what == What::role) {
-      leads = static_cast<story::Role>(fact.choice) == story::Role::leader;
-    } else if (fact.what != What::follows) {
-      others.insert(fact.other);
-    } else if (leads) {
-      itself.insert(fact.other);
-    } else if (static_cast<Following>(fact.choice) != Following::named) {
-      others.insert(fact.other != 0 ? fact.other : static_cast<Key>(fact.a));
+    if (record.kind == RecordKind::voters) {
+      servers = decode_keys(record.text);
+    } else if (record.kind == RecordKind::role_changed) {
+      is_leader = static_cast<timeline::Role>(record.subtype) == timeline::Role::leader;
+    } else if (record.kind != RecordKind::following) {
+      peers.insert(record.peer);
+    } else if (is_leader) {
+      self_keys.insert(record.peer);
+    } else if (static_cast<LeaderStatus>(record.subtype) != LeaderStatus::announced) {
+      peers.insert(record.peer != 0 ? record.peer : static_cast<MemberKey>(record.arg1));
     }
   }
 }
 
-void Owners::add(Log log) {
-  if (log.terse && logs_.size() < logs_max) {
-    log.itself.erase(0);
-    log.others.erase(0);
-    logs_.push_back(std::move(log));
+void LogAttribution::add(LogInfo info) {
+  if (info.needs_inference && logs_.size() < logs_max) {
+    info.self_keys.erase(0);
+    info.peers.erase(0);
+    logs_.push_back(std::move(info));
   }
 }
 
-std::vector<Key> Owners::candidates(const Log& log, const Names& names, By by) const {
-  std::set<Key> others;
-  for (const Key other : log.others) {
-    others.insert(names.member_of(other));
+std::vector<MemberKey> LogAttribution::candidates(const LogInfo& info,
+                                                  const MemberNames& names,
+                                                  Strategy strategy) const {
+  std::set<MemberKey> peers;
+  for (const MemberKey peer : info.peers) {
+    peers.insert(names.resolve(peer));
   }
-  std::set<Key> fit;
-  for (const Key server : log.servers.empty() ? servers_ : log.servers) {
-    const Key member = names.member_of(server);
-    const bool is_taken = by != By::its_words && owned_.contains(member);
-    if (!others.contains(member) && !is_taken &&
-        (by != By::title || names.is_called(member, log.title))) {
-      fit.insert(member);
+  std::set<MemberKey> matches;
+  for (const MemberKey server : info.servers.empty() ? servers_ : info.servers) {
+    const MemberKey member = names.resolve(server);
+    const bool is_claimed = strategy != Strategy::by_content && attributed_.contains(member);
+    if (!peers.contains(member) && !is_claimed &&
+        (strategy != Strategy::by_title || names.name_contains_word(member, info.title))) {
+      matches.insert(member);
     }
   }
-  return {fit.begin(), fit.end()};
+  return {matches.begin(), matches.end()};
 }
 
-bool Owners::find(Log& log, Names& names, By by) {
-  if (log.known) {
+bool LogAttribution::try_attribute(LogInfo& info, MemberNames& names, Strategy strategy) {
+  if (info.is_attributed) {
     return false;
   }
   // "a.log" and "a.log.1" are of one server.
-  const auto before = std::find_if(logs_.begin(), logs_.end(), [&](const Log& it) {
-    return it.known && it.title == log.title && it.file != log.file;
+  const auto same_title = std::find_if(logs_.begin(), logs_.end(), [&](const LogInfo& candidate) {
+    return candidate.is_attributed && candidate.title == info.title &&
+           candidate.file_index != info.file_index;
   });
-  const std::vector<Key> fit =
-      before != logs_.end() ? std::vector<Key>{before->place} : candidates(log, names, by);
-  if (fit.size() != 1) {
+  const std::vector<MemberKey> matches = same_title != logs_.end()
+                                             ? std::vector<MemberKey>{same_title->segment}
+                                             : candidates(info, names, strategy);
+  if (matches.size() != 1) {
     return false;
   }
-  names.same(fit.front(), log.place);
-  log.known = true;
-  owned_.insert(names.member_of(log.place));
+  names.merge(matches.front(), info.segment);
+  info.is_attributed = true;
+  attributed_.insert(names.resolve(info.segment));
   return true;
 }
 
 // Where all name one leader, and one log is of a leader, it is that one's.
-void Owners::find_leader(Names& names) {
-  std::set<Key> leaders;
-  std::vector<Log*> commanding;
-  for (Log& log : logs_) {
-    for (const Key leader : log.leaders) {
-      leaders.insert(names.member_of(leader));
+void LogAttribution::attribute_leader_log(MemberNames& names) {
+  std::set<MemberKey> leaders;
+  std::vector<LogInfo*> leader_logs;
+  for (LogInfo& info : logs_) {
+    for (const MemberKey leader : info.leaders) {
+      leaders.insert(names.resolve(leader));
     }
-    if (log.commands) {
-      commanding.push_back(&log);
+    if (info.acts_as_leader) {
+      leader_logs.push_back(&info);
     }
   }
   leaders.erase(0);
-  if (leaders.size() != 1 || commanding.size() != 1 || commanding.front()->known) {
+  if (leaders.size() != 1 || leader_logs.size() != 1 || leader_logs.front()->is_attributed) {
     return;
   }
-  Log& log = *commanding.front();
-  const bool is_another = std::any_of(log.others.begin(), log.others.end(), [&](const Key other) {
-    return names.member_of(other) == *leaders.begin();
-  });
-  if (!is_another) {
-    names.same(*leaders.begin(), log.place);
-    log.known = true;
-    owned_.insert(names.member_of(log.place));
+  LogInfo& info = *leader_logs.front();
+  const bool leader_is_peer =
+      std::any_of(info.peers.begin(), info.peers.end(), [&](const MemberKey peer) {
+        return names.resolve(peer) == *leaders.begin();
+      });
+  if (!leader_is_peer) {
+    names.merge(*leaders.begin(), info.segment);
+    info.is_attributed = true;
+    attributed_.insert(names.resolve(info.segment));
   }
 }
 
-void Owners::settle(Names& names) {
-  for (Log& log : logs_) {
-    for (const Key key : log.itself) {
-      names.same(log.place, key);
+void LogAttribution::finalize(MemberNames& names) {
+  for (LogInfo& info : logs_) {
+    for (const MemberKey key : info.self_keys) {
+      names.merge(info.segment, key);
     }
-    log.known = log.known || !log.itself.empty();
-    if (log.known) {
-      owned_.insert(names.member_of(log.place));
+    info.is_attributed = info.is_attributed || !info.self_keys.empty();
+    if (info.is_attributed) {
+      attributed_.insert(names.resolve(info.segment));
     }
-    std::vector<Key> all = log.servers;
-    if (all.empty() && log.known && log.names_all) {
-      all.assign(log.others.begin(), log.others.end());
-      all.push_back(log.place);
+    std::vector<MemberKey> all = info.servers;
+    if (all.empty() && info.is_attributed && info.lists_all_peers) {
+      all.assign(info.peers.begin(), info.peers.end());
+      all.push_back(info.segment);
     }
     servers_ = all.size() > servers_.size() ? all : servers_;
   }
-  find_leader(names);
-  for (const By by : {By::its_words, By::title, By::what_is_left}) {
-    bool found = true;
-    while (found) {
-      found =
-          std::any_of(logs_.begin(), logs_.end(), [&](Log& log) { return find(log, names, by); });
+  attribute_leader_log(names);
+  for (const Strategy strategy :
+       {Strategy::by_content, Strategy::by_title, Strategy::by_elimination}) {
+    bool progressed = true;
+    while (progressed) {
+      progressed = std::any_of(logs_.begin(), logs_.end(), [&](LogInfo& info) {
+        return try_attribute(info, names, strategy);
+      });
     }
   }
 }
 
-void Clusters::note(const std::string& cluster, Key member, std::int64_t at_us) {
-  if (clusters_.size() >= clusters_max && !clusters_.contains(cluster)) {
+void ClusterSelector::observe(const std::string& cluster_id, MemberKey member, std::int64_t at_us) {
+  if (clusters_.size() >= clusters_max && !clusters_.contains(cluster_id)) {
     return;
   }
-  Cluster& it = clusters_[cluster];
-  it.members.insert(member);
-  it.last_us = std::max(it.last_us, at_us);
+  Cluster& entry = clusters_[cluster_id];
+  entry.members.insert(member);
+  entry.last_us = std::max(entry.last_us, at_us);
 }
 
-void Clusters::settle(const Names& names) {
+void ClusterSelector::finalize(const MemberNames& names) {
   for (auto& [id, cluster] : clusters_) {
-    std::set<Key> members;
-    for (const Key member : cluster.members) {
-      members.insert(names.member_of(member));
+    std::set<MemberKey> members;
+    for (const MemberKey member : cluster.members) {
+      members.insert(names.resolve(member));
     }
     cluster.members = std::move(members);
   }
-  const auto told = std::max_element(clusters_.begin(), clusters_.end(), [](auto& a, auto& b) {
+  const auto chosen = std::max_element(clusters_.begin(), clusters_.end(), [](auto& a, auto& b) {
     return std::tuple(a.second.members.size(), a.second.last_us) <
            std::tuple(b.second.members.size(), b.second.last_us);
   });
   for (const auto& [id, cluster] : clusters_) {
-    if (id != told->first) {
-      left_out_.insert(cluster.members.begin(), cluster.members.end());
+    if (id != chosen->first) {
+      excluded_.insert(cluster.members.begin(), cluster.members.end());
     }
   }
-  if (told != clusters_.end()) {
-    told_ = told->first;
-    for (const Key member : told->second.members) {
-      left_out_.erase(member);
+  if (chosen != clusters_.end()) {
+    selected_ = chosen->first;
+    for (const MemberKey member : chosen->second.members) {
+      excluded_.erase(member);
     }
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -5,75 +5,77 @@
 #include <cstring>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
-std::string text_of_keys(const std::vector<Key>& keys) {
-  std::string text(keys.size() * sizeof(Key), '\0');
+std::string encode_keys(const std::vector<MemberKey>& keys) {
+  std::string text(keys.size() * sizeof(MemberKey), '\0');
   if (!keys.empty()) {
     std::memcpy(text.data(), keys.data(), text.size());
   }
   return text;
 }
 
-std::vector<Key> keys_in(std::string_view text) {
-  std::vector<Key> keys(text.size() / sizeof(Key));
+std::vector<MemberKey> decode_keys(std::string_view text) {
+  std::vector<MemberKey> keys(text.size() / sizeof(MemberKey));
   if (!keys.empty()) {
-    std::memcpy(keys.data(), text.data(), keys.size() * sizeof(Key));
+    std::memcpy(keys.data(), text.data(), keys.size() * sizeof(MemberKey));
   }
   return keys;
 }
 
-bool Told::is_empty() const { return facts.empty() && own == 0 && name.empty() && peers.empty(); }
+bool ParsedLine::is_empty() const {
+  return records.empty() && self == 0 && self_name.empty() && peers.empty();
+}
 
-void Told::clear() {
-  facts.clear();
-  own = 0;
-  begins = false;
-  terse = false;
+void ParsedLine::clear() {
+  records.clear();
+  self = 0;
+  is_process_start = false;
+  needs_inference = false;
   peers.clear();
-  name.clear();
-  cluster.clear();
+  self_name.clear();
+  cluster_id.clear();
   program.clear();
   version.clear();
 }
 
-Fact& Told::add(What what, Key other, std::uint64_t term) {
-  Fact& fact = facts.emplace_back();
-  fact.what = what;
-  fact.other = other;
-  fact.term = term;
-  return fact;
+LogRecord& ParsedLine::add(RecordKind kind, MemberKey peer, std::uint64_t term) {
+  LogRecord& record = records.emplace_back();
+  record.kind = kind;
+  record.peer = peer;
+  record.term = term;
+  return record;
 }
 
-std::optional<story::Connection::Loss> loss_in(std::string_view error) {
-  using Loss = story::Connection::Loss;
+std::optional<timeline::Connection::Loss> classify_connection_error(std::string_view error) {
+  using Loss = timeline::Connection::Loss;
   // The first that is found counts.
-  constexpr std::array<std::pair<std::string_view, Loss>, 17> words = {{
+  constexpr std::array<std::pair<std::string_view, Loss>, 17> patterns = {{
       {"connection refused", Loss::refused},
-      {"unexpected EOF", Loss::broke_off},
+      {"unexpected EOF", Loss::reset},
       // What was written went to a connection that the other end had given up, as after a
       // partition.
       {"write: connection reset by peer", Loss::other},
-      {"connection reset by peer", Loss::broke_off},
+      {"connection reset by peer", Loss::reset},
       {"EOF", Loss::closed},
-      {"i/o timeout", Loss::silence},
-      {"deadline exceeded", Loss::silence},
-      {"no route to host", Loss::silence},
-      {"host is down", Loss::silence},
-      {"network is unreachable", Loss::silence},
-      {"Client.Timeout", Loss::silence},
-      {"connection timed out", Loss::silence},
+      {"i/o timeout", Loss::timeout},
+      {"deadline exceeded", Loss::timeout},
+      {"no route to host", Loss::timeout},
+      {"host is down", Loss::timeout},
+      {"network is unreachable", Loss::timeout},
+      {"Client.Timeout", Loss::timeout},
+      {"connection timed out", Loss::timeout},
       {"broken pipe", Loss::other},
       {"no such host", Loss::other},
       // As Windows has it.
       {"actively refused", Loss::refused},
-      {"forcibly closed", Loss::broke_off},
-      {"did not properly respond", Loss::silence},
+      {"forcibly closed", Loss::reset},
+      {"did not properly respond", Loss::timeout},
   }};
-  const auto found = std::find_if(words.begin(), words.end(), [&](const auto& it) {
-    return error.find(it.first) != std::string_view::npos;
+  const auto found = std::find_if(patterns.begin(), patterns.end(), [&](const auto& pattern) {
+    return error.find(pattern.first) != std::string_view::npos;
   });
-  return found == words.end() ? std::nullopt : std::optional(found->second);
+  return found == patterns.end() ? std::nullopt : std::optional(found->second);
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

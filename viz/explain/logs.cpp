@@ -12,6 +12,7 @@
 #include "viz/timeline/timeline_builder.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -20,340 +21,354 @@
 #include <numeric>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
 // "logs/node0.log.1.gz" is of "node0".
-std::string title_of(std::string_view name) {
-  constexpr std::array<std::string_view, 7> endings = {
+std::string title_from_file_name(std::string_view name) {
+  constexpr std::array<std::string_view, 7> extensions = {
       ".gz", ".log", ".txt", ".json", ".jsonl", ".ndjson", ".out"};
   name.remove_prefix(name.rfind('/') + 1);
-  bool cut = true;
-  while (cut) {
-    cut = false;
-    for (const std::string_view ending : endings) {
-      if (name.size() > ending.size() && name.ends_with(ending)) {
-        name.remove_suffix(ending.size());
-        cut = true;
+  bool stripped = true;
+  while (stripped) {
+    stripped = false;
+    for (const std::string_view extension : extensions) {
+      if (name.size() > extension.size() && name.ends_with(extension)) {
+        name.remove_suffix(extension.size());
+        stripped = true;
       }
     }
     const std::size_t dot = name.rfind('.');  // "node0.log.1"
     if (dot != std::string_view::npos && dot > 0 &&
         name.find_first_not_of("0123456789", dot + 1) == std::string_view::npos) {
       name = name.substr(0, dot);
-      cut = true;
+      stripped = true;
     }
   }
   return std::string(name == "-" ? "log" : name);
 }
 
-bool is_of_etcd(Form form) {
-  return form == Form::etcd_json || form == Form::etcd_text || form == Form::raft_text ||
-         form == Form::bare;
+bool is_etcd_format(logformat::Format format) {
+  return format == logformat::Format::etcd_json || format == logformat::Format::etcd_text ||
+         format == logformat::Format::raft_text || format == logformat::Format::bare;
 }
 
 }  // namespace
 
-Logs::Logs(LogsOptions options)
+LogAnalyzer::LogAnalyzer(Options options)
     : options_(options),
-      library_{
-          .names = {}, .owners = {}, .clocks = {}, .store = FactStore(options.memory_bytes_max)},
-      reader_(options.now_us) {}
+      context_{.names = {},
+               .attribution = {},
+               .clock_skew = {},
+               .spool = RecordSpool(options.memory_bytes_max)},
+      parser_(options.now_us) {}
 
-void Logs::open(const std::string& name) {
-  close();
-  ++figures_.files;
-  names_.push_back(name);
+void LogAnalyzer::open_file(const std::string& name) {
+  close_file();
+  ++stats_.files;
+  file_names_.push_back(name);
   file_ = File{.name = name,
-               .number = static_cast<std::uint32_t>(names_.size() - 1),
+               .index = static_cast<std::uint32_t>(file_names_.size() - 1),
                .lines = 0,
-               .streams = {}};
-  splitter_.emplace([this](std::string_view line) { take_line(line); });
+               .member_logs = {}};
+  splitter_.emplace([this](std::string_view line) { on_line(line); });
 }
 
-void Logs::put(std::string_view bytes) { splitter_->put(bytes); }
+void LogAnalyzer::feed(std::string_view bytes) { splitter_->feed(bytes); }
 
-void Logs::close() {
+void LogAnalyzer::close_file() {
   if (!splitter_) {
     return;
   }
   splitter_->finish();
-  if (splitter_->is_broken()) {
-    figures_.broken.push_back(file_.name);
+  if (splitter_->is_corrupt()) {
+    stats_.corrupt_files.push_back(file_.name);
   }
   splitter_.reset();
-  for (auto& [speaker, stream] : file_.streams) {
-    stream.flush();
+  for (auto& [source, member_log] : file_.member_logs) {
+    member_log.flush();
   }
-  file_.streams.clear();
+  file_.member_logs.clear();
 }
 
-void Logs::finish() {
-  close();
-  library_.owners.settle(library_.names);
-  library_.names.settle();
-  library_.clocks.settle(library_.names);
-  library_.openings.settle(library_.names);
-  library_.clusters.settle(library_.names);
+void LogAnalyzer::finish() {
+  close_file();
+  context_.attribution.finalize(context_.names);
+  context_.names.finalize();
+  context_.clock_skew.finalize(context_.names);
+  context_.initial_states.finalize(context_.names);
+  context_.clusters.finalize(context_.names);
 }
 
 // Two lines may have run together, when a program was stopped between a line and its end.
-void Logs::take_line(std::string_view text) {
+void LogAnalyzer::on_line(std::string_view text) {
   constexpr int joined_max = 8;
   ++file_.lines;
-  ++figures_.lines;
+  ++stats_.lines;
   std::string rest;
-  bool understood = take_text(text, rest);
+  bool recognized = parse_text(text, rest);
   for (int joined = 1; joined < joined_max && rest.find('{') != std::string::npos; ++joined) {
     const std::string next = std::exchange(rest, {});
-    understood = take_text(next, rest) && understood;
+    recognized = parse_text(next, rest) && recognized;
   }
-  if (!understood && figures_.not_understood++ == 0) {
-    figures_.first_not_understood = file_.name + ':' + std::to_string(file_.lines);
+  if (!recognized && stats_.unparsed++ == 0) {
+    stats_.first_unparsed = fmt::format("{}:{}", file_.name, file_.lines);
   }
 }
 
-bool Logs::take_text(std::string_view text, std::string& rest) {
-  std::string_view behind;
-  const LineReader::Outcome outcome = reader_.read(text, line_, behind);
-  rest = behind;
-  if (outcome == LineReader::Outcome::line) {
-    take_read();
+bool LogAnalyzer::parse_text(std::string_view text, std::string& rest) {
+  std::string_view remainder;
+  const logformat::LineParser::Outcome outcome = parser_.parse(text, line_, remainder);
+  rest = remainder;
+  if (outcome == logformat::LineParser::Outcome::line) {
+    extract_records();
   }
-  return outcome != LineReader::Outcome::unknown;
+  return outcome != logformat::LineParser::Outcome::unrecognized;
 }
 
-void Logs::take_read() {
-  told_.clear();
-  if (line_.form == Form::native) {
-    if (!read_native()) {
+void LogAnalyzer::extract_records() {
+  parsed_.clear();
+  if (line_.format == logformat::Format::native) {
+    if (!parse_native_line()) {
       return;
     }
-  } else if (line_.form == Form::graftd) {
-    read_graftd(line_, library_.names, told_);
-  } else if (is_of_etcd(line_.form)) {
-    read_etcd(line_, library_.names, told_);
-    if (line_.form == Form::bare && told_.is_empty()) {
-      read_bare_hashicorp();
+  } else if (line_.format == logformat::Format::graftd) {
+    parse_graftd_line(line_, context_.names, parsed_);
+  } else if (is_etcd_format(line_.format)) {
+    parse_etcd_line(line_, context_.names, parsed_);
+    if (line_.format == logformat::Format::bare && parsed_.is_empty()) {
+      parse_bare_hashicorp_line();
     }
   } else {
-    read_hashicorp(line_, library_.names, told_);
+    parse_hashicorp_line(line_, context_.names, parsed_);
   }
-  figures_.zoneless = figures_.zoneless || !line_.time->zoned;
-  figures_.first_us =
-      figures_.first_us == 0 ? line_.time->us : std::min(figures_.first_us, line_.time->us);
-  figures_.last_us = std::max(figures_.last_us, line_.time->us);
-  if (!told_.facts.empty()) {
-    ++telling_;
-    const bool is_own = line_.form == Form::native || line_.form == Form::graftd;
-    count_program(is_own                   ? "graftd"
-                  : is_of_etcd(line_.form) ? "etcd"
-                  : told_.program.empty()  ? "hashicorp/raft"
-                                           : told_.program);
+  stats_.assumed_utc = stats_.assumed_utc || !line_.time->has_zone;
+  stats_.first_us =
+      stats_.first_us == 0 ? line_.time->us : std::min(stats_.first_us, line_.time->us);
+  stats_.last_us = std::max(stats_.last_us, line_.time->us);
+  if (!parsed_.records.empty()) {
+    ++lines_with_records_;
+    const bool is_graftd =
+        line_.format == logformat::Format::native || line_.format == logformat::Format::graftd;
+    count_program(is_graftd                      ? "graftd"
+                  : is_etcd_format(line_.format) ? "etcd"
+                  : parsed_.program.empty()      ? "hashicorp/raft"
+                                                 : parsed_.program);
   }
-  if (options_.keeps_lines && line_.form != Form::native) {
-    Fact fact;
-    fact.what = What::line;
-    fact.choice = static_cast<std::uint8_t>(line_.form);
-    fact.a = told_.facts.empty() ? 0 : 1;
-    fact.text = text_of_line(line_);
-    told_.facts.insert(told_.facts.begin(), std::move(fact));
+  if (options_.keep_lines && line_.format != logformat::Format::native) {
+    LogRecord record;
+    record.kind = RecordKind::line;
+    record.subtype = static_cast<std::uint8_t>(line_.format);
+    record.arg1 = parsed_.records.empty() ? 0 : 1;
+    record.text = encode_line(line_);
+    parsed_.records.insert(parsed_.records.begin(), std::move(record));
   }
-  if (!told_.is_empty()) {
-    stream_of(line_.speaker).take(*line_.time, told_, file_.lines);
+  if (!parsed_.is_empty()) {
+    member_log_for(line_.source).add(*line_.time, parsed_, file_.lines);
   }
 }
 
 // In syslog the servers of HashiCorp leave out time and level. What is left looks like a line of
 // etcd, which says nothing.
-void Logs::read_bare_hashicorp() {
-  read_hclog_form(line_.text, line_);
-  read_hashicorp(line_, library_.names, told_);
-  if (told_.is_empty()) {
-    told_.clear();
+void LogAnalyzer::parse_bare_hashicorp_line() {
+  logformat::parse_hclog_format(line_.text, line_);
+  parse_hashicorp_line(line_, context_.names, parsed_);
+  if (parsed_.is_empty()) {
+    parsed_.clear();
   }
 }
 
 // False when it came before.
-bool Logs::read_native() {
+bool LogAnalyzer::parse_native_line() {
   boost::json::monotonic_resource storage;
   const auto value = parse_json(line_.text, &storage);
   if (!value || !value->is_object()) {
     return false;
   }
   const boost::json::object& event = value->get_object();
-  if (!seen_.insert(std::string(line_.speaker),
-                    number_of(event, "inc").value_or(0),
-                    number_of(event, "seq").value_or(0))) {
+  if (!seen_.insert(std::string(line_.source),
+                    get_uint(event, "inc").value_or(0),
+                    get_uint(event, "seq").value_or(0))) {
     return false;
   }
-  if (options_.keeps_lines || story::read_sign(event)) {
-    told_.add(What::native).text = line_.text;
+  if (options_.keep_lines || timeline::parse_observation(event)) {
+    parsed_.add(RecordKind::native).text = line_.text;
   }
   return true;
 }
 
-Stream& Logs::stream_of(std::string_view speaker) {
-  const auto known = file_.streams.find(speaker);
-  if (known != file_.streams.end()) {
-    return known->second;
+MemberLog& LogAnalyzer::member_log_for(std::string_view source) {
+  const auto found = file_.member_logs.find(source);
+  if (found != file_.member_logs.end()) {
+    return found->second;
   }
-  if (file_.streams.size() >= speakers_max) {
-    return file_.streams.begin()->second;
+  if (file_.member_logs.size() >= sources_max) {
+    return file_.member_logs.begin()->second;
   }
-  const bool named = !speaker.empty();
-  return file_.streams
-      .try_emplace(std::string(speaker),
-                   library_,
-                   file_.number,
-                   named ? std::string(speaker) : title_of(file_.name),
-                   named ? Names::Rank::speaker : Names::Rank::file)
+  const bool has_source = !source.empty();
+  return file_.member_logs
+      .try_emplace(
+          std::string(source),
+          context_,
+          file_.index,
+          has_source ? std::string(source) : title_from_file_name(file_.name),
+          has_source ? MemberNames::NameRank::log_source : MemberNames::NameRank::file_name)
       .first->second;
 }
 
-void Logs::count_program(std::string_view program) {
-  auto& versions = figures_.programs[std::string(program)];
-  if (!told_.version.empty()) {
-    versions.insert(told_.version);
+void LogAnalyzer::count_program(std::string_view program) {
+  auto& versions = stats_.programs[std::string(program)];
+  if (!parsed_.version.empty()) {
+    versions.insert(parsed_.version);
   }
 }
 
-std::int64_t Logs::shift_us(Key speaker) const {
-  if (library_.clocks.is_alone()) {
+std::int64_t LogAnalyzer::shift_us(MemberKey source) const {
+  if (context_.clock_skew.has_single_source()) {
     return 0;
   }
-  const auto& shifts = library_.clocks.shifted();
-  const auto shift = shifts.empty() ? shifts.end() : shifts.find(library_.names.member_of(speaker));
+  const auto& shifts = context_.clock_skew.shifts();
+  const auto shift = shifts.empty() ? shifts.end() : shifts.find(context_.names.resolve(source));
   return shift == shifts.end() ? 0 : shift->second;
 }
 
-std::string Logs::place_of(const Fact& fact) const {
-  return names_[fact.file] + ':' + std::to_string(fact.line);
+std::string LogAnalyzer::format_location(const LogRecord& record) const {
+  return fmt::format("{}:{}", file_names_[record.file_index], record.line_number);
 }
 
-void Logs::each_fact(const std::function<void(const Fact&)>& take,
-                     const std::function<void()>& skip) const {
-  Repeats repeats(library_.names);
-  const auto is_told = [&](const Fact& fact) {
-    const Key speaker = library_.names.member_of(fact.speaker);
-    return !library_.nobody.contains(fact.speaker) && !library_.clusters.is_left_out(speaker) &&
-           (figures_.files < 2 || !repeats.has(fact));
+void LogAnalyzer::for_each_record(const std::function<void(const LogRecord&)>& callback,
+                                  const std::function<void()>& on_skip) const {
+  DuplicateFilter duplicates(context_.names);
+  const auto is_included = [&](const LogRecord& record) {
+    const MemberKey source = context_.names.resolve(record.source);
+    return !context_.ambiguous_segments.contains(record.source) &&
+           !context_.clusters.is_excluded(source) &&
+           (stats_.files < 2 || !duplicates.is_duplicate(record));
   };
-  library_.store.each([this](Key speaker) { return shift_us(speaker); },
-                      [&](const Fact& fact) {
-                        if (is_told(fact)) {
-                          take(fact);
-                        } else {
-                          skip();
-                        }
-                      });
+  context_.spool.for_each([this](MemberKey source) { return shift_us(source); },
+                          [&](const LogRecord& record) {
+                            if (is_included(record)) {
+                              callback(record);
+                            } else {
+                              on_skip();
+                            }
+                          });
 }
 
-void Logs::each_sign(const std::function<void(const story::Sign&)>& take) {
-  const Names& names = library_.names;
-  speakers_.clear();
-  spoken_of_.clear();
-  broken_ = {};
-  Meaning meaning(
+void LogAnalyzer::for_each_observation(
+    const std::function<void(const timeline::Observation&)>& callback) {
+  const MemberNames& names = context_.names;
+  members_with_logs_.clear();
+  mentioned_members_.clear();
+  violation_counts_ = {};
+  Correlator correlator(
       names,
-      library_.openings,
-      [this](const Fact& fact) { return place_of(fact); },
-      [&](const story::Sign& sign) {
-        speakers_.insert(sign.member);
-        take(sign);
+      context_.initial_states,
+      [this](const LogRecord& record) { return format_location(record); },
+      [&](const timeline::Observation& observation) {
+        members_with_logs_.insert(observation.member);
+        callback(observation);
       });
-  Rules checks(names, [&](Rule rule, const Fact& fact, std::string text) {
-    ++broken_.at(static_cast<std::size_t>(rule));
-    meaning.tell_broken(fact, name_of(rule), std::move(text));
-  });
-  Unsaid unsaid(names, [&](const Fact& fact) { meaning.take(fact); });
-  const auto take_fact = [&](const Fact& fact) {
-    if (fact.what == What::line) {
+  InvariantChecker checker(names,
+                           [&](Invariant invariant, const LogRecord& record, std::string text) {
+                             ++violation_counts_.at(static_cast<std::size_t>(invariant));
+                             correlator.emit_violation(record, name_of(invariant), std::move(text));
+                           });
+  HashicorpInference inference(names, [&](const LogRecord& record) { correlator.add(record); });
+  const auto on_record = [&](const LogRecord& record) {
+    if (record.kind == RecordKind::line) {
       return;  // kept for the page; it says no more than its facts
     }
-    unsaid.take(fact);
-    if (fact.what != What::native) {
-      checks.look(fact);
+    inference.add(record);
+    if (record.kind != RecordKind::native) {
+      checker.observe(record);
     }
-    for (const Key voter : fact.what == What::voters ? keys_in(fact.text) : std::vector<Key>()) {
-      spoken_of_.insert(names.name_of(voter));
+    for (const MemberKey voter :
+         record.kind == RecordKind::voters ? decode_keys(record.text) : std::vector<MemberKey>()) {
+      mentioned_members_.insert(names.name_of(voter));
     }
   };
-  each_fact(take_fact, [] {});
-  unsaid.finish();
-  meaning.finish();
-  speakers_.erase("");
-  looked_ = checks.looked();
+  for_each_record(on_record, [] {});
+  inference.finish();
+  correlator.finish();
+  members_with_logs_.erase("");
+  check_counts_ = checker.check_counts();
 }
 
-std::uint64_t Logs::each_event(std::size_t events_max,
-                               const std::function<void(StoredEvent)>& take) const {
-  EventMaker events(library_.names, take);
-  const bool all = figures_.lines <= events_max;
-  std::uint64_t skip = !all && telling_ > events_max ? telling_ - events_max : 0;
-  const std::uint64_t left_out =
-      all ? 0 : figures_.lines - std::min<std::uint64_t>(telling_, events_max);
-  const auto take_fact = [&](const Fact& fact) {
-    const bool begins = fact.what == What::line || fact.what == What::native;
-    if (!all && begins && (skip > 0 || (fact.what == What::line && fact.a == 0))) {
-      skip -= skip > 0 && (fact.what == What::native || fact.a == 1) ? 1 : 0;
+std::uint64_t LogAnalyzer::for_each_event(
+    std::size_t events_max, const std::function<void(ingest::StoredEvent)>& callback) const {
+  EventBuilder events(context_.names, callback);
+  const bool fits_all = stats_.lines <= events_max;
+  std::uint64_t to_skip =
+      !fits_all && lines_with_records_ > events_max ? lines_with_records_ - events_max : 0;
+  const std::uint64_t omitted =
+      fits_all ? 0 : stats_.lines - std::min<std::uint64_t>(lines_with_records_, events_max);
+  const auto on_record = [&](const LogRecord& record) {
+    const bool begins_event = record.kind == RecordKind::line || record.kind == RecordKind::native;
+    if (!fits_all && begins_event &&
+        (to_skip > 0 || (record.kind == RecordKind::line && record.arg1 == 0))) {
+      to_skip -= to_skip > 0 && (record.kind == RecordKind::native || record.arg1 == 1) ? 1 : 0;
       events.skip();
       return;
     }
-    events.put(fact, place_of(fact));
+    events.add(record, format_location(record));
   };
-  each_fact(take_fact, [&] { events.skip(); });
+  for_each_record(on_record, [&] { events.skip(); });
   events.finish();
-  return left_out;
+  return omitted;
 }
 
-std::uint64_t Logs::broken_rules() const {
-  return std::accumulate(broken_.begin(), broken_.end(), std::uint64_t{0});
+std::uint64_t LogAnalyzer::total_violations() const {
+  return std::accumulate(violation_counts_.begin(), violation_counts_.end(), std::uint64_t{0});
 }
 
-std::map<std::string, std::int64_t> Logs::shifted() const {
+std::map<std::string, std::int64_t> LogAnalyzer::clock_shifts() const {
   // What a member says of the clocks of others is right to a second.
-  const std::int64_t least_us = library_.clocks.is_alone() ? us_per_s : 0;
+  const std::int64_t shift_min_us =
+      context_.clock_skew.has_single_source() ? logformat::us_per_s : 0;
   std::map<std::string, std::int64_t> shifts;
-  for (const auto& [member, shift_us] : library_.clocks.shifted()) {
-    if (std::abs(shift_us) > least_us) {
-      shifts.emplace(library_.names.name_of(member), shift_us);
+  for (const auto& [member, shift_us] : context_.clock_skew.shifts()) {
+    if (std::abs(shift_us) > shift_min_us) {
+      shifts.emplace(context_.names.name_of(member), shift_us);
     }
   }
   return shifts;
 }
 
-std::vector<std::string> Logs::uncompared() const {
+std::vector<std::string> LogAnalyzer::uncompared_clocks() const {
   std::set<std::string> names;
-  for (const Key member : library_.clocks.unknown()) {
-    if (speakers_.size() > 1 && speakers_.contains(library_.names.name_of(member))) {
-      names.insert(library_.names.name_of(member));
+  for (const MemberKey member : context_.clock_skew.uncompared()) {
+    if (members_with_logs_.size() > 1 &&
+        members_with_logs_.contains(context_.names.name_of(member))) {
+      names.insert(context_.names.name_of(member));
     }
   }
   return {names.begin(), names.end()};
 }
 
-std::vector<std::string> Logs::left_out() const {
+std::vector<std::string> LogAnalyzer::excluded_members() const {
   std::set<std::string> names;
-  for (const Key member : library_.clusters.left_out()) {
-    names.insert(library_.names.name_of(member));
+  for (const MemberKey member : context_.clusters.excluded()) {
+    names.insert(context_.names.name_of(member));
   }
   return {names.begin(), names.end()};
 }
 
-std::string Logs::cluster() const { return library_.clusters.told(); }
+std::string LogAnalyzer::cluster_id() const { return context_.clusters.selected(); }
 
-std::vector<std::string> Logs::speakers() const { return {speakers_.begin(), speakers_.end()}; }
+std::vector<std::string> LogAnalyzer::members_with_logs() const {
+  return {members_with_logs_.begin(), members_with_logs_.end()};
+}
 
-std::vector<std::string> Logs::missing() const {
+std::vector<std::string> LogAnalyzer::members_without_logs() const {
   std::vector<std::string> missing;
-  std::set_difference(spoken_of_.begin(),
-                      spoken_of_.end(),
-                      speakers_.begin(),
-                      speakers_.end(),
+  std::set_difference(mentioned_members_.begin(),
+                      mentioned_members_.end(),
+                      members_with_logs_.begin(),
+                      members_with_logs_.end(),
                       std::back_inserter(missing));
   return missing;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

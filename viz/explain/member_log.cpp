@@ -1,167 +1,177 @@
 #include "viz/explain/member_log.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
 // Lines of one process may stand in the wrong order by a little. By more, another log begins: files
 // are joined with cat, and kubectl writes one pod's after the other's.
-constexpr std::int64_t disorder_us = 2 * us_per_s;
+constexpr std::int64_t reorder_tolerance_us = 2 * logformat::us_per_s;
 
 }  // namespace
 
-Stream::Stream(Library& library, std::uint32_t file, std::string title, Names::Rank rank)
-    : library_(&library), file_(file), title_(std::move(title)), rank_(rank) {
-  begin_part();
+MemberLog::MemberLog(ParseContext& context,
+                     std::uint32_t file_index,
+                     std::string title,
+                     MemberNames::NameRank rank)
+    : context_(&context), file_index_(file_index), title_(std::move(title)), rank_(rank) {
+  begin_run();
 }
 
-void Stream::begin_part() {
+void MemberLog::begin_run() {
   flush();
-  run_ = library_->store.begin_run();
-  begin_place();
+  run_ = context_->spool.begin_run();
+  begin_segment();
   name_.clear();
   last_us_ = 0;
 }
 
-void Stream::begin_place() {
-  place_ = library_->names.key(
-      Names::Kind::place, std::to_string(file_) + ' ' + std::to_string(parts_++) + ' ' + title_);
-  library_->names.call(place_, rank_, title_);
-  own_ = 0;
+void MemberLog::begin_segment() {
+  segment_ = context_->names.intern(MemberNames::Kind::log_segment,
+                                    fmt::format("{} {} {}", file_index_, segment_count_++, title_));
+  context_->names.add_name(segment_, rank_, title_);
+  self_ = 0;
   owner_ = 0;
-  log_ = {
-      .file = file_, .title = title_, .place = place_, .servers = {}, .itself = {}, .others = {}};
-  mixed_ = false;
+  log_info_ = {.file_index = file_index_,
+               .title = title_,
+               .segment = segment_,
+               .servers = {},
+               .self_keys = {},
+               .peers = {}};
+  has_mixed_sources_ = false;
 }
 
-void Stream::settle_place() {
-  if (mixed_) {
-    library_->nobody.insert(place_);
+void MemberLog::finish_segment() {
+  if (has_mixed_sources_) {
+    context_->ambiguous_segments.insert(segment_);
   } else if (owner_ != 0) {
-    library_->names.same(owner_, place_);
-    library_->names.call(owner_, rank_, title_);
+    context_->names.merge(owner_, segment_);
+    context_->names.add_name(owner_, rank_, title_);
   }
-  library_->owners.add(std::exchange(log_, {}));
+  context_->attribution.add(std::exchange(log_info_, {}));
 }
 
-void Stream::settle_name() {
-  if (!mixed_ && own_ != 0 && !name_.empty()) {
-    library_->names.call(own_, Names::Rank::name, name_);
+void MemberLog::commit_name() {
+  if (!has_mixed_sources_ && self_ != 0 && !name_.empty()) {
+    context_->names.add_name(self_, MemberNames::NameRank::member_name, name_);
   }
   name_.clear();
 }
 
-void Stream::take(const Moment& time, Told& told, std::uint32_t line) {
-  if (time.us + time.unit_us + disorder_us < last_us_) {
-    begin_part();
+void MemberLog::add(const logformat::LogTime& time, ParsedLine& parsed, std::uint32_t line_number) {
+  if (time.us + time.resolution_us + reorder_tolerance_us < last_us_) {
+    begin_run();
   }
   if (!time.is_coarse()) {
-    narrow(time.us);
+    narrow_times(time.us);
   }
   last_us_ = std::max(last_us_, time.us);
-  learn_own(told);
-  log_.hear(told);
-  if (!told.cluster.empty()) {
-    library_->clusters.note(told.cluster, told.own != 0 ? told.own : place_, time.us);
+  learn_self(parsed);
+  log_info_.observe(parsed);
+  if (!parsed.cluster_id.empty()) {
+    context_->clusters.observe(
+        parsed.cluster_id, parsed.self != 0 ? parsed.self : segment_, time.us);
   }
-  for (Fact& fact : told.facts) {
-    if (mixed_ && told.own == 0) {
+  for (LogRecord& record : parsed.records) {
+    if (has_mixed_sources_ && parsed.self == 0) {
       continue;
     }
-    fact.speaker = told.own != 0 ? told.own : own_ != 0 ? place_ : 0;
-    fact.file = file_;
-    fact.line = line;
-    place(time, fact);
-    waiting_.push_back(std::move(fact));
+    record.source = parsed.self != 0 ? parsed.self : self_ != 0 ? segment_ : 0;
+    record.file_index = file_index_;
+    record.line_number = line_number;
+    assign_time(time, record);
+    pending_.push_back(std::move(record));
   }
-  if (waiting_.size() > waiting_max || (!waiting_.empty() && !time.is_coarse() && own_ != 0)) {
-    release();
+  if (pending_.size() > pending_max || (!pending_.empty() && !time.is_coarse() && self_ != 0)) {
+    flush_pending();
   }
 }
 
 // `from_us` says how long before the line it began, and `to_us` at the latest, unless it is 0.
-void Stream::place(const Moment& time, Fact& fact) const {
-  fact.told_us = last_us_;
-  fact.exact = !time.is_coarse();
-  const std::int64_t before_us = fact.when.from_us;
-  const std::int64_t from_us = fact.exact ? time.us : std::max(time.us, last_us_);
-  const std::int64_t to_us = fact.exact ? time.us : time.us + time.unit_us - 1;
-  const std::int64_t latest_us = fact.when.to_us == 0 ? before_us : fact.when.to_us;
-  fact.when = {from_us + before_us, std::max(from_us, to_us) + latest_us};
+void MemberLog::assign_time(const logformat::LogTime& time, LogRecord& record) const {
+  record.logged_us = last_us_;
+  record.has_exact_time = !time.is_coarse();
+  const std::int64_t offset_us = record.when.from_us;
+  const std::int64_t from_us = record.has_exact_time ? time.us : std::max(time.us, last_us_);
+  const std::int64_t to_us = record.has_exact_time ? time.us : time.us + time.resolution_us - 1;
+  const std::int64_t latest_us = record.when.to_us == 0 ? offset_us : record.when.to_us;
+  record.when = {from_us + offset_us, std::max(from_us, to_us) + latest_us};
 }
 
-void Stream::learn_own(Told& told) {
-  Names& names = library_->names;
-  if (told.begins) {
-    settle_name();
-    own_ = 0;
+void MemberLog::learn_self(ParsedLine& parsed) {
+  MemberNames& names = context_->names;
+  if (parsed.is_process_start) {
+    commit_name();
+    self_ = 0;
   }
-  if (told.own != 0 && own_ == 0) {
+  if (parsed.self != 0 && self_ == 0) {
     // The log of another member may follow in the same file.
-    if (owner_ != 0 && names.has_id(owner_) && names.has_id(told.own) &&
-        names.member_of(owner_) != names.member_of(told.own)) {
-      settle_place();
-      begin_place();
+    if (owner_ != 0 && names.has_id(owner_) && names.has_id(parsed.self) &&
+        names.resolve(owner_) != names.resolve(parsed.self)) {
+      finish_segment();
+      begin_segment();
     }
-    owner_ = owner_ == 0 ? told.own : owner_;
-    names.same(told.own, owner_);
-    own_ = told.own;
-    for (Fact& fact : waiting_) {
-      fact.speaker = fact.speaker == 0 ? place_ : fact.speaker;
+    owner_ = owner_ == 0 ? parsed.self : owner_;
+    names.merge(parsed.self, owner_);
+    self_ = parsed.self;
+    for (LogRecord& record : pending_) {
+      record.source = record.source == 0 ? segment_ : record.source;
     }
-  } else if (told.own != 0 && names.member_of(told.own) != names.member_of(own_)) {
+  } else if (parsed.self != 0 && names.resolve(parsed.self) != names.resolve(self_)) {
     // A server of hashicorp/raft is called by its address here and by its id there.
-    if (names.has_id(told.own) != names.has_id(own_)) {
-      names.same(told.own, own_);
+    if (names.has_id(parsed.self) != names.has_id(self_)) {
+      names.merge(parsed.self, self_);
     } else {
-      mixed_ = true;
+      has_mixed_sources_ = true;
     }
   }
-  learn_name(told);
+  learn_name(parsed);
 }
 
-void Stream::learn_name(Told& told) {
-  if (told.name.empty()) {
+void MemberLog::learn_name(ParsedLine& parsed) {
+  if (parsed.self_name.empty()) {
     return;
   }
-  if (told.own != 0) {
-    library_->names.call(told.own, Names::Rank::name, told.name);
+  if (parsed.self != 0) {
+    context_->names.add_name(parsed.self, MemberNames::NameRank::member_name, parsed.self_name);
     return;
   }
-  mixed_ = mixed_ || (!name_.empty() && name_ != told.name);
-  name_ = told.name;
+  has_mixed_sources_ = has_mixed_sources_ || (!name_.empty() && name_ != parsed.self_name);
+  name_ = parsed.self_name;
 }
 
 // An exact time follows: what came before it in the file happened before it.
-void Stream::narrow(std::int64_t until_us) {
-  for (; narrowed_ < waiting_.size(); ++narrowed_) {
-    Fact& fact = waiting_[narrowed_];
-    if (!fact.exact && until_us >= fact.when.from_us) {
-      fact.when.to_us = std::min(fact.when.to_us, until_us);
+void MemberLog::narrow_times(std::int64_t until_us) {
+  for (; narrowed_count_ < pending_.size(); ++narrowed_count_) {
+    LogRecord& record = pending_[narrowed_count_];
+    if (!record.has_exact_time && until_us >= record.when.from_us) {
+      record.when.to_us = std::min(record.when.to_us, until_us);
     }
   }
 }
 
-void Stream::release() {
-  for (Fact& fact : waiting_) {
-    if (fact.speaker == 0) {
-      fact.speaker = place_;
+void MemberLog::flush_pending() {
+  for (LogRecord& record : pending_) {
+    if (record.source == 0) {
+      record.source = segment_;
     }
-    library_->clocks.note(fact);
-    library_->openings.note(run_, fact);
-    library_->store.put(run_, fact);
+    context_->clock_skew.observe(record);
+    context_->initial_states.observe(run_, record);
+    context_->spool.add(run_, record);
   }
-  waiting_.clear();
-  narrowed_ = 0;
+  pending_.clear();
+  narrowed_count_ = 0;
 }
 
-void Stream::flush() {
-  release();
-  settle_name();
-  settle_place();
+void MemberLog::flush() {
+  flush_pending();
+  commit_name();
+  finish_segment();
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

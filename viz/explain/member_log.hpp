@@ -14,63 +14,68 @@
 #include <string>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 // Where facts go, and what all streams learn together.
-struct Library {
-  Names names;
-  Owners owners;
-  Clocks clocks;
-  FactStore store;
-  Openings openings = {};
-  Clusters clusters = {};
-  std::set<Key> nobody = {};  // lines of several members that do not say whose they are
+struct ParseContext {
+  MemberNames names;
+  LogAttribution attribution;
+  ClockSkewEstimator clock_skew;
+  RecordSpool spool;
+  InitialStates initial_states = {};
+  ClusterSelector clusters = {};
+  std::set<MemberKey> ambiguous_segments =
+      {};  // lines of several members that do not say whose they are
 };
 
 // The lines of one file, or of one speaker in it, in their order. Gives facts their speaker, place
 // and time: a line may not say who wrote it, and may know its time only to a second, but those
 // around it do.
-class Stream {
+class MemberLog {
  public:
   // Facts that wait for a line that says who speaks, or when.
-  static constexpr std::size_t waiting_max = 4096;
+  static constexpr std::size_t pending_max = 4096;
 
   // `title`: what the file or the speaker is called.
-  Stream(Library& library, std::uint32_t file, std::string title, Names::Rank rank);
+  MemberLog(ParseContext& context,
+            std::uint32_t file_index,
+            std::string title,
+            MemberNames::NameRank rank);
 
-  void take(const Moment& time, Told& told, std::uint32_t line);
+  void add(const logformat::LogTime& time, ParsedLine& parsed, std::uint32_t line_number);
   // Nothing more will come.
   void flush();
 
  private:
-  void begin_part();
-  void begin_place();
-  void settle_place();
-  void settle_name();
-  void learn_name(Told& told);
-  void place(const Moment& time, Fact& fact) const;
-  void learn_own(Told& told);
-  void narrow(std::int64_t until_us);
-  void release();
+  void begin_run();
+  void begin_segment();
+  void finish_segment();
+  void commit_name();
+  void learn_name(ParsedLine& parsed);
+  void assign_time(const logformat::LogTime& time, LogRecord& record) const;
+  void learn_self(ParsedLine& parsed);
+  void narrow_times(std::int64_t until_us);
+  void flush_pending();
 
-  Library* library_;
-  std::uint32_t file_;
+  ParseContext* context_;
+  std::uint32_t file_index_;
   std::string title_;
-  Names::Rank rank_;
-  std::uint32_t parts_ = 0;
+  MemberNames::NameRank rank_;
+  std::uint32_t segment_count_ = 0;
   std::uint32_t run_ = 0;
   // Stands for whoever writes the lines that do not say whose they are. That is known at the end:
   // the one whom other lines name, if they all name the same.
-  Key place_ = 0;
-  Key owner_ = 0;
-  Key own_ = 0;       // 0: a process began, and has not said yet who it is
-  std::string name_;  // of the speaker, told without its id
-  Owners::Log log_;   // for a speaker that is never named
+  MemberKey segment_ = 0;
+  MemberKey owner_ = 0;
+  MemberKey self_ = 0;                // 0: a process began, and has not said yet who it is
+  std::string name_;                  // of the speaker, told without its id
+  LogAttribution::LogInfo log_info_;  // for a speaker that is never named
   // Several members write here without saying who: lines that name nobody are nobody's.
-  bool mixed_ = false;
+  bool has_mixed_sources_ = false;
   std::int64_t last_us_ = 0;
-  std::vector<Fact> waiting_;
-  std::size_t narrowed_ = 0;  // of those that wait: so many know their time as well as they can
+  std::vector<LogRecord> pending_;
+  std::size_t narrowed_count_ =
+      0;  // of those that wait: so many know their time as well as they can
 };
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -5,119 +5,119 @@
 #include <map>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
-std::string_view address_in(std::string_view url) {
+std::string_view extract_address(std::string_view url) {
   if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
     url.remove_prefix(scheme + 3);
   }
   return url.substr(0, url.find_first_of("/,] \""));
 }
 
-Key Names::key(Kind kind, std::string_view text) {
+MemberKey MemberNames::intern(Kind kind, std::string_view text) {
   if (kind == Kind::address) {
-    text = address_in(text);
+    text = extract_address(text);
   }
   if (text.empty() || text.size() > name_bytes_max) {
     return 0;
   }
-  if (const auto known = keys_.find(text); known != keys_.end()) {
-    return known->second;
+  if (const auto found = keys_.find(text); found != keys_.end()) {
+    return found->second;
   }
   if (members_.size() > keys_max) {
     return 0;
   }
-  const Key added = static_cast<Key>(members_.size());
-  keys_.emplace(text, added);
-  members_.push_back({.parent = added, .has_id = kind == Kind::id, .names = {}, .rank = 0});
-  if (kind != Kind::place) {
-    call(added, kind == Kind::id ? Rank::id : Rank::address, text);
+  const MemberKey new_key = static_cast<MemberKey>(members_.size());
+  keys_.emplace(text, new_key);
+  members_.push_back({.parent = new_key, .has_id = kind == Kind::id, .names = {}, .rank = 0});
+  if (kind != Kind::log_segment) {
+    add_name(new_key, kind == Kind::id ? NameRank::id : NameRank::address, text);
   }
-  return added;
+  return new_key;
 }
 
-Key Names::member_of(Key key) const {
+MemberKey MemberNames::resolve(MemberKey key) const {
   while (members_[key].parent != key) {
     key = members_[key].parent;
   }
   return key;
 }
 
-void Names::same(Key one, Key other) {
-  const Key into = member_of(one);
-  const Key from = member_of(other);
+void MemberNames::merge(MemberKey first, MemberKey second) {
+  const MemberKey into = resolve(first);
+  const MemberKey from = resolve(second);
   if (into == 0 || from == 0 || into == from || (members_[into].has_id && members_[from].has_id)) {
     return;
   }
   members_[from].parent = into;
   members_[into].has_id = members_[into].has_id || members_[from].has_id;
-  for (std::size_t rank = 0; rank < ranks; ++rank) {
+  for (std::size_t rank = 0; rank < rank_count; ++rank) {
     if (members_[into].names[rank].empty()) {
       members_[into].names[rank] = std::move(members_[from].names[rank]);
     }
   }
 }
 
-void Names::call(Key member, Rank rank, std::string_view name) {
+void MemberNames::add_name(MemberKey member, NameRank rank, std::string_view name) {
   if (member != 0 && !name.empty() && name.size() <= name_bytes_max) {
-    members_[member_of(member)].names[static_cast<std::size_t>(rank)] = name;
+    members_[resolve(member)].names[static_cast<std::size_t>(rank)] = name;
   }
 }
 
-bool Names::is_server(Key key) const {
-  const Member& member = members_[member_of(key)];
-  return member.has_id || !member.names[static_cast<std::size_t>(Rank::address)].empty();
+bool MemberNames::is_server(MemberKey key) const {
+  const Member& member = members_[resolve(key)];
+  return member.has_id || !member.names[static_cast<std::size_t>(NameRank::address)].empty();
 }
 
-bool Names::is_called(Key key, std::string_view word) const {
-  const auto ends = [](std::string_view text, std::size_t at) {
-    return at >= text.size() || std::isalnum(static_cast<unsigned char>(text[at])) == 0;
+bool MemberNames::name_contains_word(MemberKey key, std::string_view word) const {
+  const auto is_boundary = [](std::string_view text, std::size_t pos) {
+    return pos >= text.size() || std::isalnum(static_cast<unsigned char>(text[pos])) == 0;
   };
-  const Member& member = members_[member_of(key)];
+  const Member& member = members_[resolve(key)];
   return !word.empty() &&
-         std::any_of(member.names.begin(), member.names.end(), [&](const auto& it) {
-           const std::size_t at = it.find(word);
-           return at != std::string::npos && ends(it, at + word.size()) &&
-                  (at == 0 || ends(it, at - 1));
+         std::any_of(member.names.begin(), member.names.end(), [&](const auto& name) {
+           const std::size_t pos = name.find(word);
+           return pos != std::string::npos && is_boundary(name, pos + word.size()) &&
+                  (pos == 0 || is_boundary(name, pos - 1));
          });
 }
 
-const std::string& Names::name_of(Key key) const {
-  const Member& member = members_[member_of(key)];
+const std::string& MemberNames::name_of(MemberKey key) const {
+  const Member& member = members_[resolve(key)];
   return member.names[member.rank];
 }
 
 // A file or a pod that is called like a server is that server's, when its lines do not say whose
 // they are: "node0.log" and the id "node0". A server that others only call by its name, too, as
 // Consul's do: "New leader elected: consul-1" and "consul-1.log".
-void Names::join_places() {
-  std::map<std::string, Key> servers;
-  for (Key key = 1; key < members_.size(); ++key) {
+void MemberNames::merge_segments_by_name() {
+  std::map<std::string, MemberKey> servers;
+  for (MemberKey key = 1; key < members_.size(); ++key) {
     const Member& member = members_[key];
     if (member.parent == key) {
-      servers.emplace(member.names[static_cast<std::size_t>(Rank::id)], key);
-      servers.emplace(member.names[static_cast<std::size_t>(Rank::name)], key);
+      servers.emplace(member.names[static_cast<std::size_t>(NameRank::id)], key);
+      servers.emplace(member.names[static_cast<std::size_t>(NameRank::member_name)], key);
     }
   }
-  for (Key key = 1; key < members_.size(); ++key) {
+  for (MemberKey key = 1; key < members_.size(); ++key) {
     const Member& member = members_[key];
-    for (const Rank rank : {Rank::speaker, Rank::file}) {
+    for (const NameRank rank : {NameRank::log_source, NameRank::file_name}) {
       const std::string& title = member.names[static_cast<std::size_t>(rank)];
       const auto named = member.parent == key ? servers.find(title) : servers.end();
       if (!title.empty() && named != servers.end() && !is_server(named->second)) {
-        same(key, named->second);
+        merge(key, named->second);
       }
     }
   }
-  for (Key key = 1; key < members_.size(); ++key) {
+  for (MemberKey key = 1; key < members_.size(); ++key) {
     if (members_[key].parent != key || members_[key].has_id) {
       continue;
     }
-    for (const Rank rank : {Rank::speaker, Rank::file}) {
+    for (const NameRank rank : {NameRank::log_source, NameRank::file_name}) {
       const std::string& name = members_[key].names[static_cast<std::size_t>(rank)];
       const auto server = name.empty() ? servers.end() : servers.find(name);
       if (server != servers.end()) {
-        same(server->second, key);
+        merge(server->second, key);
         break;
       }
     }
@@ -125,7 +125,7 @@ void Names::join_places() {
 }
 
 // Gives it the next name that is less good; false when there is none.
-bool Names::lower(Key key) {
+bool MemberNames::use_next_name(MemberKey key) {
   Member& member = members_[key];
   for (std::size_t rank = member.rank; rank > 0; --rank) {
     if (!member.names[rank - 1].empty()) {
@@ -136,44 +136,45 @@ bool Names::lower(Key key) {
   return false;
 }
 
-void Names::settle() {
-  join_places();
-  std::vector<Key> open;
-  for (Key key = 1; key < members_.size(); ++key) {
+void MemberNames::finalize() {
+  merge_segments_by_name();
+  std::vector<MemberKey> unresolved;
+  for (MemberKey key = 1; key < members_.size(); ++key) {
     if (members_[key].parent == key) {
-      members_[key].rank = ranks;
-      if (lower(key)) {
-        open.push_back(key);
+      members_[key].rank = rank_count;
+      if (use_next_name(key)) {
+        unresolved.push_back(key);
       } else {
         members_[key].rank = 0;
       }
     }
   }
   // A server that replaced another one at its address is called the same, as people do.
-  const auto called = [&](Key key) {
+  const auto name_and_address = [&](MemberKey key) {
     const Member& member = members_[key];
-    const bool by_name = member.rank == static_cast<std::size_t>(Rank::name);
+    const bool by_name = member.rank == static_cast<std::size_t>(NameRank::member_name);
     return std::pair(member.names[member.rank],
-                     by_name ? member.names[static_cast<std::size_t>(Rank::address)] : "");
+                     by_name ? member.names[static_cast<std::size_t>(NameRank::address)] : "");
   };
-  for (std::size_t round = 0; round < ranks && !open.empty(); ++round) {
-    std::map<std::string, std::map<std::string, std::vector<Key>>> by_name;
-    for (const Key key : open) {
-      const auto [name, address] = called(key);
+  for (std::size_t round = 0; round < rank_count && !unresolved.empty(); ++round) {
+    std::map<std::string, std::map<std::string, std::vector<MemberKey>>> by_name;
+    for (const MemberKey key : unresolved) {
+      const auto [name, address] = name_and_address(key);
       by_name[name][address].push_back(key);
     }
-    open.clear();
+    unresolved.clear();
     for (const auto& [name, by_address] : by_name) {
       for (const auto& [address, keys] : by_address) {
-        const bool alone = by_address.size() == 1 && (keys.size() == 1 || !address.empty());
-        if (!alone) {
-          std::copy_if(keys.begin(), keys.end(), std::back_inserter(open), [&](Key key) {
-            return lower(key);
-          });
+        const bool is_unique = by_address.size() == 1 && (keys.size() == 1 || !address.empty());
+        if (!is_unique) {
+          std::copy_if(
+              keys.begin(), keys.end(), std::back_inserter(unresolved), [&](MemberKey key) {
+                return use_next_name(key);
+              });
         }
       }
     }
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -9,53 +9,53 @@
 #include <unordered_map>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 // A word by which logs mean a member. 0: nobody.
-using Key = std::uint32_t;
+using MemberKey = std::uint32_t;
 
 // Who is who: lines name members by id, by address and by name, and files by what they are called.
 // While the logs are read, it learns which of these are one member; settle() gives each its name.
-class Names {
+class MemberNames {
  public:
   // The next ones mean nobody, and a name that is longer neither.
   static constexpr std::size_t keys_max = 8192;
   static constexpr std::size_t name_bytes_max = 128;
 
   enum class Kind : std::uint8_t {
-    id,       // of a server: two of them are never one member
-    address,  // host:port, with or without a scheme
-    place,    // a part of a file
+    id,           // of a server: two of them are never one member
+    address,      // host:port, with or without a scheme
+    log_segment,  // a part of a file
   };
 
   // What a member may be called, the better ones last.
-  enum class Rank : std::uint8_t { id, address, file, speaker, name };
+  enum class NameRank : std::uint8_t { id, address, file_name, log_source, member_name };
 
-  Key key(Kind kind, std::string_view text);
-  void same(Key one, Key other);
-  void call(Key member, Rank rank, std::string_view name);
+  MemberKey intern(Kind kind, std::string_view text);
+  void merge(MemberKey first, MemberKey second);
+  void add_name(MemberKey member, NameRank rank, std::string_view name);
 
   // Nothing more is learned after this. Members that would be called alike are told apart.
-  void settle();
+  void finalize();
 
-  bool has_id(Key key) const { return members_[member_of(key)].has_id; }
+  bool has_id(MemberKey key) const { return members_[resolve(key)].has_id; }
 
   // It is known by an id or an address, not only by how people call it.
-  bool is_server(Key key) const;
+  bool is_server(MemberKey key) const;
   // `word` stands in its id or its address: "a" in "srv-a", "vault-0" in "vault-0.internal:8201".
-  bool is_called(Key key, std::string_view word) const;
+  bool name_contains_word(MemberKey key, std::string_view word) const;
 
   // All keys of a member have one.
-  Key member_of(Key key) const;
-  const std::string& name_of(Key key) const;
+  MemberKey resolve(MemberKey key) const;
+  const std::string& name_of(MemberKey key) const;
 
  private:
-  static constexpr std::size_t ranks = 5;
+  static constexpr std::size_t rank_count = 5;
 
   struct Member {
-    Key parent = 0;
+    MemberKey parent = 0;
     bool has_id = false;
-    std::array<std::string, ranks> names;
+    std::array<std::string, rank_count> names;
     std::size_t rank = 0;  // of the name that it got
   };
 
@@ -67,16 +67,18 @@ class Names {
     }
   };
 
-  void join_places();
-  bool lower(Key member);
+  void merge_segments_by_name();
+  bool use_next_name(MemberKey member);
 
-  std::unordered_map<std::string, Key, Hash, std::equal_to<>> keys_;
+  std::unordered_map<std::string, MemberKey, Hash, std::equal_to<>> keys_;
   std::vector<Member> members_ = std::vector<Member>(1);
 };
 
-inline Key id_key(Names& names, std::string_view id) { return names.key(Names::Kind::id, id); }
+inline MemberKey intern_id(MemberNames& names, std::string_view id) {
+  return names.intern(MemberNames::Kind::id, id);
+}
 
 // "http://10.0.0.1:2380/" without what is not the address.
-std::string_view address_in(std::string_view url);
+std::string_view extract_address(std::string_view url);
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

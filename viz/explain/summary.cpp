@@ -4,6 +4,7 @@
 #include "viz/timeline/timeline_builder.hpp"
 
 #include <boost/json/object.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -12,27 +13,28 @@
 #include <stdexcept>
 #include <vector>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 namespace {
 
-std::string joined(const std::vector<std::string>& words, std::string_view last = " and ") {
+std::string join_words(const std::vector<std::string>& items,
+                       std::string_view last_separator = " and ") {
   std::string text;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    text += i == 0 ? "" : i + 1 == words.size() ? std::string(last) : ", ";
-    text += words[i];
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    text += i == 0 ? "" : i + 1 == items.size() ? std::string(last_separator) : ", ";
+    text += items[i];
   }
   return text;
 }
 
-std::string counted(std::uint64_t count, std::string_view one, std::string_view many) {
-  return std::to_string(count) + ' ' + std::string(count == 1 ? one : many);
+std::string format_count(std::uint64_t count, std::string_view singular, std::string_view plural) {
+  return fmt::format("{} {}", count, count == 1 ? singular : plural);
 }
 
 // "7 h", "12 s", "0.4 s": how far a clock was off.
-std::string offset_text(std::int64_t us) {
-  constexpr std::int64_t quarter_us = 900 * us_per_s;
-  const double seconds = static_cast<double>(std::abs(us)) / us_per_s;
+std::string format_clock_offset(std::int64_t us) {
+  constexpr std::int64_t quarter_us = 900 * logformat::us_per_s;
+  const double seconds = static_cast<double>(std::abs(us)) / logformat::us_per_s;
   std::array<char, 32> text{};
   if (std::abs(us) >= quarter_us && us % quarter_us == 0) {
     std::snprintf(text.data(), text.size(), "%g h", seconds / 3600);
@@ -42,7 +44,7 @@ std::string offset_text(std::int64_t us) {
   return text.data();
 }
 
-constexpr std::array<std::string_view, rules> rule_texts = {
+constexpr std::array<std::string_view, invariant_count> invariant_titles = {
     "one leader per term",
     "one vote per term",
     "each leader elected by a quorum",
@@ -51,106 +53,124 @@ constexpr std::array<std::string_view, rules> rule_texts = {
 
 }  // namespace
 
-story::Story story_of(Logs& logs) {
+timeline::Timeline build_timeline(LogAnalyzer& analyzer) {
   constexpr std::size_t incidents_max = 2000;  // of more, the newest are told
-  story::Teller teller({.incidents = incidents_max});
-  logs.each_sign([&](const story::Sign& sign) { teller.take(sign); });
-  if (logs.figures().last_us == 0) {
-    const std::vector<std::string>& files = logs.files();
+  timeline::Builder builder({.incidents = incidents_max});
+  analyzer.for_each_observation(
+      [&](const timeline::Observation& observation) { builder.add(observation); });
+  if (analyzer.stats().last_us == 0) {
+    const std::vector<std::string>& files = analyzer.files();
     throw std::runtime_error(
-        "no recognized log lines in " + (files.empty() ? "no file" : files.front()) +
-        (files.size() > 1 ? " or the other files" : "") +
-        "; expected logs of etcd, Consul, Nomad, Vault or graftd, or graftd events");
+        fmt::format("no recognized log lines in {}{}; expected logs of etcd, Consul, Nomad, Vault "
+                    "or graftd, or graftd events",
+                    files.empty() ? "no file" : files.front(),
+                    files.size() > 1 ? " or the other files" : ""));
   }
-  return teller.ended();
+  return builder.build_final();
 }
 
-std::string time_text(std::int64_t us) { return format_rfc3339_ms(us / 1000); }
+std::string format_time_us(std::int64_t us) { return format_rfc3339_ms(us / 1000); }
 
-std::string source_of(const Figures& figures) {
+std::string format_sources(const ParseStats& stats) {
   std::vector<std::string> programs;
-  for (const auto& [program, versions] : figures.programs) {
-    const std::string of = joined({versions.begin(), versions.end()});
-    programs.push_back(program + (of.empty() ? "" : " " + of));
+  for (const auto& [program, versions] : stats.programs) {
+    const std::string version_list = join_words({versions.begin(), versions.end()});
+    programs.push_back(program + (version_list.empty() ? "" : " " + version_list));
   }
-  const std::string files = counted(figures.files, "file", "files");
-  return programs.empty() ? files : files + " of " + joined(programs);
+  const std::string files = format_count(stats.files, "file", "files");
+  return programs.empty() ? files : fmt::format("{} of {}", files, join_words(programs));
 }
 
-std::string summary_of(const Logs& logs) {
-  const Figures& figures = logs.figures();
-  std::string text = source_of(figures) + ", " + counted(figures.lines, "line", "lines");
-  if (const std::vector<std::string> speakers = logs.speakers(); !speakers.empty()) {
-    text += ", written by " + joined(speakers);
+std::string format_summary(const LogAnalyzer& analyzer) {
+  const ParseStats& stats = analyzer.stats();
+  std::string text =
+      fmt::format("{}, {}", format_sources(stats), format_count(stats.lines, "line", "lines"));
+  if (const std::vector<std::string> members = analyzer.members_with_logs(); !members.empty()) {
+    text += ", written by " + join_words(members);
   }
-  if (figures.last_us != 0) {
-    text += ", from " + time_text(figures.first_us) + " to " + time_text(figures.last_us);
+  if (stats.last_us != 0) {
+    text += fmt::format(
+        ", from {} to {}", format_time_us(stats.first_us), format_time_us(stats.last_us));
   }
   text += ".\n";
-  if (figures.not_understood > 0) {
-    text += counted(figures.not_understood, "line", "lines") +
-            " could not be parsed; the first is " + figures.first_not_understood + ".\n";
+  if (stats.unparsed > 0) {
+    text += fmt::format("{} could not be parsed; the first is {}.\n",
+                        format_count(stats.unparsed, "line", "lines"),
+                        stats.first_unparsed);
   }
-  for (const std::string& file : figures.broken) {
+  for (const std::string& file : stats.corrupt_files) {
     text += file + " is a truncated or corrupt gzip file; it was read up to that point.\n";
   }
-  if (const std::vector<std::string> others = logs.left_out(); !others.empty()) {
-    text += "These logs come from several clusters. Showing " + logs.cluster() +
-            "; skipped: " + joined(others) + ". Analyze each cluster's logs separately.\n";
+  if (const std::vector<std::string> excluded = analyzer.excluded_members(); !excluded.empty()) {
+    text += fmt::format(
+        "These logs come from several clusters. Showing {}; skipped: {}. Analyze each cluster's "
+        "logs separately.\n",
+        analyzer.cluster_id(),
+        join_words(excluded));
   }
-  if (figures.zoneless) {
+  if (stats.assumed_utc) {
     text += "Some timestamps have no time zone; UTC was assumed.\n";
   }
-  for (const auto& [member, shift_us] : logs.shifted()) {
-    text += "The clock of " + member + " is " + offset_text(shift_us) +
-            (shift_us < 0 ? " ahead" : " behind") +
-            (logs.moves_times() ? "; its timestamps were corrected.\n"
-                                : "; no timestamps were corrected.\n");
+  for (const auto& [member, shift_us] : analyzer.clock_shifts()) {
+    text += fmt::format("The clock of {} is {}{}{}",
+                        member,
+                        format_clock_offset(shift_us),
+                        shift_us < 0 ? " ahead" : " behind",
+                        analyzer.corrects_timestamps() ? "; its timestamps were corrected.\n"
+                                                       : "; no timestamps were corrected.\n");
   }
-  if (const std::vector<std::string> open = logs.uncompared(); !open.empty()) {
-    text += "The " + std::string(open.size() == 1 ? "clock" : "clocks") + " of " + joined(open) +
-            " could not be compared with the others, so clock skew may affect the times shown.\n";
+  if (const std::vector<std::string> uncompared = analyzer.uncompared_clocks();
+      !uncompared.empty()) {
+    text += fmt::format(
+        "The {} of {} could not be compared with the others, so clock skew may affect the times "
+        "shown.\n",
+        uncompared.size() == 1 ? "clock" : "clocks",
+        join_words(uncompared));
   }
-  if (const std::vector<std::string> missing = logs.missing(); !missing.empty()) {
-    text += "Missing " + std::string(missing.size() == 1 ? "log" : "logs") + " of " +
-            joined(missing) + ": what happened there is inferred from the other logs.\n";
+  if (const std::vector<std::string> missing = analyzer.members_without_logs(); !missing.empty()) {
+    text += fmt::format("Missing {} of {}: what happened there is inferred from the other logs.\n",
+                        missing.size() == 1 ? "log" : "logs",
+                        join_words(missing));
   }
   return text;
 }
 
-std::string checks_of(const Logs& logs) {
-  std::vector<std::string> kept;
-  std::vector<std::string> broken;
-  for (std::size_t i = 0; i < rules; ++i) {
-    if (logs.looked().at(i) > 0) {
-      (logs.broken().at(i) > 0 ? broken : kept).emplace_back(rule_texts.at(i));
+std::string format_checks(const LogAnalyzer& analyzer) {
+  std::vector<std::string> holding;
+  std::vector<std::string> violated;
+  for (std::size_t i = 0; i < invariant_count; ++i) {
+    if (analyzer.check_counts().at(i) > 0) {
+      (analyzer.violation_counts().at(i) > 0 ? violated : holding)
+          .emplace_back(invariant_titles.at(i));
     }
   }
-  if (kept.empty() && broken.empty()) {
+  if (holding.empty() && violated.empty()) {
     return "";
   }
-  return (broken.empty() ? ""
-                         : "Invariants violated (see the incidents): " + joined(broken) + ". ") +
-         (kept.empty() ? "" : "Invariants that hold: " + joined(kept) + ". ") +
-         "Not checked: Raft log entries and stored data, which these logs do not contain.\n";
+  return fmt::format(
+      "{}{}Not checked: Raft log entries and stored data, which these logs do not contain.\n",
+      violated.empty()
+          ? ""
+          : fmt::format("Invariants violated (see the incidents): {}. ", join_words(violated)),
+      holding.empty() ? "" : fmt::format("Invariants that hold: {}. ", join_words(holding)));
 }
 
-boost::json::array checks_json(const Logs& logs) {
+boost::json::array checks_to_json(const LogAnalyzer& analyzer) {
   boost::json::array checks;
-  if (checks_of(logs).empty()) {
+  if (format_checks(analyzer).empty()) {
     return checks;
   }
-  for (std::size_t i = 0; i < rules; ++i) {
-    const bool checked = logs.looked().at(i) > 0;
-    const bool violated = logs.broken().at(i) > 0;
+  for (std::size_t i = 0; i < invariant_count; ++i) {
+    const bool checked = analyzer.check_counts().at(i) > 0;
+    const bool violated = analyzer.violation_counts().at(i) > 0;
     checks.push_back(boost::json::object{
-        {"name", name_of(static_cast<Rule>(i))},
-        {"title", rule_texts.at(i)},
+        {"name", name_of(static_cast<Invariant>(i))},
+        {"title", invariant_titles.at(i)},
         {"verdict", violated ? "violated" : (checked ? "holds" : "unknown")},
-        {"count", logs.looked().at(i)},
+        {"count", analyzer.check_counts().at(i)},
         {"missing", checked ? "" : "these logs lack the required information"}});
   }
   return checks;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

@@ -8,24 +8,24 @@
 #include <cstdint>
 #include <string>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::explain {
 
 // What the logs tell. The command and the page both ask here: the same files have one story. Throws
 // std::runtime_error, with a sentence, when no line is of a log that is known.
-story::Story story_of(Logs& logs);
+timeline::Timeline build_timeline(LogAnalyzer& analyzer);
 
 // "3 files of etcd 3.4.23"
-std::string source_of(const Figures& figures);
+std::string format_sources(const ParseStats& stats);
 
 // What was read, and what it lacks, as lines for people. Valid after Logs::each_sign().
-std::string summary_of(const Logs& logs);
+std::string format_summary(const LogAnalyzer& analyzer);
 // Which rules of Raft such logs can show to be broken, and how often that was looked at.
-std::string checks_of(const Logs& logs);
+std::string format_checks(const LogAnalyzer& analyzer);
 // The same for programs, as vizor tells its own checks (docs/reference/invariants.md). An empty
 // list when nothing was looked at.
-boost::json::array checks_json(const Logs& logs);
+boost::json::array checks_to_json(const LogAnalyzer& analyzer);
 
 // "2026-12-18T21:17:37.350Z"
-std::string time_text(std::int64_t us);
+std::string format_time_us(std::int64_t us);
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::explain

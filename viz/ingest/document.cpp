@@ -14,7 +14,7 @@
 #include <array>
 #include <initializer_list>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 namespace {
 
@@ -27,7 +27,7 @@ constexpr std::int64_t ns_per_ms = 1'000'000;
 std::string first_scalar(const json::object& object,
                          std::initializer_list<std::string_view> paths) {
   for (const std::string_view path : paths) {
-    std::string text = scalar_text(find_path(object, path));
+    std::string text = scalar_to_string(find_path(object, path));
     if (!text.empty()) {
       return text;
     }
@@ -41,27 +41,27 @@ bool is_container_id(std::string_view text) {
 }
 
 // The id in ".../containers/<64 hex digits>/...-json.log".
-std::string container_of_path(std::string_view path) {
+std::string container_id_from_path(std::string_view path) {
   std::size_t begin = 0;
   while (begin < path.size()) {
     const std::size_t end = std::min(path.find('/', begin), path.size());
-    const std::string_view part = path.substr(begin, end - begin);
-    if (is_container_id(part)) {
-      return std::string(part);
+    const std::string_view segment = path.substr(begin, end - begin);
+    if (is_container_id(segment)) {
+      return std::string(segment);
     }
     begin = end + 1;
   }
   return {};
 }
 
-std::string container_of(const json::object& object, const std::string& source) {
+std::string find_container_id(const json::object& object, const std::string& source) {
   std::string id = first_scalar(object, {"container.id", "docker.container_id", "container_id"});
-  return id.empty() ? container_of_path(source) : id;
+  return id.empty() ? container_id_from_path(source) : id;
 }
 
-std::string node_of(const json::object& object,
-                    const std::string& container,
-                    std::string_view preset) {
+std::string find_node_name(const json::object& object,
+                           const std::string& container,
+                           std::string_view preset) {
   std::string node(preset);
   if (node.empty()) {
     node = first_scalar(object,
@@ -78,11 +78,11 @@ std::string node_of(const json::object& object,
   if (node.starts_with('/')) {
     node.erase(0, 1);
   }
-  return node.empty() ? "unknown" : std::string(prefix_of(node, node_name_bytes_max));
+  return node.empty() ? "unknown" : std::string(truncate_utf8(node, node_name_bytes_max));
 }
 
 // Only a string is a line: "log" and "event" are objects in newer shapes.
-std::string line_of(const json::object& object) {
+std::string find_log_line(const json::object& object) {
   for (const std::string_view path : {"message", "log", "event.original", "line"}) {
     const json::value* value = find_path(object, path);
     if (value != nullptr && value->is_string()) {
@@ -94,7 +94,7 @@ std::string line_of(const json::object& object) {
 
 // Some collectors decode the line themselves: its keys then stand in the document, or in an object
 // of it.
-std::string decoded_line_of(const json::object& object) {
+std::string find_decoded_line(const json::object& object) {
   if (object.contains("@message") || object.contains("@level")) {
     return json::serialize(object);
   }
@@ -108,9 +108,9 @@ std::string decoded_line_of(const json::object& object) {
 }
 
 // The cut is at byte 16,384, but where it went through a character both halves were replaced.
-bool is_piece_sized(std::string_view text) { return text.size() >= 16370 && text.size() <= 16400; }
+bool is_chunk_sized(std::string_view text) { return text.size() >= 16370 && text.size() <= 16400; }
 
-bool is_whole_object(std::string_view line) {
+bool parses_as_object(std::string_view line) {
   json::monotonic_resource storage;
   const auto value = parse_json(line, &storage);
   return value && value->is_object();
@@ -119,15 +119,15 @@ bool is_whole_object(std::string_view line) {
 // A line whose brackets close is no piece; asking that first saves most of the parsing.
 bool may_be_object(std::string_view line) { return line.starts_with('{') && line.ends_with('}'); }
 
-bool is_object(std::string_view line) { return may_be_object(line) && is_whole_object(line); }
+bool is_object(std::string_view line) { return may_be_object(line) && parses_as_object(line); }
 
-bool is_first_piece(std::string_view line) {
-  return is_piece_sized(line) && line.starts_with('{') && !is_object(line);
+bool is_first_chunk(std::string_view line) {
+  return is_chunk_sized(line) && line.starts_with('{') && !is_object(line);
 }
 
 }  // namespace
 
-bool is_transport_key(std::string_view key) {
+bool is_collector_key(std::string_view key) {
   constexpr std::array<std::string_view, 22> keys = {
       "@version",       "offset",      "source", "stream",     "index",
       "topic",          "prospector",  "beat",   "tags",       "docker_app",
@@ -137,18 +137,18 @@ bool is_transport_key(std::string_view key) {
   return std::find(keys.begin(), keys.end(), key) != keys.end() || key.starts_with("k8s_");
 }
 
-std::optional<LogDocument> read_log_document(const json::object& object, std::string_view node) {
+std::optional<LogDocument> parse_log_document(const json::object& object, std::string_view node) {
   LogDocument document;
-  document.message = line_of(object);
+  document.message = find_log_line(object);
   if (document.message.empty()) {
-    document.message = decoded_line_of(object);
+    document.message = find_decoded_line(object);
   }
   if (document.message.empty()) {
     return std::nullopt;
   }
   document.source = first_scalar(object, {"source", "log.file.path"});
-  document.container = container_of(object, document.source);
-  document.node = node_of(object, document.container, node);
+  document.container = find_container_id(object, document.source);
+  document.node = find_node_name(object, document.container, node);
   if (document.container.empty()) {
     document.container = document.node;
   }
@@ -160,18 +160,18 @@ std::optional<LogDocument> read_log_document(const json::object& object, std::st
     // is no part of what makes lines the same.
     document.time_ns = parse_timestamp(first_scalar(object, {"stands_at"}));
   }
-  document.offset = number_of(find_path(object, "offset"));
+  document.offset = get_uint(find_path(object, "offset"));
   if (!document.offset) {
-    document.offset = number_of(find_path(object, "log.offset"));
+    document.offset = get_uint(find_path(object, "log.offset"));
   }
   return document;
 }
 
-std::optional<std::uint64_t> hash_of(const LogDocument& document) {
+std::optional<std::uint64_t> document_hash(const LogDocument& document) {
   // Without an offset only a clock that is fine enough tells two equal lines apart.
-  const bool fine_time = document.time_ns && *document.time_ns % ns_per_ms != 0;
+  const bool has_sub_ms_time = document.time_ns && *document.time_ns % ns_per_ms != 0;
   const bool line_has_time = document.message.find("\"@timestamp\"") != std::string::npos;
-  if (!document.offset && !fine_time && !line_has_time) {
+  if (!document.offset && !has_sub_ms_time && !line_has_time) {
     return std::nullopt;
   }
   Digest hash = digest_of(document.node);
@@ -182,63 +182,65 @@ std::optional<std::uint64_t> hash_of(const LogDocument& document) {
   return digest_of(document.message, hash).value;
 }
 
-Way way_of(const LogDocument& document) {
+IngestPath ingest_path_of(const LogDocument& document) {
   if (document.offset) {
-    return Way::file;
+    return IngestPath::file;
   }
-  return document.source == "engine" ? Way::engine : Way::other;
+  return document.source == "engine" ? IngestPath::docker : IngestPath::other;
 }
 
-std::optional<std::uint64_t> key_on_all_ways(const LogDocument& document) {
+std::optional<std::uint64_t> cross_path_key(const LogDocument& document) {
   if (!is_container_id(document.container) || !document.time_ns) {
     return std::nullopt;
   }
   Digest hash = digest_of(document.container);
   hash = digest_of(document.stream, hash);
   hash = digest_of(std::to_string(*document.time_ns / ns_per_ms), hash);
-  return digest_of(repaired(document.message), hash).value;
+  return digest_of(clean_line(document.message), hash).value;
 }
 
-void PartialLines::take(LogDocument document, std::int64_t now_us, std::vector<LogDocument>& out) {
+void LineReassembler::add(LogDocument document,
+                          std::int64_t now_us,
+                          std::vector<LogDocument>& out) {
   const Key key(document.container + document.source, document.stream, document.timestamp);
-  const auto held = held_.find(key);
-  const std::string_view line = repaired(document.message);
-  if (held == held_.end()) {
-    if (!is_first_piece(line) || document.timestamp.empty()) {
+  const auto pending = pending_.find(key);
+  const std::string_view line = clean_line(document.message);
+  if (pending == pending_.end()) {
+    if (!is_first_chunk(line) || document.timestamp.empty()) {
       out.push_back(std::move(document));
       return;
     }
-    if (held_.size() >= lines_max) {
-      flush(now_us + hold_us, out);
+    if (pending_.size() >= lines_max) {
+      flush(now_us + timeout_us, out);
     }
     document.message = std::string(line);
-    held_.emplace(key, Held{std::move(document), now_us});
+    pending_.emplace(key, PendingLine{std::move(document), now_us});
     return;
   }
   if (is_object(line)) {
-    out.push_back(std::move(held->second.document));
+    out.push_back(std::move(pending->second.document));
     out.push_back(std::move(document));
-    held_.erase(held);
+    pending_.erase(pending);
     return;
   }
-  const bool goes_on = is_piece_sized(line);
-  std::string& whole = held->second.document.message;
-  whole += line;
-  if (is_object(whole) || !goes_on || whole.size() > line_bytes_max) {
-    out.push_back(std::move(held->second.document));
-    held_.erase(held);
+  const bool has_more = is_chunk_sized(line);
+  std::string& joined = pending->second.document.message;
+  joined += line;
+  if (is_object(joined) || !has_more || joined.size() > line_bytes_max) {
+    out.push_back(std::move(pending->second.document));
+    pending_.erase(pending);
   }
 }
 
-void PartialLines::flush(std::int64_t now_us, std::vector<LogDocument>& out) {
-  for (auto held = held_.begin(); held != held_.end();) {
-    if (now_us - held->second.since_us < hold_us) {
-      ++held;
+void LineReassembler::flush(std::int64_t now_us, std::vector<LogDocument>& out) {
+  for (auto pending = pending_.begin(); pending != pending_.end();) {
+    if (now_us - pending->second.since_us < timeout_us) {
+      ++pending;
       continue;
     }
-    out.push_back(std::move(held->second.document));
-    held = held_.erase(held);
+    out.push_back(std::move(pending->second.document));
+    pending = pending_.erase(pending);
   }
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

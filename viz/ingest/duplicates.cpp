@@ -4,32 +4,32 @@
 #include <limits>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 bool SeqWindow::insert(std::uint64_t seq) {
   constexpr std::uint64_t word_bits = 64;
   if (bits_.empty()) {
-    bits_.assign(window / word_bits, 0);
-    newest_ = seq;
+    bits_.assign(window_size / word_bits, 0);
+    max_seq_ = seq;
   }
   const auto word = [&](std::uint64_t number) -> std::uint64_t& {
-    return bits_[number % window / word_bits];
+    return bits_[number % window_size / word_bits];
   };
   const auto mask = [](std::uint64_t number) { return std::uint64_t{1} << (number % word_bits); };
-  if (seq > newest_ && seq - newest_ >= window) {
+  if (seq > max_seq_ && seq - max_seq_ >= window_size) {
     std::fill(bits_.begin(), bits_.end(), 0);
-    newest_ = seq;
+    max_seq_ = seq;
   }
-  while (newest_ < seq) {
-    ++newest_;
-    word(newest_) &= ~mask(newest_);
+  while (max_seq_ < seq) {
+    ++max_seq_;
+    word(max_seq_) &= ~mask(max_seq_);
   }
-  if (newest_ - seq >= window) {
+  if (max_seq_ - seq >= window_size) {
     return true;
   }
-  const bool came = (word(seq) & mask(seq)) != 0;
+  const bool seen = (word(seq) & mask(seq)) != 0;
   word(seq) |= mask(seq);
-  return !came;
+  return !seen;
 }
 
 bool SeenEvents::insert(const std::string& node, std::uint64_t incarnation, std::uint64_t seq) {
@@ -44,43 +44,43 @@ bool SeenEvents::insert(const std::string& node, std::uint64_t incarnation, std:
 }
 
 bool SeenHashes::insert(std::uint64_t hash) {
-  if (young_.contains(hash) || old_.contains(hash)) {
+  if (current_.contains(hash) || previous_.contains(hash)) {
     return false;
   }
-  if (young_.size() >= keys_max_) {
-    old_ = std::move(young_);
-    young_.clear();
+  if (current_.size() >= keys_max_) {
+    previous_ = std::move(current_);
+    current_.clear();
   }
-  young_.insert(hash);
+  current_.insert(hash);
   return true;
 }
 
 bool SeenDocuments::insert(const std::string& container, std::uint64_t hash) {
-  const bool has_room = containers_.contains(container) || containers_.size() < containers_max;
-  return containers_.try_emplace(has_room ? container : std::string(), keys_max)
+  const bool has_capacity = containers_.contains(container) || containers_.size() < containers_max;
+  return containers_.try_emplace(has_capacity ? container : std::string(), keys_max)
       .first->second.insert(hash);
 }
 
-bool SeenWays::insert(std::uint64_t key, Way way) {
-  if (young_.size() >= keys_max_ && !young_.contains(key)) {
-    old_ = std::exchange(young_, {});
+bool CrossPathDeduplicator::insert(std::uint64_t key, IngestPath path) {
+  if (current_.size() >= keys_max_ && !current_.contains(key)) {
+    previous_ = std::exchange(current_, {});
   }
-  auto found = young_.find(key);
-  if (found == young_.end()) {
-    const auto before = old_.find(key);
-    found = young_.emplace(key, before == old_.end() ? Counts() : before->second).first;
+  auto found = current_.find(key);
+  if (found == current_.end()) {
+    const auto previous = previous_.find(key);
+    found = current_.emplace(key, previous == previous_.end() ? Counts() : previous->second).first;
   }
   Counts& counts = found->second;
-  std::uint16_t& count = counts.of_way[static_cast<std::size_t>(way)];
+  std::uint16_t& count = counts.per_path[static_cast<std::size_t>(path)];
   if (count == std::numeric_limits<std::uint16_t>::max()) {
     return true;
   }
   ++count;
-  if (count <= counts.admitted) {
+  if (count <= counts.accepted) {
     return false;
   }
-  counts.admitted = count;
+  counts.accepted = count;
   return true;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

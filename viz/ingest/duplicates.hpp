@@ -13,18 +13,18 @@
 // What came already. All of it is bounded: what is older than a window counts as new, because an
 // event shown twice is a smaller evil than one that is lost.
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 // Which numbers of one incarnation of a node came, among the last `window` ones.
 class SeqWindow {
  public:
-  static constexpr std::uint64_t window = 1 << 20;
+  static constexpr std::uint64_t window_size = 1 << 20;
 
   // False when it came before.
   bool insert(std::uint64_t seq);
 
  private:
-  std::uint64_t newest_ = 0;
+  std::uint64_t max_seq_ = 0;
   std::vector<std::uint64_t> bits_;  // number modulo window
 };
 
@@ -49,12 +49,12 @@ class SeenHashes {
 
   bool insert(std::uint64_t hash);
 
-  std::size_t size() const { return young_.size() + old_.size(); }
+  std::size_t size() const { return current_.size() + previous_.size(); }
 
  private:
   std::size_t keys_max_;
-  std::unordered_set<std::uint64_t> young_;
-  std::unordered_set<std::uint64_t> old_;
+  std::unordered_set<std::uint64_t> current_;
+  std::unordered_set<std::uint64_t> previous_;
 };
 
 // Documents by the container they come from.
@@ -71,32 +71,32 @@ class SeenDocuments {
 };
 
 // The ways on which a container's line may come.
-enum class Way : std::uint8_t {
+enum class IngestPath : std::uint8_t {
   file,    // a collector reads the engine's file and counts offsets: log-pilot, Filebeat
-  engine,  // vizor follows the engine itself
+  docker,  // vizor follows the engine itself
   other,
 };
 
 // Tells a line that came on another way before from one that is merely equal: each way brings a
 // line once, so the n-th of equal lines on one way is the n-th on every other. Equal means the same
 // container, stream and words in the same millisecond, because that is all the ways have in common.
-class SeenWays {
+class CrossPathDeduplicator {
  public:
   // Lines remembered at least; at most twice as many.
-  explicit SeenWays(std::size_t keys_max) : keys_max_(keys_max) {}
+  explicit CrossPathDeduplicator(std::size_t keys_max) : keys_max_(keys_max) {}
 
   // False when the line came on another way.
-  bool insert(std::uint64_t key, Way way);
+  bool insert(std::uint64_t key, IngestPath path);
 
  private:
   struct Counts {
-    std::array<std::uint16_t, 3> of_way{};
-    std::uint16_t admitted = 0;
+    std::array<std::uint16_t, 3> per_path{};
+    std::uint16_t accepted = 0;
   };
 
   std::size_t keys_max_;
-  std::unordered_map<std::uint64_t, Counts> young_;
-  std::unordered_map<std::uint64_t, Counts> old_;
+  std::unordered_map<std::uint64_t, Counts> current_;
+  std::unordered_map<std::uint64_t, Counts> previous_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -1,12 +1,14 @@
 #include "viz/ingest/event.hpp"
 
-namespace graftd::viz {
+#include <fmt/core.h>
 
-std::string id_of(const StoredEvent& event) {
+namespace graftd::viz::ingest {
+
+std::string event_id(const StoredEvent& event) {
   if (event.seq == 0) {
     return {};
   }
-  return event.node + "/" + std::to_string(event.incarnation) + "/" + std::to_string(event.seq);
+  return fmt::format("{}/{}/{}", event.node, event.incarnation, event.seq);
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -6,337 +6,413 @@
 #include "viz/json_value.hpp"
 
 #include <boost/json/array.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t word_bytes_max = 64;
-constexpr std::size_t sentence_bytes_max = 400;
+constexpr std::size_t field_bytes_max = 64;
+constexpr std::size_t description_bytes_max = 400;
 
 using Details = json::object;
 
 // A field as a word of a sentence; "?" when the event does not bring it.
-std::string word(const Details& d, std::string_view field) {
-  const std::string text = scalar_text(find(d, field));
+std::string format_field(const Details& details, std::string_view field) {
+  const std::string text = scalar_to_string(find_field(details, field));
   if (text.empty()) {
     return "?";
   }
-  const std::string_view told = prefix_of(text, word_bytes_max);
-  return std::string(told) + (told.size() < text.size() ? "..." : "");
+  const std::string_view shown = truncate_utf8(text, field_bytes_max);
+  return std::string(shown) + (shown.size() < text.size() ? "..." : "");
 }
 
-bool has(const Details& d, std::string_view field) { return !scalar_text(find(d, field)).empty(); }
+bool has_field(const Details& details, std::string_view field) {
+  return !scalar_to_string(find_field(details, field)).empty();
+}
 
 // `before` + the field, or nothing when there is none.
-std::string if_any(std::string_view before, const Details& d, std::string_view field) {
-  return has(d, field) ? std::string(before) + word(d, field) : std::string();
+std::string format_optional(std::string_view prefix,
+                            const Details& details,
+                            std::string_view field) {
+  return has_field(details, field) ? std::string(prefix) + format_field(details, field)
+                                   : std::string();
 }
 
-std::string list(const Details& d, std::string_view field) {
+std::string format_names(const Details& details, std::string_view field) {
   std::string text;
-  for (const std::string& name : names_of(d, field)) {
+  for (const std::string& name : get_names(details, field)) {
     text += text.empty() ? "" : ", ";
-    text += prefix_of(name, word_bytes_max);
+    text += truncate_utf8(name, field_bytes_max);
   }
   return text.empty() ? "nobody" : text;
 }
 
-std::string term(const StoredEvent& event) { return "term " + std::to_string(event.term); }
+std::string format_term(const StoredEvent& event) { return fmt::format("term {}", event.term); }
 
-std::size_t size_of(const Details& d, std::string_view field) {
-  const json::value* value = find(d, field);
+std::size_t array_size(const Details& details, std::string_view field) {
+  const json::value* value = find_field(details, field);
   return value != nullptr && value->is_array() ? value->get_array().size() : 0;
 }
 
-std::string plural(std::uint64_t count, std::string_view one, std::string_view many) {
-  return std::to_string(count) + " " + std::string(count == 1 ? one : many);
+std::string format_count(std::uint64_t count,
+                         std::string_view singular,
+                         std::string_view plural_form) {
+  return fmt::format("{} {}", count, count == 1 ? singular : plural_form);
 }
 
 // " after 246 ms": three digits are enough to see what takes long. Nothing when it is not told.
-std::string after(std::string_view before, const Details& d, std::string_view field) {
-  const std::optional<std::uint64_t> us = number_of(d, field);
+std::string format_elapsed(std::string_view prefix,
+                           const Details& details,
+                           std::string_view field) {
+  const std::optional<std::uint64_t> us = get_uint(details, field);
   if (!us) {
     return {};
   }
-  constexpr std::uint64_t many = 1000;
-  if (*us < many) {
-    return std::string(before) + std::to_string(*us) + " us";
+  constexpr std::uint64_t thousand = 1000;
+  if (*us < thousand) {
+    return fmt::format("{}{} us", prefix, *us);
   }
-  const bool seconds = *us >= many * many;
-  const std::uint64_t whole = *us / (seconds ? many * many : many);
-  const std::uint64_t tenth = *us / (seconds ? many * 100 : 100) % 10;
-  std::string text = std::string(before) + std::to_string(whole);
-  text += whole < 100 ? "." + std::to_string(tenth) : "";
-  return text + (seconds ? " s" : " ms");
+  const bool use_seconds = *us >= thousand * thousand;
+  const std::uint64_t integer = *us / (use_seconds ? thousand * thousand : thousand);
+  const std::uint64_t tenth = *us / (use_seconds ? thousand * 100 : 100) % 10;
+  std::string text = std::string(prefix) + std::to_string(integer);
+  text += integer < 100 ? fmt::format(".{}", tenth) : "";
+  return text + (use_seconds ? " s" : " ms");
 }
 
-std::string start(const Details& d, const StoredEvent& event) {
-  const Details* restored = find_object(d, "restored");
+std::string describe_start(const Details& details, const StoredEvent& event) {
+  const Details* restored = find_object(details, "restored");
   std::string text = "starts";
-  text += if_any(", version ", d, "version");
-  if (restored != nullptr && number_of(*restored, "last").value_or(0) > 0) {
-    text += ", with a log up to " + word(*restored, "last") + " and " + term(event);
+  text += format_optional(", version ", details, "version");
+  if (restored != nullptr && get_uint(*restored, "last").value_or(0) > 0) {
+    text += fmt::format(
+        ", with a log up to {} and {}", format_field(*restored, "last"), format_term(event));
   }
   return text;
 }
 
-std::string stop(const Details& d, const StoredEvent&) {
-  return "stops" + if_any(": ", d, "reason") + if_any(", ", d, "error");
+std::string describe_stop(const Details& details, const StoredEvent&) {
+  return fmt::format("stops{}{}",
+                     format_optional(": ", details, "reason"),
+                     format_optional(", ", details, "error"));
 }
 
-std::string stat(const Details& d, const StoredEvent&) {
-  return "reports: log " + word(d, "last") + ", committed " + word(d, "commit") + ", applied " +
-         word(d, "applied");
+std::string describe_stat(const Details& details, const StoredEvent&) {
+  return fmt::format("reports: log {}, committed {}, applied {}",
+                     format_field(details, "last"),
+                     format_field(details, "commit"),
+                     format_field(details, "applied"));
 }
 
-std::string gap(const Details& d, const StoredEvent&) {
-  const std::uint64_t from = number_of(d, "from").value_or(0);
-  const std::uint64_t to = number_of(d, "to").value_or(from);
+std::string describe_gap(const Details& details, const StoredEvent&) {
+  const std::uint64_t from = get_uint(details, "from").value_or(0);
+  const std::uint64_t to = get_uint(details, "to").value_or(from);
   const std::uint64_t count = to >= from ? to - from + 1 : 0;
-  return plural(count, "event", "events") + " lost (" + std::to_string(from) + " to " +
-         std::to_string(to) + ")" + if_any(": ", d, "why");
+  return fmt::format("{} lost ({} to {}){}",
+                     format_count(count, "event", "events"),
+                     from,
+                     to,
+                     format_optional(": ", details, "why"));
 }
 
-std::string role(const Details& d, const StoredEvent& event) {
-  const std::string to = word(d, "to");
+std::string describe_role_change(const Details& details, const StoredEvent& event) {
+  const std::string to = format_field(details, "to");
   std::string text;
   if (to == "leader") {
-    text = "leads " + term(event);
-    if (size_of(d, "votes") > 0) {
-      text += ", elected by " + list(d, "votes");
+    text = "leads " + format_term(event);
+    if (array_size(details, "votes") > 0) {
+      text += ", elected by " + format_names(details, "votes");
     }
     return text;
   }
   if (to == "candidate") {
-    text = "requests votes in " + term(event);
+    text = "requests votes in " + format_term(event);
   } else if (to == "pre-candidate") {
-    text = "starts a pre-vote after " + term(event);
+    text = "starts a pre-vote after " + format_term(event);
   } else {
-    text = "becomes " + to + " in " + term(event);
+    text = fmt::format("becomes {} in {}", to, format_term(event));
   }
-  return text + if_any(": ", d, "why");
+  return text + format_optional(": ", details, "why");
 }
 
-std::string vote(const Details& d, const StoredEvent&) {
-  const bool pre = flag_of(d, "pre");
-  if (flag_of(d, "granted")) {
-    return (pre ? "grants a pre-vote to " : "votes for ") + word(d, "for") + " in term " +
-           word(d, "term");
+std::string describe_vote(const Details& details, const StoredEvent&) {
+  const bool pre_vote = get_bool(details, "pre");
+  if (get_bool(details, "granted")) {
+    return fmt::format("{}{} in term {}",
+                       pre_vote ? "grants a pre-vote to " : "votes for ",
+                       format_field(details, "for"),
+                       format_field(details, "term"));
   }
-  return (pre ? "denies a pre-vote to " : "denies its vote to ") + word(d, "for") + " in term " +
-         word(d, "term") + if_any(": ", d, "why");
+  return fmt::format("{}{} in term {}{}",
+                     pre_vote ? "denies a pre-vote to " : "denies its vote to ",
+                     format_field(details, "for"),
+                     format_field(details, "term"),
+                     format_optional(": ", details, "why"));
 }
 
-std::string content(const Details& d) {
-  const std::string kind = word(d, "kind");
+std::string describe_message(const Details& details) {
+  const std::string kind = format_field(details, "kind");
   if (kind == "AppendEntries") {
-    if (flag_of(d, "hb")) {
-      return "heartbeat, committed " + word(d, "commit");
+    if (get_bool(details, "hb")) {
+      return "heartbeat, committed " + format_field(details, "commit");
     }
-    return plural(number_of(d, "n").value_or(0), "entry", "entries") + " after " +
-           word(d, "prev_index");
+    return fmt::format("{} after {}",
+                       format_count(get_uint(details, "n").value_or(0), "entry", "entries"),
+                       format_field(details, "prev_index"));
   }
   if (kind == "AppendEntriesReply") {
-    return flag_of(d, "ok") ? "matches up to " + word(d, "match")
-                            : "rejects entries" + if_any(", retry from ", d, "hint");
+    return get_bool(details, "ok")
+               ? "matches up to " + format_field(details, "match")
+               : "rejects entries" + format_optional(", retry from ", details, "hint");
   }
   if (kind == "RequestVote" || kind == "PreVote") {
-    return kind + ", its log ends at " + word(d, "last");
+    return fmt::format("{}, its log ends at {}", kind, format_field(details, "last"));
   }
   if (kind == "RequestVoteReply" || kind == "PreVoteReply") {
-    return kind + (flag_of(d, "granted") ? ", granted" : ", denied");
+    return kind + (get_bool(details, "granted") ? ", granted" : ", denied");
   }
   return kind;
 }
 
-std::string receive(const Details& d, const StoredEvent&) {
-  std::string text = "receives from " + word(d, "from") + ": " + content(d);
-  if (has(d, "verdict") && text_of(d, "verdict") != "ok") {
-    text += " (" + word(d, "verdict") + ")";
+std::string describe_receive(const Details& details, const StoredEvent&) {
+  std::string text =
+      fmt::format("receives from {}: {}", format_field(details, "from"), describe_message(details));
+  if (has_field(details, "verdict") && get_string(details, "verdict") != "ok") {
+    text += fmt::format(" ({})", format_field(details, "verdict"));
   }
   return text;
 }
 
-std::string drop(const Details& d, const StoredEvent& event) {
-  const std::string other = text_of(d, "to") == event.node || !has(d, "to")
-                                ? "from " + word(d, "from")
-                                : "to " + word(d, "to");
-  return "drops a message " + other + if_any(": ", d, "why");
+std::string describe_drop(const Details& details, const StoredEvent& event) {
+  const std::string peer = get_string(details, "to") == event.node || !has_field(details, "to")
+                               ? "from " + format_field(details, "from")
+                               : "to " + format_field(details, "to");
+  return fmt::format("drops a message {}{}", peer, format_optional(": ", details, "why"));
 }
 
-std::string range(const Details& d, std::string_view from, std::string_view to) {
-  return word(d, from) == word(d, to) ? word(d, to) : word(d, from) + " to " + word(d, to);
+std::string format_range(const Details& details, std::string_view from, std::string_view to) {
+  return format_field(details, from) == format_field(details, to)
+             ? format_field(details, to)
+             : fmt::format("{} to {}", format_field(details, from), format_field(details, to));
 }
 
-std::string append(const Details& d, const StoredEvent&) {
-  const std::uint64_t count = number_of(d, "entries_n").value_or(size_of(d, "entries"));
-  return "appends " + plural(count, "entry", "entries") + " from " + word(d, "first");
+std::string describe_append(const Details& details, const StoredEvent&) {
+  const std::uint64_t count =
+      get_uint(details, "entries_n").value_or(array_size(details, "entries"));
+  return fmt::format("appends {} from {}",
+                     format_count(count, "entry", "entries"),
+                     format_field(details, "first"));
 }
 
 // `from` is what was committed before.
-std::string commit(const Details& d, const StoredEvent&) {
-  const std::uint64_t from = number_of(d, "from").value_or(0) + 1;
-  const std::uint64_t to = number_of(d, "to").value_or(from);
-  return "commits " + (from < to ? std::to_string(from) + " to " : std::string()) +
-         std::to_string(to) + (text_of(d, "by") == "quorum" ? ": stored on a quorum" : "");
+std::string describe_commit(const Details& details, const StoredEvent&) {
+  const std::uint64_t from = get_uint(details, "from").value_or(0) + 1;
+  const std::uint64_t to = get_uint(details, "to").value_or(from);
+  return fmt::format("commits {}{}{}",
+                     from < to ? fmt::format("{} to ", from) : std::string(),
+                     to,
+                     get_string(details, "by") == "quorum" ? ": stored on a quorum" : "");
 }
 
-std::string configuration(const Details& d, const StoredEvent&) {
-  return "has configuration " + word(d, "index") + " " + word(d, "phase") + ": voters " +
-         list(d, "voters") +
-         (size_of(d, "learners") > 0 ? ", learners " + list(d, "learners") : "");
+std::string describe_config_change(const Details& details, const StoredEvent&) {
+  return fmt::format(
+      "has configuration {} {}: voters {}{}",
+      format_field(details, "index"),
+      format_field(details, "phase"),
+      format_names(details, "voters"),
+      array_size(details, "learners") > 0 ? ", learners " + format_names(details, "learners") : "");
 }
 
-std::string decide(const Details& d, const StoredEvent&) {
-  return std::string("applies transaction ") + word(d, "index") + ": comparisons " +
-         (flag_of(d, "succeeded") ? "succeeded" : "failed") + ", " +
-         plural(number_of(d, "changed").value_or(0), "key changed", "keys changed") +
-         " at revision " + word(d, "rev");
+std::string describe_txn_apply(const Details& details, const StoredEvent&) {
+  return fmt::format(
+      "applies transaction {}: comparisons {}, {} at revision {}",
+      format_field(details, "index"),
+      get_bool(details, "succeeded") ? "succeeded" : "failed",
+      format_count(get_uint(details, "changed").value_or(0), "key changed", "keys changed"),
+      format_field(details, "rev"));
 }
 
-std::string ask(const Details& d, const StoredEvent&) {
-  return "receives request: " + word(d, "kind") + if_any(" ", d, "key") + if_any(" = ", d, "val");
+std::string describe_client_request(const Details& details, const StoredEvent&) {
+  return fmt::format("receives request: {}{}{}",
+                     format_field(details, "kind"),
+                     format_optional(" ", details, "key"),
+                     format_optional(" = ", details, "val"));
 }
 
-std::string answer(const Details& d, const StoredEvent&) {
-  return "responds " + word(d, "status") + if_any(" for ", d, "op") + after(" in ", d, "us");
+std::string describe_client_response(const Details& details, const StoredEvent&) {
+  return fmt::format("responds {}{}{}",
+                     format_field(details, "status"),
+                     format_optional(" for ", details, "op"),
+                     format_elapsed(" in ", details, "us"));
 }
 
-std::string generic(const Details&, const StoredEvent& event) { return "emits " + event.type; }
+std::string describe_generic(const Details&, const StoredEvent& event) {
+  return "emits " + event.type;
+}
 
-struct Phrase {
+struct Describer {
   std::string_view type;
-  std::string (*say)(const Details&, const StoredEvent&);
+  std::string (*describe)(const Details&, const StoredEvent&);
 };
 
-constexpr std::array phrases = {
-    Phrase{"node.start", start},
-    Phrase{"node.stop", stop},
-    Phrase{"node.stat", stat},
-    Phrase{"trace.gap", gap},
-    Phrase{"role.change", role},
-    Phrase{"vote", vote},
-    Phrase{"msg.recv", receive},
-    Phrase{"msg.drop", drop},
-    Phrase{"log.append", append},
-    Phrase{"config.change", configuration},
-    Phrase{"client.req", ask},
-    Phrase{"client.resp", answer},
-    Phrase{"op.invoke",
-           [](const Details& d, const StoredEvent&) {
-             return "calls " + word(d, "kind") + if_any(" ", d, "key") + if_any(" = ", d, "val");
-           }},
-    Phrase{"op.return",
-           [](const Details& d, const StoredEvent&) {
-             return "receives " + word(d, "status") + if_any(" = ", d, "val");
-           }},
-    Phrase{"timer.fire",
-           [](const Details& d, const StoredEvent&) {
-             return word(d, "timer") + " timer fires" + after(" after ", d, "waited_us");
-           }},
-    Phrase{"term.change",
-           [](const Details& d, const StoredEvent&) {
-             return "goes from term " + word(d, "from") + " to " + word(d, "to") +
-                    if_any(": ", d, "why");
-           }},
-    Phrase{"leader.seen",
-           [](const Details& d, const StoredEvent& e) {
-             return has(d, "leader") ? "follows " + word(d, "leader") + " in " + term(e)
-                                     : "knows no leader in " + term(e);
-           }},
-    Phrase{"hs.persist",
-           [](const Details& d, const StoredEvent&) {
-             return "persists term " + word(d, "term") +
-                    if_any(" and its vote for ", d, "voted_for");
-           }},
-    Phrase{"quorum.check",
-           [](const Details& d, const StoredEvent&) {
-             return (flag_of(d, "ok") ? "still has a quorum: " : "has lost its quorum: ") +
-                    list(d, "acks");
-           }},
-    Phrase{"transfer",
-           [](const Details& d, const StoredEvent&) {
-             return "transfers leadership to " + word(d, "to") + ": " + word(d, "phase");
-           }},
-    Phrase{"msg.send",
-           [](const Details& d, const StoredEvent&) {
-             return "sends to " + word(d, "to") + ": " + content(d);
-           }},
-    Phrase{"peer.conn",
-           [](const Details& d, const StoredEvent&) {
-             return "connection to " + word(d, "peer") + " is " + word(d, "state") +
-                    if_any(": ", d, "error");
-           }},
-    Phrase{"log.truncate",
-           [](const Details& d, const StoredEvent&) {
-             return "truncates entries " + range(d, "from", "old_last");
-           }},
-    Phrase{"log.persist",
-           [](const Details& d, const StoredEvent&) {
-             return "persists its log up to " + word(d, "last");
-           }},
-    Phrase{"progress",
-           [](const Details& d, const StoredEvent&) {
-             return "has replicated to " + word(d, "peer") + " up to " + word(d, "match");
-           }},
-    Phrase{"commit", commit},
-    Phrase{"apply",
-           [](const Details& d, const StoredEvent&) {
-             return "applies " + range(d, "first", "last");
-           }},
-    Phrase{"txn.apply", decide},
-    Phrase{"snap.begin",
-           [](const Details& d, const StoredEvent&) {
-             return "begins a snapshot up to " + word(d, "index");
-           }},
-    Phrase{"snap.end",
-           [](const Details& d, const StoredEvent&) {
-             return "completes a snapshot up to " + word(d, "index") + after(", after ", d, "us");
-           }},
-    Phrase{"snap.install",
-           [](const Details& d, const StoredEvent&) {
-             return "installs a snapshot up to " + word(d, "index") + if_any(" from ", d, "from");
-           }},
-    Phrase{"log.compact",
-           [](const Details& d, const StoredEvent&) {
-             return "compacts its log up to " + word(d, "to") + ", covered by a snapshot";
-           }},
-    Phrase{"read.index",
-           [](const Details& d, const StoredEvent&) {
-             return size_of(d, "acks") > 0
-                        ? "may read at " + word(d, "index") + ": " + list(d, "acks") +
-                              " confirmed it"
-                        : "confirms its leadership for a read at " + word(d, "index");
-           }},
-    Phrase{"fault.begin",
-           [](const Details& d, const StoredEvent& e) {
-             return "fault begins: " + fault_words(d, e.node);
-           }},
-    Phrase{"fault.end",
-           [](const Details& d, const StoredEvent& e) {
-             return "fault ends: " + fault_words(d, e.node);
-           }},
-    Phrase{"log",
-           [](const Details& d, const StoredEvent&) {
-             return std::string(prefix_of(text_of(d, "msg"), sentence_bytes_max));
-           }},
+constexpr std::array describers = {
+    Describer{"node.start", describe_start},
+    Describer{"node.stop", describe_stop},
+    Describer{"node.stat", describe_stat},
+    Describer{"trace.gap", describe_gap},
+    Describer{"role.change", describe_role_change},
+    Describer{"vote", describe_vote},
+    Describer{"msg.recv", describe_receive},
+    Describer{"msg.drop", describe_drop},
+    Describer{"log.append", describe_append},
+    Describer{"config.change", describe_config_change},
+    Describer{"client.req", describe_client_request},
+    Describer{"client.resp", describe_client_response},
+    Describer{"op.invoke",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("calls {}{}{}",
+                                   format_field(details, "kind"),
+                                   format_optional(" ", details, "key"),
+                                   format_optional(" = ", details, "val"));
+              }},
+    Describer{"op.return",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("receives {}{}",
+                                   format_field(details, "status"),
+                                   format_optional(" = ", details, "val"));
+              }},
+    Describer{"timer.fire",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("{} timer fires{}",
+                                   format_field(details, "timer"),
+                                   format_elapsed(" after ", details, "waited_us"));
+              }},
+    Describer{"term.change",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("goes from term {} to {}{}",
+                                   format_field(details, "from"),
+                                   format_field(details, "to"),
+                                   format_optional(": ", details, "why"));
+              }},
+    Describer{"leader.seen",
+              [](const Details& details, const StoredEvent& event) {
+                return has_field(details, "leader") ? fmt::format("follows {} in {}",
+                                                                  format_field(details, "leader"),
+                                                                  format_term(event))
+                                                    : "knows no leader in " + format_term(event);
+              }},
+    Describer{"hs.persist",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("persists term {}{}",
+                                   format_field(details, "term"),
+                                   format_optional(" and its vote for ", details, "voted_for"));
+              }},
+    Describer{"quorum.check",
+              [](const Details& details, const StoredEvent&) {
+                return (get_bool(details, "ok") ? "still has a quorum: "
+                                                : "has lost its quorum: ") +
+                       format_names(details, "acks");
+              }},
+    Describer{"transfer",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("transfers leadership to {}: {}",
+                                   format_field(details, "to"),
+                                   format_field(details, "phase"));
+              }},
+    Describer{"msg.send",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format(
+                    "sends to {}: {}", format_field(details, "to"), describe_message(details));
+              }},
+    Describer{"peer.conn",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("connection to {} is {}{}",
+                                   format_field(details, "peer"),
+                                   format_field(details, "state"),
+                                   format_optional(": ", details, "error"));
+              }},
+    Describer{"log.truncate",
+              [](const Details& details, const StoredEvent&) {
+                return "truncates entries " + format_range(details, "from", "old_last");
+              }},
+    Describer{"log.persist",
+              [](const Details& details, const StoredEvent&) {
+                return "persists its log up to " + format_field(details, "last");
+              }},
+    Describer{"progress",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("has replicated to {} up to {}",
+                                   format_field(details, "peer"),
+                                   format_field(details, "match"));
+              }},
+    Describer{"commit", describe_commit},
+    Describer{"apply",
+              [](const Details& details, const StoredEvent&) {
+                return "applies " + format_range(details, "first", "last");
+              }},
+    Describer{"txn.apply", describe_txn_apply},
+    Describer{"snap.begin",
+              [](const Details& details, const StoredEvent&) {
+                return "begins a snapshot up to " + format_field(details, "index");
+              }},
+    Describer{"snap.end",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("completes a snapshot up to {}{}",
+                                   format_field(details, "index"),
+                                   format_elapsed(", after ", details, "us"));
+              }},
+    Describer{"snap.install",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("installs a snapshot up to {}{}",
+                                   format_field(details, "index"),
+                                   format_optional(" from ", details, "from"));
+              }},
+    Describer{"log.compact",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("compacts its log up to {}, covered by a snapshot",
+                                   format_field(details, "to"));
+              }},
+    Describer{"read.index",
+              [](const Details& details, const StoredEvent&) {
+                return array_size(details, "acks") > 0
+                           ? fmt::format("may read at {}: {} confirmed it",
+                                         format_field(details, "index"),
+                                         format_names(details, "acks"))
+                           : "confirms its leadership for a read at " +
+                                 format_field(details, "index");
+              }},
+    Describer{"fault.begin",
+              [](const Details& details, const StoredEvent& event) {
+                return "fault begins: " + describe_fault(details, event.node);
+              }},
+    Describer{"fault.end",
+              [](const Details& details, const StoredEvent& event) {
+                return "fault ends: " + describe_fault(details, event.node);
+              }},
+    Describer{"log",
+              [](const Details& details, const StoredEvent&) {
+                return std::string(
+                    truncate_utf8(get_string(details, "msg"), description_bytes_max));
+              }},
 };
 
 }  // namespace
 
-std::string sentence_of(const json::object& details, const StoredEvent& event) {
-  const auto phrase = std::find_if(phrases.begin(), phrases.end(), [&](const Phrase& candidate) {
-    return candidate.type == event.type;
-  });
-  const std::string said = (phrase == phrases.end() ? generic : phrase->say)(details, event);
-  const std::string_view colon = event.type == "log" || event.type == "trace.gap" ? ": " : " ";
-  return std::string(prefix_of(event.node, word_bytes_max)) + std::string(colon) +
-         std::string(prefix_of(said, sentence_bytes_max));
+std::string describe_event(const json::object& details, const StoredEvent& event) {
+  const auto describer =
+      std::find_if(describers.begin(), describers.end(), [&](const Describer& candidate) {
+        return candidate.type == event.type;
+      });
+  const std::string description =
+      (describer == describers.end() ? describe_generic : describer->describe)(details, event);
+  const std::string_view separator = event.type == "log" || event.type == "trace.gap" ? ": " : " ";
+  return std::string(truncate_utf8(event.node, field_bytes_max)) + std::string(separator) +
+         std::string(truncate_utf8(description, description_bytes_max));
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

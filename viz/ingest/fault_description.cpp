@@ -4,13 +4,15 @@
 #include "viz/ingest/native.hpp"
 #include "viz/json_value.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <string_view>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 namespace {
 
 namespace json = boost::json;
@@ -18,8 +20,9 @@ namespace json = boost::json;
 constexpr std::size_t fault_name_bytes_max = 64;
 constexpr std::size_t fault_text_bytes_max = 200;
 
-std::string name(const json::object& params, std::string_view field) {
-  return std::string(prefix_of(scalar_text(find(params, field)), fault_name_bytes_max));
+std::string fault_param(const json::object& params, std::string_view field) {
+  return std::string(
+      truncate_utf8(scalar_to_string(find_field(params, field)), fault_name_bytes_max));
 }
 
 // Between whom. An empty peer: all of them.
@@ -29,46 +32,50 @@ struct Link {
   std::string direction;  // in, out or both, as the node sees it
 };
 
-Link link_of(const json::object& params, const std::string& node) {
-  Link link{.node = node, .peer = name(params, "peer"), .direction = name(params, "direction")};
+Link parse_link(const json::object& params, const std::string& node) {
+  Link link{.node = node,
+            .peer = fault_param(params, "peer"),
+            .direction = fault_param(params, "direction")};
   if (link.peer == "*") {
     link.peer.clear();
   }
   return link;
 }
 
-std::string cut_off(const Link& link) {
+std::string describe_partition(const Link& link) {
   if (link.direction == "in") {
     return (link.peer.empty() ? "no peer can reach " : link.peer + " cannot reach ") + link.node;
   }
   if (link.direction == "out") {
-    return link.node + " cannot reach " + (link.peer.empty() ? "any peer" : link.peer);
+    return fmt::format("{} cannot reach {}", link.node, link.peer.empty() ? "any peer" : link.peer);
   }
-  return link.node + " partitioned" + (link.peer.empty() ? "" : " from " + link.peer);
+  return fmt::format("{} partitioned{}", link.node, link.peer.empty() ? "" : " from " + link.peer);
 }
 
-std::string messages(const Link& link, const std::string& rpc) {
-  const std::string what = rpc == "append" ? "entries " : rpc == "vote" ? "votes " : "messages ";
-  const bool all = link.peer.empty();
+std::string describe_messages(const Link& link, const std::string& rpc) {
+  const std::string noun = rpc == "append" ? "entries " : rpc == "vote" ? "votes " : "messages ";
+  const bool all_peers = link.peer.empty();
   if (link.direction == "in") {
-    return what + (all ? "" : "from " + link.peer + " ") + "to " + link.node;
+    return fmt::format(
+        "{}{}to {}", noun, all_peers ? "" : fmt::format("from {} ", link.peer), link.node);
   }
   if (link.direction == "out") {
-    return what + "from " + link.node + (all ? "" : " to " + link.peer);
+    return fmt::format("{}from {}{}", noun, link.node, all_peers ? "" : " to " + link.peer);
   }
-  return what + (all ? "of " + link.node : "between " + link.node + " and " + link.peer);
+  return noun +
+         (all_peers ? "of " + link.node : fmt::format("between {} and {}", link.node, link.peer));
 }
 
 // Numbers come as text; 0 for none.
-double amount(const json::object& params, std::string_view field) {
-  const std::string text = scalar_text(find(params, field));
+double numeric_param(const json::object& params, std::string_view field) {
+  const std::string text = scalar_to_string(find_field(params, field));
   double value = 0;
   std::from_chars(text.data(), text.data() + text.size(), value);
   return std::isfinite(value) ? std::max(value, 0.0) : 0;
 }
 
 // With one digit after the point, where it is not 0.
-std::string short_number(double value) {
+std::string format_decimal(double value) {
   std::array<char, 32> text{};
   const double tenths = std::min(std::round(value * 10), 1e15);
   const int digits = std::fmod(tenths, 10) == 0 ? 0 : 1;
@@ -77,50 +84,55 @@ std::string short_number(double value) {
   return error == std::errc() ? std::string(text.data(), end) : std::string("?");
 }
 
-std::string time_text(double us) {
+std::string format_duration_us(double us) {
   constexpr double us_per_ms = 1000;
   constexpr double us_per_s = 1000 * us_per_ms;
-  return us < us_per_s ? short_number(us / us_per_ms) + " ms" : short_number(us / us_per_s) + " s";
+  return us < us_per_s ? format_decimal(us / us_per_ms) + " ms"
+                       : format_decimal(us / us_per_s) + " s";
 }
 
 // "50 ms ± 10 ms late, 30% lost"
-std::string amounts(const json::object& params) {
+std::string describe_impairments(const json::object& params) {
   std::string text;
   const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : ", ") + part; };
-  const double delay = amount(params, "delay_us");
-  const double jitter = amount(params, "jitter_us");
+  const double delay = numeric_param(params, "delay_us");
+  const double jitter = numeric_param(params, "jitter_us");
   if (delay + jitter > 0) {
-    add(time_text(delay) + (jitter > 0 ? " ± " + time_text(jitter) : "") + " late");
+    add(fmt::format("{}{} late",
+                    format_duration_us(delay),
+                    jitter > 0 ? " ± " + format_duration_us(jitter) : ""));
   }
-  const auto add_share = [&](std::string_view field, const std::string& what) {
+  const auto add_percentage = [&](std::string_view field, const std::string& label) {
     constexpr double percent = 100;
-    if (const double share = amount(params, field); share > 0) {
-      add(short_number(share * percent) + "% " + what);
+    if (const double fraction = numeric_param(params, field); fraction > 0) {
+      add(fmt::format("{}% {}", format_decimal(fraction * percent), label));
     }
   };
-  add_share("drop", "lost");
-  add_share("duplicate", "duplicated");
-  add_share("reorder", "reordered");
+  add_percentage("drop", "lost");
+  add_percentage("duplicate", "duplicated");
+  add_percentage("reorder", "reordered");
   return text;
 }
 
-std::string node_struck(const json::object& details,
-                        const json::object& params,
-                        const std::string& teller) {
-  if (const std::string node = name(params, "node"); !node.empty()) {
+std::string find_target_node(const json::object& details,
+                             const json::object& params,
+                             const std::string& reporter) {
+  if (const std::string node = fault_param(params, "node"); !node.empty()) {
     return node;
   }
-  const std::vector<std::string> nodes = names_of(details, "nodes");
+  const std::vector<std::string> nodes = get_names(details, "nodes");
   if (!nodes.empty()) {
     return nodes.front();
   }
-  return teller == "chaos" ? std::string() : teller;
+  return reporter == "chaos" ? std::string() : reporter;
 }
 
 // In the words of who made it; else just its kind.
-std::string told(const json::object& params, const std::string& kind, const Link& link) {
-  if (const std::string text = scalar_text(find(params, "text")); !text.empty()) {
-    return std::string(prefix_of(text, fault_text_bytes_max));
+std::string describe_generic_fault(const json::object& params,
+                                   const std::string& kind,
+                                   const Link& link) {
+  if (const std::string text = scalar_to_string(find_field(params, "text")); !text.empty()) {
+    return std::string(truncate_utf8(text, fault_text_bytes_max));
   }
   return (kind.empty() ? "fault" : kind) + (link.node.empty() ? "" : " of " + link.node) +
          (link.peer.empty() ? "" : " from " + link.peer);
@@ -128,29 +140,32 @@ std::string told(const json::object& params, const std::string& kind, const Link
 
 }  // namespace
 
-std::string fault_words(const json::object& details, const std::string& teller) {
-  const std::string kind = name(details, "kind");
-  const json::object* given = find_object(details, "params");
-  if (given == nullptr) {
+std::string describe_fault(const json::object& details, const std::string& reporter) {
+  const std::string kind = fault_param(details, "kind");
+  const json::object* params_object = find_object(details, "params");
+  if (params_object == nullptr) {
     return kind.empty() ? "fault" : kind;
   }
-  const json::object& params = *given;
-  const Link link = link_of(params, node_struck(details, params, teller));
+  const json::object& params = *params_object;
+  const Link link = parse_link(params, find_target_node(details, params, reporter));
   if (link.node.empty()) {
-    return told(params, kind, link);
+    return describe_generic_fault(params, kind, link);
   }
-  const std::string rpc = name(params, "rpc");
+  const std::string rpc = fault_param(params, "rpc");
   if ((kind == "partition" || kind == "isolate") && (rpc.empty() || rpc == "any")) {
-    return cut_off(link);
+    return describe_partition(link);
   }
   if (kind == "kill" || kind == "pause") {
     return link.node + (kind == "kill" ? " killed" : " paused");
   }
   if (kind == "disk-full") {
-    return "disk of " + link.node + (name(params, "space") == "low" ? " nearly full" : " full");
+    return fmt::format("disk of {}{}",
+                       link.node,
+                       fault_param(params, "space") == "low" ? " nearly full" : " full");
   }
-  const std::string how_much = amounts(params);
-  return how_much.empty() ? told(params, kind, link) : messages(link, rpc) + " " + how_much;
+  const std::string impairments = describe_impairments(params);
+  return impairments.empty() ? describe_generic_fault(params, kind, link)
+                             : fmt::format("{} {}", describe_messages(link, rpc), impairments);
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 namespace {
 
 struct MessageSpelling {
@@ -69,10 +69,9 @@ constexpr auto message_spellings = std::to_array<MessageSpelling>({
 // Returns the string that follows `key` in a JSON object. A log shipper may have inserted spaces
 // between the key and the value.
 std::string_view string_after_key(std::string_view object, std::string_view key) {
-  const std::size_t at = object.find(key);
-  return at == std::string_view::npos
-             ? ""
-             : foreign::between(object.substr(at + key.size()), "\"", "\"");
+  const std::size_t pos = object.find(key);
+  return pos == std::string_view::npos ? ""
+                                       : text_between(object.substr(pos + key.size()), "\"", "\"");
 }
 
 }  // namespace
@@ -103,13 +102,13 @@ HashicorpServer parse_hashicorp_server(std::string_view text) {
     server.address = string_after_key(text, "\"Address\":");
     return server;
   }
-  server.id = foreign::between(text, "ID:", " ");
-  server.address = foreign::between(text, "Address:", "}");
+  server.id = text_between(text, "ID:", " ");
+  server.address = text_between(text, "Address:", "}");
   if (server.id.empty()) {  // "{Voter ID ADDRESS}"
-    foreign::Words words(text);
-    words.until(" ");
-    server.id = words.until(" ");
-    server.address = words.rest().substr(0, words.rest().find('}'));
+    Scanner scanner(text);
+    scanner.consume_until(" ");
+    server.id = scanner.consume_until(" ");
+    server.address = scanner.remaining().substr(0, scanner.remaining().find('}'));
   }
   return server;
 }
@@ -125,4 +124,4 @@ std::vector<HashicorpServer> parse_hashicorp_servers(std::string_view list) {
   return servers;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

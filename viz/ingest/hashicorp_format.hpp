@@ -11,7 +11,7 @@
 // state from each line as it arrives. `vizor explain` (viz/explain/hashicorp.hpp) records what each
 // line states, and resolves names, clocks and causes only after it has read every file.
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 // A log message, independent of its spelling in a particular version.
 enum class HashicorpMessage : std::uint8_t {
@@ -94,4 +94,4 @@ HashicorpServer parse_hashicorp_server(std::string_view text);
 // Parses a configuration: "[{Suffrage:Voter ID:a Address:h:1} {...}]".
 std::vector<HashicorpServer> parse_hashicorp_servers(std::string_view list);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -11,15 +11,15 @@
 #include <array>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 namespace {
 
 namespace json = boost::json;
 
 constexpr std::size_t hclog_message_bytes_max = 64 << 10;
 
-std::string level_of(const json::object& line) {
-  const std::string level = lower(said_in(line, "@level"));
+std::string parse_level(const json::object& line) {
+  const std::string level = to_lower(short_string_field(line, "@level"));
   if (level == "warning") {
     return "warn";
   }
@@ -30,13 +30,13 @@ std::string level_of(const json::object& line) {
   return std::find(levels.begin(), levels.end(), level) == levels.end() ? "unknown" : level;
 }
 
-void read_state(const json::object& state, StoredEvent& event) {
+void parse_raft_state(const json::object& state, StoredEvent& event) {
   NodeChange& change = event.change;
-  change.term = number_of(state, "currentTerm");
-  change.commit = number_of(state, "commitIndex");
-  change.applied = number_of(state, "lastApplied");
-  change.last = number_of(state, "lastLogIndex");
-  const std::string role = lower(said_in(state, "state"));
+  change.term = get_uint(state, "currentTerm");
+  change.commit_index = get_uint(state, "commitIndex");
+  change.applied_index = get_uint(state, "lastApplied");
+  change.last_index = get_uint(state, "lastLogIndex");
+  const std::string role = to_lower(short_string_field(state, "state"));
   if (role == "shutdown") {
     change.stopped = true;
   } else if (!role.empty()) {
@@ -47,11 +47,11 @@ void read_state(const json::object& state, StoredEvent& event) {
   }
 }
 
-std::uint64_t last_entry_of(const json::object& request) {
-  const json::array* entries = list_of(request, "Entries");
+std::uint64_t last_entry_index(const json::object& request) {
+  const json::array* entries = find_array(request, "Entries");
   const json::object* last =
       entries == nullptr || entries->empty() ? nullptr : entries->back().if_object();
-  return last == nullptr ? 0 : number_of(*last, "Index").value_or(0);
+  return last == nullptr ? 0 : get_uint(*last, "Index").value_or(0);
 }
 
 // Returns the type of the graftd event that corresponds to `message`, or "log" if there is none.
@@ -82,100 +82,102 @@ std::string_view event_type_for(HashicorpMessage message, const NodeChange& chan
       return "log.truncate";
     case Message::append_entries_received:
     case Message::append_entries_sent:
-      return change.last ? "log.append" : "log";
+      return change.last_index ? "log.append" : "log";
     default:
       return "log";
   }
 }
 
-bool raft_speaks(const std::string& module) {
+bool is_raft_module(const std::string& module) {
   return module.find("raft") != std::string::npos || module == "core" || module.empty();
 }
 
 }  // namespace
 
-void HclogReader::read(const json::object& line, StoredEvent& event) {
+void HclogParser::parse(const json::object& line, StoredEvent& event) {
   event.origin = Origin::hclog;
   event.type = "log";
-  event.level = level_of(line);
-  event.module = said_in(line, "@module");
-  event.caller = said_in(line, "@caller");
-  event.message = std::string(prefix_of(text_of(line, "@message"), hclog_message_bytes_max));
-  if (const auto time = parse_timestamp(scalar_text(find(line, "@timestamp")))) {
+  event.level = parse_level(line);
+  event.module = short_string_field(line, "@module");
+  event.caller = short_string_field(line, "@caller");
+  event.message = std::string(truncate_utf8(get_string(line, "@message"), hclog_message_bytes_max));
+  if (const auto time = parse_timestamp(scalar_to_string(find_field(line, "@timestamp")))) {
     event.time_ns = *time;
-    event.at_us = *time / 1000;
+    event.wall_us = *time / 1000;
   }
   const Message message = parse_hashicorp_message(event.message);
   names_.learn(line, message, event.node);
   infer(message, line, event);
-  event.hearsay = raft_speaks(event.module) ? hearsay_in(message, line, event) : std::nullopt;
+  event.peer_report =
+      is_raft_module(event.module) ? infer_peer_report(message, line, event) : std::nullopt;
   event.inferred = !(event.change == NodeChange());
   event.type = event.inferred ? event_type_for(message, event.change) : "log";
-  event.of_member = event.inferred || event.module.find("raft") != std::string::npos;
-  if (event.of_member) {
-    note(event);
+  event.from_member = event.inferred || event.module.find("raft") != std::string::npos;
+  if (event.from_member) {
+    update_node_state(event);
   }
 }
 
-void HclogReader::note(StoredEvent& event) {
-  if (known_.size() >= nodes_max && !known_.contains(event.node)) {
+void HclogParser::update_node_state(StoredEvent& event) {
+  if (nodes_.size() >= nodes_max && !nodes_.contains(event.node)) {
     return;
   }
-  Known& known = known_[event.node];
+  NodeState& state = nodes_[event.node];
   NodeChange& change = event.change;
   if (event.type == "node.start") {
     // It does not say with what; a reader that forgets all at a start is told.
     change.role = "follower";
-    change.term = change.term.value_or(known.term);
-    change.commit = known.commit;
-    change.applied = known.applied;
-    change.last = known.last;
+    change.term = change.term.value_or(state.term);
+    change.commit_index = state.commit_index;
+    change.applied_index = state.applied_index;
+    change.last_index = state.last_index;
   }
-  known.term = change.fresh ? 0 : std::max(known.term, change.term.value_or(0));
-  known.commit = change.commit.value_or(known.commit);
-  known.applied = change.applied.value_or(known.applied);
-  known.last = std::max(change.last.value_or(known.last), known.commit);
-  if (change.commit) {
-    change.last = known.last;
+  state.term = change.empty_state ? 0 : std::max(state.term, change.term.value_or(0));
+  state.commit_index = change.commit_index.value_or(state.commit_index);
+  state.applied_index = change.applied_index.value_or(state.applied_index);
+  state.last_index = std::max(change.last_index.value_or(state.last_index), state.commit_index);
+  if (change.commit_index) {
+    change.last_index = state.last_index;
   }
-  event.term = known.term;
+  event.term = state.term;
 }
 
 // A vote for it, success where it replicates, and what the kernel says when nobody listens. Any
 // other failure to reach a server may be the network's, and that server is well.
-std::optional<Hearsay> HclogReader::hearsay_in(Message message,
-                                               const json::object& line,
-                                               const StoredEvent& event) const {
-  const auto say = [&](Hearsay::Kind kind, std::string node) -> std::optional<Hearsay> {
+std::optional<PeerReport> HclogParser::infer_peer_report(Message message,
+                                                         const json::object& line,
+                                                         const StoredEvent& event) const {
+  const auto report = [&](PeerReport::Kind kind, std::string node) -> std::optional<PeerReport> {
     if (node.empty() || node == event.node) {
       return std::nullopt;
     }
-    return Hearsay{kind, std::move(node)};
+    return PeerReport{kind, std::move(node)};
   };
   if (message == Message::vote_granted) {
-    return say(Hearsay::Kind::votes_for_it, names_.node_of(text_of(line, "from")));
+    return report(PeerReport::Kind::granted_vote, names_.node_for_id(get_string(line, "from")));
   }
   if (message == Message::pipelining) {
-    return say(Hearsay::Kind::follows_it, names_.peer_in(line));
+    return report(PeerReport::Kind::is_follower, names_.find_peer(line));
   }
-  const std::string_view error = text_of(line, "error");
+  const std::string_view error = get_string(line, "error");
   if (error.ends_with("connection refused") || error.ends_with("no route to host")) {
-    return say(Hearsay::Kind::does_not_listen, names_.peer_in(line));
+    return report(PeerReport::Kind::not_listening, names_.find_peer(line));
   }
   return std::nullopt;
 }
 
-void HclogReader::infer(Message message, const json::object& line, StoredEvent& event) const {
+void HclogParser::infer(Message message, const json::object& line, StoredEvent& event) const {
   NodeChange& change = event.change;
   change.stopped = message == Message::exited;
   change.started = message == Message::started || message == Message::initializing_raft ||
                    message == Message::initial_configuration;
-  if (!raft_speaks(event.module)) {
+  if (!is_raft_module(event.module)) {
     return;
   }
   if (const json::object* state = find_object(line, "raft-state")) {
-    read_state(*state, event);
-    change.fresh = message == Message::initial_state && change.term == 0U && change.last == 0U;
+    parse_raft_state(*state, event);
+    change.empty_state =
+        message == Message::initial_state && change.term == 0U && change.last_index == 0U;
     return;
   }
   infer_election(message, line, event);
@@ -183,17 +185,17 @@ void HclogReader::infer(Message message, const json::object& line, StoredEvent& 
   infer_request(message, line, event);
 }
 
-void HclogReader::infer_election(Message message,
+void HclogParser::infer_election(Message message,
                                  const json::object& line,
                                  StoredEvent& event) const {
   NodeChange& change = event.change;
   switch (message) {
     case Message::entering_follower: {
-      const std::string_view id = text_of(line, "leader-id");
-      const std::string_view leader = text_of(line, "leader");
-      const std::string_view address = leader.empty() ? text_of(line, "leader-address") : leader;
+      const std::string_view id = get_string(line, "leader-id");
+      const std::string_view leader = get_string(line, "leader");
+      const std::string_view address = leader.empty() ? get_string(line, "leader-address") : leader;
       change.role = "follower";
-      change.leader = id.empty() ? names_.name_of(address) : names_.node_of(id);
+      change.leader = id.empty() ? names_.node_for_address(address) : names_.node_for_id(id);
       break;
     }
     case Message::entering_candidate:
@@ -210,7 +212,7 @@ void HclogReader::infer_election(Message message,
       change.leader = event.node;
       break;
     case Message::vote_granted:
-      if (names_.node_of(text_of(line, "from")) == event.node) {
+      if (names_.node_for_id(get_string(line, "from")) == event.node) {
         change.vote = event.node;
       }
       break;
@@ -231,25 +233,25 @@ void HclogReader::infer_election(Message message,
     default:
       return;
   }
-  change.term = number_of(line, "term");
+  change.term = get_uint(line, "term");
 }
 
-void HclogReader::infer_log(Message message, const json::object& line, StoredEvent& event) const {
+void HclogParser::infer_log(Message message, const json::object& line, StoredEvent& event) const {
   NodeChange& change = event.change;
-  const bool snapshot =
+  const bool is_snapshot =
       message == Message::snapshot_started || message == Message::snapshot_complete;
-  if (snapshot || message == Message::snapshot_restored) {
-    change.applied = number_of(line, snapshot ? "index" : "last-index");
-    change.commit = change.applied;
-    change.at_least = change.applied.has_value();
+  if (is_snapshot || message == Message::snapshot_restored) {
+    change.applied_index = get_uint(line, is_snapshot ? "index" : "last-index");
+    change.commit_index = change.applied_index;
+    change.is_lower_bound = change.applied_index.has_value();
   } else if (message == Message::clearing_log_suffix) {
-    const std::uint64_t from = number_of(line, "from").value_or(0);
+    const std::uint64_t from = get_uint(line, "from").value_or(0);
     change.role = "follower";
-    change.last = from > 0 ? std::optional(from - 1) : std::nullopt;
+    change.last_index = from > 0 ? std::optional(from - 1) : std::nullopt;
   }
 }
 
-void HclogReader::infer_request(Message message,
+void HclogParser::infer_request(Message message,
                                 const json::object& line,
                                 StoredEvent& event) const {
   const bool received = message == Message::append_entries_received;
@@ -260,23 +262,24 @@ void HclogReader::infer_request(Message message,
   }
   NodeChange& change = event.change;
   // A heartbeat of this library leaves the term, and nothing else, filled in.
-  if (const auto term = number_of(*request, "Term"); term && *term != 0) {
+  if (const auto term = get_uint(*request, "Term"); term && *term != 0) {
     change.term = term;
   }
   change.role = received ? "follower" : "leader";
-  change.leader = received ? names_.name_of(text_of(*request, "Leader")) : event.node;
+  change.leader = received ? names_.node_for_address(get_string(*request, "Leader")) : event.node;
   // A leader may send what a follower lacks and it has had for long.
-  const auto known = known_.find(event.node);
-  const std::uint64_t had = received || known == known_.end() ? 0 : known->second.last;
-  if (const std::uint64_t last = last_entry_of(*request); last != 0 && last >= had) {
-    change.last = last;
+  const auto state = nodes_.find(event.node);
+  const std::uint64_t known_last_index =
+      received || state == nodes_.end() ? 0 : state->second.last_index;
+  if (const std::uint64_t last = last_entry_index(*request);
+      last != 0 && last >= known_last_index) {
+    change.last_index = last;
   }
-  if (const auto commit = number_of(*request, "LeaderCommitIndex");
-      sent && commit && *commit != 0) {
+  if (const auto commit = get_uint(*request, "LeaderCommitIndex"); sent && commit && *commit != 0) {
     // This library hands over to the state machine what it commits.
-    change.commit = commit;
-    change.applied = commit;
+    change.commit_index = commit;
+    change.applied_index = commit;
   }
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -12,27 +12,27 @@
 #include <optional>
 #include <string>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 // Reads the state of a node out of the log lines of hashicorp/raft, as the seed, Consul, Nomad and
 // Vault write them. Their words change between versions and the types of their fields even within
 // one, so everything here is a guess and marked as such.
-class HclogReader {
+class HclogParser {
  public:
   // Beyond, nothing is remembered of further ones.
   static constexpr std::size_t nodes_max = 64;
 
   // An object that has keys of hclog: level, module, caller and text, and what follows for the
   // node. Time and node are set already; the line's own time wins.
-  void read(const boost::json::object& line, StoredEvent& event);
+  void parse(const boost::json::object& line, StoredEvent& event);
 
  private:
   // What is known of a node from its lines so far.
-  struct Known {
+  struct NodeState {
     std::uint64_t term = 0;
-    std::uint64_t commit = 0;
-    std::uint64_t applied = 0;
-    std::uint64_t last = 0;
+    std::uint64_t commit_index = 0;
+    std::uint64_t applied_index = 0;
+    std::uint64_t last_index = 0;
   };
 
   using Message = HashicorpMessage;
@@ -43,13 +43,13 @@ class HclogReader {
   void infer_log(Message message, const boost::json::object& line, StoredEvent& event) const;
   void infer_request(Message message, const boost::json::object& line, StoredEvent& event) const;
 
-  std::optional<Hearsay> hearsay_in(Message message,
-                                    const boost::json::object& line,
-                                    const StoredEvent& event) const;
-  void note(StoredEvent& event);
+  std::optional<PeerReport> infer_peer_report(Message message,
+                                              const boost::json::object& line,
+                                              const StoredEvent& event) const;
+  void update_node_state(StoredEvent& event);
 
   ServerNames names_;
-  std::map<std::string, Known> known_;  // by node
+  std::map<std::string, NodeState> nodes_;  // by node
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

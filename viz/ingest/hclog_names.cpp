@@ -7,17 +7,17 @@
 
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t said_bytes_max = 256;
+constexpr std::size_t short_string_bytes_max = 256;
 
 }  // namespace
 
-std::string said_in(const json::object& line, std::string_view name) {
-  return std::string(prefix_of(text_of(line, name), said_bytes_max));
+std::string short_string_field(const json::object& line, std::string_view name) {
+  return std::string(truncate_utf8(get_string(line, name), short_string_bytes_max));
 }
 
 void ServerNames::learn(const json::object& line,
@@ -26,14 +26,14 @@ void ServerNames::learn(const json::object& line,
   const json::object* config = find_object(line, "config");
   if (message == HashicorpMessage::voting_for_self ||
       message == HashicorpMessage::pre_voting_for_self) {
-    learn_self(said_in(line, "id"), node);
+    learn_self(short_string_field(line, "id"), node);
   } else if (config != nullptr) {
-    learn_self(said_in(*config, "LocalID"), node);
-  } else if (const auto own = addresses_.find(said_in(line, "local-address"));
-             own != addresses_.end()) {
-    learn_self(own->second, node);
+    learn_self(short_string_field(*config, "LocalID"), node);
+  } else if (const auto local = id_by_address_.find(short_string_field(line, "local-address"));
+             local != id_by_address_.end()) {
+    learn_self(local->second, node);
   }
-  for (const HashicorpServer& server : parse_hashicorp_servers(text_of(line, "servers"))) {
+  for (const HashicorpServer& server : parse_hashicorp_servers(get_string(line, "servers"))) {
     learn_address(std::string(server.address), std::string(server.id));
   }
   if (const json::object* peer = find_object(line, "peer")) {
@@ -44,27 +44,27 @@ void ServerNames::learn(const json::object& line,
       learn_entries(*request);
     }
   }
-  if (!text_of(line, "server-addr").empty()) {
-    learn_address(said_in(line, "server-addr"), said_in(line, "server-id"));
+  if (!get_string(line, "server-addr").empty()) {
+    learn_address(short_string_field(line, "server-addr"), short_string_field(line, "server-id"));
   }
 }
 
 void ServerNames::learn_self(std::string id, const std::string& node) {
-  if (!id.empty() && (ids_.size() < addresses_max || ids_.contains(id))) {
-    ids_[std::move(id)] = node;
+  if (!id.empty() && (node_by_id_.size() < addresses_max || node_by_id_.contains(id))) {
+    node_by_id_[std::move(id)] = node;
   }
 }
 
 void ServerNames::learn_server(const json::object& server) {
-  learn_address(said_in(server, "Address"), said_in(server, "ID"));
+  learn_address(short_string_field(server, "Address"), short_string_field(server, "ID"));
 }
 
 void ServerNames::learn_entries(const json::object& request) {
-  const json::array* entries = list_of(request, "Entries");
+  const json::array* entries = find_array(request, "Entries");
   for (const json::value& entry : entries == nullptr ? json::array() : *entries) {
     const json::object* data =
         entry.is_object() ? find_object(entry.get_object(), "Data") : nullptr;
-    const json::value* servers = data == nullptr ? nullptr : find(*data, "Servers");
+    const json::value* servers = data == nullptr ? nullptr : find_field(*data, "Servers");
     if (servers == nullptr || !servers->is_array()) {
       continue;
     }
@@ -77,37 +77,38 @@ void ServerNames::learn_entries(const json::object& request) {
 }
 
 void ServerNames::learn_address(std::string address, std::string id) {
-  if (address.empty() || id.empty() || id.size() > said_bytes_max ||
-      address.size() > said_bytes_max) {
+  if (address.empty() || id.empty() || id.size() > short_string_bytes_max ||
+      address.size() > short_string_bytes_max) {
     return;
   }
-  if (addresses_.size() < addresses_max || addresses_.contains(address)) {
-    addresses_[std::move(address)] = std::move(id);
+  if (id_by_address_.size() < addresses_max || id_by_address_.contains(address)) {
+    id_by_address_[std::move(address)] = std::move(id);
   }
 }
 
 // Of Consul and Nomad the ids are no names: they are only known to be a node's when it said so.
-std::string ServerNames::node_of(std::string_view id) const {
-  const auto known = ids_.find(std::string(id));
-  return known == ids_.end() ? std::string(id) : known->second;
+std::string ServerNames::node_for_id(std::string_view id) const {
+  const auto found = node_by_id_.find(std::string(id));
+  return found == node_by_id_.end() ? std::string(id) : found->second;
 }
 
-std::string ServerNames::name_of(std::string_view address) const {
-  const auto known = addresses_.find(std::string(address));
-  return known == addresses_.end() ? std::string(address) : node_of(known->second);
+std::string ServerNames::node_for_address(std::string_view address) const {
+  const auto found = id_by_address_.find(std::string(address));
+  return found == id_by_address_.end() ? std::string(address) : node_for_id(found->second);
 }
 
 // An object with id and address, or one of the two.
-std::string ServerNames::peer_in(const json::object& line) const {
+std::string ServerNames::find_peer(const json::object& line) const {
   for (const std::string_view name : {"peer", "target"}) {
     if (const json::object* server = find_object(line, name)) {
-      return node_of(text_of(*server, "ID"));
+      return node_for_id(get_string(*server, "ID"));
     }
-    if (const std::string_view text = text_of(line, name); !text.empty()) {
-      return addresses_.contains(std::string(text)) ? name_of(text) : node_of(text);
+    if (const std::string_view text = get_string(line, name); !text.empty()) {
+      return id_by_address_.contains(std::string(text)) ? node_for_address(text)
+                                                        : node_for_id(text);
     }
   }
   return {};
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -9,10 +9,10 @@
 #include <string>
 #include <string_view>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 // A name or a word, cut after 256 bytes; empty when there is none.
-std::string said_in(const boost::json::object& line, std::string_view name);
+std::string short_string_field(const boost::json::object& line, std::string_view name);
 
 // What servers of hashicorp/raft are called in each other's log lines, by id or address, and as
 // which nodes they are known here. Learned from the lines themselves.
@@ -24,10 +24,10 @@ class ServerNames {
 
   void learn(const boost::json::object& line, HashicorpMessage message, const std::string& node);
 
-  std::string node_of(std::string_view id) const;
-  std::string name_of(std::string_view address) const;
+  std::string node_for_id(std::string_view id) const;
+  std::string node_for_address(std::string_view address) const;
   // Of which other server the line speaks; empty for none.
-  std::string peer_in(const boost::json::object& line) const;
+  std::string find_peer(const boost::json::object& line) const;
 
  private:
   void learn_self(std::string id, const std::string& node);
@@ -35,8 +35,8 @@ class ServerNames {
   void learn_entries(const boost::json::object& request);
   void learn_address(std::string address, std::string id);
 
-  std::map<std::string, std::string> addresses_;
-  std::map<std::string, std::string> ids_;
+  std::map<std::string, std::string> id_by_address_;
+  std::map<std::string, std::string> node_by_id_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 inline constexpr std::size_t body_bytes_max = 64 << 20;
 inline constexpr std::size_t line_bytes_max = 1 << 20;
@@ -27,60 +27,60 @@ inline constexpr std::size_t body_lines_max = 1 << 19;
 
 // What became of one body. `accepted`, `duplicate` and `malformed` count its documents and lines;
 // `refused` those of nodes beyond the limit.
-struct Intake {
+struct IngestResult {
   std::uint64_t accepted = 0;
   std::uint64_t duplicate = 0;
   std::uint64_t malformed = 0;
-  std::uint64_t refused = 0;
+  std::uint64_t rejected = 0;
   bool empty = false;  // there was nothing in it at all
   // Why the rest of the body was not read, as a sentence; empty: all was.
-  std::string too_large;
+  std::string too_large_error;
   std::vector<StoredEvent> events;
 };
 
 // A body that is being read. It stays where it is, since its parts point into it.
-struct OpenBody {
-  OpenBody(std::string bytes, std::string_view node_name)
-      : text(std::move(bytes)), node(node_name), rest(text, line_bytes_max) {}
+struct BodyCursor {
+  BodyCursor(std::string bytes, std::string_view node_name)
+      : text(std::move(bytes)), node(node_name), splitter(text, line_bytes_max) {}
 
-  OpenBody(const OpenBody&) = delete;
-  OpenBody& operator=(const OpenBody&) = delete;
+  BodyCursor(const BodyCursor&) = delete;
+  BodyCursor& operator=(const BodyCursor&) = delete;
 
   const std::string text;
   const std::string node;
-  BodyElements rest;
+  JsonSplitter splitter;
   std::size_t lines = 0;  // documents, and lines in them, so far
-  Intake intake;          // the counts are of all parts; the events those that nobody took yet
+  IngestResult result;    // the counts are of all parts; the events those that nobody took yet
 };
 
 // Understands everything that arrives at `POST /log` and `POST /ingest`; nothing in a body can make
 // it fail. One thread at a time.
-class Ingest {
+class Ingester {
  public:
   // Members of a cluster that are told apart. The next one takes the place of the one that has been
   // silent for longest, if that is a while; else it is refused.
   static constexpr std::size_t members_max = 16;
-  static constexpr std::int64_t gives_way_after_us = 10'000'000;
+  static constexpr std::int64_t evict_after_us = 10'000'000;
   // Lines that are recognised when they come on a second way.
-  static constexpr std::size_t ways_keys_max = 1 << 18;
+  static constexpr std::size_t cross_path_keys_max = 1 << 18;
 
   // Called with each element that was accepted, as it came.
-  using Accepted =
+  using AcceptedCallback =
       std::function<void(std::string_view element, std::string_view node, std::int64_t now_us)>;
 
-  void on_accepted(Accepted accepted) { accepted_ = std::move(accepted); }
+  void on_accepted(AcceptedCallback callback) { on_accepted_ = std::move(callback); }
 
   // `encoding` is the header Content-Encoding, `node` the name of documents that bring none.
-  std::unique_ptr<OpenBody> open(std::string body,
-                                 std::string_view encoding,
-                                 std::string_view node);
+  std::unique_ptr<BodyCursor> open(std::string body,
+                                   std::string_view encoding,
+                                   std::string_view node);
   // Reads on for about so many lines; false when that was the last part.
-  bool read_on(OpenBody& body, std::size_t lines, std::int64_t now_us);
+  bool ingest_batch(BodyCursor& body, std::size_t lines, std::int64_t now_us);
   // The whole of it at once.
-  Intake take(std::string_view body,
-              std::string_view encoding,
-              std::string_view node,
-              std::int64_t now_us);
+  IngestResult ingest_body(std::string_view body,
+                           std::string_view encoding,
+                           std::string_view node,
+                           std::int64_t now_us);
 
   // Lines whose second half did not come. Call it now and then.
   std::vector<StoredEvent> flush(std::int64_t now_us);
@@ -89,39 +89,40 @@ class Ingest {
   const std::string& last_malformed() const { return last_malformed_; }
 
  private:
-  enum class Outcome : std::uint8_t { accepted, duplicate, malformed, refused };
+  enum class Outcome : std::uint8_t { accepted, duplicate, malformed, rejected };
 
-  std::unique_ptr<OpenBody> open_packed(std::string_view body, std::string_view node);
-  void take_next(std::string_view element, OpenBody& body, std::int64_t now_us);
-  Outcome take_element(std::string_view element,
-                       std::string_view node,
+  std::unique_ptr<BodyCursor> open_gzip(std::string_view body, std::string_view node);
+  void ingest_and_count(std::string_view element, BodyCursor& body, std::int64_t now_us);
+  Outcome ingest_element(std::string_view element,
+                         std::string_view node,
+                         std::int64_t now_us,
+                         std::vector<StoredEvent>& out);
+  Outcome ingest_native(const boost::json::object& object,
+                        std::string_view text,
+                        std::int64_t now_us,
+                        std::vector<StoredEvent>& out);
+  Outcome ingest_document(LogDocument document, std::int64_t now_us, std::vector<StoredEvent>& out);
+  Outcome ingest_lines(const LogDocument& document,
                        std::int64_t now_us,
                        std::vector<StoredEvent>& out);
-  Outcome take_native(const boost::json::object& object,
-                      std::string_view text,
+  Outcome ingest_line(const LogDocument& document,
+                      std::string_view line,
                       std::int64_t now_us,
                       std::vector<StoredEvent>& out);
-  Outcome take_document(LogDocument document, std::int64_t now_us, std::vector<StoredEvent>& out);
-  Outcome take_lines(const LogDocument& document,
-                     std::int64_t now_us,
-                     std::vector<StoredEvent>& out);
-  Outcome take_line(const LogDocument& document,
-                    std::string_view line,
-                    std::int64_t now_us,
-                    std::vector<StoredEvent>& out);
-  Outcome admit(StoredEvent event, std::int64_t now_us, std::vector<StoredEvent>& out);
-  bool note_member(const std::string& name, std::int64_t now_us);
-  void remember_malformed(std::string_view text);
+  Outcome accept_event(StoredEvent event, std::int64_t now_us, std::vector<StoredEvent>& out);
+  bool track_member(const std::string& name, std::int64_t now_us);
+  void record_malformed(std::string_view text);
 
-  Accepted accepted_;
+  AcceptedCallback on_accepted_;
   SeenEvents seen_events_;
   SeenDocuments seen_documents_;
-  SeenWays seen_ways_{ways_keys_max};
-  PartialLines partial_;
-  std::size_t lines_ = 0;  // of the element that is being read
-  HclogReader hclog_;
-  std::map<std::string, std::int64_t, std::less<>> members_;  // when each was heard last
+  CrossPathDeduplicator cross_path_{cross_path_keys_max};
+  LineReassembler reassembler_;
+  std::size_t element_lines_ = 0;  // of the element that is being read
+  HclogParser hclog_;
+  std::map<std::string, std::int64_t, std::less<>>
+      member_last_seen_us_;  // when each was heard last
   std::string last_malformed_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 namespace {
 
@@ -12,11 +12,11 @@ bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; 
 std::optional<std::size_t> bracketed_size(std::string_view text) {
   std::size_t depth = 0;
   bool in_string = false;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
+  for (std::size_t pos = 0; pos < text.size(); ++pos) {
+    const char c = text[pos];
     if (in_string) {
       if (c == '\\') {
-        ++at;
+        ++pos;
       } else if (c == '"') {
         in_string = false;
       }
@@ -26,7 +26,7 @@ std::optional<std::size_t> bracketed_size(std::string_view text) {
       ++depth;
     } else if (c == '}' || c == ']') {
       if (--depth == 0) {
-        return at + 1;
+        return pos + 1;
       }
     }
   }
@@ -49,32 +49,32 @@ bool skip_control_sequence(std::string_view& line) {
     return false;
   }
   const auto is_final = [](char c) { return c >= '@' && c <= '~'; };
-  const auto final = std::find_if(line.begin() + 2, line.end(), is_final);
-  if (final == line.end()) {
+  const auto final_byte = std::find_if(line.begin() + 2, line.end(), is_final);
+  if (final_byte == line.end()) {
     return false;
   }
-  line.remove_prefix(static_cast<std::size_t>(final - line.begin()) + 1);
+  line.remove_prefix(static_cast<std::size_t>(final_byte - line.begin()) + 1);
   return true;
 }
 
 }  // namespace
 
-BodyElements::BodyElements(std::string_view body, std::size_t element_bytes_max)
-    : rest_(body), element_bytes_max_(element_bytes_max) {
+JsonSplitter::JsonSplitter(std::string_view body, std::size_t element_bytes_max)
+    : input_(body), element_bytes_max_(element_bytes_max) {
   constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-  if (rest_.starts_with(byte_order_mark)) {
-    rest_.remove_prefix(byte_order_mark.size());
+  if (input_.starts_with(byte_order_mark)) {
+    input_.remove_prefix(byte_order_mark.size());
   }
   skip_separators();
-  if (rest_.starts_with('[')) {
-    rest_.remove_prefix(1);
+  if (input_.starts_with('[')) {
+    input_.remove_prefix(1);
     in_array_ = true;
   }
 }
 
-std::optional<std::string_view> BodyElements::next() {
+std::optional<std::string_view> JsonSplitter::next() {
   skip_separators();
-  if (rest_.empty()) {
+  if (input_.empty()) {
     return std::nullopt;
   }
   if (!by_line_) {
@@ -86,36 +86,36 @@ std::optional<std::string_view> BodyElements::next() {
   return next_line();
 }
 
-void BodyElements::skip_separators() {
+void JsonSplitter::skip_separators() {
   const auto is_separator = [&](char c) {
     return is_space(c) || c == ',' || (in_array_ && c == ']');
   };
-  rest_.remove_prefix(static_cast<std::size_t>(
-      std::find_if_not(rest_.begin(), rest_.end(), is_separator) - rest_.begin()));
+  input_.remove_prefix(static_cast<std::size_t>(
+      std::find_if_not(input_.begin(), input_.end(), is_separator) - input_.begin()));
 }
 
-std::optional<std::string_view> BodyElements::next_value() {
-  if (rest_.front() != '{' && rest_.front() != '[') {
+std::optional<std::string_view> JsonSplitter::next_value() {
+  if (input_.front() != '{' && input_.front() != '[') {
     return std::nullopt;
   }
-  const std::optional<std::size_t> size = bracketed_size(rest_.substr(0, element_bytes_max_ + 1));
+  const std::optional<std::size_t> size = bracketed_size(input_.substr(0, element_bytes_max_ + 1));
   if (!size || *size > element_bytes_max_) {
     return std::nullopt;
   }
-  const std::string_view value = rest_.substr(0, *size);
-  rest_.remove_prefix(*size);
+  const std::string_view value = input_.substr(0, *size);
+  input_.remove_prefix(*size);
   return value;
 }
 
-std::string_view BodyElements::next_line() {
-  const std::size_t end = std::min(rest_.find('\n'), rest_.size());
-  const std::string_view line = rest_.substr(0, end);
-  rest_.remove_prefix(end);
+std::string_view JsonSplitter::next_line() {
+  const std::size_t end = std::min(input_.find('\n'), input_.size());
+  const std::string_view line = input_.substr(0, end);
+  input_.remove_prefix(end);
   constexpr std::string_view too_long = "too long";
   return line.size() > element_bytes_max_ ? too_long : line;
 }
 
-std::string_view repaired(std::string_view line) {
+std::string_view clean_line(std::string_view line) {
   while (!line.empty() && (line.back() == '\r' || line.back() == '\n')) {
     line.remove_suffix(1);
   }
@@ -127,23 +127,23 @@ std::string_view repaired(std::string_view line) {
   return line;
 }
 
-std::vector<std::string_view> repaired_lines(std::string_view message) {
-  const std::string_view whole = repaired(message);
+std::vector<std::string_view> split_joined_lines(std::string_view message) {
+  const std::string_view cleaned = clean_line(message);
   std::vector<std::string_view> lines;
-  std::string_view rest = whole;
+  std::string_view rest = cleaned;
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
-    const std::string_view line = repaired(rest.substr(0, end));
+    const std::string_view line = clean_line(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (line.empty()) {
       continue;
     }
     if (line.front() != '{' || lines.size() == joined_lines_max) {
-      return {whole};
+      return {cleaned};
     }
     lines.push_back(line);
   }
   return lines;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

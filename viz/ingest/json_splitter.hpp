@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 // Takes the body of a request apart into the texts of its JSON values, without building any of
 // them: the elements of an array, or values one after another (NDJSON, joined objects, or a single
@@ -16,9 +16,9 @@ namespace graftd::viz {
 // stops at the first error and cannot find the end of the bad value. Logstash sends a batch as an
 // array on one line, so one syntax error, invalid UTF-8 sequence or deeply nested value would lose
 // all later elements of the batch.
-class BodyElements {
+class JsonSplitter {
  public:
-  BodyElements(std::string_view body, std::size_t element_bytes_max);
+  JsonSplitter(std::string_view body, std::size_t element_bytes_max);
 
   // The next one; nothing at the end. What is too long comes as a text that is no JSON.
   std::optional<std::string_view> next();
@@ -28,7 +28,7 @@ class BodyElements {
   std::optional<std::string_view> next_value();
   std::string_view next_line();
 
-  std::string_view rest_;
+  std::string_view input_;
   std::size_t element_bytes_max_;
   bool in_array_ = false;
   bool by_line_ = false;
@@ -36,12 +36,12 @@ class BodyElements {
 
 // Takes away what terminals and containers leave around a line: carriage returns, the echo of ^C,
 // ^Z and ^\ and colour sequences, the latter two only in front of it.
-std::string_view repaired(std::string_view line);
+std::string_view clean_line(std::string_view line);
 
 // Collectors join no more; what claims it would make many events out of few bytes.
 inline constexpr std::size_t joined_lines_max = 1024;
 
 // Several objects that were joined by newlines are told apart; any other text is one line.
-std::vector<std::string_view> repaired_lines(std::string_view message);
+std::vector<std::string_view> split_joined_lines(std::string_view message);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

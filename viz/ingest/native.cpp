@@ -14,7 +14,7 @@
 #include <algorithm>
 #include <array>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 namespace {
 
@@ -27,35 +27,35 @@ constexpr std::uint64_t time_us_max = 7'258'118'400'000'000;
 
 using Details = json::object;
 
-std::string name_of(const json::object& object, std::string_view name) {
-  return std::string(prefix_of(text_of(object, name), name_bytes_max));
+std::string get_name(const json::object& object, std::string_view name) {
+  return std::string(truncate_utf8(get_string(object, name), name_bytes_max));
 }
 
-std::int64_t time_us(std::uint64_t value) {
+std::int64_t clamp_time_us(std::uint64_t value) {
   return static_cast<std::int64_t>(std::min(value, time_us_max));
 }
 
 // An event without a hybrid clock stands where its wall clock puts it.
-void read_clocks(const json::object& object, StoredEvent& event) {
-  const std::optional<std::uint64_t> wall = number_of(object, "wall");
-  const json::array* hlc = list_of(object, "hlc");
+void parse_clocks(const json::object& object, StoredEvent& event) {
+  const std::optional<std::uint64_t> wall = get_uint(object, "wall");
+  const json::array* hlc = find_array(object, "hlc");
   std::optional<std::uint64_t> logical;
   if (hlc != nullptr && hlc->size() == 2) {
-    logical = number_of(&(*hlc)[0]);
-    event.counter = static_cast<std::uint32_t>(
-        std::min<std::uint64_t>(number_of(&(*hlc)[1]).value_or(0), 0xffffffffU));
+    logical = get_uint(&(*hlc)[0]);
+    event.hlc_counter = static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(get_uint(&(*hlc)[1]).value_or(0), 0xffffffffU));
   }
-  event.time_ns = time_us(logical ? *logical : wall.value_or(0)) * 1000;
-  event.at_us = time_us(wall ? *wall : logical.value_or(0));
-  if (const auto at = number_of(object, "at")) {
-    event.at_us = time_us(*at);
+  event.time_ns = clamp_time_us(logical ? *logical : wall.value_or(0)) * 1000;
+  event.wall_us = clamp_time_us(wall ? *wall : logical.value_or(0));
+  if (const auto at = get_uint(object, "at")) {
+    event.wall_us = clamp_time_us(*at);
   }
 }
 
 // Without what a record adds to its events: this record adds its own.
-std::string text_of_event(const json::object& object, std::string_view line) {
-  if (!number_of(object, "n")) {
-    return valid_utf8(line);
+std::string original_event_json(const json::object& object, std::string_view line) {
+  if (!get_uint(object, "n")) {
+    return to_valid_utf8(line);
   }
   json::object event = object;
   for (const std::string_view added : {"n", "at", "late", "text"}) {
@@ -64,59 +64,59 @@ std::string text_of_event(const json::object& object, std::string_view line) {
   return json::serialize(event);
 }
 
-void on_start(const Details& d, StoredEvent& event) {
+void on_start(const Details& details, StoredEvent& event) {
   NodeChange& change = event.change;
   change.started = true;
   change.role = "follower";
   change.leader = "";
-  if (!text_of(d, "http").empty()) {
-    change.http = name_of(d, "http");
+  if (!get_string(details, "http").empty()) {
+    change.http_address = get_name(details, "http");
   }
-  if (!text_of(d, "raft").empty()) {
-    change.raft = name_of(d, "raft");
+  if (!get_string(details, "raft").empty()) {
+    change.raft_address = get_name(details, "raft");
   }
-  if (const json::object* restored = find_object(d, "restored")) {
-    change.vote = name_of(*restored, "voted_for");
-    change.last = number_of(*restored, "last");
+  if (const json::object* restored = find_object(details, "restored")) {
+    change.vote = get_name(*restored, "voted_for");
+    change.last_index = get_uint(*restored, "last");
   }
-  if (const json::object* config = find_object(d, "config")) {
-    change.voters = names_of(*config, "voters");
+  if (const json::object* config = find_object(details, "config")) {
+    change.voters = get_names(*config, "voters");
   }
 }
 
-void on_configuration(const Details& d, StoredEvent& event) {
-  event.change.voters = names_of(d, "voters");
-  MemberList members{.index = number_of(d, "index").value_or(0),
+void on_configuration(const Details& details, StoredEvent& event) {
+  event.change.voters = get_names(details, "voters");
+  MemberList members{.index = get_uint(details, "index").value_or(0),
                      .names = event.change.voters,
-                     .voters_before = names_of(d, "old_voters")};
-  for (std::string& name : names_of(d, "learners")) {
+                     .old_voters = get_names(details, "old_voters")};
+  for (std::string& name : get_names(details, "learners")) {
     members.names.push_back(std::move(name));
   }
   event.change.members = std::move(members);
 }
 
-void on_stat(const Details& d, StoredEvent& event) {
-  event.change.commit = number_of(d, "commit");
-  event.change.last = number_of(d, "last");
-  event.change.applied = number_of(d, "applied");
-  if (!text_of(d, "role").empty()) {
-    event.change.role = name_of(d, "role");
-    event.change.leader = name_of(d, "leader");
+void on_stat(const Details& details, StoredEvent& event) {
+  event.change.commit_index = get_uint(details, "commit");
+  event.change.last_index = get_uint(details, "last");
+  event.change.applied_index = get_uint(details, "applied");
+  if (!get_string(details, "role").empty()) {
+    event.change.role = get_name(details, "role");
+    event.change.leader = get_name(details, "leader");
   }
 }
 
-void on_gap(const Details& d, StoredEvent& event) {
-  const std::uint64_t from = number_of(d, "from").value_or(0);
-  const std::uint64_t to = number_of(d, "to").value_or(0);
+void on_gap(const Details& details, StoredEvent& event) {
+  const std::uint64_t from = get_uint(details, "from").value_or(0);
+  const std::uint64_t to = get_uint(details, "to").value_or(0);
   if (from != 0 && from <= to) {
     event.dropped = DroppedRange{from, to};
   }
 }
 
-void on_role(const Details& d, StoredEvent& event) {
-  event.change.role = name_of(d, "to");
-  event.change.commit = number_of(d, "commit");
-  event.change.last = number_of(d, "last");
+void on_role(const Details& details, StoredEvent& event) {
+  event.change.role = get_name(details, "to");
+  event.change.commit_index = get_uint(details, "commit");
+  event.change.last_index = get_uint(details, "last");
   if (event.change.role == "leader") {
     event.change.leader = event.node;
   } else if (event.change.role != "follower") {
@@ -124,61 +124,62 @@ void on_role(const Details& d, StoredEvent& event) {
   }
 }
 
-void on_vote(const Details& d, StoredEvent& event) {
-  if (flag_of(d, "granted") && !flag_of(d, "pre")) {
-    event.change.vote = name_of(d, "for");
+void on_vote(const Details& details, StoredEvent& event) {
+  if (get_bool(details, "granted") && !get_bool(details, "pre")) {
+    event.change.vote = get_name(details, "for");
   }
 }
 
-void on_append(const Details& d, StoredEvent& event) {
-  const json::array* list = list_of(d, "entries");
-  const std::uint64_t first = number_of(d, "first").value_or(0);
-  const std::uint64_t told = list == nullptr ? 0 : list->size();
-  const std::uint64_t count = number_of(d, "entries_n").value_or(told);
+void on_append(const Details& details, StoredEvent& event) {
+  const json::array* list = find_array(details, "entries");
+  const std::uint64_t first = get_uint(details, "first").value_or(0);
+  const std::uint64_t listed = list == nullptr ? 0 : list->size();
+  const std::uint64_t count = get_uint(details, "entries_n").value_or(listed);
   if (first != 0 && count != 0) {
-    event.change.last = first + count - 1;
+    event.change.last_index = first + count - 1;
   }
 }
 
-void on_truncate(const Details& d, StoredEvent& event) {
-  if (const auto from = number_of(d, "from"); from && *from != 0) {
-    event.change.last = *from - 1;
+void on_truncate(const Details& details, StoredEvent& event) {
+  if (const auto from = get_uint(details, "from"); from && *from != 0) {
+    event.change.last_index = *from - 1;
   }
 }
 
 // Only a leader counts a quorum, and only a leader sends entries.
-void on_commit(const Details& d, StoredEvent& event) {
-  event.change.commit = number_of(d, "to");
-  if (text_of(d, "by") == "quorum") {
+void on_commit(const Details& details, StoredEvent& event) {
+  event.change.commit_index = get_uint(details, "to");
+  if (get_string(details, "by") == "quorum") {
     event.change.role = "leader";
     event.change.leader = event.node;
-  } else if (text_of(d, "by") == "leader") {
+  } else if (get_string(details, "by") == "leader") {
     event.change.role = "follower";
   }
 }
 
-void on_send(const Details& d, StoredEvent& event) {
-  if (text_of(d, "kind") == "AppendEntries") {
+void on_send(const Details& details, StoredEvent& event) {
+  if (get_string(details, "kind") == "AppendEntries") {
     event.change.role = "leader";
     event.change.leader = event.node;
   }
 }
 
-void on_receive(const Details& d, StoredEvent& event) {
-  if (text_of(d, "kind") == "AppendEntries" && text_of(d, "verdict") != "stale-term") {
-    event.change.leader = name_of(d, "from");
+void on_receive(const Details& details, StoredEvent& event) {
+  if (get_string(details, "kind") == "AppendEntries" &&
+      get_string(details, "verdict") != "stale-term") {
+    event.change.leader = get_name(details, "from");
   }
 }
 
-void on_fault(const Details& d, StoredEvent& event) {
-  FaultChange fault{.begins = event.type == "fault.begin", .id = name_of(d, "id")};
-  fault.kind = name_of(d, "kind");
-  fault.nodes = names_of(d, "nodes");
-  fault.text = fault_words(d, event.node);
+void on_fault(const Details& details, StoredEvent& event) {
+  FaultChange fault{.begins = event.type == "fault.begin", .id = get_name(details, "id")};
+  fault.kind = get_name(details, "kind");
+  fault.nodes = get_names(details, "nodes");
+  fault.description = describe_fault(details, event.node);
   if (fault.nodes.empty()) {
     // Who tells of it may be another than whom it is done to.
-    const json::object* params = find_object(d, "params");
-    const std::string target = params == nullptr ? std::string() : name_of(*params, "node");
+    const json::object* params = find_object(details, "params");
+    const std::string target = params == nullptr ? std::string() : get_name(*params, "node");
     if (!target.empty() || event.node != "chaos") {
       fault.nodes.push_back(target.empty() ? event.node : target);
     }
@@ -186,90 +187,98 @@ void on_fault(const Details& d, StoredEvent& event) {
   event.fault = std::move(fault);
 }
 
-struct Reader {
+struct ChangeParser {
   std::string_view type;
-  void (*read)(const Details&, StoredEvent&);
+  void (*parse)(const Details&, StoredEvent&);
 };
 
-constexpr std::array readers = {
-    Reader{"node.start", on_start},
-    Reader{"node.stop", [](const Details&, StoredEvent& e) { e.change.stopped = true; }},
-    Reader{"node.stat", on_stat},
-    Reader{"trace.gap", on_gap},
-    Reader{"role.change", on_role},
-    Reader{"leader.seen",
-           [](const Details& d, StoredEvent& e) { e.change.leader = name_of(d, "leader"); }},
-    Reader{"vote", on_vote},
-    Reader{"msg.send", on_send},
-    Reader{"msg.recv", on_receive},
-    Reader{"log.append", on_append},
-    Reader{"log.truncate", on_truncate},
-    Reader{"commit", on_commit},
-    Reader{"apply",
-           [](const Details& d, StoredEvent& e) { e.change.applied = number_of(d, "last"); }},
-    Reader{"config.change", on_configuration},
-    Reader{"fault.begin", on_fault},
-    Reader{"fault.end", on_fault},
+constexpr std::array change_parsers = {
+    ChangeParser{"node.start", on_start},
+    ChangeParser{"node.stop",
+                 [](const Details&, StoredEvent& event) { event.change.stopped = true; }},
+    ChangeParser{"node.stat", on_stat},
+    ChangeParser{"trace.gap", on_gap},
+    ChangeParser{"role.change", on_role},
+    ChangeParser{"leader.seen",
+                 [](const Details& details, StoredEvent& event) {
+                   event.change.leader = get_name(details, "leader");
+                 }},
+    ChangeParser{"vote", on_vote},
+    ChangeParser{"msg.send", on_send},
+    ChangeParser{"msg.recv", on_receive},
+    ChangeParser{"log.append", on_append},
+    ChangeParser{"log.truncate", on_truncate},
+    ChangeParser{"commit", on_commit},
+    ChangeParser{"apply",
+                 [](const Details& details, StoredEvent& event) {
+                   event.change.applied_index = get_uint(details, "last");
+                 }},
+    ChangeParser{"config.change", on_configuration},
+    ChangeParser{"fault.begin", on_fault},
+    ChangeParser{"fault.end", on_fault},
 };
 
 // Clients, chaos and people tell events too; they are no members.
-bool speaks_as_member(const StoredEvent& event) {
-  constexpr std::array<std::string_view, 5> others = {"fault.", "op.", "run.", "check.", "clock."};
+bool is_member_event(const StoredEvent& event) {
+  constexpr std::array<std::string_view, 5> non_member_prefixes = {
+      "fault.", "op.", "run.", "check.", "clock."};
   return event.module != "chaos" && event.module != "client" &&
-         std::none_of(others.begin(), others.end(), [&](std::string_view prefix) {
-           return event.type.starts_with(prefix);
-         });
+         std::none_of(non_member_prefixes.begin(),
+                      non_member_prefixes.end(),
+                      [&](std::string_view prefix) { return event.type.starts_with(prefix); });
 }
 
 // What it says about its node: `change`, `fault`, `dropped` and `of_member`. Envelope and type are
 // read already.
-void read_change(const json::object& details, StoredEvent& event) {
-  event.of_member = speaks_as_member(event);
-  if (event.of_member && (event.term != 0 || event.type == "node.start")) {
+void parse_change(const json::object& details, StoredEvent& event) {
+  event.from_member = is_member_event(event);
+  if (event.from_member && (event.term != 0 || event.type == "node.start")) {
     event.change.term = event.term;
   }
-  const auto reader = std::find_if(
-      readers.begin(), readers.end(), [&](const Reader& it) { return it.type == event.type; });
-  if (reader != readers.end()) {
-    reader->read(details, event);
+  const auto parser = std::find_if(
+      change_parsers.begin(), change_parsers.end(), [&](const ChangeParser& candidate) {
+        return candidate.type == event.type;
+      });
+  if (parser != change_parsers.end()) {
+    parser->parse(details, event);
   }
 }
 
 }  // namespace
 
-bool is_native(const json::object& object) {
-  return number_of(object, "v") && number_of(object, "seq") && !text_of(object, "type").empty() &&
-         !text_of(object, "node").empty();
+bool is_native_event(const json::object& object) {
+  return get_uint(object, "v") && get_uint(object, "seq") && !get_string(object, "type").empty() &&
+         !get_string(object, "node").empty();
 }
 
 // The view, the checker, the story and the sentence look up the details each for itself: they want
 // other fields of them, and take what is missing in other ways.
-std::optional<StoredEvent> read_native(const json::object& object, std::string_view line) {
-  const std::string_view node = text_of(object, "node");
-  if (!is_native(object) || node.size() > node_name_bytes_max) {
+std::optional<StoredEvent> parse_native_event(const json::object& object, std::string_view line) {
+  const std::string_view node = get_string(object, "node");
+  if (!is_native_event(object) || node.size() > node_name_bytes_max) {
     return std::nullopt;
   }
-  StoredEvent event{.origin = Origin::native, .run = name_of(object, "run")};
+  StoredEvent event{.origin = Origin::native, .cluster_id = get_name(object, "run")};
   event.node = node;
-  event.incarnation = number_of(object, "inc").value_or(0);
-  event.seq = *number_of(object, "seq");
-  read_clocks(object, event);
-  event.type = name_of(object, "type");
-  event.term = number_of(object, "term").value_or(0);
-  event.level = name_of(object, "lvl");
-  event.module = name_of(object, "mod");
-  event.caller = name_of(object, "loc");
-  event.json = text_of_event(object, line);
-  static const json::object nothing;
+  event.incarnation = get_uint(object, "inc").value_or(0);
+  event.seq = *get_uint(object, "seq");
+  parse_clocks(object, event);
+  event.type = get_name(object, "type");
+  event.term = get_uint(object, "term").value_or(0);
+  event.level = get_name(object, "lvl");
+  event.module = get_name(object, "mod");
+  event.caller = get_name(object, "loc");
+  event.json = original_event_json(object, line);
+  static const json::object empty_details;
   const json::object* details = find_object(object, "d");
-  read_change(details == nullptr ? nothing : *details, event);
-  event.seen = check::read_seen(object);
-  event.sign = story::read_sign(object);
-  event.text = sentence_of(details == nullptr ? nothing : *details, event);
+  parse_change(details == nullptr ? empty_details : *details, event);
+  event.check_event = check::parse_event(object);
+  event.observation = timeline::parse_observation(object);
+  event.description = describe_event(details == nullptr ? empty_details : *details, event);
   return event;
 }
 
-std::optional<StoredEvent> read_event_line(std::string_view line) {
+std::optional<StoredEvent> parse_event_line(std::string_view line) {
   while (!line.empty() && (line.back() == '\n' || line.back() == '\r')) {
     line.remove_suffix(1);
   }
@@ -278,21 +287,21 @@ std::optional<StoredEvent> read_event_line(std::string_view line) {
   if (!value || !value->is_object()) {
     return std::nullopt;
   }
-  return read_native(value->get_object(), line);
+  return parse_native_event(value->get_object(), line);
 }
 
-std::vector<std::string> names_of(const json::object& object, std::string_view name) {
+std::vector<std::string> get_names(const json::object& object, std::string_view name) {
   std::vector<std::string> names;
-  const json::array* list = list_of(object, name);
+  const json::array* list = find_array(object, name);
   if (list == nullptr) {
     return names;
   }
   for (const json::value& item : *list) {
     if (const json::string* text = item.if_string(); text != nullptr && names.size() < names_max) {
-      names.emplace_back(prefix_of({text->data(), text->size()}, name_bytes_max));
+      names.emplace_back(truncate_utf8({text->data(), text->size()}, name_bytes_max));
     }
   }
   return names;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

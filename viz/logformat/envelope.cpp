@@ -6,32 +6,33 @@
 #include "viz/scanner.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::logformat {
 
 namespace {
 
 // Blanks at the end may belong to a piece of a line.
-std::string_view trimmed(std::string_view text) {
+std::string_view trim_line(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
   return text.substr(0, text.find_last_not_of("\r\n") + 1);
 }
 
 // Without ESC [ ... m, which stands anywhere in a line.
-std::string without_colours(std::string_view text) {
+std::string strip_ansi_colors(std::string_view text) {
   std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '\x1b') {
-      out += text[at];
+  for (std::size_t pos = 0; pos < text.size(); ++pos) {
+    if (text[pos] != '\x1b') {
+      out += text[pos];
       continue;
     }
-    while (at + 1 < text.size() && (text[at] < 'a' || text[at] > 'z') &&
-           (text[at] < 'A' || text[at] > 'Z')) {
-      ++at;
+    while (pos + 1 < text.size() && (text[pos] < 'a' || text[pos] > 'z') &&
+           (text[pos] < 'A' || text[pos] > 'Z')) {
+      ++pos;
     }
   }
   return out;
@@ -39,12 +40,12 @@ std::string without_colours(std::string_view text) {
 
 // "-- Boot 5f... --" is the journal's own, "| " the next line of a value, and etcd 3.4 begins with
 // a warning about a flag.
-bool says_nothing(std::string_view text) {
+bool is_ignorable(std::string_view text) {
   return text.empty() || text.starts_with("-- ") || text.starts_with("| ") ||
          text.starts_with("[WARNING] Deprecated ");
 }
 
-std::string_view take_word(std::string_view& text) {
+std::string_view consume_word(std::string_view& text) {
   const std::size_t end = std::min(text.find(' '), text.size());
   const std::string_view word = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
@@ -59,40 +60,42 @@ bool is_name(std::string_view word) {
 }
 
 // "etcd[1234]:" or "etcd:", as syslog names the program.
-bool is_program(std::string_view word) {
+bool is_syslog_tag(std::string_view word) {
   if (!word.ends_with(':')) {
     return false;
   }
   word.remove_suffix(1);
   if (word.ends_with(']')) {
     const std::size_t open = word.find('[');
-    return open != nowhere && is_name(word.substr(0, open));
+    return open != npos && is_name(word.substr(0, open));
   }
   return is_name(word);
 }
 
 // Behind the time of a journal or a syslog file: HOST PROGRAM[PID]: TEXT
-bool take_host(std::string_view text, std::string_view& host, std::string_view& behind) {
-  const std::string_view first = take_word(text);
-  const std::string_view second = take_word(text);
-  if (!is_name(first) || !is_program(second)) {
+bool parse_syslog_header(std::string_view text,
+                         std::string_view& host,
+                         std::string_view& remainder) {
+  const std::string_view first = consume_word(text);
+  const std::string_view second = consume_word(text);
+  if (!is_name(first) || !is_syslog_tag(second)) {
     return false;
   }
   host = first;
-  behind = text;
+  remainder = text;
   return true;
 }
 
 // "[pod/etcd-0/etcd]", "etcd-0 etcd", "etcd1  |", "logs/node0.log:17:": who is meant.
-std::string_view speaker_in(std::string_view prefix) {
-  constexpr std::string_view between = " []|:\t>";
+std::string_view parse_source_name(std::string_view prefix) {
+  constexpr std::string_view separators = " []|:\t>";
   while (!prefix.empty()) {
-    const std::size_t begin = prefix.find_first_not_of(between);
-    if (begin == nowhere) {
+    const std::size_t begin = prefix.find_first_not_of(separators);
+    if (begin == npos) {
       break;
     }
     prefix.remove_prefix(begin);
-    std::string_view word = prefix.substr(0, prefix.find_first_of(between));
+    std::string_view word = prefix.substr(0, prefix.find_first_of(separators));
     prefix.remove_prefix(word.size());
     constexpr std::string_view pod = "pod/";
     if (word.starts_with(pod)) {
@@ -101,7 +104,7 @@ std::string_view speaker_in(std::string_view prefix) {
     }
     word = word.substr(word.rfind('/') + 1);
     word = word.ends_with(".log") ? word.substr(0, word.size() - 4) : word;
-    if (word.find_first_not_of("0123456789") != nowhere) {
+    if (word.find_first_not_of("0123456789") != npos) {
       return word;
     }
   }
@@ -109,7 +112,7 @@ std::string_view speaker_in(std::string_view prefix) {
 }
 
 // journalctl writes what is no plain text as [123,34,...].
-std::string text_of_bytes(std::string_view list) {
+std::string decode_byte_array(std::string_view list) {
   std::string out;
   int value = -1;
   for (const char c : list) {
@@ -125,59 +128,62 @@ std::string text_of_bytes(std::string_view list) {
 
 }  // namespace
 
-std::string_view LineReader::keep(std::string text) { return kept_.emplace_back(std::move(text)); }
+std::string_view LineParser::store(std::string text) {
+  return storage_.emplace_back(std::move(text));
+}
 
 // What docker's engine and journalctl make of a line. False: it is the program's own.
-bool LineReader::take_json_layer(Layers& layers, Line& line) {
+bool LineParser::unwrap_json(Envelope& envelope, Line& line) {
   Fields& fields = line.fields;
   if (fields.has("log") && (fields.has("time") || fields.has("stream"))) {
     std::string_view time = fields["time"];
-    layers.time = take_time(time);
-    layers.stream = keep(std::string(fields["stream"]));
-    const std::string_view text = keep(std::string(fields["log"]));
-    layers.goes_on = !text.ends_with('\n');
-    layers.in_pieces = true;
-    layers.text = text;
+    envelope.time = consume_time(time);
+    envelope.stream = store(std::string(fields["stream"]));
+    const std::string_view text = store(std::string(fields["log"]));
+    envelope.is_partial = !text.ends_with('\n');
+    envelope.splits_lines = true;
+    envelope.text = text;
     return true;
   }
   if (!fields.has("MESSAGE") || !fields.has("__REALTIME_TIMESTAMP")) {
     return false;
   }
-  layers.time = read_epoch(fields["__REALTIME_TIMESTAMP"]);
-  layers.speaker = keep(std::string(fields["_HOSTNAME"]));
+  envelope.time = parse_epoch_time(fields["__REALTIME_TIMESTAMP"]);
+  envelope.source = store(std::string(fields["_HOSTNAME"]));
   const std::string_view text = fields["MESSAGE"];
-  layers.text = keep(text.starts_with('[') && text.find_first_not_of("[]0123456789, ") == nowhere
-                         ? text_of_bytes(text)
-                         : std::string(text));
+  envelope.text = store(text.starts_with('[') && text.find_first_not_of("[]0123456789, ") == npos
+                            ? decode_byte_array(text)
+                            : std::string(text));
   return true;
 }
 
 // What Filebeat, Logstash, Vector or Fluent Bit made of a line.
-bool LineReader::take_document(Layers& layers) {
+bool LineParser::unwrap_collector_document(Envelope& envelope) {
   boost::json::monotonic_resource storage;
-  const auto value = parse_json(layers.text, &storage);
-  const auto document =
-      value && value->is_object() ? read_log_document(value->get_object(), "") : std::nullopt;
-  if (!document || document->message.empty() || document->message == layers.text) {
+  const auto value = parse_json(envelope.text, &storage);
+  const auto document = value && value->is_object()
+                            ? ingest::parse_log_document(value->get_object(), "")
+                            : std::nullopt;
+  if (!document || document->message.empty() || document->message == envelope.text) {
     return false;
   }
-  layers.text = keep(document->message);
-  layers.speaker = document->node == "unknown" ? layers.speaker : keep(document->node);
+  envelope.text = store(document->message);
+  envelope.source = document->node == "unknown" ? envelope.source : store(document->node);
   if (document->time_ns) {
-    layers.time = Moment{.us = *document->time_ns / 1000, .zoned = true};
+    envelope.time = LogTime{.us = *document->time_ns / 1000, .has_zone = true};
   }
   return true;
 }
 
 // False when no time stands in front, or the time is the line's own.
-bool LineReader::take_time_layer(Layers& layers, Line& line) {
-  std::string_view text = layers.text;
-  const std::optional<Moment> yearless = take_yearless_time(text, now_us_);
-  const std::optional<Moment> time = yearless ? yearless : take_time(text);
+bool LineParser::unwrap_timestamp(Envelope& envelope, Line& line) {
+  std::string_view text = envelope.text;
+  const std::optional<LogTime> yearless = consume_yearless_time(text, now_us_);
+  const std::optional<LogTime> time = yearless ? yearless : consume_time(text);
   if (!time) {
     return false;
   }
-  if (read_text_form(text, line)) {
+  if (parse_text_format(text, line)) {
     line.time = time;
     return false;
   }
@@ -185,116 +191,116 @@ bool LineReader::take_time_layer(Layers& layers, Line& line) {
     return false;
   }
   text.remove_prefix(1);
-  layers.time = time;
-  layers.text = text;
-  std::string_view behind = text;
-  const std::string_view stream = take_word(behind);
+  envelope.time = time;
+  envelope.text = text;
+  std::string_view remainder = text;
+  const std::string_view stream = consume_word(remainder);
   if (stream == "stdout" || stream == "stderr") {
-    layers.stream = stream;
-    layers.goes_on = behind.starts_with("P ");
-    layers.in_pieces = behind.starts_with("P ") || behind.starts_with("F ");
-    layers.text = behind.substr(layers.in_pieces ? 2 : 0);
-  } else if (take_host(text, layers.speaker, behind)) {
-    layers.text = behind;
+    envelope.stream = stream;
+    envelope.is_partial = remainder.starts_with("P ");
+    envelope.splits_lines = remainder.starts_with("P ") || remainder.starts_with("F ");
+    envelope.text = remainder.substr(envelope.splits_lines ? 2 : 0);
+  } else if (parse_syslog_header(text, envelope.source, remainder)) {
+    envelope.text = remainder;
   }
   return true;
 }
 
 // Of kubectl logs --prefix, stern, docker compose, grep: a few words before a form that is known.
-bool LineReader::take_prefix(Layers& layers) const {
-  const std::size_t at = find_form(layers.text);
-  const std::string_view prefix = layers.text.substr(0, std::min(at, layers.text.size()));
-  if (at == nowhere || prefix.find_first_of("\"={}") != nowhere) {
+bool LineParser::unwrap_prefix(Envelope& envelope) const {
+  const std::size_t pos = find_format_start(envelope.text);
+  const std::string_view prefix = envelope.text.substr(0, std::min(pos, envelope.text.size()));
+  if (pos == npos || prefix.find_first_of("\"={}") != npos) {
     return false;
   }
-  if (const std::string_view speaker = speaker_in(prefix); !speaker.empty()) {
-    layers.speaker = speaker;
+  if (const std::string_view source = parse_source_name(prefix); !source.empty()) {
+    envelope.source = source;
   }
-  layers.text = layers.text.substr(at);
+  envelope.text = envelope.text.substr(pos);
   return true;
 }
 
 // False while the end of a line is still to come.
-bool LineReader::join(Layers& layers) {
-  if (!layers.in_pieces) {
+bool LineParser::reassemble(Envelope& envelope) {
+  if (!envelope.splits_lines) {
     return true;
   }
-  layers.in_pieces = false;
-  std::string key = std::string(layers.speaker) + '\n' + std::string(layers.stream);
-  const auto begun = pieces_.find(key);
-  if (layers.goes_on) {
-    if (begun == pieces_.end() && pieces_.size() >= pieces_max) {
+  envelope.splits_lines = false;
+  std::string key = fmt::format("{}\n{}", envelope.source, envelope.stream);
+  const auto pending = partial_lines_.find(key);
+  if (envelope.is_partial) {
+    if (pending == partial_lines_.end() && partial_lines_.size() >= partial_lines_max) {
       return true;
     }
-    std::string& piece = pieces_[std::move(key)];
-    if (piece.size() + layers.text.size() > piece_bytes_max) {
+    std::string& buffered = partial_lines_[std::move(key)];
+    if (buffered.size() + envelope.text.size() > partial_line_bytes_max) {
       return true;
     }
-    piece += layers.text;
+    buffered += envelope.text;
     return false;
   }
-  if (begun != pieces_.end()) {
-    layers.text = keep(std::move(begun->second) + std::string(layers.text));
-    pieces_.erase(begun);
+  if (pending != partial_lines_.end()) {
+    envelope.text = store(std::move(pending->second) + std::string(envelope.text));
+    partial_lines_.erase(pending);
   }
   return true;
 }
 
-LineReader::Outcome LineReader::read(std::string_view text, Line& line, std::string_view& rest) {
+LineParser::Outcome LineParser::parse(std::string_view text, Line& line, std::string_view& rest) {
   constexpr int layers_max = 6;
-  kept_.clear();
+  storage_.clear();
   rest = {};
   line.time.reset();
-  line.speaker = line.level = line.module = line.caller = line.message = {};
-  line.form = Form::bare;
-  Layers layers;
-  layers.text = text.find('\x1b') == nowhere ? text : keep(without_colours(text));
+  line.source = line.level = line.module = line.caller = line.message = {};
+  line.format = Format::bare;
+  Envelope envelope;
+  envelope.text = text.find('\x1b') == npos ? text : store(strip_ansi_colors(text));
   for (int layer = 0; layer < layers_max; ++layer) {
-    layers.text = trimmed(layers.text);
-    line.text = layers.text;
+    envelope.text = trim_line(envelope.text);
+    line.text = envelope.text;
     line.fields.clear();
-    if (says_nothing(layers.text)) {
-      return Outcome::nothing;
+    if (is_ignorable(envelope.text)) {
+      return Outcome::skipped;
     }
-    if (layers.text.front() == '{') {
-      std::string_view behind = layers.text;
-      const bool whole = take_object(behind, line.fields);
-      if (whole && take_json_layer(layers, line)) {
-        if (!join(layers)) {
-          return Outcome::nothing;
+    if (envelope.text.front() == '{') {
+      std::string_view remainder = envelope.text;
+      const bool complete = consume_json_object(remainder, line.fields);
+      if (complete && unwrap_json(envelope, line)) {
+        if (!reassemble(envelope)) {
+          return Outcome::skipped;
         }
         continue;
       }
-      line.text = layers.text.substr(0, layers.text.size() - behind.size());
-      rest = behind;
-      if (whole && line.fields.has("arrived_us")) {
-        return Outcome::nothing;  // vizor's own, in the files that it keeps
+      line.text = envelope.text.substr(0, envelope.text.size() - remainder.size());
+      rest = remainder;
+      if (complete && line.fields.has("arrived_us")) {
+        return Outcome::skipped;  // vizor's own, in the files that it keeps
       }
-      if (!whole || !read_json_form(line)) {
-        if (whole && take_document(layers)) {
+      if (!complete || !parse_json_format(line)) {
+        if (complete && unwrap_collector_document(envelope)) {
           continue;
         }
-        return Outcome::unknown;
+        return Outcome::unrecognized;
       }
-    } else if (take_time_layer(layers, line)) {
-      if (!join(layers)) {
-        return Outcome::nothing;
+    } else if (unwrap_timestamp(envelope, line)) {
+      if (!reassemble(envelope)) {
+        return Outcome::skipped;
       }
       continue;
-    } else if (line.form == Form::bare && !read_raft_form(layers.text, line)) {
-      if (take_prefix(layers)) {
+    } else if (line.format == Format::bare && !parse_raft_format(envelope.text, line)) {
+      if (unwrap_prefix(envelope)) {
         continue;
       }
-      if (!layers.time) {
-        return Outcome::unknown;
+      if (!envelope.time) {
+        return Outcome::unrecognized;
       }
-      read_bare_form(layers.text, line);
+      parse_bare_format(envelope.text, line);
     }
-    line.time = reconcile(line.time, layers.time);
-    line.speaker = line.speaker.empty() ? layers.speaker : line.speaker;
-    return line.time ? Outcome::line : Outcome::unknown;
+    line.time = reconcile_times(line.time, envelope.time);
+    line.source = line.source.empty() ? envelope.source : line.source;
+    return line.time ? Outcome::line : Outcome::unrecognized;
   }
-  return Outcome::unknown;
+  return Outcome::unrecognized;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::logformat

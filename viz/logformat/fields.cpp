@@ -4,82 +4,86 @@
 #include "viz/scanner.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::logformat {
 
 namespace {
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
-void skip_blanks(std::string_view text, std::size_t& at) {
-  while (at < text.size() && is_blank(text[at])) {
-    ++at;
+void skip_blanks(std::string_view text, std::size_t& pos) {
+  while (pos < text.size() && is_blank(text[pos])) {
+    ++pos;
   }
 }
 
 // Where the string that begins at `at`, behind its quote, ends.
-std::size_t string_end(std::string_view text, std::size_t at) {
-  for (std::size_t end = text.find('"', at); end != nowhere; end = text.find('"', end + 1)) {
-    std::size_t slashes = 0;
-    while (end - slashes > at && text[end - slashes - 1] == '\\') {
-      ++slashes;
+std::size_t find_string_end(std::string_view text, std::size_t pos) {
+  for (std::size_t end = text.find('"', pos); end != npos; end = text.find('"', end + 1)) {
+    std::size_t backslashes = 0;
+    while (end - backslashes > pos && text[end - backslashes - 1] == '\\') {
+      ++backslashes;
     }
-    if (slashes % 2 == 0) {
+    if (backslashes % 2 == 0) {
       return end;
     }
   }
-  return nowhere;
+  return npos;
 }
 
 // Behind the object or list that begins at `at`.
-std::size_t bracket_end(std::string_view text, std::size_t at) {
+std::size_t find_bracket_end(std::string_view text, std::size_t pos) {
   std::size_t depth = 0;
-  for (; at < text.size(); ++at) {
-    const char c = text[at];
+  for (; pos < text.size(); ++pos) {
+    const char c = text[pos];
     if (c == '"') {
-      at = string_end(text, at + 1);
-      if (at == nowhere) {
-        return nowhere;
+      pos = find_string_end(text, pos + 1);
+      if (pos == npos) {
+        return npos;
       }
     } else if (c == '{' || c == '[') {
       ++depth;
     } else if ((c == '}' || c == ']') && --depth == 0) {
-      return at + 1;
+      return pos + 1;
     }
   }
-  return nowhere;
+  return npos;
 }
 
 // Takes a value; `at` stands behind it then.
-bool take_value(std::string_view text, std::size_t& at, std::string_view name, Fields& fields) {
-  if (at >= text.size()) {
+bool consume_json_value(std::string_view text,
+                        std::size_t& pos,
+                        std::string_view name,
+                        Fields& fields) {
+  if (pos >= text.size()) {
     return false;
   }
-  const std::size_t begin = at;
-  if (text[at] == '"') {
-    const std::size_t end = string_end(text, at + 1);
-    if (end == nowhere) {
+  const std::size_t begin = pos;
+  if (text[pos] == '"') {
+    const std::size_t end = find_string_end(text, pos + 1);
+    if (end == npos) {
       return false;
     }
     fields.add(name, text.substr(begin + 1, end - begin - 1), true);
-    at = end + 1;
+    pos = end + 1;
     return true;
   }
-  at = text[at] == '{' || text[at] == '[' ? bracket_end(text, at)
-                                          : text.find_first_of(",} \t\r\n", at);
-  if (at == nowhere || at == begin) {
+  pos = text[pos] == '{' || text[pos] == '[' ? find_bracket_end(text, pos)
+                                             : text.find_first_of(",} \t\r\n", pos);
+  if (pos == npos || pos == begin) {
     return false;
   }
-  fields.add(name, text.substr(begin, at - begin));
+  fields.add(name, text.substr(begin, pos - begin));
   return true;
 }
 
-std::string decoded(std::string_view value) {
+std::string unescape_json(std::string_view value) {
   boost::json::monotonic_resource storage;
-  const auto read = parse_json("\"" + std::string(value) + "\"", &storage);
-  return read && read->is_string() ? std::string(read->get_string()) : std::string(value);
+  const auto parsed = parse_json(fmt::format("\"{}\"", value), &storage);
+  return parsed && parsed->is_string() ? std::string(parsed->get_string()) : std::string(value);
 }
 
 bool is_key(std::string_view text) {
@@ -90,29 +94,29 @@ bool is_key(std::string_view text) {
 }
 
 // Behind another pair a name may have two words: "peer=10.0.0.3:8300 backoff time=10ms".
-bool is_name(std::string_view text, bool first) {
-  const std::size_t blank = first ? nowhere : text.find(' ');
-  return is_key(text.substr(0, blank)) && (blank == nowhere || is_key(text.substr(blank + 1)));
+bool is_field_name(std::string_view text, bool is_first) {
+  const std::size_t blank = is_first ? npos : text.find(' ');
+  return is_key(text.substr(0, blank)) && (blank == npos || is_key(text.substr(blank + 1)));
 }
 
-bool take_pair(std::string_view& text, bool first, Fields& fields) {
+bool consume_key_value(std::string_view& text, bool is_first, Fields& fields) {
   const std::size_t equals = text.find('=');
-  if (equals == nowhere || !is_name(text.substr(0, equals), first)) {
+  if (equals == npos || !is_field_name(text.substr(0, equals), is_first)) {
     return false;
   }
   const std::string_view name = text.substr(0, equals);
   text.remove_prefix(equals + 1);
   const bool quoted = text.starts_with('"');
-  const bool listed = text.starts_with('[');
-  const std::size_t end = quoted   ? string_end(text, 1)
-                          : listed ? text.find(']')
-                                   : std::min(text.find(' '), text.size());
-  if (end == nowhere) {
+  const bool is_list = text.starts_with('[');
+  const std::size_t end = quoted    ? find_string_end(text, 1)
+                          : is_list ? text.find(']')
+                                    : std::min(text.find(' '), text.size());
+  if (end == npos) {
     return false;
   }
-  const std::size_t behind = quoted || listed ? end + 1 : end;
-  fields.add(name, quoted ? text.substr(1, end - 1) : text.substr(0, behind), quoted);
-  text.remove_prefix(behind);
+  const std::size_t value_end = quoted || is_list ? end + 1 : end;
+  fields.add(name, quoted ? text.substr(1, end - 1) : text.substr(0, value_end), quoted);
+  text.remove_prefix(value_end);
   if (!text.empty() && text.front() != ' ') {
     return false;
   }
@@ -124,77 +128,78 @@ bool take_pair(std::string_view& text, bool first, Fields& fields) {
 
 void Fields::clear() {
   size_ = 0;
-  decoded_.clear();
+  unescaped_.clear();
 }
 
-void Fields::add(std::string_view name, std::string_view value, bool is_json_text) {
+void Fields::add(std::string_view name, std::string_view value, bool is_escaped) {
   if (size_ < fields_max) {
-    fields_[size_++] = {name, value, is_json_text};
+    fields_[size_++] = {name, value, is_escaped};
   }
 }
 
 std::string_view Fields::operator[](std::string_view name) {
   const auto end = fields_.begin() + static_cast<std::ptrdiff_t>(size_);
-  const auto field =
-      std::find_if(fields_.begin(), end, [&](const Field& it) { return it.name == name; });
+  const auto field = std::find_if(
+      fields_.begin(), end, [&](const Field& candidate) { return candidate.name == name; });
   if (field == end) {
     return {};
   }
-  if (field->is_json_text && field->value.find('\\') != nowhere) {
-    field->value = decoded_.emplace_back(decoded(field->value));
+  if (field->is_escaped && field->value.find('\\') != npos) {
+    field->value = unescaped_.emplace_back(unescape_json(field->value));
   }
-  field->is_json_text = false;
+  field->is_escaped = false;
   return field->value;
 }
 
 bool Fields::has(std::string_view name) const {
   const auto end = fields_.begin() + static_cast<std::ptrdiff_t>(size_);
-  return std::any_of(fields_.begin(), end, [&](const Field& it) { return it.name == name; });
+  return std::any_of(
+      fields_.begin(), end, [&](const Field& candidate) { return candidate.name == name; });
 }
 
-bool take_object(std::string_view& text, Fields& fields) {
-  const std::string_view whole = text;
+bool consume_json_object(std::string_view& text, Fields& fields) {
+  const std::string_view input = text;
   text = {};
-  std::size_t at = 1;
+  std::size_t pos = 1;
   while (true) {
-    skip_blanks(whole, at);
-    if (at < whole.size() && whole[at] == ',') {
-      ++at;
-      skip_blanks(whole, at);
+    skip_blanks(input, pos);
+    if (pos < input.size() && input[pos] == ',') {
+      ++pos;
+      skip_blanks(input, pos);
     }
-    if (at >= whole.size() || (whole[at] != '"' && whole[at] != '}')) {
+    if (pos >= input.size() || (input[pos] != '"' && input[pos] != '}')) {
       return false;
     }
-    if (whole[at] == '}') {
-      text = whole.substr(at + 1);
+    if (input[pos] == '}') {
+      text = input.substr(pos + 1);
       return true;
     }
-    const std::size_t end = string_end(whole, at + 1);
-    if (end == nowhere) {
+    const std::size_t end = find_string_end(input, pos + 1);
+    if (end == npos) {
       return false;
     }
-    const std::string_view name = whole.substr(at + 1, end - at - 1);
-    at = end + 1;
-    skip_blanks(whole, at);
-    if (at >= whole.size() || whole[at++] != ':') {
+    const std::string_view name = input.substr(pos + 1, end - pos - 1);
+    pos = end + 1;
+    skip_blanks(input, pos);
+    if (pos >= input.size() || input[pos++] != ':') {
       return false;
     }
-    skip_blanks(whole, at);
-    if (!take_value(whole, at, name, fields)) {
+    skip_blanks(input, pos);
+    if (!consume_json_value(input, pos, name, fields)) {
       return false;
     }
   }
 }
 
-bool read_pairs(std::string_view text, Fields& fields) {
-  const std::size_t before = fields.size();
+bool parse_key_values(std::string_view text, Fields& fields) {
+  const std::size_t old_size = fields.size();
   while (!text.empty()) {
-    if (!take_pair(text, fields.size() == before, fields)) {
-      fields.keep(before);
+    if (!consume_key_value(text, fields.size() == old_size, fields)) {
+      fields.truncate(old_size);
       return false;
     }
   }
   return true;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::logformat

@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <array>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::logformat {
 
 namespace {
 
-constexpr std::string_view raft = "raft";
+constexpr std::string_view raft_prefix = "raft";
 // No clock is right beyond it, and twice as much is still a time.
 constexpr std::uint64_t time_mask = (std::uint64_t{1} << 62) - 1;
 
@@ -23,7 +23,7 @@ void split_package(std::string_view text, Line& line) {
   constexpr std::size_t package_bytes_max = 40;
   const std::size_t colon = text.substr(0, package_bytes_max).find(": ");
   const bool is_package =
-      colon != nowhere && colon > 0 &&
+      colon != npos && colon > 0 &&
       std::all_of(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(colon), [](char c) {
         return (c >= 'a' && c <= 'z') || is_digit(c) || c == '/' || c == '_';
       });
@@ -32,17 +32,17 @@ void split_package(std::string_view text, Line& line) {
 }
 
 // "raft/raft.go:214: nomad.raft: "
-void take_module(std::string_view& text, Line& line) {
+void consume_module(std::string_view& text, Line& line) {
   for (int part = 0; part < 2; ++part) {
     const std::size_t colon = text.find(": ");
     const std::string_view word = text.substr(0, std::min(colon, text.size()));
-    if (colon == nowhere || word.empty() || word.find(' ') != nowhere) {
+    if (colon == npos || word.empty() || word.find(' ') != npos) {
       return;
     }
-    const bool is_place = word.find(".go:") != nowhere;
-    (is_place ? line.caller : line.module) = word;
+    const bool is_caller = word.find(".go:") != npos;
+    (is_caller ? line.caller : line.module) = word;
     text.remove_prefix(colon + 2);
-    if (!is_place) {
+    if (!is_caller) {
       return;
     }
   }
@@ -50,9 +50,9 @@ void take_module(std::string_view& text, Line& line) {
 
 // Messages have colons, too: fields begin where nothing but fields follows.
 void split_fields(std::string_view text, Line& line) {
-  for (std::size_t at = text.find(": "); at != nowhere; at = text.find(": ", at + 1)) {
-    if (read_pairs(text.substr(at + 2), line.fields)) {
-      line.message = text.substr(0, at);
+  for (std::size_t pos = text.find(": "); pos != npos; pos = text.find(": ", pos + 1)) {
+    if (parse_key_values(text.substr(pos + 2), line.fields)) {
+      line.message = text.substr(0, pos);
       return;
     }
   }
@@ -60,159 +60,161 @@ void split_fields(std::string_view text, Line& line) {
 }
 
 // "node0 warning: lost connection to peer peer=node1 error=..."
-bool read_graftd_text(std::string_view text, Line& line) {
+bool parse_graftd_text(std::string_view text, Line& line) {
   constexpr std::array<std::string_view, 5> levels = {
       "trace: ", "debug: ", "info: ", "warning: ", "error: "};
   const std::size_t blank = text.find(' ');
-  if (blank == nowhere || blank == 0) {
+  if (blank == npos || blank == 0) {
     return false;
   }
-  const std::string_view behind = text.substr(blank + 1);
-  const auto level = std::find_if(
-      levels.begin(), levels.end(), [&](std::string_view it) { return behind.starts_with(it); });
+  const std::string_view remainder = text.substr(blank + 1);
+  const auto level = std::find_if(levels.begin(), levels.end(), [&](std::string_view prefix) {
+    return remainder.starts_with(prefix);
+  });
   if (level == levels.end()) {
     return false;
   }
-  line.form = Form::graftd;
-  line.speaker = text.substr(0, blank);
+  line.format = Format::graftd;
+  line.source = text.substr(0, blank);
   line.level = level->substr(0, level->size() - 2);
-  const std::string_view body = behind.substr(level->size());
+  const std::string_view body = remainder.substr(level->size());
   // A message contains no '=', so the word before the first one is the key of the first field.
   const std::size_t equals = body.find('=');
-  const std::size_t gap = equals == nowhere ? nowhere : body.rfind(' ', equals);
-  const bool has_fields = gap != nowhere && read_pairs(body.substr(gap + 1), line.fields);
+  const std::size_t gap = equals == npos ? npos : body.rfind(' ', equals);
+  const bool has_fields = gap != npos && parse_key_values(body.substr(gap + 1), line.fields);
   line.message = has_fields ? body.substr(0, gap) : body;
   return true;
 }
 
-bool is_date(std::string_view text, std::size_t at) {
+bool is_date(std::string_view text, std::size_t pos) {
   constexpr std::array<std::size_t, 8> digits = {0, 1, 2, 3, 5, 6, 8, 9};
   constexpr std::size_t size = 11;
-  return at + size <= text.size() && (text[at + 4] == '-' || text[at + 4] == '/') &&
-         text[at + 7] == text[at + 4] && (text[at + 10] == ' ' || text[at + 10] == 'T') &&
+  return pos + size <= text.size() && (text[pos + 4] == '-' || text[pos + 4] == '/') &&
+         text[pos + 7] == text[pos + 4] && (text[pos + 10] == ' ' || text[pos + 10] == 'T') &&
          std::all_of(
-             digits.begin(), digits.end(), [&](std::size_t i) { return is_digit(text[at + i]); });
+             digits.begin(), digits.end(), [&](std::size_t i) { return is_digit(text[pos + i]); });
 }
 
 }  // namespace
 
-bool read_json_form(Line& line) {
+bool parse_json_format(Line& line) {
   Fields& fields = line.fields;
   if (fields.has("@message")) {
-    line.form = Form::hclog_json;
+    line.format = Format::hclog_json;
     line.message = fields["@message"];
     line.level = fields["@level"];
     line.module = fields["@module"];
     line.caller = fields["@caller"];
     std::string_view time = fields["@timestamp"];
-    const std::string_view whole = time;
-    const auto told = take_time(time);
-    line.time = told ? told : read_epoch(whole);
+    const std::string_view raw_time = time;
+    const auto parsed = consume_time(time);
+    line.time = parsed ? parsed : parse_epoch_time(raw_time);
   } else if (fields.has("msg") && fields.has("node") && fields.has("time")) {
-    line.form = Form::graftd;
+    line.format = Format::graftd;
     line.message = fields["msg"];
     line.level = fields["level"];
-    line.speaker = fields["node"];
+    line.source = fields["node"];
     std::string_view time = fields["time"];
-    line.time = take_time(time);
+    line.time = consume_time(time);
   } else if (fields.has("msg") && (fields.has("level") || fields.has("ts"))) {
-    line.form = Form::etcd_json;
+    line.format = Format::etcd_json;
     line.message = fields["msg"];
     line.level = fields["level"];
     line.module = fields["logger"];
     line.caller = fields["caller"];
     std::string_view time = fields["ts"];
-    const std::string_view whole = time;
-    const auto told = take_time(time);
-    line.time = told ? told : read_epoch(whole);
+    const std::string_view raw_time = time;
+    const auto parsed = consume_time(time);
+    line.time = parsed ? parsed : parse_epoch_time(raw_time);
   } else if (fields.has("seq") && fields.has("type") && fields.has("node")) {
-    line.form = Form::native;
-    line.speaker = fields["node"];
-    Words clock(fields.has("hlc") ? fields["hlc"] : fields["wall"]);  // [µs, count], or µs
-    clock.take("[");
-    const auto us = clock.number();
-    line.time = Moment{.us = static_cast<std::int64_t>(us.value_or(0) & time_mask), .zoned = true};
+    line.format = Format::native;
+    line.source = fields["node"];
+    Scanner clock(fields.has("hlc") ? fields["hlc"] : fields["wall"]);  // [µs, count], or µs
+    clock.consume("[");
+    const auto us = clock.consume_number();
+    line.time =
+        LogTime{.us = static_cast<std::int64_t>(us.value_or(0) & time_mask), .has_zone = true};
   } else {
     return false;
   }
   if (line.time) {
-    line.time->unit_us = 1;  // zeros at its end are left out: it is no less exact
+    line.time->resolution_us = 1;  // zeros at its end are left out: it is no less exact
   }
   return true;
 }
 
-bool read_text_form(std::string_view text, Line& line) {
-  constexpr std::string_view letters = "CEWNIDT";
+bool parse_text_format(std::string_view text, Line& line) {
+  constexpr std::string_view level_letters = "CEWNIDT";
   skip_blanks(text);
-  if (text.size() > 4 && letters.find(text[0]) != nowhere && text.substr(1, 3) == " | ") {
-    line.form = Form::etcd_text;
+  if (text.size() > 4 && level_letters.find(text[0]) != npos && text.substr(1, 3) == " | ") {
+    line.format = Format::etcd_text;
     line.level = text.substr(0, 1);
     split_package(text.substr(4), line);
     return true;
   }
-  if (read_graftd_text(text, line)) {
+  if (parse_graftd_text(text, line)) {
     return true;
   }
   constexpr std::array<std::string_view, 8> levels = {
       "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "ERR", "WARNING", "FATAL"};
   const std::size_t end = text.find(']');
-  if (!text.starts_with('[') || end == nowhere ||
+  if (!text.starts_with('[') || end == npos ||
       std::find(levels.begin(), levels.end(), text.substr(1, end - 1)) == levels.end()) {
     return false;
   }
   line.level = text.substr(1, end - 1);
   text.remove_prefix(end + 1);
-  read_hclog_form(text, line);
+  parse_hclog_format(text, line);
   return true;
 }
 
-void read_hclog_form(std::string_view text, Line& line) {
-  line.form = Form::hclog_text;
+void parse_hclog_format(std::string_view text, Line& line) {
+  line.format = Format::hclog_text;
   line.module = line.caller = {};
   skip_blanks(text);
-  take_module(text, line);
+  consume_module(text, line);
   split_fields(text, line);
 }
 
-bool read_raft_form(std::string_view text, Line& line) {
-  if (!text.starts_with(raft)) {
+bool parse_raft_format(std::string_view text, Line& line) {
+  if (!text.starts_with(raft_prefix)) {
     return false;
   }
-  text.remove_prefix(raft.size());
+  text.remove_prefix(raft_prefix.size());
   text.remove_prefix(text.starts_with(' ') ? 1 : 0);  // since etcd 3.4.30
-  line.time = take_time(text);
+  line.time = consume_time(text);
   const std::size_t colon = text.find(": ");
-  if (!line.time || colon == nowhere || colon == 0) {
+  if (!line.time || colon == npos || colon == 0) {
     line.time.reset();
     return false;
   }
-  line.form = Form::raft_text;
-  line.module = raft;
+  line.format = Format::raft_text;
+  line.module = raft_prefix;
   line.level = text.substr(1, colon - 1);
   line.message = text.substr(colon + 2);
   return true;
 }
 
-void read_bare_form(std::string_view text, Line& line) {
-  if (!read_text_form(text, line)) {
-    line.form = Form::bare;
+void parse_bare_format(std::string_view text, Line& line) {
+  if (!parse_text_format(text, line)) {
+    line.format = Format::bare;
     split_package(text, line);
   }
 }
 
-std::size_t find_form(std::string_view text) {
+std::size_t find_format_start(std::string_view text) {
   constexpr std::size_t prefix_bytes_max = 200;
   const std::size_t end = std::min(text.size(), prefix_bytes_max);
-  for (std::size_t at = 1; at < end; ++at) {
-    if (text[at] == '{' && text.substr(at, 2) == "{\"") {
-      return at;
+  for (std::size_t pos = 1; pos < end; ++pos) {
+    if (text[pos] == '{' && text.substr(pos, 2) == "{\"") {
+      return pos;
     }
-    if (is_digit(text[at]) && !is_digit(text[at - 1]) && is_date(text, at)) {
-      const std::string_view before = text.substr(0, text[at - 1] == ' ' ? at - 1 : at);
-      return before.ends_with(raft) ? before.size() - raft.size() : at;
+    if (is_digit(text[pos]) && !is_digit(text[pos - 1]) && is_date(text, pos)) {
+      const std::string_view before = text.substr(0, text[pos - 1] == ' ' ? pos - 1 : pos);
+      return before.ends_with(raft_prefix) ? before.size() - raft_prefix.size() : pos;
     }
   }
-  return nowhere;
+  return npos;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::logformat

@@ -4,25 +4,25 @@
 
 #include <string_view>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::logformat {
 
 // A JSON object whose fields are in `line` already. False when it is none of a log that is known.
-bool read_json_form(Line& line);
+bool parse_json_format(Line& line);
 
 // What follows the time of a line of text. False when the time is not the line's own, but that of
 // something around it.
-bool read_text_form(std::string_view behind_time, Line& line);
+bool parse_text_format(std::string_view text, Line& line);
 
 // "raft2026/12/18 21:18:09 INFO: ..."
-bool read_raft_form(std::string_view text, Line& line);
+bool parse_raft_format(std::string_view text, Line& line);
 
 // "agent.server.raft: election won: term=2 tally=2", behind the time and the level.
-void read_hclog_form(std::string_view text, Line& line);
+void parse_hclog_format(std::string_view text, Line& line);
 
 // "rafthttp: peer 8364ea7a5a9e6c77 became active", where only that is left.
-void read_bare_form(std::string_view text, Line& line);
+void parse_bare_format(std::string_view text, Line& line);
 
 // Where one of these forms may begin in `text`, behind a few other words; npos for nowhere.
-std::size_t find_form(std::string_view text);
+std::size_t find_format_start(std::string_view text);
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::logformat

@@ -3,34 +3,34 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::logformat {
 
-LineSplitter::LineSplitter(Take take) : take_(std::move(take)) {}
+LineSplitter::LineSplitter(LineCallback on_line) : on_line_(std::move(on_line)) {}
 
-void LineSplitter::put(std::string_view bytes) {
-  constexpr std::size_t sure_bytes = 3;
-  if (!begun_) {
-    begin_ += bytes;
-    if (begin_.size() < sure_bytes) {
+void LineSplitter::feed(std::string_view bytes) {
+  constexpr std::size_t detection_bytes = 3;
+  if (!format_detected_) {
+    prefix_ += bytes;
+    if (prefix_.size() < detection_bytes) {
       return;
     }
-    begun_ = true;
-    if (looks_like_gzip(begin_)) {
+    format_detected_ = true;
+    if (looks_like_gzip(prefix_)) {
       inflater_ = std::make_unique<Inflater>(Inflater::Format::gzip);
     }
-    return put(std::exchange(begin_, {}));
+    return feed(std::exchange(prefix_, {}));
   }
   if (inflater_ == nullptr) {
-    put_plain(bytes);
-  } else if (!broken_) {
-    broken_ = !inflater_->write(bytes, [this](std::string_view plain) {
-      put_plain(plain);
+    feed_plain(bytes);
+  } else if (!corrupt_) {
+    corrupt_ = !inflater_->write(bytes, [this](std::string_view plain) {
+      feed_plain(plain);
       return true;
     });
   }
 }
 
-void LineSplitter::put_plain(std::string_view bytes) {
+void LineSplitter::feed_plain(std::string_view bytes) {
   while (!bytes.empty()) {
     const std::size_t end = bytes.find('\n');
     if (end == std::string_view::npos) {
@@ -46,38 +46,38 @@ void LineSplitter::append(std::string_view bytes) {
   line_ += bytes.substr(0, line_bytes_max - std::min(line_.size(), line_bytes_max));
 }
 
-void LineSplitter::end_line(std::string_view last) {
-  constexpr std::string_view mark_of_utf16 = "\xff\xfe";
-  constexpr std::string_view mark_of_utf8 = "\xef\xbb\xbf";
-  std::string_view line = last;
-  if (!line_.empty() || last.size() > line_bytes_max) {
-    append(last);
+void LineSplitter::end_line(std::string_view tail) {
+  constexpr std::string_view utf16_bom = "\xff\xfe";
+  constexpr std::string_view utf8_bom = "\xef\xbb\xbf";
+  std::string_view line = tail;
+  if (!line_.empty() || tail.size() > line_bytes_max) {
+    append(tail);
     line = line_;
   }
-  if (line.starts_with(mark_of_utf8)) {
-    line.remove_prefix(mark_of_utf8.size());
+  if (line.starts_with(utf8_bom)) {
+    line.remove_prefix(utf8_bom.size());
   }
-  wide_ = wide_ || line.starts_with(mark_of_utf16);
-  if (wide_) {
+  is_utf16_ = is_utf16_ || line.starts_with(utf16_bom);
+  if (is_utf16_) {
     // Log lines are plain ASCII but for a few letters, which do not matter here.
-    std::string narrow(line.substr(line.starts_with(mark_of_utf16) ? 2 : 0));
+    std::string narrow(line.substr(line.starts_with(utf16_bom) ? 2 : 0));
     std::erase(narrow, '\0');
-    take_(narrow);
+    on_line_(narrow);
   } else {
-    take_(line);
+    on_line_(line);
   }
   line_.clear();
 }
 
 void LineSplitter::finish() {
-  if (!begun_) {
-    begun_ = true;
-    put_plain(std::exchange(begin_, {}));
+  if (!format_detected_) {
+    format_detected_ = true;
+    feed_plain(std::exchange(prefix_, {}));
   }
-  broken_ = broken_ || (inflater_ != nullptr && !inflater_->at_end());
+  corrupt_ = corrupt_ || (inflater_ != nullptr && !inflater_->at_end());
   if (!line_.empty()) {
     end_line({});
   }
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::logformat

@@ -10,25 +10,25 @@
 #include <cmath>
 #include <cstdlib>
 
-namespace graftd::viz::foreign {
+namespace graftd::viz::logformat {
 
 namespace {
 
 constexpr std::int64_t us_per_day = 86'400 * us_per_s;
 
 // Returns nullopt if the date is invalid, or too early or too late for a log line.
-std::optional<Moment> to_moment(const DateTime& parsed) {
+std::optional<LogTime> to_log_time(const DateTime& parsed) {
   const int year = static_cast<int>(parsed.date.year());
   if (year < 1970 || year > 2200 || !parsed.date.ok()) {
     return std::nullopt;
   }
-  return Moment{
+  return LogTime{
       .us = std::chrono::floor<std::chrono::microseconds>(parsed.since_epoch()).count(),
-      .unit_us = std::chrono::ceil<std::chrono::microseconds>(parsed.time.resolution).count(),
-      .zoned = parsed.utc_offset.has_value()};
+      .resolution_us = std::chrono::ceil<std::chrono::microseconds>(parsed.time.resolution).count(),
+      .has_zone = parsed.utc_offset.has_value()};
 }
 
-std::optional<double> take_number(std::string_view& text) {
+std::optional<double> consume_number(std::string_view& text) {
   double value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || !std::isfinite(value)) {
@@ -45,17 +45,17 @@ struct Unit {
 
 }  // namespace
 
-std::optional<Moment> take_time(std::string_view& text) {
+std::optional<LogTime> consume_time(std::string_view& text) {
   std::string_view rest = text;
   const std::optional<DateTime> parsed = consume_date_time(rest);
-  const std::optional<Moment> moment = parsed ? to_moment(*parsed) : std::nullopt;
-  if (moment) {
+  const std::optional<LogTime> log_time = parsed ? to_log_time(*parsed) : std::nullopt;
+  if (log_time) {
     text = rest;
   }
-  return moment;
+  return log_time;
 }
 
-std::optional<Moment> take_yearless_time(std::string_view& text, std::int64_t now_us) {
+std::optional<LogTime> consume_yearless_time(std::string_view& text, std::int64_t now_us) {
   constexpr std::string_view months = "JanFebMarAprMayJunJulAugSepOctNovDec";
   constexpr std::size_t size = 15;
   if (text.size() < size || text[3] != ' ' || text[6] != ' ') {
@@ -72,30 +72,31 @@ std::optional<Moment> take_yearless_time(std::string_view& text, std::int64_t no
   const int day = (tens - '0') * 10 + (text[5] - '0');
   const std::chrono::sys_days today{std::chrono::days(now_us / us_per_day)};
   const int year = static_cast<int>(std::chrono::year_month_day(today).year());
-  for (const int each : {year, year - 1, year - 2, year - 3, year - 4}) {  // for a 29 February
-    const auto date = std::chrono::year(each) / (static_cast<int>(month / 3) + 1) / day;
-    const auto moment = to_moment({.date = date, .time = *time, .utc_offset = std::nullopt});
-    if (moment && moment->us <= now_us + us_per_day) {
+  for (const int candidate_year :
+       {year, year - 1, year - 2, year - 3, year - 4}) {  // for a 29 February
+    const auto date = std::chrono::year(candidate_year) / (static_cast<int>(month / 3) + 1) / day;
+    const auto log_time = to_log_time({.date = date, .time = *time, .utc_offset = std::nullopt});
+    if (log_time && log_time->us <= now_us + us_per_day) {
       text = rest;
-      return moment;
+      return log_time;
     }
   }
   return std::nullopt;
 }
 
-std::optional<Moment> read_epoch(std::string_view text) {
+std::optional<LogTime> parse_epoch_time(std::string_view text) {
   if (const auto ns = parse_timestamp(text); ns && text.find('.') == std::string_view::npos) {
-    return Moment{.us = *ns / 1000, .zoned = true};
+    return LogTime{.us = *ns / 1000, .has_zone = true};
   }
-  const auto seconds = take_number(text);
+  const auto seconds = consume_number(text);
   constexpr double seconds_max = 7'258'118'400;  // in the year 2200
   if (!seconds || !text.empty() || *seconds < 0 || *seconds > seconds_max) {
     return std::nullopt;
   }
-  return Moment{.us = std::llround(*seconds * us_per_s), .zoned = true};
+  return LogTime{.us = std::llround(*seconds * us_per_s), .has_zone = true};
 }
 
-std::optional<std::int64_t> read_duration(std::string_view text) {
+std::optional<std::int64_t> parse_duration_us(std::string_view text) {
   constexpr std::array<Unit, 7> units = {{{"ns", 0.001},
                                           {"µs", 1},
                                           {"us", 1},
@@ -104,45 +105,49 @@ std::optional<std::int64_t> read_duration(std::string_view text) {
                                           {"m", 60.0 * us_per_s},
                                           {"h", 3600.0 * us_per_s}}};
   constexpr double us_max = 1e15;
-  double sum = 0;
-  bool any = false;
+  double total_us = 0;
+  bool has_component = false;
   while (!text.empty()) {
-    const auto value = take_number(text);
-    const auto unit = std::find_if(
-        units.begin(), units.end(), [&](const Unit& it) { return text.starts_with(it.name); });
-    if (!value || (unit == units.end() && (any || !text.empty()))) {
+    const auto value = consume_number(text);
+    const auto unit = std::find_if(units.begin(), units.end(), [&](const Unit& candidate) {
+      return text.starts_with(candidate.name);
+    });
+    if (!value || (unit == units.end() && (has_component || !text.empty()))) {
       return std::nullopt;
     }
-    sum += *value * (unit == units.end() ? us_per_s : unit->us);
+    total_us += *value * (unit == units.end() ? us_per_s : unit->us);
     text.remove_prefix(unit == units.end() ? 0 : unit->name.size());
-    any = true;
+    has_component = true;
   }
-  if (!any || std::abs(sum) > us_max) {
+  if (!has_component || std::abs(total_us) > us_max) {
     return std::nullopt;
   }
-  return std::llround(sum);
+  return std::llround(total_us);
 }
 
-std::optional<Moment> reconcile(const std::optional<Moment>& own,
-                                const std::optional<Moment>& outer) {
-  if (!own || !outer) {
-    return own ? own : outer;
+std::optional<LogTime> reconcile_times(const std::optional<LogTime>& inner,
+                                       const std::optional<LogTime>& outer) {
+  if (!inner || !outer) {
+    return inner ? inner : outer;
   }
-  constexpr std::int64_t quarter_us = 900 * us_per_s;
-  constexpr std::int64_t delay_us = 30 * us_per_s;  // from the program to who wrapped it
-  Moment moment = *own;
-  const std::int64_t apart = outer->us - own->us;
-  const std::int64_t zone =
-      std::llround(static_cast<double>(apart) / static_cast<double>(quarter_us)) * quarter_us;
-  if (!own->zoned && std::abs(apart - zone) < delay_us && std::abs(zone) <= us_per_day) {
-    moment.us += zone;
-    moment.zoned = outer->zoned;
-    if (moment.is_coarse() && !outer->is_coarse() && outer->us >= moment.us &&
-        outer->us < moment.us + moment.unit_us) {
-      return Moment{.us = outer->us, .unit_us = outer->unit_us, .zoned = outer->zoned};
+  constexpr std::int64_t quarter_hour_us = 900 * us_per_s;
+  constexpr std::int64_t delay_max_us = 30 * us_per_s;  // from the program to who wrapped it
+  LogTime log_time = *inner;
+  const std::int64_t difference_us = outer->us - inner->us;
+  const std::int64_t zone_offset_us =
+      std::llround(static_cast<double>(difference_us) / static_cast<double>(quarter_hour_us)) *
+      quarter_hour_us;
+  if (!inner->has_zone && std::abs(difference_us - zone_offset_us) < delay_max_us &&
+      std::abs(zone_offset_us) <= us_per_day) {
+    log_time.us += zone_offset_us;
+    log_time.has_zone = outer->has_zone;
+    if (log_time.is_coarse() && !outer->is_coarse() && outer->us >= log_time.us &&
+        outer->us < log_time.us + log_time.resolution_us) {
+      return LogTime{
+          .us = outer->us, .resolution_us = outer->resolution_us, .has_zone = outer->has_zone};
     }
   }
-  return moment;
+  return log_time;
 }
 
-}  // namespace graftd::viz::foreign
+}  // namespace graftd::viz::logformat

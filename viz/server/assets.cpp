@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
 constexpr std::string_view content_security_policy =
@@ -22,18 +22,18 @@ constexpr std::string_view content_security_policy =
 
 constexpr std::size_t file_bytes_max = 16 << 20;
 
-constexpr std::string_view waiting_page =
+constexpr std::string_view placeholder_html =
     "<!doctype html><title>graftd vizor</title><p>This graftd was built without the web UI. The "
     "status is at <a href=\"/api/status\">/api/status</a>.";
 
-struct File {
+struct AssetFile {
   std::string content_type;
   std::string etag;
   std::string bytes;
   bool compressed = false;
 };
 
-std::string content_type_of(const std::filesystem::path& path) {
+std::string guess_content_type(const std::filesystem::path& path) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 6> types = {{
       {".html", "text/html; charset=utf-8"},
       {".css", "text/css; charset=utf-8"},
@@ -42,29 +42,29 @@ std::string content_type_of(const std::filesystem::path& path) {
       {".svg", "image/svg+xml"},
       {".png", "image/png"},
   }};
-  const auto* type = std::find_if(types.begin(), types.end(), [&](const auto& one) {
-    return one.first == path.extension().string();
+  const auto* type = std::find_if(types.begin(), types.end(), [&](const auto& entry) {
+    return entry.first == path.extension().string();
   });
   return std::string(type == types.end() ? "text/plain; charset=utf-8" : type->second);
 }
 
 // Only plain names below the directory.
-bool is_plain_path(std::string_view path) {
+bool is_safe_path(std::string_view path) {
   return path.find("..") == std::string_view::npos && path.find('%') == std::string_view::npos &&
          path.find('\\') == std::string_view::npos && path.find("/.") == std::string_view::npos;
 }
 
-std::optional<File> read_file(const std::string& directory, std::string_view path) {
-  if (!is_plain_path(path)) {
+std::optional<AssetFile> read_asset_file(const std::string& directory, std::string_view path) {
+  if (!is_safe_path(path)) {
     return std::nullopt;
   }
-  const std::filesystem::path name = directory + std::string(path);
+  const std::filesystem::path file_path = directory + std::string(path);
   std::error_code ignored;
-  if (!std::filesystem::is_regular_file(name, ignored)) {
+  if (!std::filesystem::is_regular_file(file_path, ignored)) {
     return std::nullopt;
   }
-  std::ifstream stream(name, std::ios::binary);
-  File file{.content_type = content_type_of(name)};
+  std::ifstream stream(file_path, std::ios::binary);
+  AssetFile file{.content_type = guess_content_type(file_path)};
   file.bytes.assign(std::istreambuf_iterator<char>(stream), {});
   file.etag = "\"";
   append_hex(file.etag, digest_of(file.bytes).value);
@@ -72,34 +72,34 @@ std::optional<File> read_file(const std::string& directory, std::string_view pat
   return file;
 }
 
-std::optional<File> find_embedded(std::string_view path) {
-  for (const PageAsset& asset : page_assets()) {
+std::optional<AssetFile> find_embedded(std::string_view path) {
+  for (const EmbeddedAsset& asset : embedded_assets()) {
     if (asset.path == path) {
-      return File{.content_type = std::string(asset.content_type),
-                  .etag = std::string(asset.etag),
-                  .bytes = std::string(asset.gzip),
-                  .compressed = true};
+      return AssetFile{.content_type = std::string(asset.content_type),
+                       .etag = std::string(asset.etag),
+                       .bytes = std::string(asset.gzip),
+                       .compressed = true};
     }
   }
   if (path == "/index.html") {
-    return File{.content_type = "text/html; charset=utf-8",
-                .etag = "\"0\"",
-                .bytes = std::string(waiting_page)};
+    return AssetFile{.content_type = "text/html; charset=utf-8",
+                     .etag = "\"0\"",
+                     .bytes = std::string(placeholder_html)};
   }
   return std::nullopt;
 }
 
 // Every browser takes gzip; a program that does not say so gets the bytes as they are.
-bool takes_gzip(const HttpRequest& request) {
-  const std::string* accepted = request.header("accept-encoding");
-  return accepted != nullptr && accepted->find("gzip") != std::string::npos;
+bool accepts_gzip(const http::Request& request) {
+  const std::string* accept_encoding = request.header("accept-encoding");
+  return accept_encoding != nullptr && accept_encoding->find("gzip") != std::string::npos;
 }
 
-void add_body(HttpResponse& response, const HttpRequest& request, File file) {
+void add_body(http::Response& response, const http::Request& request, AssetFile file) {
   response.headers.emplace_back("Content-Type", file.content_type);
   if (!file.compressed) {
     response.body = std::move(file.bytes);
-  } else if (takes_gzip(request)) {
+  } else if (accepts_gzip(request)) {
     response.headers.emplace_back("Content-Encoding", "gzip");
     response.body = std::move(file.bytes);
   } else {
@@ -111,7 +111,7 @@ void add_body(HttpResponse& response, const HttpRequest& request, File file) {
 // starts another, which is a third to a half of the time to the first paint. Another site's window
 // can do nothing to the page: it hears no messages, is not framed, and takes commands of its own
 // origin only.
-void add_safety(HttpResponse& response) {
+void add_security_headers(http::Response& response) {
   response.headers.emplace_back("Content-Security-Policy", content_security_policy);
   response.headers.emplace_back("X-Content-Type-Options", "nosniff");
   response.headers.emplace_back("Referrer-Policy", "no-referrer");
@@ -122,24 +122,26 @@ void add_safety(HttpResponse& response) {
 
 Assets::Assets(std::string directory) : directory_(std::move(directory)) {}
 
-HttpResponse Assets::answer(const HttpRequest& request) const {
+http::Response Assets::serve(const http::Request& request) const {
   const std::string path = request.path == "/" ? "/index.html" : request.path;
-  std::optional<File> file = directory_.empty() ? find_embedded(path) : read_file(directory_, path);
+  std::optional<AssetFile> file =
+      directory_.empty() ? find_embedded(path) : read_asset_file(directory_, path);
   if (!file) {
-    return json_error(404, "not_found", "no such path; the web UI is at /");
+    return http::json_error(404, "not_found", "no such path; the web UI is at /");
   }
-  HttpResponse response;
-  const std::string* known = request.header("if-none-match");
-  const bool unchanged = known != nullptr && known->find(file->etag) != std::string::npos;
-  response.status = unchanged ? 304 : 200;
+  http::Response response;
+  const std::string* if_none_match = request.header("if-none-match");
+  const bool not_modified =
+      if_none_match != nullptr && if_none_match->find(file->etag) != std::string::npos;
+  response.status = not_modified ? 304 : 200;
   response.headers.emplace_back("ETag", file->etag);
   response.headers.emplace_back("Cache-Control", "no-cache");
   response.headers.emplace_back("Vary", "Accept-Encoding");
-  if (!unchanged) {
+  if (!not_modified) {
     add_body(response, request, std::move(*file));
   }
-  add_safety(response);
+  add_security_headers(response);
   return response;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -12,62 +12,64 @@
 #include <boost/asio/post.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <stdexcept>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 namespace {
 
 // Of all events in one answer; more are left out.
-constexpr std::size_t explained_bytes_max = std::size_t{128} << 20;
+constexpr std::size_t explain_bytes_max = std::size_t{128} << 20;
 
 // The limit on uploads that are queued or being analyzed. An analysis can take seconds.
 constexpr std::size_t max_unfinished_uploads = 2;
 
 // name="x" or name=x among the parameters of a header.
-std::string parameter_of(std::string_view header, std::string_view name) {
-  const std::string begin = std::string(name) + "=";
-  std::size_t at = header.find(begin);
-  while (at != std::string_view::npos && at > 0 && header[at - 1] != ' ' && header[at - 1] != ';') {
-    at = header.find(begin, at + 1);
+std::string header_parameter(std::string_view header, std::string_view name) {
+  const std::string prefix = std::string(name) + "=";
+  std::size_t pos = header.find(prefix);
+  while (pos != std::string_view::npos && pos > 0 && header[pos - 1] != ' ' &&
+         header[pos - 1] != ';') {
+    pos = header.find(prefix, pos + 1);
   }
-  if (at == std::string_view::npos) {
+  if (pos == std::string_view::npos) {
     return {};
   }
-  std::string_view value = header.substr(at + begin.size());
+  std::string_view value = header.substr(pos + prefix.size());
   const bool quoted = value.starts_with('"');
   value.remove_prefix(quoted ? 1 : 0);
   return std::string(value.substr(0, value.find_first_of(quoted ? "\"" : "; \r\n")));
 }
 
 // What stands before `end`, which is taken too; nothing when it does not follow.
-std::optional<std::string_view> take_until(std::string_view& rest, std::string_view end) {
-  const std::size_t at = rest.find(end);
-  if (at == std::string_view::npos) {
+std::optional<std::string_view> consume_until(std::string_view& input, std::string_view delimiter) {
+  const std::size_t pos = input.find(delimiter);
+  if (pos == std::string_view::npos) {
     return std::nullopt;
   }
-  const std::string_view taken = rest.substr(0, at);
-  rest.remove_prefix(at + end.size());
-  return taken;
+  const std::string_view consumed = input.substr(0, pos);
+  input.remove_prefix(pos + delimiter.size());
+  return consumed;
 }
 
-void read_files(const std::vector<DroppedFile>& files, foreign::Logs& logs) {
-  for (const DroppedFile& file : files) {
-    logs.open(file.name);
-    logs.put(file.bytes);
+void load_logs(const std::vector<UploadedFile>& files, explain::LogAnalyzer& logs) {
+  for (const UploadedFile& file : files) {
+    logs.open_file(file.name);
+    logs.feed(file.bytes);
   }
   logs.finish();
 }
 
-HttpResponse explain_upload(std::string_view content_type,
-                            std::string_view body,
-                            std::int64_t now_us) {
-  const auto files = files_in_form(content_type, body);
+http::Response explain_upload(std::string_view content_type,
+                              std::string_view body,
+                              std::int64_t now_us) {
+  const auto files = parse_multipart_files(content_type, body);
   if (!files || files->empty()) {
-    return bad_request(
+    return http::bad_request(
         "the body must be a multipart form with files: curl -F f=@node0.log URL/api/explain");
   }
   try {
@@ -75,32 +77,32 @@ HttpResponse explain_upload(std::string_view content_type,
             .headers = {{"Content-Type", "application/x-ndjson"}},
             .body = explain_files(*files, now_us)};
   } catch (const std::runtime_error& error) {
-    return bad_request(error.what());
+    return http::bad_request(error.what());
   }
 }
 
 }  // namespace
 
-std::optional<std::vector<DroppedFile>> files_in_form(std::string_view content_type,
-                                                      std::string_view body) {
-  const std::string boundary = parameter_of(content_type, "boundary");
+std::optional<std::vector<UploadedFile>> parse_multipart_files(std::string_view content_type,
+                                                               std::string_view body) {
+  const std::string boundary = header_parameter(content_type, "boundary");
   if (!content_type.starts_with("multipart/form-data") || boundary.empty()) {
     return std::nullopt;
   }
-  const std::string mark = "--" + boundary;
-  const std::string next = "\r\n" + mark;
-  if (!body.starts_with(mark)) {
+  const std::string first_delimiter = "--" + boundary;
+  const std::string delimiter = "\r\n" + first_delimiter;
+  if (!body.starts_with(first_delimiter)) {
     return std::nullopt;
   }
-  body.remove_prefix(mark.size());
-  std::vector<DroppedFile> files;
+  body.remove_prefix(first_delimiter.size());
+  std::vector<UploadedFile> files;
   while (!body.starts_with("--")) {
-    const std::optional<std::string_view> head = take_until(body, "\r\n\r\n");
-    const std::optional<std::string_view> bytes = take_until(body, next);
-    if (!head || !bytes) {
+    const std::optional<std::string_view> headers = consume_until(body, "\r\n\r\n");
+    const std::optional<std::string_view> bytes = consume_until(body, delimiter);
+    if (!headers || !bytes) {
       return std::nullopt;
     }
-    const std::string name = parameter_of(*head, "filename");
+    const std::string name = header_parameter(*headers, "filename");
     if (!name.empty()) {
       files.push_back({name, *bytes});
     }
@@ -110,61 +112,63 @@ std::optional<std::vector<DroppedFile>> files_in_form(std::string_view content_t
 
 // The story is read as the command reads it. Lines that say nothing would take part in it if they
 // were kept: they tell times, and speakers. So they are read for themselves.
-std::string explain_files(const std::vector<DroppedFile>& files, std::int64_t now_us) {
-  foreign::Logs logs({.now_us = now_us});
-  read_files(files, logs);
-  const story::Story story = story_of(logs);
-  foreign::Logs lines({.now_us = now_us, .keeps_lines = true});
-  read_files(files, lines);
-  Checker checker(true);
+std::string explain_files(const std::vector<UploadedFile>& files, std::int64_t now_us) {
+  explain::LogAnalyzer logs({.now_us = now_us});
+  load_logs(files, logs);
+  const timeline::Timeline timeline = explain::build_timeline(logs);
+  explain::LogAnalyzer all_lines({.now_us = now_us, .keep_lines = true});
+  load_logs(files, all_lines);
+  check::Checker checker(true);
   std::string events;
   std::uint64_t number = 0;
-  std::uint64_t left_out = lines.each_event(explained_events_max, [&](StoredEvent event) {
-    if (events.size() < explained_bytes_max) {
-      events += reader_json(event, number) + "\n";
-    }
-    if (event.seen) {
-      checker.put(std::move(*event.seen), event.at_us);
-    }
-    ++number;
-  });
+  std::uint64_t omitted =
+      all_lines.for_each_event(explain_events_max, [&](ingest::StoredEvent event) {
+        if (events.size() < explain_bytes_max) {
+          events += eventlog::to_journal_json(event, number) + "\n";
+        }
+        if (event.check_event) {
+          checker.add(std::move(*event.check_event), event.wall_us);
+        }
+        ++number;
+      });
   checker.finish();
-  const bool is_own = checker.events() > 0 && left_out == 0;
-  left_out += number - static_cast<std::uint64_t>(std::count(events.begin(), events.end(), '\n'));
-  const boost::json::object answer{{"source", string_value(source_of(logs.figures()))},
-                                   {"story", to_json_object(story)},
-                                   {"checks",
-                                    is_own ? boost::json::parse(checks_json(checker, number))
-                                           : boost::json::value(checks_json(logs))},
-                                   {"lines", logs.figures().lines},
-                                   {"unparsed", logs.figures().not_understood},
-                                   {"left_out", left_out},
-                                   {"summary", string_value(summary_of(logs) + checks_of(logs))}};
-  return boost::json::serialize(answer) + "\n" + events;
+  const bool has_all_native_events = checker.events() > 0 && omitted == 0;
+  omitted += number - static_cast<std::uint64_t>(std::count(events.begin(), events.end(), '\n'));
+  const boost::json::object response{
+      {"source", string_value(explain::format_sources(logs.stats()))},
+      {"story", timeline::to_json_object(timeline)},
+      {"checks",
+       has_all_native_events ? boost::json::parse(check::render_json(checker, number))
+                             : boost::json::value(explain::checks_to_json(logs))},
+      {"lines", logs.stats().lines},
+      {"unparsed", logs.stats().unparsed},
+      {"left_out", omitted},
+      {"summary", string_value(explain::format_summary(logs) + explain::format_checks(logs))}};
+  return fmt::format("{}\n{}", boost::json::serialize(response), events);
 }
 
-void VizorServer::State::explain(HttpRequest request, const HttpRespond& respond) {
-  if (explainer == nullptr) {
-    explainer = std::make_unique<Worker>(
-        Worker::Options{.thread_name = "graftd-explain", .max_unfinished = max_unfinished_uploads});
+void Server::Impl::handle_explain(http::Request request, const http::Responder& respond) {
+  if (explain_worker == nullptr) {
+    explain_worker = std::make_unique<net::Worker>(net::Worker::Options{
+        .thread_name = "graftd-explain", .max_unfinished = max_unfinished_uploads});
   }
   const std::string* type = request.header("content-type");
-  Worker::Task task = [content_type = type == nullptr ? std::string() : *type,
-                       body = std::move(request.body),
-                       now_us = clock.now_us(),
-                       weak = weak_from_this(),
-                       respond,
-                       &io = loop] {
-    HttpResponse response = explain_upload(content_type, body, now_us);
+  net::Worker::Task task = [content_type = type == nullptr ? std::string() : *type,
+                            body = std::move(request.body),
+                            now_us = clock.now_us(),
+                            weak = weak_from_this(),
+                            respond,
+                            &io = loop] {
+    http::Response response = explain_upload(content_type, body, now_us);
     boost::asio::post(io, [weak, respond, response = std::move(response)]() mutable {
-      if (const auto self = weak.lock(); self && !self->ended) {
+      if (const auto self = weak.lock(); self && !self->stopped) {
         respond(std::move(response));
       }
     });
   };
-  if (!explainer->submit(std::move(task))) {
-    respond(busy_error("vizor is busy analyzing other logs; retry in a second"));
+  if (!explain_worker->submit(std::move(task))) {
+    respond(http::busy_error("vizor is busy analyzing other logs; retry in a second"));
   }
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -6,19 +6,19 @@
 #include <optional>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
-constexpr auto flush_every = std::chrono::milliseconds(250);
+constexpr auto flush_interval = std::chrono::milliseconds(250);
 
 }  // namespace
 
 IngestWorker::IngestWorker(IngestQueueLimits limits,
-                           Post post,
-                           Now now,
-                           OnEvents on_events,
-                           Ingest ingest,
-                           std::unique_ptr<EventFiles> files)
+                           Executor post,
+                           TimeSource now,
+                           EventsCallback on_events,
+                           ingest::Ingester ingest,
+                           std::unique_ptr<eventlog::EventFiles> files)
     : limits_(limits),
       post_(std::move(post)),
       now_(std::move(now)),
@@ -30,7 +30,7 @@ IngestWorker::IngestWorker(IngestQueueLimits limits,
                                std::string_view node,
                                std::int64_t now_us) { files_->append(document, node, now_us); });
   }
-  thread_ = start_background_thread("graftd-ingest", [this] { run(); });
+  thread_ = net::start_background_thread("graftd-ingest", [this] { run(); });
 }
 
 IngestWorker::~IngestWorker() {
@@ -46,13 +46,14 @@ IngestWorker::~IngestWorker() {
 bool IngestWorker::submit(Job job) {
   {
     const std::lock_guard lock(mutex_);
-    const bool full = bodies_ >= limits_.bodies_max || bytes_ + job.body.size() > limits_.bytes_max;
+    const bool full =
+        queued_bodies_ >= limits_.bodies_max || queued_bytes_ + job.body.size() > limits_.bytes_max;
     // One that is larger than the limit is read when nothing else is there.
-    if (full && bodies_ > 0) {
+    if (full && queued_bodies_ > 0) {
       return false;
     }
-    ++bodies_;
-    bytes_ += job.body.size();
+    ++queued_bodies_;
+    queued_bytes_ += job.body.size();
     jobs_.push_back(std::move(job));
   }
   changed_.notify_one();
@@ -64,103 +65,103 @@ std::string IngestWorker::last_malformed() const {
   return last_malformed_;
 }
 
-std::size_t IngestWorker::bodies() const {
+std::size_t IngestWorker::queued_bodies() const {
   const std::lock_guard lock(mutex_);
-  return bodies_;
+  return queued_bodies_;
 }
 
 // By turns a body that was begun and a new one.
-std::optional<IngestWorker::Reading> IngestWorker::wait() {
-  const bool may_begin = begun_bytes_ < limits_.open_bytes_max;
+std::optional<IngestWorker::ActiveJob> IngestWorker::wait_for_job() {
+  const bool can_start = suspended_bytes_ < limits_.open_bytes_max;
   std::unique_lock lock(mutex_);
-  if (begun_.empty()) {
-    changed_.wait_for(lock, flush_every, [this] { return stopping_ || !jobs_.empty(); });
+  if (suspended_.empty()) {
+    changed_.wait_for(lock, flush_interval, [this] { return stopping_ || !jobs_.empty(); });
   }
   if (stopping_) {
     return std::nullopt;
   }
-  const bool begins = may_begin && !jobs_.empty() && (begun_.empty() || !begun_is_next_);
-  begun_is_next_ = begins;
-  if (begins) {
+  const bool start_new = can_start && !jobs_.empty() && (suspended_.empty() || !resume_next_);
+  resume_next_ = start_new;
+  if (start_new) {
     Job job = std::move(jobs_.front());
     jobs_.pop_front();
     lock.unlock();
-    return open(std::move(job));
+    return start_job(std::move(job));
   }
-  if (begun_.empty()) {
+  if (suspended_.empty()) {
     return std::nullopt;
   }
-  Reading reading = std::move(begun_.front());
-  begun_.pop_front();
-  begun_bytes_ -= reading.body->text.size();
-  return reading;
+  ActiveJob active_job = std::move(suspended_.front());
+  suspended_.pop_front();
+  suspended_bytes_ -= active_job.body->text.size();
+  return active_job;
 }
 
-IngestWorker::Reading IngestWorker::open(Job job) {
+IngestWorker::ActiveJob IngestWorker::start_job(Job job) {
   const std::size_t bytes = job.body.size();
   return {.body = ingest_.open(std::move(job.body), job.encoding, job.node),
           .done = std::move(job.done),
           .queued_bytes = bytes,
-          .gives_way = job.gives_way};
+          .preemptible = job.preemptible};
 }
 
-void IngestWorker::read(Reading reading) {
-  while (ingest_.read_on(*reading.body, limits_.part_lines, now_())) {
-    hand_over(std::exchange(reading.body->intake.events, {}));
-    if (!wait_until_taken()) {
+void IngestWorker::process_job(ActiveJob active_job) {
+  while (ingest_.ingest_batch(*active_job.body, limits_.batch_lines, now_())) {
+    deliver_events(std::exchange(active_job.body->result.events, {}));
+    if (!wait_for_capacity()) {
       return;
     }
-    if (reading.gives_way) {
-      begun_bytes_ += reading.body->text.size();
-      begun_.push_back(std::move(reading));
+    if (active_job.preemptible) {
+      suspended_bytes_ += active_job.body->text.size();
+      suspended_.push_back(std::move(active_job));
       return;
     }
   }
-  finish(std::move(reading));
+  finish_job(std::move(active_job));
 }
 
-void IngestWorker::finish(Reading reading) {
+void IngestWorker::finish_job(ActiveJob active_job) {
   {
     const std::lock_guard lock(mutex_);
-    --bodies_;
-    bytes_ -= reading.queued_bytes;
+    --queued_bodies_;
+    queued_bytes_ -= active_job.queued_bytes;
     last_malformed_ = ingest_.last_malformed();
   }
-  post_([done = std::move(reading.done), intake = std::move(reading.body->intake)]() mutable {
-    done(std::move(intake));
+  post_([done = std::move(active_job.done), result = std::move(active_job.body->result)]() mutable {
+    done(std::move(result));
   });
 }
 
-void IngestWorker::hand_over(std::vector<StoredEvent> events) {
+void IngestWorker::deliver_events(std::vector<ingest::StoredEvent> events) {
   if (events.empty()) {
     return;
   }
   {
     const std::lock_guard lock(mutex_);
-    untaken_events_ += events.size();
+    pending_events_ += events.size();
   }
   post_([this, events = std::move(events)]() mutable {
     const std::size_t count = events.size();
     on_events_(std::move(events));
     {
       const std::lock_guard lock(mutex_);
-      untaken_events_ -= count;
+      pending_events_ -= count;
     }
     changed_.notify_one();
   });
 }
 
 // False at the end.
-bool IngestWorker::wait_until_taken() {
+bool IngestWorker::wait_for_capacity() {
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return stopping_ || untaken_events_ < limits_.untaken_events_max; });
+  changed_.wait(lock, [this] { return stopping_ || pending_events_ < limits_.pending_events_max; });
   return !stopping_;
 }
 
 void IngestWorker::run() {
   while (true) {
-    if (std::optional<Reading> reading = wait()) {
-      read(std::move(*reading));
+    if (std::optional<ActiveJob> active_job = wait_for_job()) {
+      process_job(std::move(*active_job));
     }
     flush();
     const std::lock_guard lock(mutex_);
@@ -177,7 +178,7 @@ void IngestWorker::flush() {
   if (files_) {
     files_->flush(now_());
   }
-  hand_over(ingest_.flush(now_()));
+  deliver_events(ingest_.flush(now_()));
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

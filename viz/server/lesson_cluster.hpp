@@ -12,21 +12,21 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 // A small cluster inside this process, with lessons about it: pages command it instead of real
 // nodes. Its events come in on the way that all sources have. `graftd vizor lessons` brings one.
-class Classroom : public Source {
+class LessonCluster : public sources::Source {
  public:
-  using Respond = std::function<void(HttpResponse)>;
+  using Responder = std::function<void(http::Response)>;
 
   // The answer to GET /api/lessons, as JSON: docs/guides/raft-lessons.md.
-  virtual std::string lessons() const = 0;
+  virtual std::string lessons_json() const = 0;
   // The body of a POST to /api/command. Answers once, at once or when the outcome is known.
-  virtual void command(std::string_view body, const Respond& respond) = 0;
+  virtual void handle_command(std::string_view body, const Responder& respond) = 0;
 };
 
-using OpenClassroom =
-    std::function<std::unique_ptr<Classroom>(boost::asio::io_context& loop, SourceWorld world)>;
+using LessonClusterFactory =
+    std::function<std::unique_ptr<LessonCluster>(boost::asio::io_context& loop, sources::Env env)>;
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -3,11 +3,11 @@
 
 #include <sstream>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
 // Every address is relative, for vizor may be below a path of a proxy.
-constexpr std::string_view form_begin = R"(<!doctype html>
+constexpr std::string_view login_form_prefix = R"(<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Log in · graftd vizor</title>
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <link rel="icon" href="data:,"><link rel="stylesheet" href="style.css">
@@ -17,7 +17,7 @@ constexpr std::string_view form_begin = R"(<!doctype html>
 <label for="token">Your token</label>
 <input id="token" name="token" type="password" autocomplete="current-password" required autofocus>
 <p role="alert">)";
-constexpr std::string_view form_end = R"(</p>
+constexpr std::string_view login_form_suffix = R"(</p>
 <button>Log in</button>
 <p class="muted">The operator of this vizor can create a token with
 <code>graftd vizor token FILE NAME view</code></p>
@@ -25,7 +25,7 @@ constexpr std::string_view form_end = R"(</p>
 )";
 
 // `remark` is markup.
-HttpResponse login_form(std::string_view remark) {
+http::Response login_form(std::string_view notice_html) {
   return {.status = 401,
           .headers = {{"Content-Type", "text/html; charset=utf-8"},
                       {"WWW-Authenticate", "Bearer"},
@@ -34,12 +34,12 @@ HttpResponse login_form(std::string_view remark) {
                       {"Content-Security-Policy",
                        "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; "
                        "form-action 'self'; frame-ancestors 'none'"}},
-          .body = std::string(form_begin).append(remark).append(form_end)};
+          .body = std::string(login_form_prefix).append(notice_html).append(login_form_suffix)};
 }
 
 // Browsers tell Sec-Fetch-Site just where they keep a Secure cookie: over TLS and on their own
 // machine. After a link from another site they hold a Strict one back.
-std::string_view remark_for(const HttpRequest& request) {
+std::string_view login_hint(const http::Request& request) {
   const std::string* site = request.header("sec-fetch-site");
   if (site == nullptr) {
     return "Login sessions require HTTPS, except on localhost.";
@@ -49,16 +49,16 @@ std::string_view remark_for(const HttpRequest& request) {
 }
 
 // Without the blanks that are copied along.
-std::string token_in_form(const std::string& body) {
-  const HttpRequest form{.query = body};
+std::string parse_form_token(const std::string& body) {
+  const http::Request form{.query = body};
   std::string token;
   std::istringstream(form.query_value("token").value_or("")) >> token;
   return token;
 }
 
-HttpResponse to_the_page(const std::string& cookie) {
-  HttpResponse response{.status = 303,
-                        .headers = {{"Location", "./"}, {"Cache-Control", "no-store"}}};
+http::Response redirect_to_ui(const std::string& cookie) {
+  http::Response response{.status = 303,
+                          .headers = {{"Location", "./"}, {"Cache-Control", "no-store"}}};
   if (!cookie.empty()) {
     response.headers.emplace_back("Set-Cookie", cookie);
   }
@@ -67,38 +67,41 @@ HttpResponse to_the_page(const std::string& cookie) {
 
 }  // namespace
 
-std::optional<HttpResponse> VizorServer::State::admit(const HttpRequest& head) {
-  if (!gate) {
+std::optional<http::Response> Server::Impl::authorize(const http::Request& request) {
+  if (!authenticator) {
     return std::nullopt;
   }
-  const Route& route = route_of(head.path);
-  std::optional<HttpResponse> refusal = gate->refuse(head, route.path, route.needs);
-  if (refusal && route.path == "/") {
-    return login_form(remark_for(head));
+  const Route& route = find_route(request.path);
+  std::optional<http::Response> rejection =
+      authenticator->authorize(request, route.path, route.permission);
+  if (rejection && route.path == "/") {
+    return login_form(login_hint(request));
   }
-  return refusal;
+  return rejection;
 }
 
-HttpResponse VizorServer::State::log_in(const HttpRequest& request) {
+http::Response Server::Impl::handle_login(const http::Request& request) {
   const std::optional<std::string> cookie =
-      gate ? gate->log_in(request, token_in_form(request.body)) : "";
-  return cookie ? to_the_page(*cookie) : login_form("This token is not valid for the web UI.");
+      authenticator ? authenticator->log_in(request, parse_form_token(request.body)) : "";
+  return cookie ? redirect_to_ui(*cookie) : login_form("This token is not valid for the web UI.");
 }
 
-HttpResponse VizorServer::State::log_out(const HttpRequest& request) {
+http::Response Server::Impl::handle_logout(const http::Request& request) {
   return {.status = 204,
-          .headers = gate ? HttpHeaders{{"Set-Cookie", gate->log_out(request)}} : HttpHeaders()};
+          .headers = authenticator ? http::Headers{{"Set-Cookie", authenticator->log_out(request)}}
+                                   : http::Headers()};
 }
 
-Visitor VizorServer::State::visitor_at(const WebSocket& socket) const {
-  return gate ? gate->identify(socket.request()) : Visitor{.right = Right::command};
+Identity Server::Impl::authenticate_socket(const http::WebSocket& socket) const {
+  return authenticator ? authenticator->authenticate(socket.request())
+                       : Identity{.permission = Permission::command};
 }
 
 // A page whose right is another one now comes back by itself, and is told what it is offered.
-void VizorServer::State::dismiss_pages() {
-  std::erase_if(pages, [this](const auto& one) {
-    return visitor_at(*one.second.socket) != one.second.visitor;
+void Server::Impl::disconnect_revoked_clients() {
+  std::erase_if(ui_clients, [this](const auto& entry) {
+    return authenticate_socket(*entry.second.socket) != entry.second.identity;
   });
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

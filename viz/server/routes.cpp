@@ -11,6 +11,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -19,35 +20,35 @@
 #include <type_traits>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 namespace {
 
 namespace json = boost::json;
 
-using State = VizorServer::State;
+using Impl = Server::Impl;
 
-HttpResponse method_not_allowed(std::string_view allowed) {
-  HttpResponse response =
-      json_error(405, "method_not_allowed", "this path supports only " + std::string(allowed));
+http::Response method_not_allowed(std::string_view allowed) {
+  http::Response response = http::json_error(
+      405, "method_not_allowed", "this path supports only " + std::string(allowed));
   response.headers.emplace_back("Allow", allowed);
   return response;
 }
 
-bool is_read(const HttpRequest& request) {
+bool is_get_or_head(const http::Request& request) {
   return request.method == "GET" || request.method == "HEAD";
 }
 
-HttpResponse lives(const State&) {
+http::Response handle_livez(const Impl&) {
   return {.status = 200, .headers = {{"Content-Type", "text/plain"}}, .body = "ok\n"};
 }
 
-HttpResponse asset(const State& state, const HttpRequest& request) {
-  return state.assets.answer(request);
+http::Response handle_asset(const Impl& server, const http::Request& request) {
+  return server.assets.serve(request);
 }
 
-HttpResponse no_such_api(const State&) {
-  return json_error(
+http::Response handle_unknown_api(const Impl&) {
+  return http::json_error(
       404,
       "not_found",
       "no such endpoint; use /api/status, /api/story, /api/events, /api/checks, /api/search, "
@@ -56,13 +57,13 @@ HttpResponse no_such_api(const State&) {
 
 // Gives a function as much as it takes.
 template <auto Function>
-void by(State& state, HttpRequest&& request, const HttpRespond& respond) {
-  if constexpr (std::is_invocable_v<decltype(Function), State&>) {
-    respond(std::invoke(Function, state));
-  } else if constexpr (std::is_invocable_v<decltype(Function), State&, HttpRequest>) {
-    respond(std::invoke(Function, state, request));
+void adapt_handler(Impl& server, http::Request&& request, const http::Responder& respond) {
+  if constexpr (std::is_invocable_v<decltype(Function), Impl&>) {
+    respond(std::invoke(Function, server));
+  } else if constexpr (std::is_invocable_v<decltype(Function), Impl&, http::Request>) {
+    respond(std::invoke(Function, server, request));
   } else {
-    std::invoke(Function, state, std::move(request), respond);
+    std::invoke(Function, server, std::move(request), respond);
   }
 }
 
@@ -75,12 +76,12 @@ constexpr std::uint64_t bins_max = 1000;
 constexpr std::int64_t us_per_s = 1'000'000;
 
 // The whole number in the query; `missing` when it is not given, nothing when it is none.
-std::optional<std::uint64_t> query_number(const HttpRequest& request,
+std::optional<std::uint64_t> query_number(const http::Request& request,
                                           std::string_view name,
-                                          std::uint64_t missing) {
+                                          std::uint64_t default_value) {
   const std::optional<std::string> text = request.query_value(name);
   if (!text) {
-    return missing;
+    return default_value;
   }
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
@@ -88,12 +89,12 @@ std::optional<std::uint64_t> query_number(const HttpRequest& request,
                                                                     : std::nullopt;
 }
 
-HttpResponse ok_response(const json::object& body) {
-  return json_response(200, json::serialize(body));
+http::Response ok_response(const json::object& body) {
+  return http::json_response(200, json::serialize(body));
 }
 
-HttpResponse busy() {
-  HttpResponse response = json_error(
+http::Response queue_full_response() {
+  http::Response response = http::json_error(
       429, "busy", "vizor's queue is full; retry in a second", {.leader = {}, .retryable = true});
   response.headers.emplace_back("Retry-After", "1");
   return response;
@@ -101,27 +102,29 @@ HttpResponse busy() {
 
 // Senders like Logstash repeat what is not answered with 2xx, or throw it away: so nothing that a
 // body holds is an error, but that it holds too much.
-HttpResponse answer_of(const Intake& intake) {
-  if (!intake.too_large.empty()) {
-    return json_error(413, "too_large", intake.too_large);
+http::Response ingest_response(const ingest::IngestResult& result) {
+  if (!result.too_large_error.empty()) {
+    return http::json_error(413, "too_large", result.too_large_error);
   }
-  if (intake.empty) {
+  if (result.empty) {
     return {.status = 204, .headers = {}, .body = {}};
   }
-  json::object body{{"accepted", intake.accepted},
-                    {"duplicate", intake.duplicate},
-                    {"malformed", intake.malformed}};
-  if (intake.refused > 0) {
-    body["refused"] = intake.refused;
-    body["message"] = "vizor shows at most " + std::to_string(Ingest::members_max) +
-                      " nodes; events from other nodes are counted and dropped";
+  json::object body{{"accepted", result.accepted},
+                    {"duplicate", result.duplicate},
+                    {"malformed", result.malformed}};
+  if (result.rejected > 0) {
+    body["refused"] = result.rejected;
+    body["message"] =
+        fmt::format("vizor shows at most {} nodes; events from other nodes are counted and dropped",
+                    ingest::Ingester::members_max);
   }
   return ok_response(body);
 }
 
 // Not what is written, which may be a secret.
-std::string audit_words(const CommandLine& line) {
-  return line.front() == "client" ? "client put" : "chaos " + line.at(1) + " -on " + line.back();
+std::string audit_action(const CommandLine& line) {
+  return line.front() == "client" ? "client put"
+                                  : fmt::format("chaos {} -on {}", line.at(1), line.back());
 }
 
 }  // namespace
@@ -130,62 +133,65 @@ std::span<const Route> all_routes() {
   constexpr bool get = false;
   constexpr bool post = true;
   static constexpr std::array routes = {
-      Route{"/livez", Right::none, get, by<lives>},
-      Route{"/style.css", Right::none, get, by<asset>},
-      Route{"/login", Right::none, post, by<&State::log_in>},
-      Route{"/logout", Right::none, post, by<&State::log_out>},
-      Route{"/log", Right::send, post, by<&State::ingest>},
-      Route{"/ingest", Right::send, post, by<&State::ingest>},
-      Route{"/api/command", Right::command, post, by<&State::command>},
-      Route{"/api/explain", Right::look, post, by<&State::explain>},
-      Route{"/api/status", Right::look, get, by<&State::status>},
-      Route{"/api/events", Right::look, get, by<&State::events>},
-      Route{"/api/checks", Right::look, get, by<&State::checks>},
-      Route{"/api/story", Right::look, get, by<&State::story>},
-      Route{"/api/search", Right::look, get, by<&State::found>},
-      Route{"/api/histogram", Right::look, get, by<&State::bins>},
-      Route{"/api/compare", Right::look, get, by<&State::compared>},
-      Route{"/api/lessons", Right::look, get, by<&State::lessons>},
-      Route{"/api/*", Right::look, get, by<no_such_api>},
-      Route{"/metrics", Right::look, get, by<&State::metrics>},
-      Route{"/ws", Right::look, get, by<asset>},  // HttpServer upgrades it, once it is admitted
-      Route{"/", Right::look, get, by<asset>},
-      Route{"/*", Right::look, get, by<asset>},
+      Route{"/livez", Permission::none, get, adapt_handler<handle_livez>},
+      Route{"/style.css", Permission::none, get, adapt_handler<handle_asset>},
+      Route{"/login", Permission::none, post, adapt_handler<&Impl::handle_login>},
+      Route{"/logout", Permission::none, post, adapt_handler<&Impl::handle_logout>},
+      Route{"/log", Permission::ingest, post, adapt_handler<&Impl::handle_ingest>},
+      Route{"/ingest", Permission::ingest, post, adapt_handler<&Impl::handle_ingest>},
+      Route{"/api/command", Permission::command, post, adapt_handler<&Impl::handle_command>},
+      Route{"/api/explain", Permission::view, post, adapt_handler<&Impl::handle_explain>},
+      Route{"/api/status", Permission::view, get, adapt_handler<&Impl::handle_status>},
+      Route{"/api/events", Permission::view, get, adapt_handler<&Impl::handle_events>},
+      Route{"/api/checks", Permission::view, get, adapt_handler<&Impl::handle_checks>},
+      Route{"/api/story", Permission::view, get, adapt_handler<&Impl::handle_timeline>},
+      Route{"/api/search", Permission::view, get, adapt_handler<&Impl::handle_search>},
+      Route{"/api/histogram", Permission::view, get, adapt_handler<&Impl::handle_histogram>},
+      Route{"/api/compare", Permission::view, get, adapt_handler<&Impl::handle_compare>},
+      Route{"/api/lessons", Permission::view, get, adapt_handler<&Impl::handle_lessons>},
+      Route{"/api/*", Permission::view, get, adapt_handler<handle_unknown_api>},
+      Route{"/metrics", Permission::view, get, adapt_handler<&Impl::handle_metrics>},
+      Route{"/ws",
+            Permission::view,
+            get,
+            adapt_handler<handle_asset>},  // HttpServer upgrades it, once it is admitted
+      Route{"/", Permission::view, get, adapt_handler<handle_asset>},
+      Route{"/*", Permission::view, get, adapt_handler<handle_asset>},
   };
   return routes;
 }
 
-const Route& route_of(std::string_view path) {
+const Route& find_route(std::string_view path) {
   const std::span<const Route> routes = all_routes();
-  return *std::find_if(routes.begin(), routes.end() - 1, [path](const Route& one) {
-    return one.path.ends_with('*') ? path.starts_with(one.path.substr(0, one.path.size() - 1))
-                                   : path == one.path;
+  return *std::find_if(routes.begin(), routes.end() - 1, [path](const Route& route) {
+    return route.path.ends_with('*') ? path.starts_with(route.path.substr(0, route.path.size() - 1))
+                                     : path == route.path;
   });
 }
 
-void VizorServer::State::handle(HttpRequest request, HttpRespond respond) {
+void Server::Impl::handle_request(http::Request request, http::Responder respond) {
   // Once more: a token may have been revoked while the body came.
-  if (std::optional<HttpResponse> refusal = admit(request)) {
-    return respond(*std::move(refusal));
+  if (std::optional<http::Response> rejection = authorize(request)) {
+    return respond(*std::move(rejection));
   }
-  const Route& route = route_of(request.path);
-  if (route.posted ? request.method == "POST" : is_read(request)) {
-    return route.answer(*this, std::move(request), respond);
+  const Route& route = find_route(request.path);
+  if (route.is_post ? request.method == "POST" : is_get_or_head(request)) {
+    return route.handler(*this, std::move(request), respond);
   }
-  if (route.posted) {
+  if (route.is_post) {
     return respond(method_not_allowed("POST"));
   }
-  respond(request.method == "OPTIONS" ? options_answer("GET, HEAD")
+  respond(request.method == "OPTIONS" ? http::options_response("GET, HEAD")
                                       : method_not_allowed("GET, HEAD"));
 }
 
 // ---- Handlers ----
 
-HttpResponse VizorServer::State::status() const {
-  const Journal& journal = record.journal();
-  const std::int64_t at_us = shown_us();
-  const story::Story timeline = record.story(at_us);
-  return ok_response({{"run", run},
+http::Response Server::Impl::handle_status() const {
+  const eventlog::Journal& journal = event_log.journal();
+  const std::int64_t at_us = display_time_us();
+  const timeline::Timeline timeline = event_log.timeline(at_us);
+  return ok_response({{"run", instance_id},
                       {"uptime_s", (clock.now_us() - started_us) / us_per_s},
                       {"journal",
                        {{"first", journal.first()},
@@ -193,52 +199,56 @@ HttpResponse VizorServer::State::status() const {
                         {"bytes", journal.bytes()},
                         {"events_max", options.journal.events_max},
                         {"bytes_max", options.journal.bytes_max}}},
-                      {"queued_bodies", worker->bodies()},
-                      {"reorder_buffer", record.unsettled()},
-                      {"pages", pages.size()},
-                      {"last_malformed", string_value(worker->last_malformed())},
-                      {"state", state_object(record.view(), at_us, &timeline)}});
+                      {"queued_bodies", ingest_worker->queued_bodies()},
+                      {"reorder_buffer", event_log.reorder_buffer_size()},
+                      {"pages", ui_clients.size()},
+                      {"last_malformed", string_value(ingest_worker->last_malformed())},
+                      {"state", eventlog::health_object(event_log.view(), at_us, &timeline)}});
 }
 
-HttpResponse VizorServer::State::checks() const {
-  const Checker& checker = record.checker();
-  return ok_response({{"verdict", check::name_of(checker.verdict())},
-                      {"events", checker.events()},
-                      {"checks", json::parse(checks_json(checker, record.journal().next()))}});
+http::Response Server::Impl::handle_checks() const {
+  const check::Checker& checker = event_log.checker();
+  return ok_response(
+      {{"verdict", check::name_of(checker.verdict())},
+       {"events", checker.events()},
+       {"checks", json::parse(check::render_json(checker, event_log.journal().next()))}});
 }
 
-HttpResponse VizorServer::State::story(const HttpRequest& request) const {
+http::Response Server::Impl::handle_timeline(const http::Request& request) const {
   const std::optional<std::uint64_t> count = query_number(request, "n", events_max);
   if (!count) {
-    return json_error(
+    return http::json_error(
         400, "bad_request", "n must be an integer: the number of incidents, newest first");
   }
-  story::Story told = record.story(shown_us());
-  told.incidents.resize(std::min<std::size_t>(*count, told.incidents.size()));
-  return json_response(200, to_json(told));
+  timeline::Timeline result = event_log.timeline(display_time_us());
+  result.incidents.resize(std::min<std::size_t>(*count, result.incidents.size()));
+  return http::json_response(200, timeline::to_json(result));
 }
 
-HttpResponse VizorServer::State::compared() const {
-  return json_response(200,
-                       options.comparison.empty()
-                           ? R"({"names":["graftd vizor replay RUN -compare OTHER"],"rows":[]})"
-                           : std::string(options.comparison));
+http::Response Server::Impl::handle_compare() const {
+  return http::json_response(
+      200,
+      options.comparison_json.empty()
+          ? R"({"names":["graftd vizor replay RUN -compare OTHER"],"rows":[]})"
+          : std::string(options.comparison_json));
 }
 
-HttpResponse VizorServer::State::lessons() const {
-  return json_response(200,
-                       classroom != nullptr ? classroom->lessons()
-                                            : R"({"lessons":[],"command":"graftd vizor lessons"})");
+http::Response Server::Impl::handle_lessons() const {
+  return http::json_response(200,
+                             lesson_cluster != nullptr
+                                 ? lesson_cluster->lessons_json()
+                                 : R"({"lessons":[],"command":"graftd vizor lessons"})");
 }
 
-HttpResponse VizorServer::State::events(const HttpRequest& request) const {
-  const Journal& journal = record.journal();
+http::Response Server::Impl::handle_events(const http::Request& request) const {
+  const eventlog::Journal& journal = event_log.journal();
   const std::optional<std::uint64_t> from = query_number(request, "from", 0);
   const std::optional<std::uint64_t> count = query_number(request, "n", events_default);
   if (!from || !count || *count > events_max) {
-    return json_error(400,
-                      "bad_request",
-                      "from and n must be integers, and n at most " + std::to_string(events_max));
+    return http::json_error(
+        400,
+        "bad_request",
+        fmt::format("from and n must be integers, and n at most {}", events_max));
   }
   const std::uint64_t first = std::max(*from, journal.first());
   std::string body = "[";
@@ -250,70 +260,74 @@ HttpResponse VizorServer::State::events(const HttpRequest& request) const {
     body += number > first ? "," : "";
     body += event;
   }
-  return json_response(200, body + "]");
+  return http::json_response(200, body + "]");
 }
 
-HttpResponse VizorServer::State::found(const HttpRequest& request) const {
+http::Response Server::Impl::handle_search(const http::Request& request) const {
   const std::optional<std::string> text = request.query_value("q");
   const std::optional<std::uint64_t> from = query_number(request, "from", 0);
   const std::optional<std::uint64_t> count = query_number(request, "n", events_default);
   if (!text || text->empty() || text->size() > search_text_bytes_max || !from || !count ||
       *count == 0 || *count > events_max) {
-    return json_error(400,
-                      "bad_request",
-                      "q must be a search text of 1 to " + std::to_string(search_text_bytes_max) +
-                          " bytes; from and n must be integers, and n from 1 to " +
-                          std::to_string(events_max));
+    return http::json_error(400,
+                            "bad_request",
+                            fmt::format("q must be a search text of 1 to {} bytes; from and n must "
+                                        "be integers, and n from 1 to {}",
+                                        search_text_bytes_max,
+                                        events_max));
   }
   const std::optional<std::uint64_t> before =
-      query_number(request, "before", record.journal().next());
+      query_number(request, "before", event_log.journal().next());
   if (!before) {
-    return json_error(400, "bad_request", "before must be an integer");
+    return http::json_error(400, "bad_request", "before must be an integer");
   }
   const std::string type = request.query_value("type").value_or("");
-  const Matches matches =
+  const eventlog::SearchResult matches =
       request.query_value("before")
-          ? search_back(record.journal(), *text, *before, *count, search_bytes_max, type)
-          : search(record.journal(), *text, *from, *count, search_bytes_max);
+          ? eventlog::search_backward(
+                event_log.journal(), *text, *before, *count, search_bytes_max, type)
+          : eventlog::search(event_log.journal(), *text, *from, *count, search_bytes_max);
   return ok_response({{"numbers", json::value_from(matches.numbers)},
                       {"next", matches.next},
-                      {"first", record.journal().first()},
-                      {"end", record.journal().next()}});
+                      {"first", event_log.journal().first()},
+                      {"end", event_log.journal().next()}});
 }
 
-HttpResponse VizorServer::State::bins(const HttpRequest& request) const {
+http::Response Server::Impl::handle_histogram(const http::Request& request) const {
   constexpr std::int64_t us_per_ms = 1000;
   const std::optional<std::uint64_t> width_ms = query_number(request, "width_ms", 1000);
   const std::optional<std::uint64_t> count = query_number(request, "bins", bins_max);
   if (!width_ms || *width_ms < 100 || *width_ms > 3'600'000 || !count || *count == 0 ||
       *count > bins_max) {
-    return json_error(
+    return http::json_error(
         400,
         "bad_request",
-        "width_ms must be an integer from 100 to 3600000, and bins an integer from 1 to " +
-            std::to_string(bins_max));
+        fmt::format(
+            "width_ms must be an integer from 100 to 3600000, and bins an integer from 1 to {}",
+            bins_max));
   }
-  const Histogram counted =
+  const eventlog::Histogram histogram =
       request.query_value("all")
-          ? histogram_of_all(record.journal(), *count)
-          : histogram(record.journal(), static_cast<std::int64_t>(*width_ms) * us_per_ms, *count);
+          ? eventlog::build_full_histogram(event_log.journal(), *count)
+          : eventlog::build_histogram(
+                event_log.journal(), static_cast<std::int64_t>(*width_ms) * us_per_ms, *count);
   const auto bin_json = [](const auto& counts_by_type) {
     json::object bin;
     for (const auto& [type, number] : counts_by_type) {
-      bin[valid_utf8(type)] = number;
+      bin[to_valid_utf8(type)] = number;
     }
     return bin;
   };
-  return ok_response({{"begin_us", counted.begin_us},
-                      {"width_us", counted.width_us},
-                      {"bins", to_json_array(counted.bins, bin_json)},
-                      {"starts", json::value_from(counted.starts)}});
+  return ok_response({{"begin_us", histogram.begin_us},
+                      {"width_us", histogram.width_us},
+                      {"bins", to_json_array(histogram.bins, bin_json)},
+                      {"starts", json::value_from(histogram.first_numbers)}});
 }
 
-HttpResponse VizorServer::State::metrics() const {
-  const Counters& counters = record.view().counters();
-  const Journal& journal = record.journal();
-  MetricsText out;
+http::Response Server::Impl::handle_metrics() const {
+  const eventlog::Counters& counters = event_log.view().counters();
+  const eventlog::Journal& journal = event_log.journal();
+  metrics::TextWriter out;
   out.counter("graftd_vizor_events_total", "Events added to the event log.", journal.next());
   out.counter(
       "graftd_vizor_events_dropped_total", "Old events evicted from memory.", journal.first());
@@ -322,82 +336,83 @@ HttpResponse VizorServer::State::metrics() const {
               "Inputs that could not be parsed as events.",
               counters.malformed);
   out.counter(
-      "graftd_vizor_refused_total", "Events dropped because of the node limit.", counters.refused);
+      "graftd_vizor_refused_total", "Events dropped because of the node limit.", counters.rejected);
   out.counter("graftd_vizor_gaps_total", "Gaps in the nodes' event sequences.", counters.gaps);
   out.counter(
       "graftd_vizor_late_total", "Events that arrived too late to be ordered.", counters.late);
   out.gauge("graftd_vizor_event_log_bytes", "Memory used by the event log.", journal.bytes());
-  if (const EventFiles* files = worker->files()) {
+  if (const eventlog::EventFiles* files = ingest_worker->files()) {
     out.gauge("graftd_vizor_store_bytes", "Size of the event log on disk.", files->bytes());
     out.counter("graftd_vizor_store_lost_total",
                 "Events that could not be written to disk.",
-                files->lost());
+                files->lost_lines());
   }
-  out.gauge("graftd_vizor_ui_clients", "Connected web UI clients.", pages.size());
+  out.gauge("graftd_vizor_ui_clients", "Connected web UI clients.", ui_clients.size());
   out.gauge("graftd_vizor_violations",
             "Invariant violations detected.",
-            record.view().violations().size());
+            event_log.view().violations().size());
   out.counter("graftd_vizor_denied_total",
               "Requests denied for lack of permission.",
-              gate ? gate->refusals() : 0);
-  process.add_to(out);
-  return std::move(out).answer();
+              authenticator ? authenticator->denied_count() : 0);
+  process_metrics.add_to(out);
+  return std::move(out).to_response();
 }
 
-void VizorServer::State::ingest(HttpRequest request, const HttpRespond& respond) {
+void Server::Impl::handle_ingest(http::Request request, const http::Responder& respond) {
   const std::string* encoding = request.header("content-encoding");
   IngestWorker::Job job{.body = std::move(request.body),
                         .encoding = encoding == nullptr ? std::string() : *encoding,
                         .node = request.query_value("node").value_or(std::string()),
                         .done = {},
-                        .gives_way = true};
-  job.done = [this, respond](Intake intake) {
-    record.count_received(intake.duplicate, intake.malformed, intake.refused);
-    const HttpResponse response = answer_of(intake);
-    take(std::move(intake.events));
+                        .preemptible = true};
+  job.done = [this, respond](ingest::IngestResult result) {
+    event_log.add_ingest_counts(result.duplicate, result.malformed, result.rejected);
+    const http::Response response = ingest_response(result);
+    on_events(std::move(result.events));
     respond(response);
   };
-  if (!worker->submit(std::move(job))) {
-    respond(busy());
+  if (!ingest_worker->submit(std::move(job))) {
+    respond(queue_full_response());
   }
 }
 
-void VizorServer::State::command(const HttpRequest& request, const HttpRespond& respond) {
-  if (!takes_commands()) {
-    return respond(json_error(403,
-                              "forbidden",
-                              "commands are disabled; start vizor with -allow-chaos and a loopback "
-                              "-addr, such as 127.0.0.1:8090"));
+void Server::Impl::handle_command(const http::Request& request, const http::Responder& respond) {
+  if (!accepts_commands()) {
+    return respond(
+        http::json_error(403,
+                         "forbidden",
+                         "commands are disabled; start vizor with -allow-chaos and a loopback "
+                         "-addr, such as 127.0.0.1:8090"));
   }
   const std::string* host = request.header("host");
-  if (!gate && (host == nullptr || !is_local_host(*host, options.hosts))) {
-    return respond(json_error(
+  if (!authenticator && (host == nullptr || !http::is_local_host(*host, options.hosts))) {
+    return respond(http::json_error(
         421, "misdirected_request", "vizor accepts commands at 127.0.0.1 and localhost only"));
   }
-  if (classroom != nullptr) {
-    return classroom->command(request.body, respond);
+  if (lesson_cluster != nullptr) {
+    return lesson_cluster->handle_command(request.body, respond);
   }
-  CommandOrRefusal read = read_page_command(request.body, record.view(), options.nodes);
-  if (auto* refusal = std::get_if<HttpResponse>(&read)) {
-    return respond(std::move(*refusal));
+  CommandOrError parsed = parse_ui_command(request.body, event_log.view(), options.command_targets);
+  if (auto* rejection = std::get_if<http::Response>(&parsed)) {
+    return respond(std::move(*rejection));
   }
-  if (gate) {
-    gate->tell_allowed(request, audit_words(std::get<CommandLine>(read)));
+  if (authenticator) {
+    authenticator->audit_allowed(request, audit_action(std::get<CommandLine>(parsed)));
   }
-  Worker::Task task = [line = std::move(std::get<CommandLine>(read)),
-                       &execute = options.carry_out,
-                       weak = weak_from_this(),
-                       respond,
-                       &io = loop] {
+  net::Worker::Task task = [line = std::move(std::get<CommandLine>(parsed)),
+                            &execute = options.run_command,
+                            weak = weak_from_this(),
+                            respond,
+                            &io = loop] {
     boost::asio::post(io, [weak, respond, outcome = execute(line)] {
-      if (const auto self = weak.lock(); self && !self->ended) {
-        respond(json_response(200, to_json(outcome)));
+      if (const auto self = weak.lock(); self && !self->stopped) {
+        respond(http::json_response(200, to_json(outcome)));
       }
     });
   };
-  if (!commands->submit(std::move(task))) {
-    respond(busy());
+  if (!command_worker->submit(std::move(task))) {
+    respond(queue_full_response());
   }
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -9,339 +9,348 @@
 #include <boost/asio/post.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
 #include <random>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
 // The limit on commands from the web UI that are queued or running.
 constexpr std::size_t max_unfinished_commands = 8;
 
 // While something waits to settle or to be sent, and while nothing does.
-constexpr Duration tick_fast = std::chrono::milliseconds(8);
-constexpr Duration tick_slow = std::chrono::milliseconds(250);
+constexpr Duration fast_tick_interval = std::chrono::milliseconds(8);
+constexpr Duration slow_tick_interval = std::chrono::milliseconds(250);
 
 constexpr const char* websocket_path = "/ws";
 constexpr std::size_t api_body_bytes_max = 64 << 10;
 
-HttpServerOptions http_options(const VizorOptions& options) {
-  HttpServerOptions http;
-  http.body_bytes_max = api_body_bytes_max;
-  http.body_bytes_max_of = [](const std::string& path) -> std::optional<std::size_t> {
+http::ServerOptions make_http_options(const Options& options) {
+  http::ServerOptions result;
+  result.body_bytes_max = api_body_bytes_max;
+  result.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
     if (path == "/log" || path == "/ingest" || path == "/api/explain") {
-      return viz::body_bytes_max;
+      return ingest::body_bytes_max;
     }
     return std::nullopt;
   };
-  http.guard = {.hosts = options.hosts, .page_paths = "/api/"};
-  http.request_timeout = std::chrono::seconds(60);
+  result.origin_check = {.hosts = options.hosts, .ui_path_prefix = "/api/"};
+  result.request_timeout = std::chrono::seconds(60);
   // Room for the senders besides all pages.
-  http.connections_max = options.pages_max + 1024;
-  http.goes_first = [](const std::string& path) {
+  result.connections_max = options.ui_clients_max + 1024;
+  result.is_priority = [](const std::string& path) {
     return path == "/livez" || path == "/metrics" || path == "/api/status";
   };
-  http.say = [log = options.say](const std::string& detail) {
+  result.logger = [log = options.logger](const std::string& detail) {
     log(LogNotice::warning("HTTP server problem", {{"detail", detail}}));
   };
-  http.certificates = options.certificates;
-  if (leave_files_free(http, options.files_max)) {
-    options.say(
+  result.certificates = options.certificates;
+  if (http::fit_to_fd_limit(result, options.open_files_max)) {
+    options.logger(
         LogNotice::warning("open file limit restricts client connections",
-                           {{"detail", few_connections_sentence(http, options.files_max)}}));
+                           {{"detail", http::fd_limit_warning(result, options.open_files_max)}}));
   }
-  http.websocket.message_bytes_max = 4096;
-  http.websocket.buffered_bytes_max = 4 * Subscriber::message_bytes_max;
-  return http;
+  result.websocket.message_bytes_max = 4096;
+  result.websocket.buffered_bytes_max = 4 * Subscriber::message_bytes_max;
+  return result;
 }
 
-std::string random_name() {
+std::string random_instance_id() {
   std::random_device device;
-  std::string name;
-  append_hex(name, (std::uint64_t{device()} << 32) | device());
-  return name;
+  std::string id;
+  append_hex(id, (std::uint64_t{device()} << 32) | device());
+  return id;
 }
 
 }  // namespace
 
-VizorServer::State::State(boost::asio::io_context& io, VizorOptions given)
+Server::Impl::Impl(boost::asio::io_context& io, Options server_options)
     : loop(io),
-      options(std::move(given)),
+      options(std::move(server_options)),
       started_us(clock.now_us()),
-      run(random_name()),
+      instance_id(random_instance_id()),
       assets(options.assets_directory),
-      record(options.journal),
+      event_log(options.journal),
       timer(loop) {}
 
-void VizorServer::State::begin() {
-  const std::weak_ptr<State> weak = weak_from_this();
+void Server::Impl::start() {
+  const std::weak_ptr<Impl> weak = weak_from_this();
   if (!options.token_file.empty()) {
-    gate.emplace(options.token_file, options.port, options.say, clock.now_us());
+    authenticator.emplace(options.token_file, options.port, options.logger, clock.now_us());
   }
-  HttpServerOptions http = http_options(options);
-  http.admit = [weak](const HttpRequest& head) {
+  http::ServerOptions http_options = make_http_options(options);
+  http_options.authenticate = [weak](const http::Request& request) {
     const auto self = weak.lock();
-    return self ? self->admit(head) : busy_error("vizor is shutting down");
+    return self ? self->authorize(request) : http::busy_error("vizor is shutting down");
   };
-  http.on_turned_away = [weak](const TurnedAway& it) {
-    if (const auto self = weak.lock(); self && self->gate) {
-      self->gate->tell_refused(it.remote, it.what + ": " + it.why);
+  http_options.on_rejected = [weak](const http::RejectedClient& rejection) {
+    if (const auto self = weak.lock(); self && self->authenticator) {
+      self->authenticator->audit_denied(rejection.remote,
+                                        fmt::format("{}: {}", rejection.subject, rejection.reason));
     }
   };
-  server = std::make_unique<HttpServer>(
-      loop, std::move(http), [weak](HttpRequest request, HttpRespond respond) {
+  http_server = std::make_unique<http::Server>(
+      loop, std::move(http_options), [weak](http::Request request, http::Responder respond) {
         if (const auto self = weak.lock()) {
-          self->handle(std::move(request), std::move(respond));
+          self->handle_request(std::move(request), std::move(respond));
         }
       });
-  server->on_websocket(websocket_path, [weak](std::unique_ptr<WebSocket> socket) {
+  http_server->on_websocket(websocket_path, [weak](std::unique_ptr<http::WebSocket> socket) {
     if (const auto self = weak.lock()) {
-      self->open_page(std::move(socket));
+      self->accept_client(std::move(socket));
     }
   });
-  Ingest ingest;
-  std::unique_ptr<EventFiles> files = options.store ? open_store(ingest) : nullptr;
-  worker = std::make_unique<IngestWorker>(
+  ingest::Ingester ingest;
+  std::unique_ptr<eventlog::EventFiles> files = options.store ? open_store(ingest) : nullptr;
+  ingest_worker = std::make_unique<IngestWorker>(
       options.queue,
-      [weak, &io = loop](std::function<void()> call) {
-        boost::asio::post(io, [weak, call = std::move(call)] {
-          if (const auto self = weak.lock(); self && !self->ended) {
-            call();
+      [weak, &io = loop](std::function<void()> task) {
+        boost::asio::post(io, [weak, task = std::move(task)] {
+          if (const auto self = weak.lock(); self && !self->stopped) {
+            task();
           }
         });
       },
       [this] { return clock.now_us(); },
-      [weak](std::vector<StoredEvent> events) {
+      [weak](std::vector<ingest::StoredEvent> events) {
         if (const auto self = weak.lock()) {
-          self->take(std::move(events));
+          self->on_events(std::move(events));
         }
       },
       std::move(ingest),
       std::move(files));
-  if (options.carry_out) {
-    commands = std::make_unique<Worker>(Worker::Options{.thread_name = "graftd-command",
-                                                        .max_unfinished = max_unfinished_commands});
+  if (options.run_command) {
+    command_worker = std::make_unique<net::Worker>(net::Worker::Options{
+        .thread_name = "graftd-command", .max_unfinished = max_unfinished_commands});
   }
-  arm(tick_slow);
+  schedule_tick(slow_tick_interval);
 }
 
-std::unique_ptr<EventFiles> VizorServer::State::open_store(Ingest& ingest) {
-  EventFilesOptions kept = *options.store;
-  kept.say = options.say;
-  auto files = std::make_unique<EventFiles>(std::move(kept));
+std::unique_ptr<eventlog::EventFiles> Server::Impl::open_store(ingest::Ingester& ingest) {
+  eventlog::EventFilesOptions store_options = *options.store;
+  store_options.logger = options.logger;
+  auto files = std::make_unique<eventlog::EventFiles>(std::move(store_options));
   // More would not fit into the record anyway.
-  const std::uint64_t documents = restore(*files, options.journal.bytes_max, ingest, record);
+  const std::uint64_t documents =
+      eventlog::restore(*files, options.journal.bytes_max, ingest, event_log);
   if (documents > 0) {
-    options.say(LogNotice::info("loaded stored events",
-                                {{"count", documents}, {"directory", options.store->directory}}));
+    options.logger(LogNotice::info(
+        "loaded stored events", {{"count", documents}, {"directory", options.store->directory}}));
   }
   return files;
 }
 
-void VizorServer::State::end() {
-  ended = true;
+void Server::Impl::shut_down() {
+  stopped = true;
   timer.cancel();
-  classroom = nullptr;
+  lesson_cluster = nullptr;
   sources.clear();
-  worker.reset();
-  commands.reset();
-  explainer.reset();
-  pages.clear();
-  server.reset();
+  ingest_worker.reset();
+  command_worker.reset();
+  explain_worker.reset();
+  ui_clients.clear();
+  http_server.reset();
 }
 
-void VizorServer::State::open_sources() {
-  const SourceWorld world{.deliver =
-                              [this](std::string documents, std::function<void()> done) {
-                                return deliver(std::move(documents), std::move(done));
-                              },
-                          .say = options.say,
-                          .now_us = [this] { return clock.now_us(); }};
+void Server::Impl::open_sources() {
+  const sources::Env env{.deliver =
+                             [this](std::string documents, std::function<void()> done) {
+                               return deliver(std::move(documents), std::move(done));
+                             },
+                         .logger = options.logger,
+                         .now_us = [this] { return clock.now_us(); }};
   if (options.beats) {
-    auto beats = std::make_unique<BeatsServer>(loop, *options.beats, world);
+    auto beats = std::make_unique<sources::BeatsServer>(loop, *options.beats, env);
     beats_port = beats->port();
     sources.push_back(std::move(beats));
   }
-  if (options.engine) {
-    sources.push_back(std::make_unique<DockerCollector>(loop, *options.engine, world));
+  if (options.docker) {
+    sources.push_back(std::make_unique<sources::DockerCollector>(loop, *options.docker, env));
   }
   if (!options.tails.empty()) {
-    sources.push_back(
-        std::make_unique<TailCollector>(loop, options.tails, options.journal.bytes_max, world));
+    sources.push_back(std::make_unique<sources::TailCollector>(
+        loop, options.tails, options.journal.bytes_max, env));
   }
-  if (options.open_classroom) {
-    std::unique_ptr<Classroom> opened = options.open_classroom(loop, world);
-    classroom = opened.get();
-    sources.push_back(std::move(opened));
+  if (options.make_lesson_cluster) {
+    std::unique_ptr<LessonCluster> cluster = options.make_lesson_cluster(loop, env);
+    lesson_cluster = cluster.get();
+    sources.push_back(std::move(cluster));
   }
 }
 
-bool VizorServer::State::deliver(std::string documents, std::function<void()> done) {
+bool Server::Impl::deliver(std::string documents, std::function<void()> done) {
   IngestWorker::Job job{.body = std::move(documents), .encoding = {}, .node = {}, .done = {}};
-  job.done = [this, done = std::move(done)](Intake intake) {
-    record.count_received(intake.duplicate, intake.malformed, intake.refused);
-    take(std::move(intake.events));
+  job.done = [this, done = std::move(done)](ingest::IngestResult result) {
+    event_log.add_ingest_counts(result.duplicate, result.malformed, result.rejected);
+    on_events(std::move(result.events));
     done();
   };
-  return worker->submit(std::move(job));
+  return ingest_worker->submit(std::move(job));
 }
 
-void VizorServer::State::take(std::vector<StoredEvent> events) {
+void Server::Impl::on_events(std::vector<ingest::StoredEvent> events) {
   if (!events.empty()) {
-    record.take(std::move(events), clock.now_us());
-    wake();
+    event_log.add(std::move(events), clock.now_us());
+    tick_soon();
   }
 }
 
-void VizorServer::State::arm(Duration delay) {
-  timer_is_slow = delay == tick_slow;
+void Server::Impl::schedule_tick(Duration delay) {
+  timer_is_slow = delay == slow_tick_interval;
   timer.expires_after(delay);
   timer.async_wait([weak = weak_from_this()](const boost::system::error_code& ec) {
-    if (const auto self = weak.lock(); self && !ec && !self->ended) {
+    if (const auto self = weak.lock(); self && !ec && !self->stopped) {
       self->tick();
     }
   });
 }
 
-void VizorServer::State::wake() {
+void Server::Impl::tick_soon() {
   if (timer_is_slow) {
-    arm(tick_fast);
+    schedule_tick(fast_tick_interval);
   }
 }
 
-void VizorServer::State::tick() {
-  if (gate && gate->advance(clock.now_us())) {
-    dismiss_pages();
+void Server::Impl::tick() {
+  if (authenticator && authenticator->tick(clock.now_us())) {
+    disconnect_revoked_clients();
   }
-  record.settle(clock.now_us());
-  bool busy = record.unsettled() > 0;
-  for (auto& [id, page] : pages) {
-    serve_page(id);
-    busy = busy || page.subscriber.behind();
+  event_log.flush_ordered(clock.now_us());
+  bool busy = event_log.reorder_buffer_size() > 0;
+  for (auto& [id, client] : ui_clients) {
+    send_next_message(id);
+    busy = busy || client.subscriber.has_pending_events();
   }
-  arm(busy ? tick_fast : tick_slow);
+  schedule_tick(busy ? fast_tick_interval : slow_tick_interval);
 }
 
-void VizorServer::State::refresh_state(std::int64_t now_us) {
-  if (story_news.version() == 0 || now_us - story_us >= Subscriber::story_every_us) {
-    story_news.take(record.story(shown_us()));
-    story_us = now_us;
+void Server::Impl::refresh_ui_state(std::int64_t now_us) {
+  if (timeline_delta.version() == 0 ||
+      now_us - timeline_updated_us >= Subscriber::timeline_interval_us) {
+    timeline_delta.update(event_log.timeline(display_time_us()));
+    timeline_updated_us = now_us;
   }
-  if (state_text.empty() || state_at != record.journal().next() ||
-      now_us - state_us >= Subscriber::state_every_us) {
-    state_text = state_json(record.view(), shown_us(), &story_news.story());
-    state_at = record.journal().next();
-    state_us = now_us;
+  if (cached_health.empty() || health_event_count != event_log.journal().next() ||
+      now_us - health_updated_us >= Subscriber::health_interval_us) {
+    cached_health =
+        eventlog::health_json(event_log.view(), display_time_us(), &timeline_delta.timeline());
+    health_event_count = event_log.journal().next();
+    health_updated_us = now_us;
   }
-  if (checks_text.empty() || now_us - checks_us >= Subscriber::checks_every_us) {
-    const std::uint64_t end = record.journal().next();
-    checks_text = "{\"type\":\"checks\",\"upto\":" + std::to_string(end) +
-                  ",\"checks\":" + checks_json(record.checker(), end) + "}";
-    checks_us = now_us;
+  if (cached_checks.empty() || now_us - checks_updated_us >= Subscriber::checks_interval_us) {
+    const std::uint64_t end = event_log.journal().next();
+    cached_checks = "{\"type\":\"checks\",\"upto\":" + std::to_string(end) +
+                    ",\"checks\":" + check::render_json(event_log.checker(), end) + "}";
+    checks_updated_us = now_us;
   }
 }
 
-void VizorServer::State::open_page(std::unique_ptr<WebSocket> socket) {
-  const Visitor visitor = visitor_at(*socket);
-  if (!covers(visitor.right, Right::look)) {
+void Server::Impl::accept_client(std::unique_ptr<http::WebSocket> socket) {
+  const Identity identity = authenticate_socket(*socket);
+  if (!permits(identity.permission, Permission::view)) {
     return;  // revoked during the handshake
   }
-  if (pages.size() >= options.pages_max) {
-    const std::string message = "vizor already serves " + std::to_string(options.pages_max) +
-                                " web UI clients, which is the limit; close another tab and reload";
+  if (ui_clients.size() >= options.ui_clients_max) {
+    const std::string message = fmt::format(
+        "vizor already serves {} web UI clients, which is the limit; close another tab and reload",
+        options.ui_clients_max);
     socket->send_text(
         boost::json::serialize(boost::json::object{{"type", "error"}, {"message", message}}));
     socket->close();
     return;
   }
-  const std::uint64_t id = ++pages_opened;
-  const std::weak_ptr<State> weak = weak_from_this();
-  WebSocket& opened = *socket;
-  const Offers offers{.commands = takes_commands() && covers(visitor.right, Right::command),
-                      .lessons = classroom != nullptr,
-                      .recorded = replays,
-                      .logout = gate.has_value()};
-  pages.emplace(id, Page{std::move(socket), Subscriber(record, run, offers), visitor});
-  opened.on_close([weak, id] {
+  const std::uint64_t id = ++last_client_id;
+  const std::weak_ptr<Impl> weak = weak_from_this();
+  http::WebSocket& websocket = *socket;
+  const UiFeatures features{
+      .commands = accepts_commands() && permits(identity.permission, Permission::command),
+      .lessons = lesson_cluster != nullptr,
+      .recorded = is_replay,
+      .logout = authenticator.has_value()};
+  ui_clients.emplace(
+      id, UiClient{std::move(socket), Subscriber(event_log, instance_id, features), identity});
+  websocket.on_close([weak, id] {
     if (const auto self = weak.lock()) {
-      self->pages.erase(id);
+      self->ui_clients.erase(id);
     }
   });
-  opened.on_text([weak, id](const std::string& text) {
-    if (const auto self = weak.lock(); self && !self->ended) {
-      self->hear_page(id, text);
+  websocket.on_text([weak, id](const std::string& text) {
+    if (const auto self = weak.lock(); self && !self->stopped) {
+      self->on_client_message(id, text);
     }
   });
 }
 
-void VizorServer::State::hear_page(std::uint64_t id, const std::string& text) {
-  const auto page = pages.find(id);
-  if (page == pages.end() || page->second.writing) {
+void Server::Impl::on_client_message(std::uint64_t id, const std::string& text) {
+  const auto client = ui_clients.find(id);
+  if (client == ui_clients.end() || client->second.writing) {
     return;
   }
-  if (std::optional<std::string> welcome = page->second.subscriber.hear(text, shown_us())) {
+  if (std::optional<std::string> welcome =
+          client->second.subscriber.handle_hello(text, display_time_us())) {
     send(id, std::move(*welcome));
-    wake();
+    tick_soon();
   }
 }
 
-void VizorServer::State::serve_page(std::uint64_t id) {
-  const auto page = pages.find(id);
-  if (page == pages.end() || page->second.writing || ended) {
+void Server::Impl::send_next_message(std::uint64_t id) {
+  const auto client = ui_clients.find(id);
+  if (client == ui_clients.end() || client->second.writing || stopped) {
     return;
   }
   const std::int64_t now_us = clock.now_us();
-  refresh_state(now_us);
-  Subscriber& subscriber = page->second.subscriber;
-  std::optional<std::string> message = subscriber.next_story(story_news, now_us);
+  refresh_ui_state(now_us);
+  Subscriber& subscriber = client->second.subscriber;
+  std::optional<std::string> message = subscriber.next_timeline_message(timeline_delta, now_us);
   if (!message) {
-    message = subscriber.next(state_text, checks_text, now_us);
+    message = subscriber.next_message(cached_health, cached_checks, now_us);
   }
   if (message) {
     send(id, std::move(*message));
   }
 }
 
-void VizorServer::State::send(std::uint64_t id, std::string message) {
-  Page& page = pages.at(id);
-  page.writing =
-      page.socket->send_text(std::move(message), [weak = weak_from_this(), id](bool sent) {
+void Server::Impl::send(std::uint64_t id, std::string message) {
+  UiClient& client = ui_clients.at(id);
+  client.writing =
+      client.socket->send_text(std::move(message), [weak = weak_from_this(), id](bool sent) {
         const auto self = weak.lock();
-        const auto found = self ? self->pages.find(id) : decltype(pages)::iterator();
-        if (!self || found == self->pages.end()) {
+        const auto found = self ? self->ui_clients.find(id) : decltype(ui_clients)::iterator();
+        if (!self || found == self->ui_clients.end()) {
           return;
         }
         found->second.writing = false;
         if (sent) {
-          self->serve_page(id);
+          self->send_next_message(id);
         }
       });
 }
 
-VizorServer::VizorServer(boost::asio::io_context& loop, VizorOptions options)
-    : state_(std::make_shared<State>(loop, std::move(options))) {
-  state_->begin();
+Server::Server(boost::asio::io_context& loop, Options options)
+    : impl_(std::make_shared<Impl>(loop, std::move(options))) {
+  impl_->start();
 }
 
-VizorServer::~VizorServer() { state_->end(); }
+Server::~Server() { impl_->shut_down(); }
 
-void VizorServer::listen() {
-  state_->server->listen(state_->options.host, state_->options.port);
-  state_->open_sources();
+void Server::listen() {
+  impl_->http_server->listen(impl_->options.host, impl_->options.port);
+  impl_->open_sources();
 }
 
-FileFigures VizorServer::replay(std::string_view text) {
-  state_->replays = true;
-  return replay_lines(text, state_->record);
+check::FileStats Server::replay(std::string_view text) {
+  impl_->is_replay = true;
+  return eventlog::replay_recording(text, impl_->event_log);
 }
 
-std::uint16_t VizorServer::port() const { return state_->server->port(); }
+std::uint16_t Server::port() const { return impl_->http_server->port(); }
 
-std::uint16_t VizorServer::beats_port() const { return state_->beats_port; }
+std::uint16_t Server::beats_port() const { return impl_->beats_port; }
 
-void VizorServer::stop(Duration grace, std::function<void()> done) {
-  state_->server->stop(grace, std::move(done));
+void Server::stop(Duration grace, std::function<void()> done) {
+  impl_->http_server->stop(grace, std::move(done));
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -28,10 +28,10 @@
 #include <string>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 // Microseconds since 1970 that never go back, whatever happens to the clock on the wall.
-class Clock {
+class MonotonicClock {
  public:
   std::int64_t now_us() const {
     const auto elapsed = std::chrono::steady_clock::now() - start_;
@@ -46,49 +46,51 @@ class Clock {
 };
 
 // A page that is connected.
-struct Page {
-  std::unique_ptr<WebSocket> socket;
+struct UiClient {
+  std::unique_ptr<http::WebSocket> socket;
   Subscriber subscriber;
-  Visitor visitor;
+  Identity identity;
   bool writing = false;
 };
 
 // All on the loop's thread, but for what the ingest worker does inside.
-struct VizorServer::State : std::enable_shared_from_this<State> {
-  State(boost::asio::io_context& io, VizorOptions given);
+struct Server::Impl : std::enable_shared_from_this<Impl> {
+  Impl(boost::asio::io_context& io, Options server_options);
 
-  void begin();
+  void start();
   // Opens the files of the record and lets what they hold come in again.
-  std::unique_ptr<EventFiles> open_store(Ingest& ingest);
+  std::unique_ptr<eventlog::EventFiles> open_store(ingest::Ingester& ingest);
   // Sockets, worker and timer end; what is still posted finds nothing to do.
-  void end();
+  void shut_down();
 
   // ---- who may (login.cpp) ----
-  std::optional<HttpResponse> admit(const HttpRequest& head);
-  HttpResponse log_in(const HttpRequest& request);
-  HttpResponse log_out(const HttpRequest& request);
-  Visitor visitor_at(const WebSocket& socket) const;
-  void dismiss_pages();
+  std::optional<http::Response> authorize(const http::Request& request);
+  http::Response handle_login(const http::Request& request);
+  http::Response handle_logout(const http::Request& request);
+  Identity authenticate_socket(const http::WebSocket& socket) const;
+  void disconnect_revoked_clients();
 
   // ---- requests (routes.cpp) ----
-  void handle(HttpRequest request, HttpRespond respond);
-  HttpResponse status() const;
-  HttpResponse checks() const;
-  HttpResponse story(const HttpRequest& request) const;
-  HttpResponse events(const HttpRequest& request) const;
-  HttpResponse found(const HttpRequest& request) const;
-  HttpResponse compared() const;
-  HttpResponse lessons() const;
-  HttpResponse bins(const HttpRequest& request) const;
-  HttpResponse metrics() const;
-  void command(const HttpRequest& request, const HttpRespond& respond);
-  void explain(HttpRequest request, const HttpRespond& respond);
-  void ingest(HttpRequest request, const HttpRespond& respond);
+  void handle_request(http::Request request, http::Responder respond);
+  http::Response handle_status() const;
+  http::Response handle_checks() const;
+  http::Response handle_timeline(const http::Request& request) const;
+  http::Response handle_events(const http::Request& request) const;
+  http::Response handle_search(const http::Request& request) const;
+  http::Response handle_compare() const;
+  http::Response handle_lessons() const;
+  http::Response handle_histogram(const http::Request& request) const;
+  http::Response handle_metrics() const;
+  void handle_command(const http::Request& request, const http::Responder& respond);
+  void handle_explain(http::Request request, const http::Responder& respond);
+  void handle_ingest(http::Request request, const http::Responder& respond);
 
-  bool takes_commands() const { return commands != nullptr || classroom != nullptr; }
+  bool accepts_commands() const { return command_worker != nullptr || lesson_cluster != nullptr; }
 
   // The time at which the record is looked at.
-  std::int64_t shown_us() const { return replays ? record.arrived_us() : clock.now_us(); }
+  std::int64_t display_time_us() const {
+    return is_replay ? event_log.last_arrival_us() : clock.now_us();
+  }
 
   // ---- the other ways in ----
   void open_sources();
@@ -96,45 +98,45 @@ struct VizorServer::State : std::enable_shared_from_this<State> {
   bool deliver(std::string documents, std::function<void()> done);
 
   // ---- the record and the pages ----
-  void take(std::vector<StoredEvent> events);
+  void on_events(std::vector<ingest::StoredEvent> events);
   void tick();
-  void arm(Duration delay);
-  void wake();
-  void refresh_state(std::int64_t now_us);
-  void open_page(std::unique_ptr<WebSocket> socket);
-  void hear_page(std::uint64_t id, const std::string& text);
-  void serve_page(std::uint64_t id);
+  void schedule_tick(Duration delay);
+  void tick_soon();
+  void refresh_ui_state(std::int64_t now_us);
+  void accept_client(std::unique_ptr<http::WebSocket> socket);
+  void on_client_message(std::uint64_t id, const std::string& text);
+  void send_next_message(std::uint64_t id);
   void send(std::uint64_t id, std::string message);
 
   boost::asio::io_context& loop;
-  VizorOptions options;
-  Clock clock;
+  Options options;
+  MonotonicClock clock;
   std::int64_t started_us;
-  std::string run;  // names this record: pages notice that vizor was started anew
+  std::string instance_id;  // names this record: pages notice that vizor was started anew
   Assets assets;
-  Record record;
-  std::optional<Gate> gate;  // nothing: everybody may do everything
-  std::unique_ptr<HttpServer> server;
-  std::unique_ptr<IngestWorker> worker;
-  std::unique_ptr<Worker> explainer;  // null until somebody drops logs
-  std::unique_ptr<Worker> commands;   // null: pages may not command nodes
-  std::vector<std::unique_ptr<Source>> sources;
-  Classroom* classroom = nullptr;  // one of the sources; null: there are no lessons
+  eventlog::EventLog event_log;
+  std::optional<Authenticator> authenticator;  // nothing: everybody may do everything
+  std::unique_ptr<http::Server> http_server;
+  std::unique_ptr<IngestWorker> ingest_worker;
+  std::unique_ptr<net::Worker> explain_worker;  // null until somebody drops logs
+  std::unique_ptr<net::Worker> command_worker;  // null: pages may not command nodes
+  std::vector<std::unique_ptr<sources::Source>> sources;
+  LessonCluster* lesson_cluster = nullptr;  // one of the sources; null: there are no lessons
   std::uint16_t beats_port = 0;
   boost::asio::steady_timer timer;
   bool timer_is_slow = false;
-  bool ended = false;
-  bool replays = false;
-  std::map<std::uint64_t, Page> pages;
-  std::uint64_t pages_opened = 0;
-  std::string state_text;
-  std::uint64_t state_at = 0;  // the record's end that it was made for
-  std::int64_t state_us = 0;
-  std::string checks_text;  // the verdicts of the checker as pages get them
-  std::int64_t checks_us = 0;
-  StoryNews story_news;
-  std::int64_t story_us = 0;
-  ProcessMetrics process;
+  bool stopped = false;
+  bool is_replay = false;
+  std::map<std::uint64_t, UiClient> ui_clients;
+  std::uint64_t last_client_id = 0;
+  std::string cached_health;
+  std::uint64_t health_event_count = 0;  // the record's end that it was made for
+  std::int64_t health_updated_us = 0;
+  std::string cached_checks;  // the verdicts of the checker as pages get them
+  std::int64_t checks_updated_us = 0;
+  TimelineDelta timeline_delta;
+  std::int64_t timeline_updated_us = 0;
+  metrics::ProcessMetrics process_metrics;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -8,32 +8,32 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
-constexpr std::size_t greeting_bytes_max = 4096;
+constexpr std::size_t hello_bytes_max = 4096;
 
 // {"type":"hello","run":"4f1c","after":7}: the record that the page has events of, and the last
 // one.
-struct Greeting {
-  std::string run;
+struct Hello {
+  std::string instance_id;
   std::optional<std::uint64_t> after;
 };
 
 // Nothing for any other text.
-std::optional<Greeting> parse_greeting(std::string_view text) {
+std::optional<Hello> parse_hello(std::string_view text) {
   boost::json::monotonic_resource storage;
-  const auto value = text.size() > greeting_bytes_max ? std::nullopt : parse_json(text, &storage);
-  if (!value || !value->is_object() || text_of(value->get_object(), "type") != "hello") {
+  const auto value = text.size() > hello_bytes_max ? std::nullopt : parse_json(text, &storage);
+  if (!value || !value->is_object() || get_string(value->get_object(), "type") != "hello") {
     return std::nullopt;
   }
-  return Greeting{.run = std::string(text_of(value->get_object(), "run")),
-                  .after = number_of(value->get_object(), "after")};
+  return Hello{.instance_id = std::string(get_string(value->get_object(), "run")),
+               .after = get_uint(value->get_object(), "after")};
 }
 
 // Messages are built by appending, not with Boost.JSON, because they embed events and keyframes
 // that are already serialized.
-void append_label(std::string& out, std::string_view name, std::uint64_t value) {
+void append_number_field(std::string& out, std::string_view name, std::uint64_t value) {
   out += ",\"";
   out += name;
   out += "\":";
@@ -42,73 +42,79 @@ void append_label(std::string& out, std::string_view name, std::uint64_t value) 
 
 }  // namespace
 
-Subscriber::Subscriber(const Record& record, std::string run, Offers offers)
-    : record_(record), run_(std::move(run)), offers_(offers) {}
+Subscriber::Subscriber(const eventlog::EventLog& event_log,
+                       std::string instance_id,
+                       UiFeatures features)
+    : event_log_(event_log), instance_id_(std::move(instance_id)), features_(features) {}
 
-std::optional<std::string> Subscriber::hear(std::string_view text, std::int64_t now_us) {
-  const std::optional<Greeting> greeting = parse_greeting(text);
-  if (!greeting) {
+std::optional<std::string> Subscriber::handle_hello(std::string_view text, std::int64_t now_us) {
+  const std::optional<Hello> hello = parse_hello(text);
+  if (!hello) {
     return std::nullopt;
   }
   // Numbers are the record's own: those of another one, which vizor kept before it was started
   // anew, say nothing about this one, however long it has become since.
-  const bool comes_back = greeting->after && greeting->run == run_;
-  const Start start = comes_back ? start_after(*greeting->after, now_us) : start_at_tail(now_us);
+  const bool is_resuming = hello->after && hello->instance_id == instance_id_;
+  const StartPosition start =
+      is_resuming ? start_after(*hello->after, now_us) : start_at_tail(now_us);
   cursor_ = start.from;
-  live_from_ = record_.journal().next();
-  greeted_ = true;
-  return welcome(start);
+  live_from_ = event_log_.journal().next();
+  received_hello_ = true;
+  return welcome_message(start);
 }
 
-std::optional<std::string> Subscriber::next(const std::string& state,
-                                            const std::string& checks,
-                                            std::int64_t now_us) {
-  if (!greeted_ || now_us - sent_us_ < message_every_us) {
+std::optional<std::string> Subscriber::next_message(const std::string& health,
+                                                    const std::string& checks,
+                                                    std::int64_t now_us) {
+  if (!received_hello_ || now_us - last_sent_us_ < message_interval_us) {
     return std::nullopt;
   }
-  const Journal& journal = record_.journal();
+  const eventlog::Journal& journal = event_log_.journal();
   std::optional<std::string> message;
-  if (cursor_ < journal.first() || journal.next() - cursor_ > behind_events_max) {
-    message = skip(state, now_us);
-  } else if (now_us - checks_sent_us_ >= checks_every_us && checks != checks_) {
+  if (cursor_ < journal.first() || journal.next() - cursor_ > lag_events_max) {
+    message = skip_message(health, now_us);
+  } else if (now_us - checks_sent_us_ >= checks_interval_us && checks != last_checks_) {
     message = checks;
-    checks_ = checks;
+    last_checks_ = checks;
     checks_sent_us_ = now_us;
-  } else if (behind()) {
-    message = events(state, now_us);
-  } else if (now_us - sent_us_ >= state_every_us && state != state_) {
-    message = "{\"type\":\"state\",\"state\":" + state + "}";
-    state_ = state;
+  } else if (has_pending_events()) {
+    message = events_message(health, now_us);
+  } else if (now_us - last_sent_us_ >= health_interval_us && health != last_health_) {
+    message = "{\"type\":\"state\",\"state\":" + health + "}";
+    last_health_ = health;
   }
   if (message) {
-    sent_us_ = now_us;
+    last_sent_us_ = now_us;
   }
   return message;
 }
 
-std::optional<std::string> Subscriber::next_story(const StoryNews& news, std::int64_t now_us) {
-  if (!greeted_ || news.version() == story_known_ || now_us - story_sent_us_ < story_every_us) {
+std::optional<std::string> Subscriber::next_timeline_message(const TimelineDelta& delta,
+                                                             std::int64_t now_us) {
+  if (!received_hello_ || delta.version() == timeline_version_ ||
+      now_us - timeline_sent_us_ < timeline_interval_us) {
     return std::nullopt;
   }
-  std::string message = news.since(story_known_);
-  story_known_ = news.version();
-  story_sent_us_ = now_us;
+  std::string message = delta.message_since(timeline_version_);
+  timeline_version_ = delta.version();
+  timeline_sent_us_ = now_us;
   return message;
 }
 
-Subscriber::Start Subscriber::start_at_tail(std::int64_t now_us) const {
-  const Journal& journal = record_.journal();
+Subscriber::StartPosition Subscriber::start_at_tail(std::int64_t now_us) const {
+  const eventlog::Journal& journal = event_log_.journal();
   const std::uint64_t tail = journal.next() - std::min(journal.next(), tail_events);
-  const Journal::Keyframe* keyframe = journal.keyframe_before(std::max(journal.first(), tail));
+  const eventlog::Journal::Keyframe* keyframe =
+      journal.find_keyframe(std::max(journal.first(), tail));
   if (keyframe == nullptr || keyframe->number < journal.first()) {
-    return {journal.next(), record_.state(now_us)};
+    return {journal.next(), event_log_.health_json_at(now_us)};
   }
   return {keyframe->number, keyframe->state};
 }
 
 // A number that is not in the record yet is a mistake: the page starts anew.
-Subscriber::Start Subscriber::start_after(std::uint64_t after, std::int64_t now_us) const {
-  const Journal& journal = record_.journal();
+Subscriber::StartPosition Subscriber::start_after(std::uint64_t after, std::int64_t now_us) const {
+  const eventlog::Journal& journal = event_log_.journal();
   if (after >= journal.next()) {
     return start_at_tail(now_us);
   }
@@ -116,36 +122,37 @@ Subscriber::Start Subscriber::start_after(std::uint64_t after, std::int64_t now_
   if (from >= journal.first()) {
     return {from, "null"};
   }
-  const Journal::Keyframe* keyframe = journal.keyframe_before(journal.first());
-  return keyframe == nullptr ? start_at_tail(now_us) : Start{keyframe->number, keyframe->state};
+  const eventlog::Journal::Keyframe* keyframe = journal.find_keyframe(journal.first());
+  return keyframe == nullptr ? start_at_tail(now_us)
+                             : StartPosition{keyframe->number, keyframe->state};
 }
 
-std::string Subscriber::welcome(const Start& start) const {
+std::string Subscriber::welcome_message(const StartPosition& start) const {
   std::string out = "{\"type\":\"welcome\",\"version\":1,\"run\":";
-  append_ascii(out, run_);
-  append_label(out, "first", record_.journal().first());
-  append_label(out, "next", record_.journal().next());
-  append_label(out, "from", start.from);
-  out += offers_.commands ? ",\"commands\":true" : "";
-  out += offers_.lessons ? ",\"lessons\":true" : "";
-  out += offers_.logout ? ",\"logout\":true" : "";
-  out += offers_.recorded ? ",\"recorded\":true" : "";
+  append_ascii_json_string(out, instance_id_);
+  append_number_field(out, "first", event_log_.journal().first());
+  append_number_field(out, "next", event_log_.journal().next());
+  append_number_field(out, "from", start.from);
+  out += features_.commands ? ",\"commands\":true" : "";
+  out += features_.lessons ? ",\"lessons\":true" : "";
+  out += features_.logout ? ",\"logout\":true" : "";
+  out += features_.recorded ? ",\"recorded\":true" : "";
   out += ",\"keyframe\":" + start.keyframe;
   return out + "}";
 }
 
-std::string Subscriber::skip(const std::string& state, std::int64_t now_us) {
-  Start start = start_at_tail(now_us);
-  start.keyframe = start.from == record_.journal().next() ? state : start.keyframe;
+std::string Subscriber::skip_message(const std::string& health, std::int64_t now_us) {
+  StartPosition start = start_at_tail(now_us);
+  start.keyframe = start.from == event_log_.journal().next() ? health : start.keyframe;
   std::string out = "{\"type\":\"skip\"";
-  append_label(out, "from", cursor_);
-  append_label(out, "to", start.from);
+  append_number_field(out, "from", cursor_);
+  append_number_field(out, "to", start.from);
   out += ",\"counts\":{";
   bool first = true;
-  for (const auto& [type, count] : record_.journal().count_types(cursor_, start.from)) {
+  for (const auto& [type, count] : event_log_.journal().count_by_type(cursor_, start.from)) {
     out += first ? "" : ",";
     first = false;
-    append_ascii(out, type);
+    append_ascii_json_string(out, type);
     out += ':';
     append_number(out, count);
   }
@@ -154,12 +161,12 @@ std::string Subscriber::skip(const std::string& state, std::int64_t now_us) {
   return out + "}";
 }
 
-std::string Subscriber::events(const std::string& state, std::int64_t now_us) {
-  const Journal& journal = record_.journal();
+std::string Subscriber::events_message(const std::string& health, std::int64_t now_us) {
+  const eventlog::Journal& journal = event_log_.journal();
   // What was there before the page came has not waited for it.
   const std::int64_t oldest_us = cursor_ < live_from_ ? now_us : journal.arrived_us(cursor_);
   std::string out = "{\"type\":\"events\"";
-  append_label(out, "from", cursor_);
+  append_number_field(out, "from", cursor_);
   out += ",\"events\":[";
   const std::size_t begin = out.size();
   while (cursor_ < journal.next()) {
@@ -175,14 +182,15 @@ std::string Subscriber::events(const std::string& state, std::int64_t now_us) {
   }
   // The state belongs to the end of the record; in between there is none to tell.
   const bool at_end = cursor_ == journal.next();
-  out += "],\"state\":" + (at_end ? state : std::string("null"));
-  append_label(out,
-               "lag_ms",
-               static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_us - oldest_us)) / 1000);
+  out += "],\"state\":" + (at_end ? health : std::string("null"));
+  append_number_field(
+      out,
+      "lag_ms",
+      static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_us - oldest_us)) / 1000);
   if (at_end) {
-    state_ = state;
+    last_health_ = health;
   }
   return out + "}";
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -9,82 +9,86 @@
 #include <set>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
 // A page knows itself how late it is, and how long what lasts has lasted.
-std::string without_clock(const story::Story& story) {
-  story::Story frame = {
-      .members = story.members, .now = story.now, .reign = story.reign, .quiet = story.quiet};
-  const std::int64_t now_us = std::exchange(frame.now.at_us, 0);
-  const auto forget_now = [&](auto& spans) {
+std::string timeless_overview_json(const timeline::Timeline& timeline) {
+  timeline::Timeline overview = {.members = timeline.members,
+                                 .now = timeline.now,
+                                 .leaders = timeline.leaders,
+                                 .healthy_periods = timeline.healthy_periods};
+  const std::int64_t now_us = std::exchange(overview.now.at_us, 0);
+  const auto clear_open_ends = [&](auto& spans) {
     for (auto& span : spans) {
       span.to_us = span.to_us == now_us ? 0 : span.to_us;
     }
   };
-  forget_now(frame.reign);
-  forget_now(frame.quiet);
-  return to_json(frame);
+  clear_open_ends(overview.leaders);
+  clear_open_ends(overview.healthy_periods);
+  return timeline::to_json(overview);
 }
 
 }  // namespace
 
-void StoryNews::take(story::Story story) {
-  const std::uint64_t next = version_ + 1;
-  note_gone(story, next);
-  story.incidents.resize(std::min(story.incidents.size(), incidents_max));
-  std::map<std::string, Told> incidents;
-  for (const story::Incident& incident : story.incidents) {
-    Told told{.json = to_json(incident), .version = next};
-    const auto before = incidents_.find(incident.id);
-    if (before != incidents_.end() && before->second.json == told.json) {
-      told.version = before->second.version;
+void TimelineDelta::update(timeline::Timeline timeline) {
+  const std::uint64_t next_version = version_ + 1;
+  record_withdrawn(timeline, next_version);
+  timeline.incidents.resize(std::min(timeline.incidents.size(), incidents_max));
+  std::map<std::string, VersionedIncident> incidents;
+  for (const timeline::Incident& incident : timeline.incidents) {
+    VersionedIncident versioned{.json = timeline::to_json(incident), .version = next_version};
+    const auto previous = incidents_.find(incident.id);
+    if (previous != incidents_.end() && previous->second.json == versioned.json) {
+      versioned.version = previous->second.version;
     } else {
-      version_ = next;
+      version_ = next_version;
     }
-    incidents.insert_or_assign(incident.id, std::move(told));
+    incidents.insert_or_assign(incident.id, std::move(versioned));
   }
   incidents_ = std::move(incidents);
-  if (std::string frame = without_clock(story); frame != frame_) {
-    frame_ = std::move(frame);
-    version_ = next;
+  if (std::string overview_json = timeless_overview_json(timeline);
+      overview_json != overview_json_) {
+    overview_json_ = std::move(overview_json);
+    version_ = next_version;
   }
-  story_ = std::move(story);
+  timeline_ = std::move(timeline);
 }
 
-void StoryNews::note_gone(const story::Story& story, std::uint64_t version) {
-  std::set<std::string> told;
-  for (const story::Incident& incident : story.incidents) {
-    told.insert(incident.id);
+void TimelineDelta::record_withdrawn(const timeline::Timeline& timeline, std::uint64_t version) {
+  std::set<std::string> current_ids;
+  for (const timeline::Incident& incident : timeline.incidents) {
+    current_ids.insert(incident.id);
   }
-  std::erase_if(gone_, [&](const auto& gone) { return told.contains(gone.first); });
+  std::erase_if(withdrawn_,
+                [&](const auto& withdrawn) { return current_ids.contains(withdrawn.first); });
   for (const auto& [id, incident] : incidents_) {
-    if (!told.contains(id)) {
-      gone_.emplace_back(id, version);
+    if (!current_ids.contains(id)) {
+      withdrawn_.emplace_back(id, version);
       version_ = version;
     }
   }
-  while (gone_.size() > gone_max) {
-    gone_.pop_front();
+  while (withdrawn_.size() > withdrawn_max) {
+    withdrawn_.pop_front();
   }
 }
 
-std::string StoryNews::since(std::uint64_t known) const {
-  story::Story news = story_;
-  std::erase_if(news.incidents, [&](const story::Incident& incident) {
-    return incidents_.at(incident.id).version <= known;
+std::string TimelineDelta::message_since(std::uint64_t known_version) const {
+  timeline::Timeline delta = timeline_;
+  std::erase_if(delta.incidents, [&](const timeline::Incident& incident) {
+    return incidents_.at(incident.id).version <= known_version;
   });
-  boost::json::array gone;
-  for (const auto& [id, version] : gone_) {
-    if (version > known && known > 0) {
-      gone.push_back(string_value(id));
+  boost::json::array withdrawn;
+  for (const auto& [id, version] : withdrawn_) {
+    if (version > known_version && known_version > 0) {
+      withdrawn.push_back(string_value(id));
     }
   }
-  boost::json::object message{{"type", "story"}, {"gone", std::move(gone)}};
-  for (auto& field : to_json_object(news)) {
+  boost::json::object message{{"type", "story"}, {"gone", std::move(withdrawn)}};
+  for (auto& field : timeline::to_json_object(delta)) {
     message[field.key()] = std::move(field.value());
   }
   return boost::json::serialize(message);
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -1,70 +1,72 @@
 #include "viz/server/tokens.hpp"
 
+#include <fmt/core.h>
+
 #include <array>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 namespace {
 
 constexpr std::size_t name_bytes_max = 64;
 constexpr std::size_t hash_digits = 64;
 constexpr std::size_t token_file_bytes_max = 1 << 20;
 
-bool is_hash(std::string_view text) {
+bool is_sha256_hex(std::string_view text) {
   return text.size() == hash_digits &&
          text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
 }  // namespace
 
-std::string_view name_of(Right right) {
+std::string_view name_of(Permission permission) {
   constexpr std::array<std::string_view, 4> names = {"none", "ingest", "view", "command"};
-  return names.at(static_cast<std::size_t>(right));
+  return names.at(static_cast<std::size_t>(permission));
 }
 
-std::optional<Right> read_right(std::string_view name) {
-  for (const Right right : {Right::send, Right::look, Right::command}) {
-    if (name == name_of(right)) {
-      return right;
+std::optional<Permission> parse_permission(std::string_view name) {
+  for (const Permission permission : {Permission::ingest, Permission::view, Permission::command}) {
+    if (name == name_of(permission)) {
+      return permission;
     }
   }
   return std::nullopt;
 }
 
-bool covers(Right held, Right needed) {
-  return needed == Right::none || held == needed ||
-         (held == Right::command && needed == Right::look);
+bool permits(Permission granted, Permission required) {
+  return required == Permission::none || granted == required ||
+         (granted == Permission::command && required == Permission::view);
 }
 
-bool is_token_name(std::string_view name) {
+bool is_valid_token_name(std::string_view name) {
   constexpr std::string_view allowed =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   return !name.empty() && name.size() <= name_bytes_max &&
          name.find_first_not_of(allowed) == std::string_view::npos;
 }
 
-std::string line_of(const Token& token) {
-  return token.name + " " + std::string(name_of(token.right)) + " " + token.hash + "\n";
+std::string format_token_line(const Token& token) {
+  return fmt::format("{} {} {}\n", token.name, name_of(token.permission), token.hash);
 }
 
-TokenList read_tokens(const std::string& text) {
+TokenList parse_tokens(const std::string& text) {
   TokenList list;
   std::istringstream lines(text);
   std::string line;
-  for (std::size_t number = 1; std::getline(lines, line); ++number) {
-    std::istringstream words(line.substr(0, line.find('#')));
+  for (std::size_t line_number = 1; std::getline(lines, line); ++line_number) {
+    std::istringstream fields(line.substr(0, line.find('#')));
     Token token;
-    std::string right;
-    std::string more;
-    words >> token.name >> right >> token.hash >> more;
-    token.right = read_right(right).value_or(Right::none);
-    if (is_token_name(token.name) && token.right != Right::none && is_hash(token.hash) &&
-        more.empty()) {
+    std::string permission;
+    std::string extra;
+    fields >> token.name >> permission >> token.hash >> extra;
+    token.permission = parse_permission(permission).value_or(Permission::none);
+    if (is_valid_token_name(token.name) && token.permission != Permission::none &&
+        is_sha256_hex(token.hash) && extra.empty()) {
       list.tokens.push_back(std::move(token));
-    } else if (!token.name.empty() && list.unreadable_line == 0) {
-      list.unreadable_line = number;
+    } else if (!token.name.empty() && list.first_invalid_line == 0) {
+      list.first_invalid_line = line_number;
     }
   }
   return list;
@@ -82,4 +84,4 @@ std::optional<std::string> read_token_file(const std::string& path) {
   return file ? std::optional(text.str()) : std::nullopt;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -10,34 +10,34 @@
 // has a line "NAME PERMISSION SHA256" for each. A secret is 128 random bits, which no speed of
 // guessing finds; a slow hash would only let attackers keep vizor busy.
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 // What a token has, and a route needs.
-enum class Right : std::uint8_t { none, send, look, command };
+enum class Permission : std::uint8_t { none, ingest, view, command };
 
-std::string_view name_of(Right right);
+std::string_view name_of(Permission permission);
 // Of those that a token can have.
-std::optional<Right> read_right(std::string_view name);
+std::optional<Permission> parse_permission(std::string_view name);
 // Who commands may look. Sending is apart from both.
-bool covers(Right held, Right needed);
+bool permits(Permission granted, Permission required);
 
 struct Token {
   std::string name;
-  Right right = Right::none;
+  Permission permission = Permission::none;
   std::string hash;
 };
 
-bool is_token_name(std::string_view name);
-std::string line_of(const Token& token);
+bool is_valid_token_name(std::string_view name);
+std::string format_token_line(const Token& token);
 
 struct TokenList {
   std::vector<Token> tokens;
   // Of the first line that is neither a token nor a comment; 0: none. The others still count.
-  std::size_t unreadable_line = 0;
+  std::size_t first_invalid_line = 0;
 };
 
-TokenList read_tokens(const std::string& text);
+TokenList parse_tokens(const std::string& text);
 // Nothing when it cannot be read, or is no plain file of at most 1 MiB.
 std::optional<std::string> read_token_file(const std::string& path);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 namespace {
 
@@ -19,57 +19,58 @@ namespace json = boost::json;
 
 // What a page writes is typed by a person.
 constexpr std::size_t value_bytes_max = 4096;
-constexpr std::string_view how_to_name =
+constexpr std::string_view nodes_flag_hint =
     "addresses in events are not trusted, so start vizor with -nodes HOST:PORT,...";
-constexpr std::array on_a_node = {"kill", "pause", "resume", "isolate", "cut", "delay", "clear"};
+constexpr std::array node_actions = {"kill", "pause", "resume", "isolate", "cut", "delay", "clear"};
 
 // Where it takes requests. Events tell it, and anybody may send events: so it is read and written
 // anew, and counts only when somebody vouches for it.
-std::optional<std::string> address_of(const NodeState& node, const CommandedNodes& nodes) {
-  const auto read = read_endpoint(node.http);
-  const HostPort* address = std::get_if<HostPort>(&read);
-  return address == nullptr || !nodes.have(to_string(*address))
+std::optional<std::string> verified_address(const eventlog::NodeState& node,
+                                            const CommandTargets& targets) {
+  const auto parsed = parse_endpoint(node.http_address);
+  const HostPort* address = std::get_if<HostPort>(&parsed);
+  return address == nullptr || !targets.allows(to_string(*address))
              ? std::nullopt
              : std::optional(to_string(*address));
 }
 
 // A word that would be a flag is not what was typed.
-bool is_plain(std::string_view word) {
-  return !word.empty() && word.size() <= value_bytes_max && !word.starts_with('-');
+bool is_safe_argument(std::string_view argument) {
+  return !argument.empty() && argument.size() <= value_bytes_max && !argument.starts_with('-');
 }
 
 // The user's own list, or else the nodes of the view that are vouched for.
-std::string endpoints_for(const View& view, const CommandedNodes& nodes) {
+std::string join_endpoints(const eventlog::ClusterView& view, const CommandTargets& targets) {
   std::string endpoints;
   const auto add = [&endpoints](const std::string& address) {
     endpoints += (endpoints.empty() ? "" : ",") + address;
   };
-  std::ranges::for_each(nodes.named, add);
-  if (!nodes.named.empty()) {
+  std::ranges::for_each(targets.configured, add);
+  if (!targets.configured.empty()) {
     return endpoints;
   }
   for (const auto& [name, node] : view.nodes()) {
-    if (const std::optional<std::string> address = address_of(node, nodes)) {
+    if (const std::optional<std::string> address = verified_address(node, targets)) {
       add(*address);
     }
   }
   return endpoints;
 }
 
-CommandOrRefusal write_line(const json::object& wish,
-                            const View& view,
-                            const CommandedNodes& nodes) {
-  const std::string_view key = text_of(wish, "key");
-  const std::string_view value = text_of(wish, "value");
+CommandOrError make_put_command(const json::object& request,
+                                const eventlog::ClusterView& view,
+                                const CommandTargets& targets) {
+  const std::string_view key = get_string(request, "key");
+  const std::string_view value = get_string(request, "value");
   if (key.empty() || key.size() > value_bytes_max || value.size() > value_bytes_max) {
-    return bad_request("put requires a key and a value of at most 4096 bytes");
+    return http::bad_request("put requires a key and a value of at most 4096 bytes");
   }
   if (value == "-") {
-    return bad_request("the value - means standard input, which the web UI cannot use");
+    return http::bad_request("the value - means standard input, which the web UI cannot use");
   }
-  std::string endpoints = endpoints_for(view, nodes);
+  std::string endpoints = join_endpoints(view, targets);
   if (endpoints.empty()) {
-    return bad_request("no node is available for writes; " + std::string(how_to_name));
+    return http::bad_request("no node is available for writes; " + std::string(nodes_flag_hint));
   }
   // The client reads @x as the file x, and @@x as the text @x.
   const std::string escape = value.starts_with('@') ? "@" : "";
@@ -82,30 +83,30 @@ CommandOrRefusal write_line(const json::object& wish,
   return line;
 }
 
-CommandOrRefusal fault_line(const std::string& verb,
-                            const json::object& wish,
-                            const View& view,
-                            const CommandedNodes& nodes) {
-  const auto node = view.nodes().find(std::string(text_of(wish, "node")));
+CommandOrError make_fault_command(const std::string& action,
+                                  const json::object& request,
+                                  const eventlog::ClusterView& view,
+                                  const CommandTargets& targets) {
+  const auto node = view.nodes().find(std::string(get_string(request, "node")));
   const std::optional<std::string> address =
-      node == view.nodes().end() ? std::nullopt : address_of(node->second, nodes);
+      node == view.nodes().end() ? std::nullopt : verified_address(node->second, targets);
   if (!address) {
-    return bad_request("vizor has no verified client address for that node; " +
-                       std::string(how_to_name));
+    return http::bad_request("vizor has no verified client address for that node; " +
+                             std::string(nodes_flag_hint));
   }
-  CommandLine line{"chaos", verb};
-  if (verb == "cut") {
-    const std::string peer(text_of(wish, "peer"));
-    if (!view.nodes().contains(peer) || !is_plain(peer) || peer == node->first) {
-      return bad_request("cut requires the name of another node as peer");
+  CommandLine line{"chaos", action};
+  if (action == "cut") {
+    const std::string peer(get_string(request, "peer"));
+    if (!view.nodes().contains(peer) || !is_safe_argument(peer) || peer == node->first) {
+      return http::bad_request("cut requires the name of another node as peer");
     }
     line = {"chaos", "partition", peer};
-  } else if (verb == "delay") {
-    const std::string_view time = text_of(wish, "time");
-    if (!is_plain(time)) {
-      return bad_request("delay requires a duration as time, such as 200ms");
+  } else if (action == "delay") {
+    const std::string_view duration = get_string(request, "time");
+    if (!is_safe_argument(duration)) {
+      return http::bad_request("delay requires a duration as time, such as 200ms");
     }
-    line.emplace_back(time);
+    line.emplace_back(duration);
   }
   line.insert(line.end(), {"-on", "node:" + *address});
   return line;
@@ -113,35 +114,35 @@ CommandOrRefusal fault_line(const std::string& verb,
 
 }  // namespace
 
-bool CommandedNodes::have(const std::string& address) const {
-  return std::ranges::find(named, address) != named.end() || (vouch && vouch(address));
+bool CommandTargets::allows(const std::string& address) const {
+  return std::ranges::find(configured, address) != configured.end() || (verify && verify(address));
 }
 
-CommandOrRefusal read_page_command(std::string_view body,
-                                   const View& view,
-                                   const CommandedNodes& nodes) {
+CommandOrError parse_ui_command(std::string_view body,
+                                const eventlog::ClusterView& view,
+                                const CommandTargets& targets) {
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(body, &storage);
   if (!value || !value->is_object()) {
-    return bad_request(
+    return http::bad_request(
         R"(a command must be a JSON object, such as {"action":"pause","node":"node0"})");
   }
-  const json::object& wish = value->get_object();
-  const std::string verb(text_of(wish, "action"));
-  if (verb == "put") {
-    return write_line(wish, view, nodes);
+  const json::object& request = value->get_object();
+  const std::string action(get_string(request, "action"));
+  if (action == "put") {
+    return make_put_command(request, view, targets);
   }
-  if (std::ranges::find(on_a_node, verb) == on_a_node.end()) {
-    return bad_request(
+  if (std::ranges::find(node_actions, action) == node_actions.end()) {
+    return http::bad_request(
         "action must be one of put, kill, pause, resume, isolate, cut, delay, clear");
   }
-  return fault_line(verb, wish, view, nodes);
+  return make_fault_command(action, request, view, targets);
 }
 
-std::string to_json(const CommandOutcome& outcome) {
-  return json::serialize(json::object{{"command", string_value(outcome.command)},
-                                      {"exit", outcome.exit},
-                                      {"output", string_value(outcome.said)}});
+std::string to_json(const CommandResult& result) {
+  return json::serialize(json::object{{"command", string_value(result.command)},
+                                      {"exit", result.exit_code},
+                                      {"output", string_value(result.output)}});
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

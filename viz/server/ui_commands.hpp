@@ -12,41 +12,41 @@
 // What a page may do to the cluster, where vizor was started with -allow-chaos: every command is
 // one line of `graftd chaos` or `graftd client`, which it shows.
 
-namespace graftd::viz {
+namespace graftd::viz::server {
 
 // The words after "graftd".
 using CommandLine = std::vector<std::string>;
 
-struct CommandOutcome {
+struct CommandResult {
   std::string command;  // as a shell would take it, to be copied
-  int exit = 0;
-  std::string said;
+  int exit_code = 0;
+  std::string output;
 };
 
 // Carries a line out and returns when it has ended, within seconds; not on the loop's thread.
-using CarryOut = std::function<CommandOutcome(const CommandLine&)>;
+using CommandRunner = std::function<CommandResult(const CommandLine&)>;
 
 // Where commands go, and the keys and values with them. Events tell where nodes take requests, and
 // anybody may send events: so none of these addresses counts that nobody else vouches for.
-struct CommandedNodes {
+struct CommandTargets {
   // "host:port", as the user named them.
-  std::vector<std::string> named;
+  std::vector<std::string> configured;
   // Asked for an address that an event told and the user did not name; empty: no such one counts.
-  std::function<bool(const std::string& address)> vouch;
+  std::function<bool(const std::string& address)> verify;
 
-  bool have(const std::string& address) const;
+  bool allows(const std::string& address) const;
 };
 
-using CommandOrRefusal = std::variant<CommandLine, HttpResponse>;
+using CommandOrError = std::variant<CommandLine, http::Response>;
 
 // {"action":"isolate","node":"node0"}; {"action":"cut","node":"node0","peer":"node1"};
 // {"action":"delay","node":"node0","time":"200ms"}; {"action":"put","key":"user","value":"kj"}; and
 // kill, pause, resume, clear like isolate. `view` has the addresses of nodes.
-CommandOrRefusal read_page_command(std::string_view body,
-                                   const View& view,
-                                   const CommandedNodes& nodes);
+CommandOrError parse_ui_command(std::string_view body,
+                                const eventlog::ClusterView& view,
+                                const CommandTargets& targets);
 
 // {"command":"graftd chaos isolate -on node:127.0.0.1:11000","exit":0,"output":"fault 7f3a: ..."}
-std::string to_json(const CommandOutcome& outcome);
+std::string to_json(const CommandResult& result);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::server

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <variant>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
 // A window announces how many documents follow.
 struct BeatsWindow {
@@ -32,7 +32,7 @@ class BeatsReader {
   static constexpr std::size_t frame_bytes_max = 10 << 20;
   static constexpr std::size_t inflated_bytes_max = 64 << 20;
 
-  void take(std::string_view bytes) { pending_ += bytes; }
+  void feed(std::string_view bytes) { buffer_ += bytes; }
 
   // The next frame; nothing when more bytes are needed, or when error() is not empty: then the
   // stream cannot be read any further.
@@ -41,18 +41,18 @@ class BeatsReader {
   const std::string& error() const { return error_; }
 
  private:
-  enum class Step : std::uint8_t { frame, more, again };
+  enum class Status : std::uint8_t { frame, need_more_data, retry };
 
-  Step read(std::string_view& rest, bool inside, BeatsFrame& frame);
-  Step read_document(std::string_view& rest, BeatsFrame& frame);
-  Step read_compressed(std::string_view& rest, bool inside);
-  Step fail(std::string why);
+  Status parse_frame(std::string_view& input, bool in_compressed, BeatsFrame& frame);
+  Status parse_document(std::string_view& input, BeatsFrame& frame);
+  Status parse_compressed(std::string_view& input, bool in_compressed);
+  Status fail(std::string error);
 
-  std::string pending_;
-  std::size_t pending_used_ = 0;
+  std::string buffer_;
+  std::size_t buffer_offset_ = 0;
   std::string inflated_;
-  std::size_t inflated_used_ = 0;
+  std::size_t inflated_offset_ = 0;
   std::string error_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

@@ -9,6 +9,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -19,19 +20,19 @@
 #include <string>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 namespace {
 
 using boost::asio::ip::tcp;
 using boost::system::error_code;
 
 // When the process has no descriptor left, accepting fails at once and for a while.
-constexpr std::chrono::milliseconds accept_again(100);
+constexpr std::chrono::milliseconds accept_retry_delay(100);
 // Agents give up after 30 s without an answer; 3 s is what the protocol's other servers do.
-constexpr std::chrono::seconds sign_of_life_every(3);
-constexpr std::int64_t silent_s_max = 60;
-constexpr std::int64_t handshake_s_max = 6;
-constexpr std::chrono::milliseconds room_again(50);
+constexpr std::chrono::seconds keep_alive_interval(3);
+constexpr std::int64_t idle_timeout_s = 60;
+constexpr std::int64_t handshake_timeout_s = 6;
+constexpr std::chrono::milliseconds deliver_retry_delay(50);
 // Answers that the agent does not read.
 constexpr std::size_t outgoing_bytes_max = 64 << 10;
 
@@ -40,132 +41,132 @@ constexpr std::size_t outgoing_bytes_max = 64 << 10;
 class BeatsSession : public std::enable_shared_from_this<BeatsSession> {
  public:
   // Documents are handed over at the latest when they have so many bytes together.
-  static constexpr std::size_t body_bytes_max = 1 << 20;
+  static constexpr std::size_t batch_bytes_max = 1 << 20;
 
-  BeatsSession(tcp::socket socket,
-               SourceWorld world,
-               std::function<void(const std::string&)> on_end);
+  BeatsSession(tcp::socket socket, Env env, std::function<void(const std::string&)> on_close);
 
-  void start(const std::shared_ptr<Certificates>& certificates);
+  void start(const std::shared_ptr<tls::Certificates>& certificates);
   void stop();
 
  private:
   void read();
   void process();
   // Whether processing may go on.
-  bool take(const BeatsWindow& window);
-  bool take(const BeatsDocument& document);
-  void hand_over();
+  bool handle_frame(const BeatsWindow& window);
+  bool handle_frame(const BeatsDocument& document);
+  void deliver_batch();
   void acknowledge(std::uint32_t sequence);
   void write();
-  void watch();
-  void end(const std::string& why);
+  void schedule_keep_alive();
+  void close(const std::string& error);
 
-  TlsSocket<boost::asio::any_io_executor> socket_;
+  tls::Socket<boost::asio::any_io_executor> socket_;
   boost::asio::steady_timer timer_;        // silence, and signs of life
   boost::asio::steady_timer retry_timer_;  // no room at vizor
-  SourceWorld world_;
-  std::function<void(const std::string&)> on_end_;
+  Env env_;
+  std::function<void(const std::string&)> on_close_;
   BeatsReader reader_;
-  std::array<char, 16384> chunk_{};
-  std::string body_;
+  std::array<char, 16384> read_buffer_{};
+  std::string batch_;
   std::string outgoing_;
   std::string writing_;
-  std::uint32_t expected_ = 0;
+  std::uint32_t window_size_ = 0;
   std::uint32_t received_ = 0;
-  std::int64_t silent_s_ = 0;
-  bool busy_ = false;  // documents are being read
-  bool ended_ = false;
+  std::int64_t idle_s_ = 0;
+  bool delivering_ = false;  // documents are being read
+  bool closed_ = false;
 };
 
 BeatsSession::BeatsSession(tcp::socket socket,
-                           SourceWorld world,
-                           std::function<void(const std::string&)> on_end)
+                           Env env,
+                           std::function<void(const std::string&)> on_close)
     : socket_(std::move(socket)),
       timer_(socket_.get_executor()),
       retry_timer_(socket_.get_executor()),
-      world_(std::move(world)),
-      on_end_(std::move(on_end)) {}
+      env_(std::move(env)),
+      on_close_(std::move(on_close)) {}
 
-void BeatsSession::start(const std::shared_ptr<Certificates>& certificates) {
-  watch();
+void BeatsSession::start(const std::shared_ptr<tls::Certificates>& certificates) {
+  schedule_keep_alive();
   if (!certificates) {
     return read();
   }
-  silent_s_ = silent_s_max - handshake_s_max;
-  const auto shaken = [self = shared_from_this(), certificates](const Handshake& it) {
-    using End = Handshake::End;
-    if (it.end == End::secured || (it.end == End::plain && certificates->tolerates_plain())) {
-      self->silent_s_ = 0;
+  idle_s_ = idle_timeout_s - handshake_timeout_s;
+  const auto on_handshake = [self = shared_from_this(),
+                             certificates](const tls::HandshakeResult& handshake) {
+    using Outcome = tls::HandshakeResult::Status;
+    if (handshake.status == Outcome::established ||
+        (handshake.status == Outcome::plaintext && certificates->allows_plaintext())) {
+      self->idle_s_ = 0;
       return self->read();
     }
-    self->end(it.end == End::broken ? "" : it.why);
+    self->close(handshake.status == Outcome::disconnected ? "" : handshake.reason);
   };
-  socket_.shake_hands(certificates, TlsRole::closed_server, {}, shaken);
+  socket_.async_handshake(certificates, tls::Role::mutual_server, {}, on_handshake);
 }
 
 void BeatsSession::stop() {
-  ended_ = true;
+  closed_ = true;
   timer_.cancel();
   retry_timer_.cancel();
   error_code ignored;
   socket_.close(ignored);
 }
 
-void BeatsSession::end(const std::string& why) {
-  if (!ended_) {
-    ended_ = true;
-    on_end_(why);
+void BeatsSession::close(const std::string& error) {
+  if (!closed_) {
+    closed_ = true;
+    on_close_(error);
     stop();
   }
 }
 
 void BeatsSession::read() {
-  socket_.async_read_some(boost::asio::buffer(chunk_),
+  socket_.async_read_some(boost::asio::buffer(read_buffer_),
                           [self = shared_from_this()](const error_code& ec, std::size_t size) {
-                            if (self->ended_) {
+                            if (self->closed_) {
                               return;
                             }
                             if (ec) {
-                              return self->end("");
+                              return self->close("");
                             }
-                            self->silent_s_ = 0;
-                            self->reader_.take({self->chunk_.data(), size});
+                            self->idle_s_ = 0;
+                            self->reader_.feed({self->read_buffer_.data(), size});
                             self->process();
                           });
 }
 
 void BeatsSession::process() {
-  while (!busy_ && !ended_) {
+  while (!delivering_ && !closed_) {
     const std::optional<BeatsFrame> frame = reader_.next();
     if (!reader_.error().empty()) {
-      return end(reader_.error());
+      return close(reader_.error());
     }
     if (!frame) {
       return read();
     }
-    if (!std::visit([this](const auto& each) { return take(each); }, *frame)) {
+    if (!std::visit([this](const auto& content) { return handle_frame(content); }, *frame)) {
       return;
     }
   }
 }
 
-bool BeatsSession::take(const BeatsWindow& window) {
-  if (received_ < expected_) {
-    end("a new window before the last one was complete");
+bool BeatsSession::handle_frame(const BeatsWindow& window) {
+  if (received_ < window_size_) {
+    close("a new window before the last one was complete");
     return false;
   }
-  expected_ = window.count;
+  window_size_ = window.count;
   received_ = 0;
   if (window.count == 0) {
     acknowledge(0);
   }
-  return !ended_;
+  return !closed_;
 }
 
-bool BeatsSession::take(const BeatsDocument& document) {
-  if (received_ >= expected_) {
-    end("a document outside of a window");
+bool BeatsSession::handle_frame(const BeatsDocument& document) {
+  if (received_ >= window_size_) {
+    close("a document outside of a window");
     return false;
   }
   ++received_;
@@ -173,31 +174,31 @@ bool BeatsSession::take(const BeatsDocument& document) {
   // A line break in JSON is nothing but white space, and documents go one a line.
   std::replace(line.begin(), line.end(), '\n', ' ');
   std::replace(line.begin(), line.end(), '\r', ' ');
-  body_ += line + "\n";
-  if (received_ == expected_ || body_.size() >= body_bytes_max) {
-    hand_over();
+  batch_ += line + "\n";
+  if (received_ == window_size_ || batch_.size() >= batch_bytes_max) {
+    deliver_batch();
   }
-  return !ended_;
+  return !closed_;
 }
 
-void BeatsSession::hand_over() {
-  busy_ = true;
-  const bool taken = world_.deliver(body_, [weak = weak_from_this()] {
+void BeatsSession::deliver_batch() {
+  delivering_ = true;
+  const bool accepted = env_.deliver(batch_, [weak = weak_from_this()] {
     const auto self = weak.lock();
-    if (self && !self->ended_) {
-      self->busy_ = false;
+    if (self && !self->closed_) {
+      self->delivering_ = false;
       self->acknowledge(self->received_);
       self->process();
     }
   });
-  if (taken) {
-    body_.clear();
+  if (accepted) {
+    batch_.clear();
     return;
   }
-  retry_timer_.expires_after(room_again);
+  retry_timer_.expires_after(deliver_retry_delay);
   retry_timer_.async_wait([self = shared_from_this()](const error_code& ec) {
-    if (!ec && !self->ended_) {
-      self->hand_over();
+    if (!ec && !self->closed_) {
+      self->deliver_batch();
     }
   });
 }
@@ -208,13 +209,13 @@ void BeatsSession::acknowledge(std::uint32_t sequence) {
     outgoing_ += static_cast<char>(sequence >> shift & 0xffU);
   }
   if (outgoing_.size() > outgoing_bytes_max) {
-    return end("the sender does not read its acknowledgments");
+    return close("the sender does not read its acknowledgments");
   }
   write();
 }
 
 void BeatsSession::write() {
-  if (!writing_.empty() || outgoing_.empty() || ended_) {
+  if (!writing_.empty() || outgoing_.empty() || closed_) {
     return;
   }
   writing_ = std::exchange(outgoing_, {});
@@ -222,37 +223,40 @@ void BeatsSession::write() {
                            boost::asio::buffer(writing_),
                            [self = shared_from_this()](const error_code& ec, std::size_t) {
                              self->writing_.clear();
-                             ec ? self->end("") : self->write();
+                             ec ? self->close("") : self->write();
                            });
 }
 
-void BeatsSession::watch() {
-  timer_.expires_after(sign_of_life_every);
+void BeatsSession::schedule_keep_alive() {
+  timer_.expires_after(keep_alive_interval);
   timer_.async_wait([self = shared_from_this()](const error_code& ec) {
-    if (ec || self->ended_) {
+    if (ec || self->closed_) {
       return;
     }
-    if (self->busy_) {
+    if (self->delivering_) {
       self->acknowledge(0);
-    } else if ((self->silent_s_ += sign_of_life_every.count()) >= silent_s_max) {
-      return self->end("");
+    } else if ((self->idle_s_ += keep_alive_interval.count()) >= idle_timeout_s) {
+      return self->close("");
     }
-    self->watch();
+    self->schedule_keep_alive();
   });
 }
 
 }  // namespace
 
-struct BeatsServer::State : std::enable_shared_from_this<State> {
-  State(boost::asio::io_context& loop, BeatsOptions given, SourceWorld given_world)
-      : options(std::move(given)), world(std::move(given_world)), acceptor(loop), timer(loop) {}
+struct BeatsServer::Impl : std::enable_shared_from_this<Impl> {
+  Impl(boost::asio::io_context& loop, BeatsOptions beats_options, Env source_env)
+      : options(std::move(beats_options)),
+        env(std::move(source_env)),
+        acceptor(loop),
+        timer(loop) {}
 
   void listen() {
     error_code ec;
     const auto& [host, port] = options.address;
     const auto address = boost::asio::ip::make_address(host, ec);
     if (ec) {
-      throw std::runtime_error("-beats: " + host + " is not a valid listen address");
+      throw std::runtime_error(fmt::format("-beats: {} is not a valid listen address", host));
     }
     const tcp::endpoint endpoint(address, port);
     acceptor.open(endpoint.protocol(), ec);
@@ -266,67 +270,70 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
       acceptor.listen(boost::asio::socket_base::max_listen_connections, ec);
     }
     if (ec) {
-      throw std::runtime_error("cannot listen for Beats agents on " + to_string(options.address) +
-                               ": " + ec.message() +
-                               "; choose another address with -beats HOST:PORT");
+      throw std::runtime_error(fmt::format(
+          "cannot listen for Beats agents on {}: {}; choose another address with -beats HOST:PORT",
+          graftd::to_string(options.address),
+          ec.message()));
     }
     accept();
   }
 
   void accept() {
     acceptor.async_accept([self = shared_from_this()](const error_code& ec, tcp::socket socket) {
-      if (self->ended || ec == boost::asio::error::operation_aborted) {
+      if (self->stopped || ec == boost::asio::error::operation_aborted) {
         return;
       }
       if (ec) {
         return self->accept_later();
       }
-      self->open(std::move(socket));
+      self->open_session(std::move(socket));
       self->accept();
     });
   }
 
   void accept_later() {
-    timer.expires_after(accept_again);
+    timer.expires_after(accept_retry_delay);
     timer.async_wait([self = shared_from_this()](const error_code& ec) {
-      if (!ec && !self->ended) {
+      if (!ec && !self->stopped) {
         self->accept();
       }
     });
   }
 
-  void open(tcp::socket socket) {
+  void open_session(tcp::socket socket) {
     if (sessions.size() >= options.connections_max) {
       return;
     }
     error_code ignored;
     const tcp::endpoint remote = socket.remote_endpoint(ignored);
-    const std::string name = remote.address().to_string();
-    const std::uint64_t id = ++opened;
+    const std::string agent = remote.address().to_string();
+    const std::uint64_t id = ++last_session_id;
     const auto session = std::make_shared<BeatsSession>(
-        std::move(socket), world, [weak = weak_from_this(), id, name](const std::string& why) {
+        std::move(socket), env, [weak = weak_from_this(), id, agent](const std::string& error) {
           if (const auto self = weak.lock()) {
-            self->close(id, name, why);
+            self->on_session_closed(id, agent, error);
           }
         });
     sessions.emplace(id, session);
     session->start(options.certificates);
   }
 
-  void close(std::uint64_t id, const std::string& name, const std::string& why) {
+  void on_session_closed(std::uint64_t id, const std::string& agent, const std::string& error) {
     sessions.erase(id);
-    if (!why.empty() && told < told_max) {
-      ++told;
-      world.say(LogNotice::warning(
-          "disconnected Beats agent",
-          {{"agent", name},
-           {"error", why},
-           {"detail", std::string(told == told_max ? "further disconnects are not logged" : "")}}));
+    if (!error.empty() && disconnects_logged < disconnects_logged_max) {
+      ++disconnects_logged;
+      env.logger(LogNotice::warning("disconnected Beats agent",
+                                    {{"agent", agent},
+                                     {"error", error},
+                                     {"detail",
+                                      std::string(disconnects_logged == disconnects_logged_max
+                                                      ? "further disconnects are not logged"
+                                                      : "")}}));
     }
   }
 
-  void end() {
-    ended = true;
+  void stop() {
+    stopped = true;
     error_code ignored;
     acceptor.close(ignored);
     timer.cancel();
@@ -336,28 +343,28 @@ struct BeatsServer::State : std::enable_shared_from_this<State> {
   }
 
   // A port scanner should not fill the operator's log.
-  static constexpr std::size_t told_max = 20;
+  static constexpr std::size_t disconnects_logged_max = 20;
 
   BeatsOptions options;
-  SourceWorld world;
+  Env env;
   tcp::acceptor acceptor;
   boost::asio::steady_timer timer;
   std::map<std::uint64_t, std::shared_ptr<BeatsSession>> sessions;
-  std::uint64_t opened = 0;
-  std::size_t told = 0;
-  bool ended = false;
+  std::uint64_t last_session_id = 0;
+  std::size_t disconnects_logged = 0;
+  bool stopped = false;
 };
 
-BeatsServer::BeatsServer(boost::asio::io_context& loop, BeatsOptions options, SourceWorld world)
-    : state_(std::make_shared<State>(loop, std::move(options), std::move(world))) {
-  state_->listen();
+BeatsServer::BeatsServer(boost::asio::io_context& loop, BeatsOptions options, Env env)
+    : impl_(std::make_shared<Impl>(loop, std::move(options), std::move(env))) {
+  impl_->listen();
 }
 
-BeatsServer::~BeatsServer() { state_->end(); }
+BeatsServer::~BeatsServer() { impl_->stop(); }
 
 std::uint16_t BeatsServer::port() const {
   error_code ignored;
-  return state_->acceptor.local_endpoint(ignored).port();
+  return impl_->acceptor.local_endpoint(ignored).port();
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

@@ -12,14 +12,14 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
 struct BeatsOptions {
   HostPort address;  // of an interface; port 0 takes a free one
   // The next one is closed at once.
   std::size_t connections_max = 32;
   // Null: no TLS. Else agents have to show a certificate, since the protocol has no passwords.
-  std::shared_ptr<Certificates> certificates{};
+  std::shared_ptr<tls::Certificates> certificates{};
 };
 
 // Takes documents from Beats agents, so that they need no Logstash between them and vizor. A window
@@ -28,14 +28,14 @@ struct BeatsOptions {
 class BeatsServer : public Source {
  public:
   // Throws std::runtime_error that says where it cannot listen, and why.
-  BeatsServer(boost::asio::io_context& loop, BeatsOptions options, SourceWorld world);
+  BeatsServer(boost::asio::io_context& loop, BeatsOptions options, Env env);
   ~BeatsServer() override;
 
   std::uint16_t port() const;
 
  private:
-  struct State;
-  std::shared_ptr<State> state_;
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

@@ -3,290 +3,298 @@
 #include "net/http/message.hpp"
 #include "viz/sources/docker_state.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 namespace {
 
-constexpr Duration answer_timeout = std::chrono::seconds(10);
-constexpr Duration round_soon = std::chrono::milliseconds(50);
-constexpr Duration reconnect_min = std::chrono::milliseconds(500);
-constexpr Duration reconnect_max = std::chrono::seconds(30);
+constexpr Duration request_timeout = std::chrono::seconds(10);
+constexpr Duration sync_delay = std::chrono::milliseconds(50);
+constexpr Duration reconnect_delay_min = std::chrono::milliseconds(500);
+constexpr Duration reconnect_delay_max = std::chrono::seconds(30);
 // In a row, so after about two seconds.
 constexpr std::size_t failures_before_hint = 2;
 // An answer of an engine with thousands of containers.
-constexpr std::size_t answer_bytes_max = 32 << 20;
+constexpr std::size_t response_bytes_max = 32 << 20;
 
 constexpr const char* events_filter =
     R"({"type":["container"],"event":["start","die","destroy","rename"]})";
 
 }  // namespace
 
-DockerCollector::State::State(boost::asio::io_context& io,
-                              DockerOptions given,
-                              SourceWorld given_world)
+DockerCollector::Impl::Impl(boost::asio::io_context& io,
+                            DockerOptions docker_options,
+                            Env source_env)
     : loop(io),
-      options(std::move(given)),
-      world(std::move(given_world)),
+      options(std::move(docker_options)),
+      env(std::move(source_env)),
       reconnect_timer(io),
-      round_timer(io),
-      pump_timer(io) {}
+      sync_timer(io),
+      delivery_timer(io) {}
 
-void DockerCollector::State::end() {
-  ended = true;
+void DockerCollector::Impl::stop() {
+  stopped = true;
   reconnect_timer.cancel();
-  round_timer.cancel();
-  pump_timer.cancel();
-  events.reset();
-  question.reset();
+  sync_timer.cancel();
+  delivery_timer.cancel();
+  event_stream.reset();
+  request.reset();
   containers.clear();
 }
 
-std::string DockerCollector::State::target_of(const std::string& rest) const {
-  return "/v" + version + rest;
+std::string DockerCollector::Impl::api_target(const std::string& path) const {
+  return fmt::format("/v{}{}", api_version, path);
 }
 
 // One question at a time. `done` gets status 0 when there was no answer.
-void DockerCollector::State::ask(std::string target,
-                                 std::function<void(unsigned, std::string)> done) {
-  question_body.clear();
-  question = std::make_unique<UnixGet>(
+void DockerCollector::Impl::send_request(std::string target,
+                                         std::function<void(unsigned, std::string)> done) {
+  response_body.clear();
+  request = std::make_unique<http::UnixGet>(
       loop,
-      options.socket,
+      options.socket_path,
       std::move(target),
-      answer_timeout,
-      UnixGetHandlers{.on_bytes =
-                          [this](unsigned, std::string_view bytes) {
-                            if (question_body.size() + bytes.size() <= answer_bytes_max) {
-                              question_body += bytes;
-                            }
-                          },
-                      .on_end =
-                          [this, done = std::move(done)](unsigned status, const std::string& why) {
-                            std::string answer = why.empty() ? std::move(question_body) : why;
-                            done(why.empty() ? status : 0, std::move(answer));
-                          }});
+      request_timeout,
+      http::UnixGetHandlers{
+          .on_bytes =
+              [this](unsigned, std::string_view bytes) {
+                if (response_body.size() + bytes.size() <= response_bytes_max) {
+                  response_body += bytes;
+                }
+              },
+          .on_end =
+              [this, done = std::move(done)](unsigned status, const std::string& error) {
+                std::string response = error.empty() ? std::move(response_body) : error;
+                done(error.empty() ? status : 0, std::move(response));
+              }});
 }
 
-void DockerCollector::State::connect() {
-  ask("/version", [this](unsigned status, const std::string& answer) {
+void DockerCollector::Impl::connect() {
+  send_request("/version", [this](unsigned status, const std::string& response) {
     if (status != 200) {
-      return lose(status == 0 ? answer : message_of(answer));
+      return on_connection_lost(status == 0 ? response : parse_error_message(response));
     }
-    const DockerChoice choice = choose_version(answer);
-    if (!choice.wrong.empty()) {
-      return lose(choice.wrong);
+    const NegotiatedVersion choice = negotiate_version(response);
+    if (!choice.error.empty()) {
+      return on_connection_lost(choice.error);
     }
-    version = to_string(choice.version);
+    api_version = to_string(choice.version);
     connected = true;
-    follow_events();
-    begin_round();
+    watch_events();
+    start_sync();
   });
 }
 
 // Opened before the list: what happens between the two may then be heard twice, never missed.
-void DockerCollector::State::follow_events() {
-  const std::string since = std::to_string(world.now_us() / 1'000'000);
-  events = std::make_unique<UnixGet>(
+void DockerCollector::Impl::watch_events() {
+  const std::string since = std::to_string(env.now_us() / 1'000'000);
+  event_stream = std::make_unique<http::UnixGet>(
       loop,
-      options.socket,
-      target_of("/events?since=" + since + "&filters=" + percent_encode(events_filter)),
+      options.socket_path,
+      api_target(
+          fmt::format("/events?since={}&filters={}", since, http::percent_encode(events_filter))),
       Duration(0),
-      UnixGetHandlers{.on_bytes = [this](unsigned, std::string_view) { round_in(round_soon); },
-                      .on_end =
-                          [this](unsigned, const std::string& why) {
-                            lose(why.empty() ? "event stream closed" : why);
-                          }});
+      http::UnixGetHandlers{
+          .on_bytes = [this](unsigned, std::string_view) { schedule_sync(sync_delay); },
+          .on_end =
+              [this](unsigned, const std::string& error) {
+                on_connection_lost(error.empty() ? "event stream closed" : error);
+              }});
 }
 
-void DockerCollector::State::lose(const std::string& why) {
+void DockerCollector::Impl::on_connection_lost(const std::string& error) {
   const auto self = shared_from_this();
   connected = false;
-  in_round = false;
-  round_again = false;
-  events.reset();
-  question.reset();
-  round_timer.cancel();
-  round_at_us.reset();
+  syncing = false;
+  resync_needed = false;
+  event_stream.reset();
+  request.reset();
+  sync_timer.cancel();
+  next_sync_us.reset();
   for (auto& [id, container] : containers) {
-    if (container.log) {
-      container.log.reset();
-      container.lines.reset();
-      merge.close(id);
+    if (container.log_stream) {
+      container.log_stream.reset();
+      container.parser.reset();
+      merger.close(id);
     }
     container.paused = false;
   }
-  if (!told_of_failure) {
-    told_of_failure = true;
-    world.say(LogNotice::warning("container engine is unavailable; retrying",
-                                 {{"socket_path", options.socket}, {"error", why}}));
+  if (!logged_failure) {
+    logged_failure = true;
+    env.logger(LogNotice::warning("container engine is unavailable; retrying",
+                                  {{"socket_path", options.socket_path}, {"error", error}}));
   } else if (failures == failures_before_hint) {
-    world.say(LogNotice::warning("container engine is still unavailable",
-                                 {{"socket_path", options.socket},
-                                  {"error", why},
-                                  {"hint",
-                                   "if the engine has restarted and vizor runs in a container, the "
-                                   "mounted socket is stale: restart vizor"}}));
+    env.logger(
+        LogNotice::warning("container engine is still unavailable",
+                           {{"socket_path", options.socket_path},
+                            {"error", error},
+                            {"hint",
+                             "if the engine has restarted and vizor runs in a container, the "
+                             "mounted socket is stale: restart vizor"}}));
   }
-  const auto doublings = std::min<std::size_t>(failures++, 6);
-  const Duration delay = std::min(reconnect_max, reconnect_min * (1 << doublings));
+  const auto backoff_exponent = std::min<std::size_t>(failures++, 6);
+  const Duration delay =
+      std::min(reconnect_delay_max, reconnect_delay_min * (1 << backoff_exponent));
   reconnect_timer.expires_after(delay);
   reconnect_timer.async_wait([self](const boost::system::error_code& ec) {
-    if (!ec && !self->ended) {
+    if (!ec && !self->stopped) {
       self->connect();
     }
   });
-  pump();
+  deliver_next();
 }
 
-void DockerCollector::State::round_in(Duration delay) {
-  const std::int64_t at_us = world.now_us() + delay.count();
-  if (!connected || (round_at_us && *round_at_us <= at_us)) {
+void DockerCollector::Impl::schedule_sync(Duration delay) {
+  const std::int64_t at_us = env.now_us() + delay.count();
+  if (!connected || (next_sync_us && *next_sync_us <= at_us)) {
     return;
   }
-  round_at_us = at_us;
-  round_timer.expires_after(delay);
-  round_timer.async_wait([self = shared_from_this()](const boost::system::error_code& ec) {
-    if (!ec && !self->ended) {
-      self->round_at_us.reset();
-      self->begin_round();
+  next_sync_us = at_us;
+  sync_timer.expires_after(delay);
+  sync_timer.async_wait([self = shared_from_this()](const boost::system::error_code& ec) {
+    if (!ec && !self->stopped) {
+      self->next_sync_us.reset();
+      self->start_sync();
     }
   });
 }
 
-void DockerCollector::State::begin_round() {
-  if (!connected || in_round) {
-    round_again = true;
+void DockerCollector::Impl::start_sync() {
+  if (!connected || syncing) {
+    resync_needed = true;
     return;
   }
-  in_round = true;
-  round_again = false;
+  syncing = true;
+  resync_needed = false;
   to_inspect.clear();
   to_open.clear();
-  ask(target_of("/containers/json?all=1"), [this](unsigned status, const std::string& answer) {
-    if (status != 200) {
-      return lose(status == 0 ? answer : message_of(answer));
-    }
-    take_list(answer);
-  });
+  send_request(
+      api_target("/containers/json?all=1"), [this](unsigned status, const std::string& response) {
+        if (status != 200) {
+          return on_connection_lost(status == 0 ? response : parse_error_message(response));
+        }
+        handle_container_list(response);
+      });
 }
 
-void DockerCollector::State::take_list(const std::string& answer) {
-  const auto listed = read_list(answer);
+void DockerCollector::Impl::handle_container_list(const std::string& response) {
+  const auto listed = parse_container_list(response);
   if (!listed) {
-    return lose("its list of containers cannot be read");
+    return on_connection_lost("its list of containers cannot be read");
   }
-  forget_missing(*listed);
-  for (const ListedContainer& each : *listed) {
-    const auto known = containers.find(each.id);
-    if (known == containers.end()) {
-      to_inspect.push_back(each.id);
-    } else if (known->second.selected && !known->second.unreadable && !known->second.log) {
-      to_inspect.push_back(each.id);
+  evict_missing_containers(*listed);
+  for (const ListedContainer& container : *listed) {
+    const auto it = containers.find(container.id);
+    if (it == containers.end()) {
+      to_inspect.push_back(container.id);
+    } else if (it->second.selected && !it->second.unreadable && !it->second.log_stream) {
+      to_inspect.push_back(container.id);
     }
   }
   inspect_next();
 }
 
-void DockerCollector::State::forget_missing(const std::vector<ListedContainer>& listed) {
-  std::set<std::string> present;
-  for (const ListedContainer& each : listed) {
-    present.insert(each.id);
+void DockerCollector::Impl::evict_missing_containers(const std::vector<ListedContainer>& listed) {
+  std::set<std::string> listed_ids;
+  for (const ListedContainer& container : listed) {
+    listed_ids.insert(container.id);
   }
-  for (auto known = containers.begin(); known != containers.end();) {
-    if (present.contains(known->first) || known->second.log) {
-      ++known;
+  for (auto it = containers.begin(); it != containers.end();) {
+    if (listed_ids.contains(it->first) || it->second.log_stream) {
+      ++it;
       continue;
     }
-    flush_tail(known->first);
-    known = containers.erase(known);
+    flush_partial_lines(it->first);
+    it = containers.erase(it);
   }
 }
 
-void DockerCollector::State::inspect_next() {
+void DockerCollector::Impl::inspect_next() {
   if (to_inspect.empty()) {
-    return end_round();
+    return finish_sync();
   }
   const std::string id = std::move(to_inspect.front());
   to_inspect.pop_front();
-  ask(target_of("/containers/" + id + "/json"),
-      [this, id](unsigned status, const std::string& answer) {
-        if (status == 0) {
-          return lose(answer);
-        }
-        // Any other status: it is gone, or going.
-        if (const auto facts = read_inspection(answer, options.selection); status == 200 && facts) {
-          take_inspection(id, *facts);
-        }
-        inspect_next();
-      });
+  send_request(api_target(fmt::format("/containers/{}/json", id)),
+               [this, id](unsigned status, const std::string& response) {
+                 if (status == 0) {
+                   return on_connection_lost(response);
+                 }
+                 // Any other status: it is gone, or going.
+                 if (const auto details = parse_inspection(response, options.selector);
+                     status == 200 && details) {
+                   handle_inspection(id, *details);
+                 }
+                 inspect_next();
+               });
 }
 
-void DockerCollector::State::take_inspection(const std::string& id,
-                                             const InspectedContainer& facts) {
-  FollowedContainer& container = containers[id];
-  container.name = facts.name;
-  container.topic = facts.topic;
-  container.terminal = facts.terminal;
-  container.selected = facts.selected;
-  if (!container.selected || container.log) {
+void DockerCollector::Impl::handle_inspection(const std::string& id,
+                                              const InspectedContainer& details) {
+  TrackedContainer& container = containers[id];
+  container.name = details.name;
+  container.topic = details.topic;
+  container.tty = details.tty;
+  container.selected = details.selected;
+  if (!container.selected || container.log_stream) {
     return;
   }
-  if (!facts.running && container.at_end && container.opened_for == facts.started) {
-    flush_tail(id);
+  if (!details.running && container.at_eof && container.opened_started_at == details.started_at) {
+    flush_partial_lines(id);
     return;
   }
-  if (container.opened_for != facts.started) {
+  if (container.opened_started_at != details.started_at) {
     container.failures = 0;
     container.not_before_us = 0;
   }
-  const std::int64_t wait_us = container.not_before_us - world.now_us();
+  const std::int64_t wait_us = container.not_before_us - env.now_us();
   if (wait_us > 0) {
-    round_in(Duration(wait_us));
+    schedule_sync(Duration(wait_us));
     return;
   }
-  container.opened_for = facts.started;
+  container.opened_started_at = details.started_at;
   to_open.push_back(id);
 }
 
-void DockerCollector::State::end_round() {
-  in_round = false;
-  std::size_t open = 0;
+void DockerCollector::Impl::finish_sync() {
+  syncing = false;
+  std::size_t open_count = 0;
   for (const auto& [id, container] : containers) {
-    open += container.log ? 1U : 0U;
+    open_count += container.log_stream ? 1U : 0U;
   }
   for (const std::string& id : std::exchange(to_open, {})) {
-    if (open >= options.containers_max) {
-      if (!std::exchange(told_of_limit, true)) {
-        world.say(LogNotice::warning(
+    if (open_count >= options.containers_max) {
+      if (!std::exchange(logged_limit, true)) {
+        env.logger(LogNotice::warning(
             "too many containers; skipping",
             {{"container", containers[id].name}, {"containers_max", options.containers_max}}));
       }
-      containers[id].opened_for.clear();
+      containers[id].opened_started_at.clear();
       continue;
     }
-    ++open;
+    ++open_count;
     open_log(id);
   }
   failures = 0;
-  if (std::exchange(told_of_failure, false) || !std::exchange(told_of_start, true)) {
-    told_of_start = true;
-    world.say(LogNotice::info("connected to container engine",
-                              {{"socket_path", options.socket}, {"api_version", version}}));
+  if (std::exchange(logged_failure, false) || !std::exchange(logged_connected, true)) {
+    logged_connected = true;
+    env.logger(
+        LogNotice::info("connected to container engine",
+                        {{"socket_path", options.socket_path}, {"api_version", api_version}}));
   }
-  round_in(round_again ? round_soon : options.list_every);
+  schedule_sync(resync_needed ? sync_delay : options.sync_interval);
 }
 
-DockerCollector::DockerCollector(boost::asio::io_context& loop,
-                                 DockerOptions options,
-                                 SourceWorld world)
-    : state_(std::make_shared<State>(loop, std::move(options), std::move(world))) {
-  state_->connect();
+DockerCollector::DockerCollector(boost::asio::io_context& loop, DockerOptions options, Env env)
+    : impl_(std::make_shared<Impl>(loop, std::move(options), std::move(env))) {
+  impl_->connect();
 }
 
-DockerCollector::~DockerCollector() { state_->end(); }
+DockerCollector::~DockerCollector() { impl_->stop(); }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

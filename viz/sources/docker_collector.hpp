@@ -13,15 +13,15 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
 struct DockerOptions {
-  std::string socket;  // path of the engine's Unix socket
-  DockerSelection selection;
+  std::string socket_path;  // path of the engine's Unix socket
+  ContainerSelector selector;
   // Containers followed at once; the next ones are named on stderr and left out.
   std::size_t containers_max = 64;
   // Besides what the events of the engine tell.
-  Duration list_every = std::chrono::seconds(30);
+  Duration sync_interval = std::chrono::seconds(30);
 };
 
 // Follows the containers of a Docker engine (or of one that speaks its API, as Podman) and hands on
@@ -32,12 +32,12 @@ struct DockerOptions {
 // engine, and come every half a minute all the same, because the engine drops events under load.
 class DockerCollector : public Source {
  public:
-  DockerCollector(boost::asio::io_context& loop, DockerOptions options, SourceWorld world);
+  DockerCollector(boost::asio::io_context& loop, DockerOptions options, Env env);
   ~DockerCollector() override;
 
  private:
-  struct State;
-  std::shared_ptr<State> state_;
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

@@ -2,161 +2,166 @@
 #include "viz/sources/docker_state.hpp"
 #include "viz/sources/source.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 namespace {
 
-constexpr std::size_t body_bytes_max_of_engine = 256 << 10;
-constexpr Duration pump_again = std::chrono::milliseconds(20);
+constexpr std::size_t docker_batch_bytes_max = 256 << 10;
+constexpr Duration delivery_retry_delay = std::chrono::milliseconds(20);
 constexpr std::int64_t retry_us_min = 500'000;
 constexpr std::int64_t retry_us_max = 30'000'000;
-constexpr std::size_t refusal_bytes_max = 4096;
+constexpr std::size_t error_body_bytes_max = 4096;
 
 // The line as POST /log would bring it, so that there is one reader for all.
-std::string document_of(const std::string& id,
-                        const FollowedContainer& container,
-                        const DockerLine& line) {
+std::string make_document(const std::string& id,
+                          const TrackedContainer& container,
+                          const DockerLine& line) {
   std::string out;
-  append_text(out, "message", line.text);
-  append_text(out, "node", container.name);
-  append_text(out, "container_id", id);
-  append_text(out, "stream", line.stream);
-  append_text(out, "@timestamp", line.timestamp);
-  append_text(out, "topic", container.topic);
-  append_text(out, "source", "engine");
+  append_string_field(out, "message", line.text);
+  append_string_field(out, "node", container.name);
+  append_string_field(out, "container_id", id);
+  append_string_field(out, "stream", line.stream);
+  append_string_field(out, "@timestamp", line.timestamp);
+  append_string_field(out, "topic", container.topic);
+  append_string_field(out, "source", "engine");
   return out + "}\n";
 }
 
 }  // namespace
 
-void DockerCollector::State::open_log(const std::string& id) {
-  FollowedContainer& container = containers[id];
-  container.at_end = false;
+void DockerCollector::Impl::open_log(const std::string& id) {
+  TrackedContainer& container = containers[id];
+  container.at_eof = false;
   container.paused = false;
-  container.refusal.clear();
-  container.lines.emplace(container.terminal);
-  container.resume.begin();
-  merge.open(id, world.now_us());
-  container.log = std::make_unique<UnixGet>(
+  container.error_body.clear();
+  container.parser.emplace(container.tty);
+  container.resume.start_stream();
+  merger.open(id, env.now_us());
+  container.log_stream = std::make_unique<http::UnixGet>(
       loop,
-      options.socket,
-      target_of("/containers/" + id +
-                "/logs?follow=1&stdout=1&stderr=1&timestamps=1&since=" + container.resume.since()),
+      options.socket_path,
+      api_target(fmt::format("/containers/{}/logs?follow=1&stdout=1&stderr=1&timestamps=1&since={}",
+                             id,
+                             container.resume.since())),
       Duration(0),
-      UnixGetHandlers{
+      http::UnixGetHandlers{
           .on_bytes = [this, id](unsigned status,
-                                 std::string_view bytes) { hear_log(id, status, bytes); },
+                                 std::string_view bytes) { on_log_data(id, status, bytes); },
           .on_end = [this, id](unsigned status,
-                               const std::string& why) { end_log(id, status, why); }});
+                               const std::string& error) { on_log_end(id, status, error); }});
 }
 
-void DockerCollector::State::hear_log(const std::string& id,
-                                      unsigned status,
-                                      std::string_view bytes) {
-  FollowedContainer& container = containers[id];
-  if (!container.log || !container.lines) {
+void DockerCollector::Impl::on_log_data(const std::string& id,
+                                        unsigned status,
+                                        std::string_view bytes) {
+  TrackedContainer& container = containers[id];
+  if (!container.log_stream || !container.parser) {
     return;
   }
   if (status != 200) {
-    container.refusal += bytes.substr(0, refusal_bytes_max - container.refusal.size());
+    container.error_body += bytes.substr(0, error_body_bytes_max - container.error_body.size());
     return;
   }
   std::vector<DockerLine> lines;
-  const std::string wrong = container.lines->take(bytes, lines);
-  take_lines(id, lines);
-  if (!wrong.empty()) {
-    tell(id, container, wrong);
-    container.log.reset();
-    container.lines.reset();
-    merge.close(id);
-    retry_log(container);
-  } else if (merge.is_full(id) && !std::exchange(container.paused, true)) {
-    container.log->pause();
+  const std::string error = container.parser->feed(bytes, lines);
+  enqueue_lines(id, lines);
+  if (!error.empty()) {
+    report_log_error(id, container, error);
+    container.log_stream.reset();
+    container.parser.reset();
+    merger.close(id);
+    schedule_log_retry(container);
+  } else if (merger.is_full(id) && !std::exchange(container.paused, true)) {
+    container.log_stream->pause();
   }
-  pump();
+  deliver_next();
 }
 
-void DockerCollector::State::take_lines(const std::string& id,
-                                        const std::vector<DockerLine>& lines) {
-  FollowedContainer& container = containers[id];
+void DockerCollector::Impl::enqueue_lines(const std::string& id,
+                                          const std::vector<DockerLine>& lines) {
+  TrackedContainer& container = containers[id];
   for (const DockerLine& line : lines) {
-    if (!container.resume.take(line)) {
+    if (!container.resume.record_if_new(line)) {
       continue;
     }
     container.failures = 0;
     if (!line.text.empty()) {
-      merge.put(id, line.time_ns, document_of(id, container, line), world.now_us());
+      merger.push(id, line.time_ns, make_document(id, container, line), env.now_us());
     }
   }
 }
 
-void DockerCollector::State::end_log(const std::string& id,
-                                     unsigned status,
-                                     const std::string& why) {
-  FollowedContainer& container = containers[id];
-  const std::string refusal = std::move(container.refusal);
-  container.log.reset();
-  merge.close(id);
-  if (status == 200 && why.empty()) {
+void DockerCollector::Impl::on_log_end(const std::string& id,
+                                       unsigned status,
+                                       const std::string& error) {
+  TrackedContainer& container = containers[id];
+  const std::string error_body = std::move(container.error_body);
+  container.log_stream.reset();
+  merger.close(id);
+  if (status == 200 && error.empty()) {
     // What is left in `lines` is told when it is sure that the container has ended.
-    container.at_end = true;
-    retry_log(container);
+    container.at_eof = true;
+    schedule_log_retry(container);
   } else if (status >= 500 || status == 400) {
-    container.unreadable = refusal.find("not support reading") != std::string::npos;
-    if (!std::exchange(container.told_of_refusal, true)) {
-      tell(id, container, "its log cannot be read: " + message_of(refusal));
+    container.unreadable = error_body.find("not support reading") != std::string::npos;
+    if (!std::exchange(container.logged_error, true)) {
+      report_log_error(id, container, "its log cannot be read: " + parse_error_message(error_body));
     }
-    retry_log(container);
+    schedule_log_retry(container);
   } else if (status == 200 || status == 0) {
-    container.lines.reset();
-    retry_log(container);
+    container.parser.reset();
+    schedule_log_retry(container);
   }
-  pump();
+  deliver_next();
 }
 
-void DockerCollector::State::retry_log(FollowedContainer& container) {
-  const auto doublings = std::min<std::size_t>(container.failures++, 6);
+void DockerCollector::Impl::schedule_log_retry(TrackedContainer& container) {
+  const auto backoff_exponent = std::min<std::size_t>(container.failures++, 6);
   // The first time at once: most logs end because their container does.
   const std::int64_t wait_us =
-      doublings == 0 ? 0 : std::min(retry_us_max, retry_us_min * (std::int64_t{1} << doublings));
-  container.not_before_us = world.now_us() + wait_us;
-  round_in(Duration(std::max<std::int64_t>(wait_us, 20'000)));
+      backoff_exponent == 0
+          ? 0
+          : std::min(retry_us_max, retry_us_min * (std::int64_t{1} << backoff_exponent));
+  container.not_before_us = env.now_us() + wait_us;
+  schedule_sync(Duration(std::max<std::int64_t>(wait_us, 20'000)));
 }
 
 // A sentence of vizor's own among the lines of the container, because that is where it is missed.
-void DockerCollector::State::tell(const std::string& id,
-                                  const FollowedContainer& container,
-                                  const std::string& sentence) {
+void DockerCollector::Impl::report_log_error(const std::string& id,
+                                             const TrackedContainer& container,
+                                             const std::string& message) {
   const DockerLine line{.stream = "vizor",
-                        .timestamp = std::to_string(world.now_us()),
-                        .time_ns = world.now_us() * 1000,
-                        .text = "vizor: " + sentence};
-  merge.put(id, line.time_ns, document_of(id, container, line), world.now_us());
-  merge.close(id);
-  world.say(LogNotice::warning("cannot read container log",
-                               {{"container", container.name}, {"error", sentence}}));
+                        .timestamp = std::to_string(env.now_us()),
+                        .time_ns = env.now_us() * 1000,
+                        .text = "vizor: " + message};
+  merger.push(id, line.time_ns, make_document(id, container, line), env.now_us());
+  merger.close(id);
+  env.logger(LogNotice::warning("cannot read container log",
+                                {{"container", container.name}, {"error", message}}));
 }
 
-void DockerCollector::State::flush_tail(const std::string& id) {
-  FollowedContainer& container = containers[id];
-  if (!container.lines) {
+void DockerCollector::Impl::flush_partial_lines(const std::string& id) {
+  TrackedContainer& container = containers[id];
+  if (!container.parser) {
     return;
   }
   std::vector<DockerLine> lines;
-  container.lines->finish(lines);
-  container.lines.reset();
-  take_lines(id, lines);
-  merge.close(id);
-  pump();
+  container.parser->finish(lines);
+  container.parser.reset();
+  enqueue_lines(id, lines);
+  merger.close(id);
+  deliver_next();
 }
 
-std::string DockerCollector::State::next_body() {
+std::string DockerCollector::Impl::next_batch() {
   std::string documents;
-  while (documents.size() < body_bytes_max_of_engine) {
-    const std::optional<std::string> document = merge.take(world.now_us());
+  while (documents.size() < docker_batch_bytes_max) {
+    const std::optional<std::string> document = merger.pop(env.now_us());
     if (!document) {
       break;
     }
@@ -166,54 +171,54 @@ std::string DockerCollector::State::next_body() {
 }
 
 // Hands on what may leave: one body at a time, the next one when it has been read.
-void DockerCollector::State::pump() {
-  if (delivering || ended) {
+void DockerCollector::Impl::deliver_next() {
+  if (delivering || stopped) {
     return;
   }
-  if (body.empty()) {
-    body = next_body();
+  if (batch.empty()) {
+    batch = next_batch();
   }
-  if (body.empty()) {
-    if (!merge.empty()) {
-      pump_later();
+  if (batch.empty()) {
+    if (!merger.empty()) {
+      schedule_delivery();
     }
     return;
   }
-  const bool taken = world.deliver(body, [weak = weak_from_this()] {
-    if (const auto self = weak.lock(); self && !self->ended) {
+  const bool accepted = env.deliver(batch, [weak = weak_from_this()] {
+    if (const auto self = weak.lock(); self && !self->stopped) {
       self->delivering = false;
       self->resume_logs();
-      self->pump();
+      self->deliver_next();
     }
   });
-  if (taken) {
+  if (accepted) {
     delivering = true;
-    body.clear();
+    batch.clear();
   } else {
-    pump_later();
+    schedule_delivery();
   }
 }
 
-void DockerCollector::State::pump_later() {
-  if (std::exchange(pump_waits, true)) {
+void DockerCollector::Impl::schedule_delivery() {
+  if (std::exchange(delivery_scheduled, true)) {
     return;
   }
-  pump_timer.expires_after(pump_again);
-  pump_timer.async_wait([self = shared_from_this()](const boost::system::error_code& ec) {
-    self->pump_waits = false;
-    if (!ec && !self->ended) {
-      self->pump();
+  delivery_timer.expires_after(delivery_retry_delay);
+  delivery_timer.async_wait([self = shared_from_this()](const boost::system::error_code& ec) {
+    self->delivery_scheduled = false;
+    if (!ec && !self->stopped) {
+      self->deliver_next();
     }
   });
 }
 
-void DockerCollector::State::resume_logs() {
+void DockerCollector::Impl::resume_logs() {
   for (auto& [id, container] : containers) {
-    if (container.paused && container.log && !merge.is_full(id)) {
+    if (container.paused && container.log_stream && !merger.is_full(id)) {
       container.paused = false;
-      container.log->resume();
+      container.log_stream->resume();
     }
   }
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

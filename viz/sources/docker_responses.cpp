@@ -5,11 +5,12 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/monotonic_resource.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 namespace {
 
 namespace json = boost::json;
@@ -29,22 +30,22 @@ std::optional<DockerVersion> parse_version(std::string_view text) {
   return minor.ec == std::errc() && minor.ptr == end ? std::optional(version) : std::nullopt;
 }
 
-std::string without_slash(std::string_view name) {
+std::string strip_leading_slash(std::string_view name) {
   return std::string(name.starts_with('/') ? name.substr(1) : name);
 }
 
 // The NAME of "aliyun.logs.NAME", nothing for "aliyun.logs.NAME.tags".
-std::string topic_of(std::string_view key, std::string_view begin) {
-  if (!key.starts_with(begin)) {
+std::string topic_from_key(std::string_view key, std::string_view key_prefix) {
+  if (!key.starts_with(key_prefix)) {
     return {};
   }
-  const std::string_view name = key.substr(begin.size());
+  const std::string_view name = key.substr(key_prefix.size());
   return name.find('.') == std::string_view::npos ? std::string(name) : std::string();
 }
 
-std::string topic_of_labels(const json::object& labels, const std::string& prefix) {
+std::string topic_from_labels(const json::object& labels, const std::string& label_prefix) {
   for (const auto& [key, value] : labels) {
-    const std::string topic = topic_of({key.data(), key.size()}, prefix + ".logs.");
+    const std::string topic = topic_from_key({key.data(), key.size()}, label_prefix + ".logs.");
     if (!topic.empty() && value.is_string() && value.get_string() == "stdout") {
       return topic;
     }
@@ -53,7 +54,7 @@ std::string topic_of_labels(const json::object& labels, const std::string& prefi
 }
 
 // In names of variables '_' stands for '.'.
-std::string topic_of_environment(const json::array& variables, const std::string& prefix) {
+std::string topic_from_environment(const json::array& variables, const std::string& label_prefix) {
   for (const json::value& value : variables) {
     if (!value.is_string()) {
       continue;
@@ -65,7 +66,7 @@ std::string topic_of_environment(const json::array& variables, const std::string
     }
     text.resize(equals);
     std::replace(text.begin(), text.end(), '_', '.');
-    std::string topic = topic_of(text, prefix + ".logs.");
+    std::string topic = topic_from_key(text, label_prefix + ".logs.");
     if (!topic.empty()) {
       return topic;
     }
@@ -74,77 +75,80 @@ std::string topic_of_environment(const json::array& variables, const std::string
 }
 
 // Compose calls a container project-service-1; people know it as service.
-std::string name_of(const json::object& root, const json::object* labels) {
+std::string container_display_name(const json::object& root, const json::object* labels) {
   if (labels != nullptr) {
-    const std::string_view service = text_of(*labels, "com.docker.compose.service");
-    const std::string_view number = text_of(*labels, "com.docker.compose.container-number");
+    const std::string_view service = get_string(*labels, "com.docker.compose.service");
+    const std::string_view number = get_string(*labels, "com.docker.compose.container-number");
     if (!service.empty()) {
       return std::string(service) +
              (number.empty() || number == "1" ? "" : "-" + std::string(number));
     }
   }
-  return without_slash(text_of(root, "Name"));
+  return strip_leading_slash(get_string(root, "Name"));
 }
 
 }  // namespace
 
 std::string to_string(const DockerVersion& version) {
-  return std::to_string(version.major) + "." + std::to_string(version.minor);
+  return fmt::format("{}.{}", version.major, version.minor);
 }
 
-DockerChoice choose_version(std::string_view answer) {
+NegotiatedVersion negotiate_version(std::string_view response) {
   json::monotonic_resource storage;
-  const std::optional<json::value> value = parse_json(answer, &storage);
+  const std::optional<json::value> value = parse_json(response, &storage);
   const json::object* root = value ? value->if_object() : nullptr;
-  const std::optional<DockerVersion> newest =
-      root == nullptr ? std::nullopt : parse_version(text_of(*root, "ApiVersion"));
-  if (!newest) {
-    return {.version = {}, .wrong = "its response to /version has no ApiVersion"};
+  const std::optional<DockerVersion> daemon_max =
+      root == nullptr ? std::nullopt : parse_version(get_string(*root, "ApiVersion"));
+  if (!daemon_max) {
+    return {.version = {}, .error = "its response to /version has no ApiVersion"};
   }
-  const DockerVersion oldest =
-      parse_version(text_of(*root, "MinAPIVersion")).value_or(DockerVersion{});
-  const DockerVersion chosen = std::min(version_max, *newest);
+  const DockerVersion daemon_min =
+      parse_version(get_string(*root, "MinAPIVersion")).value_or(DockerVersion{});
+  const DockerVersion chosen = std::min(version_max, *daemon_max);
   if (chosen < version_min) {
-    return {.version = {},
-            .wrong = "it supports API versions up to " + to_string(*newest) +
-                     ", but vizor requires at least " + to_string(version_min) +
-                     "; use a newer engine"};
+    return {
+        .version = {},
+        .error = fmt::format(
+            "it supports API versions up to {}, but vizor requires at least {}; use a newer engine",
+            to_string(*daemon_max),
+            to_string(version_min))};
   }
-  if (chosen < oldest) {
+  if (chosen < daemon_min) {
     return {.version = {},
-            .wrong = "it requires at least API version " + to_string(oldest) +
-                     ", but vizor supports only up to " + to_string(version_max) +
-                     "; use a newer graftd"};
+            .error = fmt::format("it requires at least API version {}, but vizor supports only up "
+                                 "to {}; use a newer graftd",
+                                 to_string(daemon_min),
+                                 to_string(version_max))};
   }
-  return {.version = chosen, .wrong = {}};
+  return {.version = chosen, .error = {}};
 }
 
-std::optional<std::vector<ListedContainer>> read_list(std::string_view answer) {
+std::optional<std::vector<ListedContainer>> parse_container_list(std::string_view response) {
   json::monotonic_resource storage;
-  const std::optional<json::value> value = parse_json(answer, &storage);
+  const std::optional<json::value> value = parse_json(response, &storage);
   if (!value || !value->is_array()) {
     return std::nullopt;
   }
   std::vector<ListedContainer> containers;
-  for (const json::value& each : value->get_array()) {
-    const json::object* object = each.if_object();
-    if (object == nullptr || text_of(*object, "Id").empty()) {
+  for (const json::value& item : value->get_array()) {
+    const json::object* object = item.if_object();
+    if (object == nullptr || get_string(*object, "Id").empty()) {
       continue;
     }
-    ListedContainer container{.id = std::string(text_of(*object, "Id")), .name = {}};
-    const json::value* names = find(*object, "Names");
+    ListedContainer container{.id = std::string(get_string(*object, "Id")), .name = {}};
+    const json::value* names = find_field(*object, "Names");
     if (names != nullptr && names->is_array() && !names->get_array().empty()) {
-      container.name = without_slash(scalar_text(&names->get_array().front()));
+      container.name = strip_leading_slash(scalar_to_string(&names->get_array().front()));
     }
     containers.push_back(std::move(container));
   }
   return containers;
 }
 
-std::optional<InspectedContainer> read_inspection(std::string_view answer,
-                                                  const DockerSelection& selection) {
+std::optional<InspectedContainer> parse_inspection(std::string_view response,
+                                                   const ContainerSelector& selector) {
   json::monotonic_resource storage;
-  const std::optional<json::value> value = parse_json(answer, &storage);
+  const std::optional<json::value> value = parse_json(response, &storage);
   const json::object* root = value ? value->if_object() : nullptr;
   const json::object* config = root == nullptr ? nullptr : find_object(*root, "Config");
   const json::object* state = root == nullptr ? nullptr : find_object(*root, "State");
@@ -153,27 +157,27 @@ std::optional<InspectedContainer> read_inspection(std::string_view answer,
   }
   const json::object* labels = find_object(*config, "Labels");
   InspectedContainer container;
-  container.name = name_of(*root, labels);
-  container.terminal = flag_of(*config, "Tty");
-  container.running = flag_of(*state, "Running");
-  container.started = text_of(*state, "StartedAt");
+  container.name = container_display_name(*root, labels);
+  container.tty = get_bool(*config, "Tty");
+  container.running = get_bool(*state, "Running");
+  container.started_at = get_string(*state, "StartedAt");
   if (labels != nullptr) {
-    container.topic = topic_of_labels(*labels, selection.prefix);
+    container.topic = topic_from_labels(*labels, selector.label_prefix);
   }
-  const json::value* variables = find(*config, "Env");
+  const json::value* variables = find_field(*config, "Env");
   if (container.topic.empty() && variables != nullptr && variables->is_array()) {
-    container.topic = topic_of_environment(variables->get_array(), selection.prefix);
+    container.topic = topic_from_environment(variables->get_array(), selector.label_prefix);
   }
-  container.selected = selection.all || !container.topic.empty();
+  container.selected = selector.all || !container.topic.empty();
   return container;
 }
 
-std::string message_of(std::string_view answer) {
+std::string parse_error_message(std::string_view response) {
   json::monotonic_resource storage;
-  const std::optional<json::value> value = parse_json(answer, &storage);
+  const std::optional<json::value> value = parse_json(response, &storage);
   const json::object* root = value ? value->if_object() : nullptr;
-  const std::string_view message = root == nullptr ? answer : text_of(*root, "message");
-  return valid_utf8(prefix_of(message, message_bytes_max));
+  const std::string_view message = root == nullptr ? response : get_string(*root, "message");
+  return to_valid_utf8(truncate_utf8(message, message_bytes_max));
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

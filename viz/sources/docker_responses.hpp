@@ -8,7 +8,7 @@
 
 // What a container engine answers, read leniently: engines of many versions exist.
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
 // "1.44" as numbers.
 struct DockerVersion {
@@ -20,19 +20,19 @@ struct DockerVersion {
 std::string to_string(const DockerVersion& version);
 
 // The version of the API to ask with, or a sentence that says why there is none.
-struct DockerChoice {
+struct NegotiatedVersion {
   DockerVersion version;
-  std::string wrong;
+  std::string error;
 };
 
 // From the answer to GET /version.
-DockerChoice choose_version(std::string_view answer);
+NegotiatedVersion negotiate_version(std::string_view response);
 
 // Which containers are followed.
-struct DockerSelection {
+struct ContainerSelector {
   // As log-pilot has it: the label PREFIX.logs.NAME=stdout, or PREFIX_logs_NAME=stdout in the
   // environment.
-  std::string prefix = "aliyun";
+  std::string label_prefix = "aliyun";
   bool all = false;
 };
 
@@ -42,22 +42,22 @@ struct ListedContainer {
 };
 
 // Nothing when the answer is no list.
-std::optional<std::vector<ListedContainer>> read_list(std::string_view answer);
+std::optional<std::vector<ListedContainer>> parse_container_list(std::string_view response);
 
 struct InspectedContainer {
   std::string name;
   std::string topic;  // of the label; empty when the container is not selected by one
-  std::string started;
+  std::string started_at;
   bool selected = false;
-  bool terminal = false;
+  bool tty = false;
   bool running = false;
 };
 
 // Nothing when the answer describes no container.
-std::optional<InspectedContainer> read_inspection(std::string_view answer,
-                                                  const DockerSelection& selection);
+std::optional<InspectedContainer> parse_inspection(std::string_view response,
+                                                   const ContainerSelector& selector);
 
 // The sentence in {"message": "..."}; else the answer itself, shortened.
-std::string message_of(std::string_view answer);
+std::string parse_error_message(std::string_view response);
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

@@ -18,93 +18,96 @@
 #include <string>
 #include <vector>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
 // A container that was seen, followed or not.
-struct FollowedContainer {
+struct TrackedContainer {
   std::string name;
   std::string topic;
   bool selected = false;
-  bool terminal = false;
+  bool tty = false;
   // Its logging driver cannot be read: said once, then left alone.
   bool unreadable = false;
   // The run (its StartedAt) that the log was last opened for, and whether it came to its end.
-  std::string opened_for;
-  bool at_end = false;
+  std::string opened_started_at;
+  bool at_eof = false;
   std::size_t failures = 0;
   std::int64_t not_before_us = 0;
 
-  DockerResume resume;
-  std::optional<DockerLines> lines;
-  std::unique_ptr<UnixGet> log;
-  std::string refusal;  // the body of an answer that is no log
-  bool told_of_refusal = false;
+  DockerLogCursor resume;
+  std::optional<DockerLogParser> parser;
+  std::unique_ptr<http::UnixGet> log_stream;
+  std::string error_body;  // the body of an answer that is no log
+  bool logged_error = false;
   bool paused = false;
 };
 
-struct DockerCollector::State : std::enable_shared_from_this<State> {
-  State(boost::asio::io_context& io, DockerOptions given, SourceWorld given_world);
+struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
+  Impl(boost::asio::io_context& io, DockerOptions docker_options, Env source_env);
 
-  void end();
+  void stop();
 
   // ---- the engine (docker_collector.cpp) ----
   void connect();
-  void follow_events();
+  void watch_events();
   // Everything is closed and begun again after a while.
-  void lose(const std::string& why);
-  void ask(std::string target, std::function<void(unsigned status, std::string body)> done);
-  std::string target_of(const std::string& rest) const;
-  void begin_round();
-  void take_list(const std::string& answer);
-  void forget_missing(const std::vector<ListedContainer>& listed);
+  void on_connection_lost(const std::string& error);
+  void send_request(std::string target,
+                    std::function<void(unsigned status, std::string body)> done);
+  std::string api_target(const std::string& path) const;
+  void start_sync();
+  void handle_container_list(const std::string& response);
+  void evict_missing_containers(const std::vector<ListedContainer>& listed);
   void inspect_next();
-  void take_inspection(const std::string& id, const InspectedContainer& facts);
-  void end_round();
-  void round_in(Duration delay);
+  void handle_inspection(const std::string& id, const InspectedContainer& details);
+  void finish_sync();
+  void schedule_sync(Duration delay);
 
   // ---- the logs (docker_logs.cpp) ----
   void open_log(const std::string& id);
-  void hear_log(const std::string& id, unsigned status, std::string_view bytes);
-  void end_log(const std::string& id, unsigned status, const std::string& why);
+  void on_log_data(const std::string& id, unsigned status, std::string_view bytes);
+  void on_log_end(const std::string& id, unsigned status, const std::string& error);
   // The log broke off or was refused: it is opened again later.
-  void retry_log(FollowedContainer& container);
-  void take_lines(const std::string& id, const std::vector<DockerLine>& lines);
-  void tell(const std::string& id, const FollowedContainer& container, const std::string& sentence);
-  void flush_tail(const std::string& id);
-  void pump();
-  void pump_later();
-  std::string next_body();
+  void schedule_log_retry(TrackedContainer& container);
+  void enqueue_lines(const std::string& id, const std::vector<DockerLine>& lines);
+  void report_log_error(const std::string& id,
+                        const TrackedContainer& container,
+                        const std::string& message);
+  void flush_partial_lines(const std::string& id);
+  void deliver_next();
+  void schedule_delivery();
+  std::string next_batch();
   void resume_logs();
 
   boost::asio::io_context& loop;
   DockerOptions options;
-  SourceWorld world;
-  std::string version;
+  Env env;
+  std::string api_version;
   bool connected = false;
-  bool ended = false;
+  bool stopped = false;
 
-  std::unique_ptr<UnixGet> events;
-  std::unique_ptr<UnixGet> question;
-  std::string question_body;
+  std::unique_ptr<http::UnixGet> event_stream;
+  std::unique_ptr<http::UnixGet> request;
+  std::string response_body;
   boost::asio::steady_timer reconnect_timer;
-  boost::asio::steady_timer round_timer;
-  std::optional<std::int64_t> round_at_us;
-  boost::asio::steady_timer pump_timer;
+  boost::asio::steady_timer sync_timer;
+  std::optional<std::int64_t> next_sync_us;
+  boost::asio::steady_timer delivery_timer;
   std::size_t failures = 0;
-  bool told_of_failure = false;
-  bool told_of_start = false;
-  bool told_of_limit = false;
+  bool logged_failure = false;
+  bool logged_connected = false;
+  bool logged_limit = false;
 
-  bool in_round = false;
-  bool round_again = false;
+  bool syncing = false;
+  bool resync_needed = false;
   std::deque<std::string> to_inspect;
   std::vector<std::string> to_open;
 
-  std::map<std::string, FollowedContainer> containers;
-  DockerMerge merge;
-  std::string body;  // refused for want of room
+  std::map<std::string, TrackedContainer> containers;
+  TimeMerger merger;
+  std::string batch;  // refused for want of room
   bool delivering = false;
-  bool pump_waits = false;
+  bool delivery_scheduled = false;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

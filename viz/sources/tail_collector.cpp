@@ -7,6 +7,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
@@ -14,194 +15,197 @@
 #include <optional>
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 namespace {
 
 // A pipe holds little, and who writes to it waits: it is emptied often while something comes.
-constexpr Duration look_soon = std::chrono::milliseconds(4);
-constexpr Duration look_again = std::chrono::milliseconds(100);
+constexpr Duration busy_poll_interval = std::chrono::milliseconds(4);
+constexpr Duration idle_poll_interval = std::chrono::milliseconds(100);
 // Of one file, before the next one has its turn.
-constexpr std::size_t pieces_at_once = 4;
-constexpr std::size_t documents_bytes_max = 256 << 10;
+constexpr std::size_t chunks_per_poll = 4;
+constexpr std::size_t tail_batch_bytes_max = 256 << 10;
 
 constexpr std::int64_t ns_per_us = 1000;
 // Later than any clock that is meant.
 constexpr std::int64_t wall_us_max = INT64_MAX / ns_per_us;
 
 struct FollowedFile {
-  FollowedFile(const TailTarget& target, std::uint64_t past_bytes_max, TailFile::Say say)
-      : file(target.path, past_bytes_max, std::move(say)), documents(target.node, target.path) {}
+  FollowedFile(const TailTarget& target, std::uint64_t backlog_bytes_max, TailFile::Logger logger)
+      : file(target.path, backlog_bytes_max, std::move(logger)),
+        builder(target.node, target.path) {}
 
   TailFile file;
-  TailDocuments documents;
+  TailDocumentBuilder builder;
 };
 
 // What stands behind `"name":`, from its first character on; empty when there is none.
-std::string_view value_behind(std::string_view line, std::string_view name) {
-  const std::size_t at = line.find(name);
-  if (at == std::string_view::npos) {
+std::string_view find_json_value(std::string_view line, std::string_view name) {
+  const std::size_t pos = line.find(name);
+  if (pos == std::string_view::npos) {
     return {};
   }
-  line.remove_prefix(at + name.size());
+  line.remove_prefix(pos + name.size());
   line.remove_prefix(std::min(line.find_first_not_of(" :"), line.size()));
   return line;
 }
 
 }  // namespace
 
-struct TailCollector::State : std::enable_shared_from_this<State> {
-  State(boost::asio::io_context& loop,
-        const std::vector<TailTarget>& targets,
-        std::uint64_t past_bytes_max,
-        SourceWorld given)
-      : world(std::move(given)), timer(loop) {
+struct TailCollector::Impl : std::enable_shared_from_this<Impl> {
+  Impl(boost::asio::io_context& loop,
+       const std::vector<TailTarget>& targets,
+       std::uint64_t backlog_bytes_max,
+       Env source_env)
+      : env(std::move(source_env)), timer(loop) {
     for (const TailTarget& target : targets) {
-      files.push_back(std::make_unique<FollowedFile>(target, past_bytes_max, world.say));
-      merge.open(target.path, world.now_us());
+      files.push_back(std::make_unique<FollowedFile>(target, backlog_bytes_max, env.logger));
+      merger.open(target.path, env.now_us());
     }
   }
 
-  void look() {
+  void poll() {
     bool busy = false;
-    for (const auto& each : files) {
-      busy = read(*each) || busy;
+    for (const auto& followed : files) {
+      busy = read_file(*followed) || busy;
     }
-    pump();
-    look_in(busy || !merge.empty() ? look_soon : look_again);
+    deliver_next();
+    schedule_poll(busy || !merger.empty() ? busy_poll_interval : idle_poll_interval);
   }
 
-  void look_in(Duration delay) {
+  void schedule_poll(Duration delay) {
     timer.expires_after(delay);
     timer.async_wait([self = shared_from_this()](const boost::system::error_code& ec) {
-      if (!ec && !self->ended) {
-        self->look();
+      if (!ec && !self->stopped) {
+        self->poll();
       }
     });
   }
 
   // Whether there was something to read, or is.
-  bool read(FollowedFile& each) {
-    const std::string& name = each.file.path();
-    for (std::size_t piece = 0; piece < pieces_at_once; ++piece) {
-      if (merge.is_full(name)) {
+  bool read_file(FollowedFile& followed) {
+    const std::string& name = followed.file.path();
+    for (std::size_t chunk = 0; chunk < chunks_per_poll; ++chunk) {
+      if (merger.is_full(name)) {
         return true;
       }
       std::vector<TailLine> lines;
-      const std::int64_t now_us = world.now_us();
-      const std::uint64_t begun = each.file.begun();
-      const bool more = each.file.read(now_us, lines);
-      for (TailDocument& document : each.documents.take(lines, begun, now_us)) {
-        merge.put(name, document.time_ns, std::move(document.text), now_us);
+      const std::int64_t now_us = env.now_us();
+      const std::uint64_t generation = followed.file.generation();
+      const bool has_more = followed.file.read(now_us, lines);
+      for (TailDocument& document : followed.builder.build(lines, generation, now_us)) {
+        merger.push(name, document.time_ns, std::move(document.text), now_us);
       }
-      if (!more) {
+      if (!has_more) {
         // From here on it is in the present, and nobody waits for it.
-        each.documents.reach_end();
-        merge.close(name);
-        return piece > 0;
+        followed.builder.on_caught_up();
+        merger.close(name);
+        return chunk > 0;
       }
     }
     return true;
   }
 
   // Hands on what may leave: one body at a time, the next one when it has been read.
-  void pump() {
-    if (delivering || ended) {
+  void deliver_next() {
+    if (delivering || stopped) {
       return;
     }
-    while (body.size() < documents_bytes_max) {
-      const std::optional<std::string> document = merge.take(world.now_us());
+    while (batch.size() < tail_batch_bytes_max) {
+      const std::optional<std::string> document = merger.pop(env.now_us());
       if (!document) {
         break;
       }
-      body += *document;
+      batch += *document;
     }
-    if (body.empty()) {
+    if (batch.empty()) {
       return;
     }
-    delivering = world.deliver(body, [weak = weak_from_this()] {
-      if (const auto self = weak.lock(); self && !self->ended) {
+    delivering = env.deliver(batch, [weak = weak_from_this()] {
+      if (const auto self = weak.lock(); self && !self->stopped) {
         self->delivering = false;
-        self->pump();
+        self->deliver_next();
       }
     });
     if (delivering) {
-      body.clear();
+      batch.clear();
     }
   }
 
-  SourceWorld world;
+  Env env;
   boost::asio::steady_timer timer;
   std::vector<std::unique_ptr<FollowedFile>> files;
-  DockerMerge merge;
-  std::string body;  // what was refused for want of room, or is to leave next
+  TimeMerger merger;
+  std::string batch;  // what was refused for want of room, or is to leave next
   bool delivering = false;
-  bool ended = false;
+  bool stopped = false;
 };
 
 TailCollector::TailCollector(boost::asio::io_context& loop,
                              const std::vector<TailTarget>& targets,
-                             std::uint64_t past_bytes_max,
-                             SourceWorld world)
-    : state_(std::make_shared<State>(loop, targets, past_bytes_max, std::move(world))) {
-  state_->look_in(Duration(0));
+                             std::uint64_t backlog_bytes_max,
+                             Env env)
+    : impl_(std::make_shared<Impl>(loop, targets, backlog_bytes_max, std::move(env))) {
+  impl_->schedule_poll(Duration(0));
 }
 
 TailCollector::~TailCollector() {
-  state_->ended = true;
-  state_->timer.cancel();
+  impl_->stopped = true;
+  impl_->timer.cancel();
 }
 
-std::optional<std::int64_t> time_of_line(std::string_view line) {
-  std::string_view stamp = value_behind(line, "\"@timestamp\"");
-  if (stamp.starts_with('"')) {
-    stamp.remove_prefix(1);
-    return parse_timestamp(stamp.substr(0, stamp.find('"')));
+std::optional<std::int64_t> parse_line_time_ns(std::string_view line) {
+  std::string_view timestamp = find_json_value(line, "\"@timestamp\"");
+  if (timestamp.starts_with('"')) {
+    timestamp.remove_prefix(1);
+    return parse_timestamp(timestamp.substr(0, timestamp.find('"')));
   }
-  const std::string_view wall = value_behind(line, "\"wall\"");
-  std::int64_t us = 0;
-  const auto read = std::from_chars(wall.data(), wall.data() + wall.size(), us);
-  if (read.ec != std::errc() || us <= 0 || us > wall_us_max) {
+  const std::string_view wall = find_json_value(line, "\"wall\"");
+  std::int64_t wall_us = 0;
+  const auto parsed = std::from_chars(wall.data(), wall.data() + wall.size(), wall_us);
+  if (parsed.ec != std::errc() || wall_us <= 0 || wall_us > wall_us_max) {
     return std::nullopt;
   }
-  return us * ns_per_us;
+  return wall_us * ns_per_us;
 }
 
-std::vector<TailDocument> TailDocuments::take(const std::vector<TailLine>& lines,
-                                              std::uint64_t begun,
-                                              std::int64_t now_us) {
+std::vector<TailDocument> TailDocumentBuilder::build(const std::vector<TailLine>& lines,
+                                                     std::uint64_t generation,
+                                                     std::int64_t now_us) {
   std::vector<std::optional<std::int64_t>> times;
   for (const TailLine& line : lines) {
-    times.push_back(time_of_line(line.text));
+    times.push_back(parse_line_time_ns(line.text));
   }
-  if (!before_ns_) {
-    const auto told =
+  if (!previous_time_ns_) {
+    const auto first_time =
         std::find_if(times.begin(), times.end(), [](const auto& time) { return time.has_value(); });
-    before_ns_ = told == times.end() ? std::nullopt : *told;
+    previous_time_ns_ = first_time == times.end() ? std::nullopt : *first_time;
   }
   std::vector<TailDocument> documents;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    before_ns_ = times[i] ? times[i] : before_ns_;
-    const std::int64_t time_ns = before_ns_.value_or(now_us * ns_per_us);
+    previous_time_ns_ = times[i] ? times[i] : previous_time_ns_;
+    const std::int64_t time_ns = previous_time_ns_.value_or(now_us * ns_per_us);
     documents.push_back(
-        {.time_ns = time_ns, .text = document_of(lines[i], begun, times[i].has_value(), time_ns)});
+        {.time_ns = time_ns,
+         .text = make_document(lines[i], generation, times[i].has_value(), time_ns)});
   }
   return documents;
 }
 
-std::string TailDocuments::document_of(const TailLine& line,
-                                       std::uint64_t begun,
-                                       bool has_time,
-                                       std::int64_t time_ns) const {
+std::string TailDocumentBuilder::make_document(const TailLine& line,
+                                               std::uint64_t generation,
+                                               bool has_time,
+                                               std::int64_t time_ns) const {
   // Of a file that began anew, a line without a time may be the same at the same place again.
-  const bool again = begun > 0 && !has_time;
+  const bool needs_generation = generation > 0 && !has_time;
   std::string out;
-  append_text(out, "message", line.text);
-  append_text(out, "node", node_);
-  append_text(out, "source", again ? source_ + "#" + std::to_string(begun) : source_);
+  append_string_field(out, "message", line.text);
+  append_string_field(out, "node", node_);
+  append_string_field(
+      out, "source", needs_generation ? fmt::format("{}#{}", source_, generation) : source_);
   if (!has_time) {
-    append_text(out, "stands_at", std::to_string(time_ns));
+    append_string_field(out, "stands_at", std::to_string(time_ns));
   }
   return out + ",\"offset\":" + std::to_string(line.offset) + "}\n";
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

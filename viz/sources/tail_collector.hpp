@@ -16,7 +16,7 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
 // A file that a node writes its log to; "-" is the standard input.
 struct TailTarget {
@@ -36,17 +36,17 @@ class TailCollector : public Source {
   // std::runtime_error that says which file cannot be read, and why.
   TailCollector(boost::asio::io_context& loop,
                 const std::vector<TailTarget>& targets,
-                std::uint64_t past_bytes_max,
-                SourceWorld world);
+                std::uint64_t backlog_bytes_max,
+                Env env);
   ~TailCollector() override;
 
  private:
-  struct State;
-  std::shared_ptr<State> state_;
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
 };
 
 // What a line tells of its own time: of hclog, or of the event stream.
-std::optional<std::int64_t> time_of_line(std::string_view line);
+std::optional<std::int64_t> parse_line_time_ns(std::string_view line);
 
 // A line as POST /log would bring it, so that there is one reader for all, and its time.
 struct TailDocument {
@@ -57,28 +57,28 @@ struct TailDocument {
 // Makes documents of the lines of one file. Lines without a time, as the banner of a program or the
 // trace of its end, stand at the time of the line that was read just before them or, at the
 // beginning, just after: else the past of a file would be mixed with the present.
-class TailDocuments {
+class TailDocumentBuilder {
  public:
-  TailDocuments(std::string node, std::string source)
+  TailDocumentBuilder(std::string node, std::string source)
       : node_(std::move(node)), source_(std::move(source)) {}
 
   // Lines that were read at once. `begun`: how often the file began anew.
-  std::vector<TailDocument> take(const std::vector<TailLine>& lines,
-                                 std::uint64_t begun,
-                                 std::int64_t now_us);
+  std::vector<TailDocument> build(const std::vector<TailLine>& lines,
+                                  std::uint64_t generation,
+                                  std::int64_t now_us);
 
   // All that was there has been read: what comes now comes now.
-  void reach_end() { before_ns_.reset(); }
+  void on_caught_up() { previous_time_ns_.reset(); }
 
  private:
-  std::string document_of(const TailLine& line,
-                          std::uint64_t begun,
-                          bool has_time,
-                          std::int64_t time_ns) const;
+  std::string make_document(const TailLine& line,
+                            std::uint64_t generation,
+                            bool has_time,
+                            std::int64_t time_ns) const;
 
   std::string node_;
   std::string source_;
-  std::optional<std::int64_t> before_ns_;
+  std::optional<std::int64_t> previous_time_ns_;
 };
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

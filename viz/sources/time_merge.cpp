@@ -2,29 +2,29 @@
 
 #include <utility>
 
-namespace graftd::viz {
+namespace graftd::viz::sources {
 
-void DockerMerge::open(const std::string& name, std::int64_t now_us) {
+void TimeMerger::open(const std::string& name, std::int64_t now_us) {
   Log& log = logs_[name];
   log.open = true;
-  log.behind = true;
+  log.catching_up = true;
   log.opened_us = now_us;
-  log.heard_us = now_us;
+  log.last_activity_us = now_us;
 }
 
-void DockerMerge::put(const std::string& name,
+void TimeMerger::push(const std::string& name,
                       std::int64_t time_ns,
                       std::string document,
                       std::int64_t now_us) {
   Log& log = logs_[name];
-  log.heard_us = now_us;
-  log.behind = log.behind && time_ns / 1000 < log.opened_us;
+  log.last_activity_us = now_us;
+  log.catching_up = log.catching_up && time_ns / 1000 < log.opened_us;
   log.bytes += document.size();
   log.documents.push_back({.time_ns = time_ns, .text = std::move(document)});
-  ++documents_;
+  ++document_count_;
 }
 
-void DockerMerge::close(const std::string& name) {
+void TimeMerger::close(const std::string& name) {
   const auto log = logs_.find(name);
   if (log == logs_.end()) {
     return;
@@ -35,11 +35,11 @@ void DockerMerge::close(const std::string& name) {
   }
 }
 
-std::optional<std::string> DockerMerge::take(std::int64_t now_us) {
+std::optional<std::string> TimeMerger::pop(std::int64_t now_us) {
   auto oldest = logs_.end();
   for (auto log = logs_.begin(); log != logs_.end(); ++log) {
     if (log->second.documents.empty()) {
-      if (may_bring_older(log->second, now_us)) {
+      if (may_have_older(log->second, now_us)) {
         return std::nullopt;
       }
     } else if (oldest == logs_.end() ||
@@ -54,20 +54,20 @@ std::optional<std::string> DockerMerge::take(std::int64_t now_us) {
   std::string text = std::move(log.documents.front().text);
   log.documents.pop_front();
   log.bytes -= text.size();
-  --documents_;
+  --document_count_;
   if (!log.open && log.documents.empty()) {
     logs_.erase(oldest);
   }
   return text;
 }
 
-bool DockerMerge::is_full(const std::string& name) const {
+bool TimeMerger::is_full(const std::string& name) const {
   const auto log = logs_.find(name);
   return log != logs_.end() && log->second.bytes > bytes_max;
 }
 
-bool DockerMerge::may_bring_older(const Log& log, std::int64_t now_us) {
-  return log.open && log.behind && now_us - log.heard_us < quiet_us;
+bool TimeMerger::may_have_older(const Log& log, std::int64_t now_us) {
+  return log.open && log.catching_up && now_us - log.last_activity_us < idle_timeout_us;
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::sources

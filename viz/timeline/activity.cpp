@@ -3,135 +3,142 @@
 #include <algorithm>
 #include <cmath>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
-void Voices::hear(const Sign& sign) {
-  newest_us_ = std::max(newest_us_, sign.when.from_us);
-  const auto found = voices_.find(sign.member);
-  if (found == voices_.end() && voices_.size() >= 2 * members_max_) {
+void ActivityTracker::observe(const Observation& obs) {
+  latest_us_ = std::max(latest_us_, obs.when.from_us);
+  const auto found = members_.find(obs.member);
+  if (found == members_.end() && members_.size() >= 2 * members_max_) {
     return;
   }
-  Voice& voice = found == voices_.end() ? voices_[sign.member] : found->second;
-  voice.steady = voice.steady || !sign.inferred;
-  voice.heard_us = newest_us_;
-  const std::int64_t at_us = sign.when.from_us;
-  if (voice.last_us == 0 || at_us <= voice.last_us) {
-    fill(voice, at_us);
+  MemberActivity& activity = found == members_.end() ? members_[obs.member] : found->second;
+  activity.regular = activity.regular || !obs.inferred;
+  activity.cluster_time_us = latest_us_;
+  const std::int64_t at_us = obs.when.from_us;
+  if (activity.last_active_us == 0 || at_us <= activity.last_active_us) {
+    split_silence(activity, at_us);
   } else {
-    pause(voice, at_us);
+    record_gap(activity, at_us);
   }
-  voice.last_us = std::max(voice.last_us, at_us);
-  const auto* taken = std::get_if<RoleTaken>(&sign.body);
-  if (std::holds_alternative<Started>(sign.body)) {
-    begin_anew(voice, at_us);
-    voice.everything = false;
-  } else if (taken != nullptr && taken->role == Role::leader) {
-    begin_anew(voice, at_us);  // it tells each heartbeat now, however quiet it was before
-  } else if (const auto* spoke = std::get_if<Spoke>(&sign.body)) {
-    voice.ticks = voice.ticks || voice.steady;
-    voice.everything = voice.everything || spoke->everything;
-  } else if (const auto* follows = std::get_if<Follows>(&sign.body);
-             follows != nullptr && follows->for_us > 0) {
-    voice.ticks = voice.ticks || voice.steady;  // once a second, whatever happens
-  }
-}
-
-void Voices::begin_anew(Voice& voice, std::int64_t at_us) {
-  keep_habit(voice, at_us);
-  voice.usual_us = 0;
-}
-
-void Voices::keep_habit(Voice& voice, std::int64_t to_us) {
-  voice.habits.push_back({to_us, usual_of(voice)});
-  if (voice.habits.size() > habits_max) {
-    voice.habits.pop_front();
+  activity.last_active_us = std::max(activity.last_active_us, at_us);
+  const auto* change = std::get_if<RoleChanged>(&obs.body);
+  if (std::holds_alternative<Started>(obs.body)) {
+    reset_baseline(activity, at_us);
+    activity.full_trace = false;
+  } else if (change != nullptr && change->role == Role::leader) {
+    reset_baseline(activity, at_us);  // it tells each heartbeat now, however quiet it was before
+  } else if (const auto* alive = std::get_if<Alive>(&obs.body)) {
+    activity.has_heartbeats = activity.has_heartbeats || activity.regular;
+    activity.full_trace = activity.full_trace || alive->full_trace;
+  } else if (const auto* following = std::get_if<Following>(&obs.body);
+             following != nullptr && following->duration_us > 0) {
+    activity.has_heartbeats =
+        activity.has_heartbeats || activity.regular;  // once a second, whatever happens
   }
 }
 
-void Voices::pause(Voice& voice, std::int64_t until_us) {
-  const std::int64_t length = until_us - voice.last_us;
-  if (length > usual_of(voice)) {
-    voice.silences.push_back({voice.last_us, until_us, usual_of(voice)});
-    if (voice.silences.size() > silences_max) {
-      voice.silences.pop_front();
+void ActivityTracker::reset_baseline(MemberActivity& activity, std::int64_t at_us) {
+  save_baseline(activity, at_us);
+  activity.typical_gap_us = 0;
+}
+
+void ActivityTracker::save_baseline(MemberActivity& activity, std::int64_t to_us) {
+  activity.baselines.push_back({to_us, silence_threshold_us(activity)});
+  if (activity.baselines.size() > baselines_max) {
+    activity.baselines.pop_front();
+  }
+}
+
+void ActivityTracker::record_gap(MemberActivity& activity, std::int64_t until_us) {
+  const std::int64_t length_us = until_us - activity.last_active_us;
+  if (length_us > silence_threshold_us(activity)) {
+    activity.silences.push_back(
+        {activity.last_active_us, until_us, silence_threshold_us(activity)});
+    if (activity.silences.size() > silences_max) {
+      activity.silences.pop_front();
     }
   }
   // What is judged later is judged by what was usual then.
-  constexpr std::int64_t habit_us = 1'000'000;
-  if (voice.habits.empty() || voice.last_us >= voice.habits.back().to_us + habit_us) {
-    keep_habit(voice, voice.last_us);
+  constexpr std::int64_t baseline_interval_us = 1'000'000;
+  if (activity.baselines.empty() ||
+      activity.last_active_us >= activity.baselines.back().to_us + baseline_interval_us) {
+    save_baseline(activity, activity.last_active_us);
   }
-  constexpr double fades_in_us = 10e6;
-  const double took = static_cast<double>(length);
-  voice.usual_us *= std::exp(-took / fades_in_us);
+  constexpr double decay_us = 10e6;
+  const double gap_us = static_cast<double>(length_us);
+  activity.typical_gap_us *= std::exp(-gap_us / decay_us);
   // One long silence is no habit.
-  voice.usual_us = std::max(voice.usual_us, std::min(took, std::max(1.2 * voice.usual_us, 100e3)));
+  activity.typical_gap_us = std::max(
+      activity.typical_gap_us, std::min(gap_us, std::max(1.2 * activity.typical_gap_us, 100e3)));
 }
 
 // A word that came late proves that it was not silent then.
-void Voices::fill(Voice& voice, std::int64_t at_us) {
-  for (auto it = voice.silences.begin(); it != voice.silences.end(); ++it) {
+void ActivityTracker::split_silence(MemberActivity& activity, std::int64_t at_us) {
+  for (auto it = activity.silences.begin(); it != activity.silences.end(); ++it) {
     if (it->from_us < at_us && at_us < it->to_us) {
-      const Silence rest{at_us, it->to_us, it->usual_us};
+      const Silence rest{at_us, it->to_us, it->threshold_us};
       it->to_us = at_us;
-      voice.silences.insert(std::next(it), rest);
+      activity.silences.insert(std::next(it), rest);
       break;
     }
   }
-  if (voice.silences.size() > silences_max) {
-    voice.silences.pop_front();
+  if (activity.silences.size() > silences_max) {
+    activity.silences.pop_front();
   }
 }
 
-std::int64_t Voices::usual_of(const Voice& voice) {
-  return voice.everything ? std::max(shortest_us, static_cast<std::int64_t>(2.5 * voice.usual_us))
-                          : usual_us;
+std::int64_t ActivityTracker::silence_threshold_us(const MemberActivity& activity) {
+  return activity.full_trace
+             ? std::max(threshold_us_min, static_cast<std::int64_t>(2.5 * activity.typical_gap_us))
+             : default_threshold_us;
 }
 
-bool Voices::is_steady(const std::string& member) const {
-  const auto found = voices_.find(member);
-  return found != voices_.end() && found->second.steady;
+bool ActivityTracker::emits_regularly(const std::string& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && found->second.regular;
 }
 
-bool Voices::ticks(const std::string& member) const {
-  const auto found = voices_.find(member);
-  return found != voices_.end() && found->second.ticks;
+bool ActivityTracker::emits_heartbeats(const std::string& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && found->second.has_heartbeats;
 }
 
-bool Voices::is_any_steady() const {
+bool ActivityTracker::any_emits_regularly() const {
   return std::any_of(
-      voices_.begin(), voices_.end(), [](const auto& it) { return it.second.steady; });
+      members_.begin(), members_.end(), [](const auto& item) { return item.second.regular; });
 }
 
-bool Voices::would_notice(const std::string& member,
-                          std::int64_t from_us,
-                          std::int64_t to_us) const {
-  const auto found = voices_.find(member);
-  if (found == voices_.end()) {
+bool ActivityTracker::would_detect_silence(const std::string& member,
+                                           std::int64_t from_us,
+                                           std::int64_t to_us) const {
+  const auto found = members_.find(member);
+  if (found == members_.end()) {
     return false;
   }
-  const Voice& voice = found->second;
-  const auto habit = std::find_if(voice.habits.begin(), voice.habits.end(), [&](const Habit& it) {
-    return from_us < it.to_us;
-  });
-  return to_us - from_us > (habit == voice.habits.end() ? usual_of(voice) : habit->usual_us);
+  const MemberActivity& activity = found->second;
+  const auto baseline = std::find_if(
+      activity.baselines.begin(), activity.baselines.end(), [&](const Baseline& candidate) {
+        return from_us < candidate.to_us;
+      });
+  return to_us - from_us > (baseline == activity.baselines.end() ? silence_threshold_us(activity)
+                                                                 : baseline->threshold_us);
 }
 
-bool Voices::is_silent(const std::string& member) const {
-  const auto found = voices_.find(member);
-  return found != voices_.end() && found->second.steady &&
-         newest_us_ - found->second.heard_us > usual_us;
+bool ActivityTracker::is_silent(const std::string& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && found->second.regular &&
+         latest_us_ - found->second.cluster_time_us > default_threshold_us;
 }
 
-std::optional<std::int64_t> Voices::last_us(const std::string& member) const {
-  const auto found = voices_.find(member);
-  return found == voices_.end() ? std::nullopt : std::optional(found->second.last_us);
+std::optional<std::int64_t> ActivityTracker::last_active_us(const std::string& member) const {
+  const auto found = members_.find(member);
+  return found == members_.end() ? std::nullopt : std::optional(found->second.last_active_us);
 }
 
-std::optional<std::int64_t> Voices::next_us(const std::string& member,
-                                            std::int64_t after_us) const {
-  const auto found = voices_.find(member);
-  if (found == voices_.end() || found->second.last_us <= after_us) {
+std::optional<std::int64_t> ActivityTracker::next_active_us(const std::string& member,
+                                                            std::int64_t after_us) const {
+  const auto found = members_.find(member);
+  if (found == members_.end() || found->second.last_active_us <= after_us) {
     return std::nullopt;
   }
   for (const Silence& silence : found->second.silences) {
@@ -142,28 +149,31 @@ std::optional<std::int64_t> Voices::next_us(const std::string& member,
   return after_us;
 }
 
-std::optional<Silence> Voices::silence(const std::string& member,
-                                       std::int64_t from_us,
-                                       std::int64_t to_us) const {
-  const auto found = voices_.find(member);
-  if (found == voices_.end()) {
+std::optional<Silence> ActivityTracker::longest_silence(const std::string& member,
+                                                        std::int64_t from_us,
+                                                        std::int64_t to_us) const {
+  const auto found = members_.find(member);
+  if (found == members_.end()) {
     return std::nullopt;
   }
   std::optional<Silence> longest;
-  const auto look = [&](const Silence& it) {
-    const std::int64_t length = it.to_us - it.from_us;
-    if (it.from_us < to_us && it.to_us > from_us && length > it.usual_us &&
-        (!longest || length > longest->to_us - longest->from_us)) {
-      longest = it;
+  const auto consider = [&](const Silence& candidate) {
+    const std::int64_t length_us = candidate.to_us - candidate.from_us;
+    if (candidate.from_us < to_us && candidate.to_us > from_us &&
+        length_us > candidate.threshold_us &&
+        (!longest || length_us > longest->to_us - longest->from_us)) {
+      longest = candidate;
     }
   };
-  for (const Silence& it : found->second.silences) {
-    look(it);
+  for (const Silence& candidate : found->second.silences) {
+    consider(candidate);
   }
-  if (found->second.last_us < to_us) {
-    look({found->second.last_us, to_us, usual_of(found->second)});  // it has not spoken since
+  if (found->second.last_active_us < to_us) {
+    consider({found->second.last_active_us,
+              to_us,
+              silence_threshold_us(found->second)});  // it has not spoken since
   }
   return longest;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -10,381 +10,425 @@
 #include <set>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 using Kind = Cause::Kind;
 
-Cause made(const Question& it, Kind kind, const Sign& sign, bool likely = false) {
+Cause make_cause(const CauseInput& input, Kind kind, const Observation& obs, bool likely = false) {
   return {.kind = kind,
           .likely = likely,
-          .since = it.episode.from,
-          .proof = {sign.proof},
-          .text = {},
-          .by = {}};
+          .since = input.raw.from,
+          .evidence = {obs.evidence},
+          .detail = {},
+          .successor = {}};
 }
 
 // By somebody who says so. It began then, if that is earlier than what the others noticed.
-Cause ordered(const Question& it, Kind kind, const Sign& sign) {
-  Cause cause = made(it, kind, sign);
-  cause.text = std::get<Fault>(sign.body).kind;
-  if (sign.when.from_us >= it.from_us - second) {
-    cause.since = std::min(
-        cause.since, sign.when, [](const When& a, const When& b) { return a.from_us < b.from_us; });
+Cause make_injected_cause(const CauseInput& input, Kind kind, const Observation& obs) {
+  Cause cause = make_cause(input, kind, obs);
+  cause.detail = std::get<Fault>(obs.body).kind;
+  if (obs.when.from_us >= input.from_us - second) {
+    cause.since = std::min(cause.since, obs.when, [](const TimeRange& a, const TimeRange& b) {
+      return a.from_us < b.from_us;
+    });
   }
   return cause;
 }
 
 // Who leads hands over first, and says farewell when another has taken over.
-std::optional<Cause> told_to_end(const Question& it) {
-  const bool hands_over = own<Transfer>(it, [&](const Sign& sign, const Transfer& body) {
-                            return body.phase != Transfer::Phase::failed &&
-                                   sign.when.from_us <= it.until_us &&
-                                   !is_full(it, it.member, sign.when.from_us);
-                          }) != nullptr;
-  const std::int64_t latest_us = it.until_us + (hands_over ? 1200 * ms : 0);
-  const Sign* ended = own<Ended>(it, [&](const Sign& sign, const Ended& body) {
-    return body.why == Ended::Why::asked && sign.when.from_us <= latest_us;
-  });
+std::optional<Cause> detect_shutdown(const CauseInput& input) {
+  const bool is_transferring =
+      find_first_by_member<LeadershipTransfer>(
+          input, [&](const Observation& obs, const LeadershipTransfer& body) {
+            return body.phase != LeadershipTransfer::Phase::failed &&
+                   obs.when.from_us <= input.until_us &&
+                   !is_disk_full(input, input.member, obs.when.from_us);
+          }) != nullptr;
+  const std::int64_t latest_us = input.until_us + (is_transferring ? 1200 * ms : 0);
+  const Observation* exited =
+      find_first_by_member<Exited>(input, [&](const Observation& obs, const Exited& body) {
+        return body.reason == Exited::Reason::requested && obs.when.from_us <= latest_us;
+      });
   // Or it was asked to hand over, and to end a moment later.
-  return ended == nullptr
+  return exited == nullptr
              ? std::nullopt
-             : std::optional(made(
-                   it, Kind::told_to_end, *ended, ended->when.from_us > it.until_us + 200 * ms));
+             : std::optional(make_cause(input,
+                                        Kind::shutdown,
+                                        *exited,
+                                        exited->when.from_us > input.until_us + 200 * ms));
 }
 
 // The last attempt to hand over; null when that failed.
-const Sign* begun_transfer(const Question& it) {
-  const Sign* last = nullptr;
-  for (const Moment& moment : it.episode.moments) {
-    const auto* transfer = std::get_if<Transfer>(&moment.sign.body);
-    if (transfer != nullptr && moment.sign.member == it.member &&
-        moment.sign.when.from_us <= it.until_us) {
-      last = transfer->phase == Transfer::Phase::failed ? nullptr : &moment.sign;
+const Observation* find_last_transfer(const CauseInput& input) {
+  const Observation* last = nullptr;
+  for (const ObservationRecord& record : input.raw.records) {
+    const auto* transfer = std::get_if<LeadershipTransfer>(&record.obs.body);
+    if (transfer != nullptr && record.obs.member == input.member &&
+        record.obs.when.from_us <= input.until_us) {
+      last = transfer->phase == LeadershipTransfer::Phase::failed ? nullptr : &record.obs;
     }
   }
   return last;
 }
 
 // The successor stood for election because the leader wanted it to.
-std::optional<Cause> handed_over(const Question& it) {
-  const Sign* begun = begun_transfer(it);
-  const Sign* asked = first<RoleTaken>(it, [&](const Sign& sign, const RoleTaken& role) {
-    return role.role == Role::candidate && role.why == RoleTaken::Why::asked &&
-           sign.when.from_us <= it.until_us;
-  });
-  const bool goes_on = it.episode.after && it.episode.after->leader == it.member;
-  const bool has_no_space = begun != nullptr && is_full(it, it.member, begun->when.from_us);
-  if (goes_on && has_no_space) {
-    return made(it, Kind::full_disk, *begun);  // whom it asked was not elected
+std::optional<Cause> detect_transfer(const CauseInput& input) {
+  const Observation* transfer = find_last_transfer(input);
+  const Observation* campaign =
+      find_first<RoleChanged>(input, [&](const Observation& obs, const RoleChanged& role) {
+        return role.role == Role::candidate &&
+               role.reason == RoleChanged::Reason::transfer_requested &&
+               obs.when.from_us <= input.until_us;
+      });
+  const bool still_leading =
+      input.raw.leader_after && input.raw.leader_after->leader == input.member;
+  const bool has_no_space =
+      transfer != nullptr && is_disk_full(input, input.member, transfer->when.from_us);
+  if (still_leading && has_no_space) {
+    return make_cause(input, Kind::full_disk, *transfer);  // whom it asked was not elected
   }
-  if (!it.episode.after || goes_on || (begun == nullptr && asked == nullptr)) {
+  if (!input.raw.leader_after || still_leading || (transfer == nullptr && campaign == nullptr)) {
     return std::nullopt;
   }
-  Cause cause = made(it, Kind::handed_over, begun == nullptr ? *asked : *begun, begun == nullptr);
-  cause.by = it.episode.after->leader;
+  Cause cause = make_cause(
+      input, Kind::transferred, transfer == nullptr ? *campaign : *transfer, transfer == nullptr);
+  cause.successor = input.raw.leader_after->leader;
   if (has_no_space) {
     cause.kind = Kind::full_disk;
   }
-  const bool as_wanted = begun != nullptr &&
-                         std::get<Transfer>(begun->body).to == it.episode.after->leader &&
-                         (begun->inferred || first<RoleTaken>(it, [&](const Sign& sign, auto&) {
-                                               return sign.member == it.episode.after->leader;
-                                             }) == nullptr);
-  return asked != nullptr || as_wanted ? std::optional(cause) : std::nullopt;
+  const bool target_won =
+      transfer != nullptr &&
+      std::get<LeadershipTransfer>(transfer->body).to == input.raw.leader_after->leader &&
+      (transfer->inferred || find_first<RoleChanged>(input, [&](const Observation& obs, auto&) {
+                               return obs.member == input.raw.leader_after->leader;
+                             }) == nullptr);
+  return campaign != nullptr || target_won ? std::optional(cause) : std::nullopt;
 }
 
-std::optional<Cause> removed(const Question& it) {
-  const Sign* change = first<MembersChanged>(
-      it, [&](const Sign&, const MembersChanged& body) { return holds(body.removed, it.member); });
+std::optional<Cause> detect_removal(const CauseInput& input) {
+  const Observation* change =
+      find_first<MembershipChanged>(input, [&](const Observation&, const MembershipChanged& body) {
+        return contains_name(body.removed, input.member);
+      });
   if (change == nullptr) {
-    change = own<RoleTaken>(
-        it, [](const Sign&, const RoleTaken& role) { return role.why == RoleTaken::Why::removed; });
+    change =
+        find_first_by_member<RoleChanged>(input, [](const Observation&, const RoleChanged& role) {
+          return role.reason == RoleChanged::Reason::removed;
+        });
   }
-  return change == nullptr ? std::nullopt : std::optional(made(it, Kind::removed, *change));
+  return change == nullptr ? std::nullopt
+                           : std::optional(make_cause(input, Kind::removed, *change));
 }
 
-std::optional<Cause> failed(const Question& it) {
-  const Sign* ended = own<Ended>(it, [](const Sign&, const Ended& body) {
-    return body.why == Ended::Why::failed || body.why == Ended::Why::unknown;
-  });
-  if (ended == nullptr) {
+std::optional<Cause> detect_failure(const CauseInput& input) {
+  const Observation* exited =
+      find_first_by_member<Exited>(input, [](const Observation&, const Exited& body) {
+        return body.reason == Exited::Reason::failed || body.reason == Exited::Reason::unknown;
+      });
+  if (exited == nullptr) {
     return std::nullopt;
   }
-  Cause cause = made(it, Kind::failed, *ended);
-  cause.text = std::get<Ended>(ended->body).error;
+  Cause cause = make_cause(input, Kind::failed, *exited);
+  cause.detail = std::get<Exited>(exited->body).error;
   return cause;
 }
 
-std::optional<Cause> no_majority(const Question& it) {
-  if (it.episode.about != Episode::About::leader || !it.episode.no_majority ||
-      it.episode.no_majority->from_us > it.until_us || was_elected_without(it)) {
+std::optional<Cause> detect_quorum_loss(const CauseInput& input) {
+  if (input.raw.category != RawIncident::Category::leader || !input.raw.quorum_lost_at ||
+      input.raw.quorum_lost_at->from_us > input.until_us || was_elected_without_missing(input)) {
     return std::nullopt;
   }
-  Cause cause{.kind = Kind::no_majority, .since = *it.episode.no_majority, .proof = {}};
+  Cause cause{.kind = Kind::quorum_lost, .since = *input.raw.quorum_lost_at, .evidence = {}};
   return cause;
 }
 
 // ---- the process is gone ----
 
-std::optional<Cause> restarted(const Question& it) {
-  const Sign* ended = began_unseen(it.episode, it.member);
-  return ended == nullptr ? std::nullopt : std::optional(made(it, Kind::stopped, *ended, true));
+std::optional<Cause> detect_unlogged_restart(const CauseInput& input) {
+  const Observation* exited = find_unlogged_exit(input.raw, input.member);
+  return exited == nullptr ? std::nullopt
+                           : std::optional(make_cause(input, Kind::stopped, *exited, true));
 }
 
-std::optional<Cause> surely_stopped(const Question& it) {
-  if (const Sign* killed = fault(it, kills)) {
-    return ordered(it, Kind::stopped, *killed);
+std::optional<Cause> detect_stop(const CauseInput& input) {
+  if (const Observation* killed = find_fault(input, is_kill)) {
+    return make_injected_cause(input, Kind::stopped, *killed);
   }
-  const Sign* refused = first<Connection>(it, [&](const Sign& sign, const Connection& link) {
-    return !link.up && link.peer == it.member && sign.when.from_us <= it.until_us &&
-           (link.loss == Connection::Loss::refused || link.loss == Connection::Loss::broke_off);
-  });
+  const Observation* refused =
+      find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
+        return !connection.up && connection.peer == input.member &&
+               obs.when.from_us <= input.until_us &&
+               (connection.loss == Connection::Loss::refused ||
+                connection.loss == Connection::Loss::reset);
+      });
   if (refused == nullptr) {
     return std::nullopt;
   }
-  Cause cause = made(it, Kind::stopped, *refused);
-  cause.proof = broken_links(it);
+  Cause cause = make_cause(input, Kind::stopped, *refused);
+  cause.evidence = lost_connection_evidence(input);
   return cause;
 }
 
 // It began anew, and had not said that it would end. When that was before another one led, nothing
 // else can have been the cause.
-std::optional<Cause> likely_stopped(const Question& it) {
-  const Sign* started = began_anew(it);
-  const std::vector<std::string> links = broken_links(it);
+std::optional<Cause> detect_likely_stop(const CauseInput& input) {
+  const Observation* started = find_restart(input);
+  const std::vector<std::string> lost_connections = lost_connection_evidence(input);
   // It was there when another led already, and stopped later.
-  const bool is_later = started != nullptr && spoke_between(it, it.until_us, started->when.from_us);
-  if ((started == nullptr && links.empty()) || is_later || gave_up(it) != nullptr ||
-      (links.empty() && ended_later(it))) {
+  const bool stopped_later =
+      started != nullptr && was_active_between(input, input.until_us, started->when.from_us);
+  if ((started == nullptr && lost_connections.empty()) || stopped_later ||
+      find_step_down(input) != nullptr ||
+      (lost_connections.empty() && exited_after_failover(input))) {
     return std::nullopt;
   }
-  Cause cause{.kind = Kind::stopped, .likely = true, .since = it.episode.from, .proof = links};
+  Cause cause{
+      .kind = Kind::stopped, .likely = true, .since = input.raw.from, .evidence = lost_connections};
   if (started != nullptr) {
-    cause.proof.push_back(started->proof);
-    cause.likely = started->when.from_us > it.until_us;
+    cause.evidence.push_back(started->evidence);
+    cause.likely = started->when.from_us > input.until_us;
   }
-  const std::optional<std::int64_t> next = it.voices.next_us(it.member, it.from_us + 50 * ms);
-  const bool was_alive = next && *next < it.until_us;
+  const std::optional<std::int64_t> next =
+      input.activity.next_active_us(input.member, input.from_us + 50 * ms);
+  const bool was_alive = next && *next < input.until_us;
   return cause.likely && was_alive ? std::nullopt : std::optional(cause);
 }
 
 // ---- it runs, and cannot serve ----
 
-std::optional<Cause> slow_disk(const Question& it) {
-  if (const Sign* role = own<RoleTaken>(it, [](const Sign&, const RoleTaken& body) {
-        return body.why == RoleTaken::Why::disk;
-      })) {
-    return made(
-        it, is_full(it, it.member, role->when.from_us) ? Kind::full_disk : Kind::slow_disk, *role);
+std::optional<Cause> detect_slow_disk(const CauseInput& input) {
+  if (const Observation* role =
+          find_first_by_member<RoleChanged>(input, [](const Observation&, const RoleChanged& body) {
+            return body.reason == RoleChanged::Reason::disk_stalled;
+          })) {
+    return make_cause(
+        input,
+        is_disk_full(input, input.member, role->when.from_us) ? Kind::full_disk : Kind::slow_disk,
+        *role);
   }
   // Nodes of graftd send heartbeats while they write; those of etcd do not.
-  constexpr std::int64_t long_us = 500 * ms;
-  const Sign* slow = own<SlowDisk>(it, [&](const Sign& sign, const SlowDisk& disk) {
-    return sign.inferred && disk.took_us >= long_us && sign.when.from_us <= it.until_us &&
-           end_of(sign) >= it.from_us;
-  });
+  constexpr std::int64_t stall_us_min = 500 * ms;
+  const Observation* slow =
+      find_first_by_member<SlowDisk>(input, [&](const Observation& obs, const SlowDisk& disk) {
+        return obs.inferred && disk.duration_us >= stall_us_min &&
+               obs.when.from_us <= input.until_us && end_time_us(obs) >= input.from_us;
+      });
   if (slow == nullptr) {
     return std::nullopt;
   }
-  Cause cause = made(it, Kind::slow_disk, *slow);
-  cause.took_us = std::get<SlowDisk>(slow->body).took_us;
-  cause.since = slow->when.from_us < it.from_us ? slow->when : it.episode.from;
+  Cause cause = make_cause(input, Kind::slow_disk, *slow);
+  cause.duration_us = std::get<SlowDisk>(slow->body).duration_us;
+  cause.since = slow->when.from_us < input.from_us ? slow->when : input.raw.from;
   return cause;
 }
 
 // It answered others and told nothing itself: a node speaks when its disk has what it speaks of.
-std::optional<Cause> silent_disk(const Question& it) {
-  const Sign* answer = answer_of(it);
-  if (answer == nullptr || !it.voices.is_steady(it.member) || gave_up(it) != nullptr ||
-      !broken_links(it).empty()) {
+std::optional<Cause> detect_likely_disk_stall(const CauseInput& input) {
+  const Observation* reply = find_vote_reply(input);
+  if (reply == nullptr || !input.activity.emits_regularly(input.member) ||
+      find_step_down(input) != nullptr || !lost_connection_evidence(input).empty()) {
     return std::nullopt;
   }
-  const std::int64_t at_us = answer->when.from_us;
-  const std::optional<Silence> silence = it.voices.silence(it.member, at_us, at_us + 1);
-  constexpr std::int64_t under_way_us = 100 * ms;  // it may have answered before it fell silent
-  const bool tells_nothing = silence && silence->to_us - silence->from_us > Voices::usual_us &&
-                             at_us > silence->from_us + under_way_us;
-  return tells_nothing ? std::optional(made(it, Kind::slow_disk, *answer, true)) : std::nullopt;
+  const std::int64_t at_us = reply->when.from_us;
+  const std::optional<Silence> silence =
+      input.activity.longest_silence(input.member, at_us, at_us + 1);
+  constexpr std::int64_t in_flight_us = 100 * ms;  // it may have answered before it fell silent
+  const bool emits_nothing =
+      silence && silence->to_us - silence->from_us > ActivityTracker::default_threshold_us &&
+      at_us > silence->from_us + in_flight_us;
+  return emits_nothing ? std::optional(make_cause(input, Kind::slow_disk, *reply, true))
+                       : std::nullopt;
 }
 
-std::optional<Cause> surely_kept(const Question& it) {
-  if (const Sign* paused = fault(it, stops)) {
-    return ordered(it, Kind::stood_still, *paused);
+std::optional<Cause> detect_injected_fault(const CauseInput& input) {
+  if (const Observation* paused = find_fault(input, is_pause)) {
+    return make_injected_cause(input, Kind::paused, *paused);
   }
-  if (const Sign* cut = fault(it, cuts_off)) {
-    return ordered(it, Kind::cut_off, *cut);
+  if (const Observation* partition = find_fault(input, is_partition)) {
+    return make_injected_cause(input, Kind::partitioned, *partition);
   }
   return std::nullopt;
 }
 
 // A leader is missed a moment after its last heartbeat. Of others only their own words tell: they
 // speak once a second, and stood still at some time before the next one.
-void measure(Cause& cause, const Silence& silence, bool led) {
+void measure_pause(Cause& cause, const Silence& silence, bool was_leader) {
   const std::int64_t from_us =
-      led ? std::max(silence.from_us, cause.since.from_us) : silence.from_us;
-  if (!led) {
+      was_leader ? std::max(silence.from_us, cause.since.from_us) : silence.from_us;
+  if (!was_leader) {
     const std::int64_t next_us = std::max(from_us, std::min(from_us + second, cause.since.to_us));
     cause.since = {from_us, next_us};
-    cause.open_us = next_us - from_us;
+    cause.uncertainty_us = next_us - from_us;
   }
-  cause.took_us = silence.to_us - from_us;
+  cause.duration_us = silence.to_us - from_us;
 }
 
 // It wrote nothing, then went on.
-std::optional<Cause> stood_still(const Question& it) {
-  if (const Sign* still = own<StoodStill>(it, [&](const Sign& sign, const StoodStill&) {
-        return sign.when.from_us <= it.until_us;
-      })) {
-    Cause cause = made(it, Kind::stood_still, *still, still->inferred);
-    const auto& stood = std::get<StoodStill>(still->body);
-    cause.took_us = stood.at_least ? 0 : stood.for_us;
+std::optional<Cause> detect_pause(const CauseInput& input) {
+  if (const Observation* pause_obs =
+          find_first_by_member<Paused>(input, [&](const Observation& obs, const Paused&) {
+            return obs.when.from_us <= input.until_us;
+          })) {
+    Cause cause = make_cause(input, Kind::paused, *pause_obs, pause_obs->inferred);
+    const auto& paused = std::get<Paused>(pause_obs->body);
+    cause.duration_us = paused.is_lower_bound ? 0 : paused.duration_us;
     return cause;
   }
-  const Sign* late = own<LateHeartbeat>(it, [&](const Sign& sign, const LateHeartbeat& beat) {
-    return beat.late_us >= second && sign.when.from_us <= it.until_us;
-  });
+  const Observation* late = find_first_by_member<LateHeartbeat>(
+      input, [&](const Observation& obs, const LateHeartbeat& heartbeat) {
+        return heartbeat.delay_us >= second && obs.when.from_us <= input.until_us;
+      });
   if (late != nullptr) {
-    Cause cause = made(it, Kind::stood_still, *late, true);
-    cause.took_us = std::get<LateHeartbeat>(late->body).late_us;
+    Cause cause = make_cause(input, Kind::paused, *late, true);
+    cause.duration_us = std::get<LateHeartbeat>(late->body).delay_us;
     return cause;
   }
-  if (!it.voices.is_steady(it.member)) {
+  if (!input.activity.emits_regularly(input.member)) {
     return std::nullopt;
   }
   // Who gave up has nothing to say until it asks for votes.
-  const Sign* up = gave_up(it);
-  const std::int64_t until_us = up == nullptr ? it.until_us : up->when.from_us;
-  const std::optional<Silence> silence = it.voices.silence(
-      it.member, it.from_us - 5 * ms, std::min(until_us, it.from_us + 10 * second));
-  const std::optional<std::int64_t> last = it.voices.last_us(it.member);
-  if (!silence || !last || *last < silence->to_us || silence->from_us > it.from_us + 200 * ms) {
+  const Observation* step_down = find_step_down(input);
+  const std::int64_t until_us = step_down == nullptr ? input.until_us : step_down->when.from_us;
+  const std::optional<Silence> silence = input.activity.longest_silence(
+      input.member, input.from_us - 5 * ms, std::min(until_us, input.from_us + 10 * second));
+  const std::optional<std::int64_t> last = input.activity.last_active_us(input.member);
+  if (!silence || !last || *last < silence->to_us || silence->from_us > input.from_us + 200 * ms) {
     return std::nullopt;
   }
   // Others miss a leader only after several heartbeats.
-  constexpr std::int64_t missed_us = 100 * ms;
-  const bool led = it.episode.about == Episode::About::leader;
-  if (led && silence->to_us - silence->from_us < missed_us) {
+  constexpr std::int64_t leader_pause_us_min = 100 * ms;
+  const bool was_leader = input.raw.category == RawIncident::Category::leader;
+  if (was_leader && silence->to_us - silence->from_us < leader_pause_us_min) {
     return std::nullopt;
   }
-  Cause cause{.kind = Kind::stood_still,
-              .likely = true,
-              .since = it.episode.from,
-              .proof = {it.episode.id}};
-  if (!ended_later(it)) {  // else it did not go on, and nobody knows how long it stood
-    measure(cause, *silence, led);
+  Cause cause{
+      .kind = Kind::paused, .likely = true, .since = input.raw.from, .evidence = {input.raw.id}};
+  if (!exited_after_failover(input)) {  // else it did not go on, and nobody knows how long it stood
+    measure_pause(cause, *silence, was_leader);
   }
   return cause;
 }
 
 // Others did not hear it, and it neither lost them nor missed the leader: it did not run.
-std::optional<Cause> wrote_nothing(const Question& it) {
-  const Member* member = it.cluster.find(it.member);
-  const Sign* unheard = first<Connection>(it, [&](const Sign& sign, const Connection& link) {
-    return !link.up && link.had && link.peer == it.member &&
-           link.loss == Connection::Loss::silence && sign.when.from_us <= it.until_us;
-  });
-  const bool wrote = spoke_between(it, it.from_us + 100 * ms, it.until_us);
-  if (member == nullptr || !member->speaks || unheard == nullptr || wrote || !it.episode.to) {
+std::optional<Cause> detect_likely_pause(const CauseInput& input) {
+  const MemberInfo* member = input.cluster.find(input.member);
+  const Observation* timeout =
+      find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
+        return !connection.up && connection.was_up && connection.peer == input.member &&
+               connection.loss == Connection::Loss::timeout && obs.when.from_us <= input.until_us;
+      });
+  const bool was_active = was_active_between(input, input.from_us + 100 * ms, input.until_us);
+  if (member == nullptr || !member->has_log || timeout == nullptr || was_active || !input.raw.to) {
     return std::nullopt;
   }
-  Cause cause = made(it, Kind::stood_still, *unheard, true);
-  cause.took_us = it.until_us - it.from_us;
+  Cause cause = make_cause(input, Kind::paused, *timeout, true);
+  cause.duration_us = input.until_us - input.from_us;
   return cause;
 }
 
 // It went on speaking, and was not heard, or heard nobody.
-std::optional<Cause> likely_cut_off(const Question& it) {
-  if (const Sign* up = gave_up(it)) {
-    const bool alone = others_were_there(it, up->when.from_us);
-    return made(it, alone ? Kind::cut_off : Kind::unheard, *up, alone);
+std::optional<Cause> detect_likely_partition(const CauseInput& input) {
+  if (const Observation* step_down = find_step_down(input)) {
+    const bool isolated = was_quorum_available(input, step_down->when.from_us);
+    return make_cause(
+        input, isolated ? Kind::partitioned : Kind::stepped_down, *step_down, isolated);
   }
-  const std::optional<std::int64_t> spoke = it.voices.next_us(it.member, it.from_us);
+  const std::optional<std::int64_t> next_active_us =
+      input.activity.next_active_us(input.member, input.from_us);
   // Others did not hear it, and it went on: it asked for votes.
-  const Sign* unheard = first<Connection>(it, [&](const Sign& sign, const Connection& link) {
-    return !link.up && link.peer == it.member && link.loss == Connection::Loss::silence &&
-           sign.when.from_us <= it.until_us;
-  });
-  const Sign* asked = own<RoleTaken>(it, [&](const Sign& sign, const RoleTaken& role) {
-    return (role.role == Role::candidate || role.role == Role::pre_candidate) &&
-           sign.when.from_us <= it.until_us;
-  });
-  if (unheard != nullptr && asked != nullptr) {
-    return made(it, Kind::cut_off, *asked, true);
+  const Observation* timeout =
+      find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
+        return !connection.up && connection.peer == input.member &&
+               connection.loss == Connection::Loss::timeout && obs.when.from_us <= input.until_us;
+      });
+  const Observation* campaign = find_first_by_member<RoleChanged>(
+      input, [&](const Observation& obs, const RoleChanged& role) {
+        return (role.role == Role::candidate || role.role == Role::pre_candidate) &&
+               obs.when.from_us <= input.until_us;
+      });
+  if (timeout != nullptr && campaign != nullptr) {
+    return make_cause(input, Kind::partitioned, *campaign, true);
   }
-  if (!it.voices.is_steady(it.member) || !spoke || *spoke >= it.until_us) {
+  if (!input.activity.emits_regularly(input.member) || !next_active_us ||
+      *next_active_us >= input.until_us) {
     return std::nullopt;
   }
   // It may as well have stood still, when it tells so little that nobody would notice. What it said
   // soon after it was heard last proves nothing.
-  if (!it.voices.would_notice(it.member, *spoke, it.until_us) &&
-      !spoke_between(it, std::midpoint(it.from_us, it.until_us), it.until_us)) {
+  if (!input.activity.would_detect_silence(input.member, *next_active_us, input.until_us) &&
+      !was_active_between(input, std::midpoint(input.from_us, input.until_us), input.until_us)) {
     return std::nullopt;
   }
   // Nodes of graftd ask for votes only when a majority has missed the leader.
-  const Sign* missed = first<RoleTaken>(it, [&](const Sign& sign, const RoleTaken& role) {
-    return role.why != RoleTaken::Why::asked && sign.when.from_us <= it.until_us &&
-           (role.role == Role::candidate || role.role == Role::pre_candidate);
-  });
-  return missed == nullptr ? std::nullopt : std::optional(made(it, Kind::cut_off, *missed, true));
+  const Observation* election =
+      find_first<RoleChanged>(input, [&](const Observation& obs, const RoleChanged& role) {
+        return role.reason != RoleChanged::Reason::transfer_requested &&
+               obs.when.from_us <= input.until_us &&
+               (role.role == Role::candidate || role.role == Role::pre_candidate);
+      });
+  return election == nullptr ? std::nullopt
+                             : std::optional(make_cause(input, Kind::partitioned, *election, true));
 }
 
 // A leader gives way to whoever comes with a later term, also when nothing else is wrong.
-std::optional<Cause> deposed(const Question& it) {
-  const Sign* gave_way = own<RoleTaken>(it, [&](const Sign& sign, const RoleTaken& role) {
-    return role.why == RoleTaken::Why::higher_term && role.role == Role::follower &&
-           sign.when.from_us <= it.until_us;
-  });
-  if (gave_way == nullptr || !it.episode.before) {
+std::optional<Cause> detect_higher_term(const CauseInput& input) {
+  const Observation* step_down = find_first_by_member<RoleChanged>(
+      input, [&](const Observation& obs, const RoleChanged& role) {
+        return role.reason == RoleChanged::Reason::higher_term && role.role == Role::follower &&
+               obs.when.from_us <= input.until_us;
+      });
+  if (step_down == nullptr || !input.raw.leader_before) {
     return std::nullopt;
   }
-  const std::string told = std::get<RoleTaken>(gave_way->body).by;
-  const Sign* asked = first<RoleTaken>(it, [&](const Sign& sign, const RoleTaken& role) {
-    return role.role == Role::candidate && sign.member != it.member &&
-           sign.term > it.episode.before->term;
-  });
-  Cause cause = made(it, Kind::deposed, *gave_way);
-  cause.by = asked != nullptr ? asked->member : told;
-  return cause.by.empty() ? std::nullopt : std::optional(cause);
+  const std::string term_source = std::get<RoleChanged>(step_down->body).term_source;
+  const Observation* campaign =
+      find_first<RoleChanged>(input, [&](const Observation& obs, const RoleChanged& role) {
+        return role.role == Role::candidate && obs.member != input.member &&
+               obs.term > input.raw.leader_before->term;
+      });
+  Cause cause = make_cause(input, Kind::deposed, *step_down);
+  cause.successor = campaign != nullptr ? campaign->member : term_source;
+  return cause.successor.empty() ? std::nullopt : std::optional(cause);
 }
 
 }  // namespace
 
-Cause cause_of(const Episode& episode,
-               const std::string& member,
-               const Cluster& cluster,
-               const Voices& voices) {
-  const bool led =
-      episode.about == Episode::About::leader && episode.before && episode.before->leader == member;
+Cause find_cause(const RawIncident& raw,
+                 const std::string& member,
+                 const Cluster& cluster,
+                 const ActivityTracker& activity) {
+  const bool was_leader = raw.category == RawIncident::Category::leader && raw.leader_before &&
+                          raw.leader_before->leader == member;
   std::int64_t until_us = std::numeric_limits<std::int64_t>::max() / 4;
-  if (led && episode.after && episode.after->term != episode.before->term) {
-    until_us = episode.after->since.to_us;
-  } else if (episode.to) {
-    until_us = episode.to->to_us;
+  if (was_leader && raw.leader_after && raw.leader_after->term != raw.leader_before->term) {
+    until_us = raw.leader_after->since.to_us;
+  } else if (raw.to) {
+    until_us = raw.to->to_us;
   }
-  const Question it{episode, member, cluster, voices, episode.from.from_us, until_us};
-  constexpr std::array causes = {told_to_end,
-                                 handed_over,
-                                 removed,
-                                 failed,
-                                 no_majority,
-                                 restarted,
-                                 surely_stopped,
-                                 slow_disk,
-                                 surely_kept,
-                                 silent_disk,
-                                 likely_stopped,
-                                 stood_still,
-                                 likely_cut_off,
-                                 wrote_nothing,
-                                 deposed};
-  for (const auto& find : causes) {
-    if (std::optional<Cause> cause = find(it)) {
+  const CauseInput input{raw, member, cluster, activity, raw.from.from_us, until_us};
+  constexpr std::array detectors = {detect_shutdown,
+                                    detect_transfer,
+                                    detect_removal,
+                                    detect_failure,
+                                    detect_quorum_loss,
+                                    detect_unlogged_restart,
+                                    detect_stop,
+                                    detect_slow_disk,
+                                    detect_injected_fault,
+                                    detect_likely_disk_stall,
+                                    detect_likely_stop,
+                                    detect_pause,
+                                    detect_likely_partition,
+                                    detect_likely_pause,
+                                    detect_higher_term};
+  for (const auto& detect : detectors) {
+    if (std::optional<Cause> cause = detect(input)) {
       return *cause;
     }
   }
-  return {.since = episode.from, .proof = {episode.id}};
+  return {.since = raw.from, .evidence = {raw.id}};
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -4,82 +4,85 @@
 #include <cstddef>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
-MemberState::Is role_of(Role role) {
+MemberState::Role to_member_role(Role role) {
   switch (role) {
     case Role::follower:
-      return MemberState::Is::follows;
+      return MemberState::Role::follower;
     case Role::learner:
-      return MemberState::Is::learns;
+      return MemberState::Role::learner;
     case Role::pre_candidate:
     case Role::candidate:
-      return MemberState::Is::asks;
+      return MemberState::Role::candidate;
     case Role::leader:
-      return MemberState::Is::leads;
+      return MemberState::Role::leader;
   }
-  return MemberState::Is::unknown;
+  return MemberState::Role::unknown;
 }
 
 // The earlier one counts: what is told again has begun before.
-void lose_leader(Member& member, const Sign& sign) {
+void record_leader_loss(MemberInfo& member, const Observation& obs) {
   if (member.removed) {
     return;
   }
-  std::optional<Lost>& lost = member.lost_leader;
-  if (!lost || sign.when.from_us < lost->when.from_us) {
-    const auto* follows = std::get_if<Follows>(&sign.body);
-    lost = Lost{.when = sign.when, .proof = sign.proof};
-    lost->late = follows != nullptr && follows->late;
+  std::optional<ContactLoss>& loss = member.leader_loss;
+  if (!loss || obs.when.from_us < loss->when.from_us) {
+    const auto* following = std::get_if<Following>(&obs.body);
+    loss = ContactLoss{.when = obs.when, .evidence = obs.evidence};
+    loss->start_unknown = following != nullptr && following->start_unknown;
   }
-  lost->again_us = sign.inferred ? 0 : std::max(lost->again_us, sign.when.from_us);
+  loss->last_reported_us = obs.inferred ? 0 : std::max(loss->last_reported_us, obs.when.from_us);
 }
 
-void put(std::set<std::string>& faults, const Fault& fault, std::size_t most) {
-  if (!fault.begins) {
+void track_fault(std::set<std::string>& faults, const Fault& fault, std::size_t limit) {
+  if (!fault.active) {
     faults.erase(fault.id);
-  } else if (faults.size() < most) {
+  } else if (faults.size() < limit) {
     faults.insert(fault.id);
   }
 }
 
-bool stands_still(const Member& member) {
-  return !member.paused_by.empty() || member.still_us != 0;
+bool is_paused(const MemberInfo& member) {
+  return !member.pause_faults.empty() || member.paused_until_us != 0;
 }
 
 // A leader that stood still does not know at once that another one leads.
-constexpr std::int64_t learns_in_us = 500'000;
-constexpr std::int64_t node_learns_in_us = 100'000;  // it looks for a majority at once
+constexpr std::int64_t leader_resume_grace_us = 500'000;
+constexpr std::int64_t graftd_leader_resume_grace_us = 100'000;  // it looks for a majority at once
 
 }  // namespace
 
 // One that names two members cuts a single link.
-bool cuts_off(const Fault& fault) {
+bool is_partition(const Fault& fault) {
   return (fault.kind == "partition" || fault.kind == "isolate") && fault.members.size() == 1;
 }
 
-bool stops(const Fault& fault) { return fault.kind == "pause"; }
+bool is_pause(const Fault& fault) { return fault.kind == "pause"; }
 
-bool kills(const Fault& fault) { return fault.kind == "kill"; }
+bool is_kill(const Fault& fault) { return fault.kind == "kill"; }
 
 // ---- who belongs to it ----
 
-const Member* Cluster::find(std::string_view name) const {
-  const auto found = std::find_if(
-      members_.begin(), members_.end(), [&](const Member& it) { return it.name == name; });
+const MemberInfo* Cluster::find(std::string_view name) const {
+  const auto found = std::find_if(members_.begin(), members_.end(), [&](const MemberInfo& member) {
+    return member.name == name;
+  });
   return found == members_.end() ? nullptr : &*found;
 }
 
-Member* Cluster::member_named(std::string_view name) { return const_cast<Member*>(find(name)); }
+MemberInfo* Cluster::find_mutable(std::string_view name) {
+  return const_cast<MemberInfo*>(find(name));
+}
 
 // Null when there is none left.
-Member* Cluster::place_for(const std::string& name) {
+MemberInfo* Cluster::find_or_add(const std::string& name) {
   if (name.empty()) {
     return nullptr;
   }
-  Member* member = member_named(name);
+  MemberInfo* member = find_mutable(name);
   if (member == nullptr && members_.size() >= members_max_) {
     return nullptr;
   }
@@ -88,100 +91,101 @@ Member* Cluster::place_for(const std::string& name) {
     member->name = name;
   }
   if (!member->seen && !member->removed) {
-    member->belongs = told_.empty() || told_.contains(name);
-    member->votes = told_voters_.empty() || told_voters_.contains(name);
+    member->in_cluster = known_members_.empty() || known_members_.contains(name);
+    member->is_voter = known_voters_.empty() || known_voters_.contains(name);
   }
   return member;
 }
 
-Cluster Cluster::begun_anew() const {
-  Cluster anew(members_max_);
-  anew.keep_places_of(*this);
-  return anew;
+Cluster Cluster::empty_copy() const {
+  Cluster copy(members_max_);
+  copy.align_slots_with(*this);
+  return copy;
 }
 
-void Cluster::keep_places_of(const Cluster& other) {
-  for (std::size_t place = members_.size(); place < other.members_.size(); ++place) {
-    Member& member = members_.emplace_back();
-    member.name = other.members_[place].name;
-    member.belongs = false;
+void Cluster::align_slots_with(const Cluster& other) {
+  for (std::size_t slot = members_.size(); slot < other.members_.size(); ++slot) {
+    MemberInfo& member = members_.emplace_back();
+    member.name = other.members_[slot].name;
+    member.in_cluster = false;
   }
 }
 
-void Cluster::forget(std::size_t place) {
-  members_.erase(members_.begin() + static_cast<std::ptrdiff_t>(place));
+void Cluster::erase_member(std::size_t slot) {
+  members_.erase(members_.begin() + static_cast<std::ptrdiff_t>(slot));
 }
 
-void Cluster::complete(Sign& sign) const {
-  if (auto* change = std::get_if<MembersChanged>(&sign.body)) {
-    complete(*change);
-  } else if (std::holds_alternative<HeardLeader>(sign.body) && reign_ &&
-             reign_->term == sign.term) {
-    sign.body = Follows{reign_->leader};
+void Cluster::fill_in(Observation& obs) const {
+  if (auto* change = std::get_if<MembershipChanged>(&obs.body)) {
+    fill_in(*change);
+  } else if (std::holds_alternative<LeaderContact>(obs.body) && known_leader_ &&
+             known_leader_->term == obs.term) {
+    obs.body = Following{known_leader_->leader};
   }
 }
 
-void Cluster::complete(MembersChanged& change) const {
-  if (change.members.empty() || (change.index != 0 && change.index <= members_index_)) {
+void Cluster::fill_in(MembershipChanged& change) const {
+  if (change.members.empty() || (change.index != 0 && change.index <= config_index_)) {
     return;
   }
-  if (told_.empty()) {
+  if (known_members_.empty()) {
     // The first list that is heard. Who is new does not vote yet.
-    if (change.adds && change.members.size() == change.voters.size() + 1) {
+    if (change.is_add && change.members.size() == change.voters.size() + 1) {
       change.added = {change.members.front()};
     }
     return;
   }
   for (const std::string& name : change.members) {
-    const Member* known = find(name);
-    if ((known == nullptr || !known->belongs) && !holds(change.added, name)) {
+    const MemberInfo* known = find(name);
+    if ((known == nullptr || !known->in_cluster) && !contains_name(change.added, name)) {
       change.added.push_back(name);
     }
-    if (known != nullptr && known->belongs && !known->votes && holds(change.voters, name)) {
+    if (known != nullptr && known->in_cluster && !known->is_voter &&
+        contains_name(change.voters, name)) {
       change.promoted.push_back(name);
     }
   }
-  for (const Member& member : members_) {
-    if (member.belongs && !holds(change.members, member.name)) {
+  for (const MemberInfo& member : members_) {
+    if (member.in_cluster && !contains_name(change.members, member.name)) {
       change.removed.push_back(member.name);
     }
   }
 }
 
-void Cluster::on_members(const MembersChanged& it) {
-  if (it.index != 0 && it.index <= members_index_) {
+void Cluster::on_membership_change(const MembershipChanged& change) {
+  if (change.index != 0 && change.index <= config_index_) {
     return;
   }
-  members_index_ = std::max(members_index_, it.index);
-  const std::vector<std::string>& all = it.members.empty() ? it.voters : it.members;
+  config_index_ = std::max(config_index_, change.index);
+  const std::vector<std::string>& all = change.members.empty() ? change.voters : change.members;
   if (!all.empty()) {
-    told_ = {all.begin(), all.end()};
+    known_members_ = {all.begin(), all.end()};
   }
-  if (!it.voters.empty()) {
-    told_voters_ = {it.voters.begin(), it.voters.end()};
+  if (!change.voters.empty()) {
+    known_voters_ = {change.voters.begin(), change.voters.end()};
   }
-  if (!told_.empty()) {
-    told_.insert(it.added.begin(), it.added.end());
+  if (!known_members_.empty()) {
+    known_members_.insert(change.added.begin(), change.added.end());
   }
-  for (const std::string& name : it.removed) {
-    told_.erase(name);
-    if (Member* member = member_named(name)) {
+  for (const std::string& name : change.removed) {
+    known_members_.erase(name);
+    if (MemberInfo* member = find_mutable(name)) {
       *member = {};
       member->name = name;
-      member->belongs = false;
+      member->in_cluster = false;
       member->removed = true;
     }
-    for (Member& member : members_) {
-      member.unreached_by.erase(name);
+    for (MemberInfo& member : members_) {
+      member.unreachable_from.erase(name);
     }
   }
-  std::vector<std::string> here = all;
-  here.insert(here.end(), it.added.begin(), it.added.end());
-  for (const std::string& name : here) {
-    if (Member* member = place_for(name)) {
-      member->belongs = true;
+  std::vector<std::string> present = all;
+  present.insert(present.end(), change.added.begin(), change.added.end());
+  for (const std::string& name : present) {
+    if (MemberInfo* member = find_or_add(name)) {
+      member->in_cluster = true;
       member->removed = false;
-      member->votes = told_voters_.empty() || told_voters_.contains(name);
+      member->is_voter = known_voters_.empty() || known_voters_.contains(name);
     }
   }
 }
@@ -189,212 +193,226 @@ void Cluster::on_members(const MembersChanged& it) {
 // ---- what they do ----
 
 // A process that has said farewell may still finish a sentence.
-bool Cluster::is_last_word(const Member& member, const Sign& sign) {
-  constexpr std::int64_t finishes_in_us = 500'000;
-  return member.down && member.ended_us != 0 && !std::holds_alternative<Started>(sign.body) &&
-         sign.when.from_us - member.ended_us < finishes_in_us;
+bool Cluster::is_trailing_output(const MemberInfo& member, const Observation& obs) {
+  constexpr std::int64_t trailing_output_us = 500'000;
+  return member.down && member.exited_us != 0 && !std::holds_alternative<Started>(obs.body) &&
+         obs.when.from_us - member.exited_us < trailing_output_us;
 }
 
-void Cluster::take(const Sign& sign) {
-  std::vector<bool> were_away;
-  for (const Member& member : members_) {
-    were_away.push_back(is_away(member));
+void Cluster::observe(const Observation& obs) {
+  std::vector<bool> was_unavailable;
+  for (const MemberInfo& member : members_) {
+    was_unavailable.push_back(is_unavailable(member));
   }
-  hear(sign);
-  for (std::size_t i = 0; i < were_away.size(); ++i) {
-    if (were_away[i] && !is_away(members_[i])) {
-      members_[i].up_us = sign.when.from_us;
+  update(obs);
+  for (std::size_t i = 0; i < was_unavailable.size(); ++i) {
+    if (was_unavailable[i] && !is_unavailable(members_[i])) {
+      members_[i].up_since_us = obs.when.from_us;
     }
   }
 }
 
-void Cluster::hear(const Sign& sign) {
-  if (const auto* change = std::get_if<MembersChanged>(&sign.body)) {
-    on_members(*change);
-  } else if (const auto* fault = std::get_if<Fault>(&sign.body)) {
+void Cluster::update(const Observation& obs) {
+  if (const auto* change = std::get_if<MembershipChanged>(&obs.body)) {
+    on_membership_change(*change);
+  } else if (const auto* fault = std::get_if<Fault>(&obs.body)) {
     on_fault(*fault);
-  } else if (const auto* connection = std::get_if<Connection>(&sign.body)) {
-    on_connection(sign, *connection);
+  } else if (const auto* connection = std::get_if<Connection>(&obs.body)) {
+    on_connection(obs, *connection);
   }
-  Member* member = place_for(sign.member);
+  MemberInfo* member = find_or_add(obs.member);
   if (member == nullptr) {
     return;
   }
   if (!member->seen) {
-    member->up_us = sign.when.from_us;
+    member->up_since_us = obs.when.from_us;
   }
-  inferred_ = inferred_ || sign.inferred;
-  const bool goes_on =
-      std::holds_alternative<RoleTaken>(sign.body) || std::holds_alternative<Follows>(sign.body);
-  if (goes_on && member->still_us != 0 && sign.when.from_us >= member->still_us) {
-    member->up_us = std::exchange(member->still_us, 0);
+  inferred_ = inferred_ || obs.inferred;
+  const bool resumed =
+      std::holds_alternative<RoleChanged>(obs.body) || std::holds_alternative<Following>(obs.body);
+  if (resumed && member->paused_until_us != 0 && obs.when.from_us >= member->paused_until_us) {
+    member->up_since_us = std::exchange(member->paused_until_us, 0);
   }
-  member->speaks = member->seen = true;
+  member->has_log = member->seen = true;
   member->silent = false;
-  member->down = is_last_word(*member, sign);
-  member->term = std::max(member->term, sign.term);
-  std::visit([&](const auto& it) { on(sign, *member, it); }, sign.body);
+  member->down = is_trailing_output(*member, obs);
+  member->term = std::max(member->term, obs.term);
+  std::visit([&](const auto& body) { on(obs, *member, body); }, obs.body);
 }
 
-void Cluster::on(const Sign& sign, Member& member, const Started& it) {
-  has_beginning_ = true;
-  member.ended_us = 0;
-  member.role = MemberState::Is::follows;
-  member.term = sign.term;
-  member.follows.clear();
+void Cluster::on(const Observation& obs, MemberInfo& member, const Started& started) {
+  has_seen_start_ = true;
+  member.exited_us = 0;
+  member.role = MemberState::Role::follower;
+  member.term = obs.term;
+  member.following.clear();
   member.has_followed = false;
-  member.lost_leader.reset();
+  member.leader_loss.reset();
   member.isolated = false;
-  member.unreached_by.clear();
-  member.paused_by.clear();
-  for (Member& other : members_) {
+  member.unreachable_from.clear();
+  member.pause_faults.clear();
+  for (MemberInfo& other : members_) {
     if (inferred_) {
-      other.unreached_by.erase(member.name);  // it knows nothing of them yet
+      other.unreachable_from.erase(member.name);  // it knows nothing of them yet
     }
   }
-  if (told_.empty() && !it.voters.empty()) {
-    on_members({.added = {}, .promoted = {}, .removed = {}, .voters = it.voters, .members = {}});
+  if (known_members_.empty() && !started.voters.empty()) {
+    on_membership_change(
+        {.added = {}, .promoted = {}, .removed = {}, .voters = started.voters, .members = {}});
   }
 }
 
-void Cluster::on(const Sign& sign, Member& member, const Ended&) {
+void Cluster::on(const Observation& obs, MemberInfo& member, const Exited&) {
   member.down = true;
-  member.ended_us = sign.when.from_us;
+  member.exited_us = obs.when.from_us;
 }
 
-void Cluster::on(const Sign& sign, Member& member, const RoleTaken& it) {
-  member.role = role_of(it.role);
-  if (it.why == RoleTaken::Why::removed) {
-    member.belongs = false;
+void Cluster::on(const Observation& obs, MemberInfo& member, const RoleChanged& change) {
+  member.role = to_member_role(change.role);
+  if (change.reason == RoleChanged::Reason::removed) {
+    member.in_cluster = false;
   }
-  if (it.role == Role::leader) {
-    member.follows = member.name;
-    member.belongs = true;  // also when its removal was stored before: who elected it had not heard
-    member.lost_leader.reset();
+  if (change.role == Role::leader) {
+    member.following = member.name;
+    member.in_cluster =
+        true;  // also when its removal was stored before: who elected it had not heard
+    member.leader_loss.reset();
     member.isolated = false;
-    see_leader(sign, member.name, member.term);
-  } else if (it.role == Role::pre_candidate || it.role == Role::candidate) {
-    member.follows.clear();
-    lose_leader(member, sign);
-  } else if (it.why == RoleTaken::Why::leader_heard) {
-    member.lost_leader.reset();
+    record_leader(obs, member.name, member.term);
+  } else if (change.role == Role::pre_candidate || change.role == Role::candidate) {
+    member.following.clear();
+    record_leader_loss(member, obs);
+  } else if (change.reason == RoleChanged::Reason::leader_seen) {
+    member.leader_loss.reset();
     member.isolated = false;
   } else {
-    member.follows.clear();
+    member.following.clear();
   }
 }
 
-void Cluster::on(const Sign& sign, Member& member, const Follows& it) {
-  member.follows = it.leader;
-  if (it.leader.empty()) {
+void Cluster::on(const Observation& obs, MemberInfo& member, const Following& following) {
+  member.following = following.leader;
+  if (following.leader.empty()) {
     // No leader waits for another one; so it does not lead any more, if it did.
-    member.role = member.role == MemberState::Is::leads ? MemberState::Is::follows : member.role;
-    lose_leader(member, sign);
+    member.role =
+        member.role == MemberState::Role::leader ? MemberState::Role::follower : member.role;
+    record_leader_loss(member, obs);
     return;
   }
   member.has_followed = true;
-  member.lost_leader.reset();
+  member.leader_loss.reset();
   member.isolated = false;
-  if (member.role != MemberState::Is::learns) {
-    member.role = it.leader == member.name ? MemberState::Is::leads : MemberState::Is::follows;
+  if (member.role != MemberState::Role::learner) {
+    member.role =
+        following.leader == member.name ? MemberState::Role::leader : MemberState::Role::follower;
   }
-  see_leader(sign, it.leader, sign.term == 0 ? member.term : sign.term);
-  if (told_.empty() && !it.voters.empty()) {  // last: members may be moved
-    on_members({.added = {}, .promoted = {}, .removed = {}, .voters = it.voters, .members = {}});
+  record_leader(obs, following.leader, obs.term == 0 ? member.term : obs.term);
+  if (known_members_.empty() && !following.voters.empty()) {  // last: members may be moved
+    on_membership_change(
+        {.added = {}, .promoted = {}, .removed = {}, .voters = following.voters, .members = {}});
   }
 }
 
-void Cluster::on(const Sign& sign, Member& member, const StoodStill& it) {
-  member.still_us = sign.when.from_us + it.for_us;
+void Cluster::on(const Observation& obs, MemberInfo& member, const Paused& paused) {
+  member.paused_until_us = obs.when.from_us + paused.duration_us;
 }
 
 // A leader whose own log is missing is known by those who follow it.
-void Cluster::see_leader(const Sign& sign, const std::string& name, std::uint64_t term) {
-  Member* leader = place_for(name);
-  if (leader == nullptr || (reign_ && term < reign_->term)) {
+void Cluster::record_leader(const Observation& obs, const std::string& name, std::uint64_t term) {
+  MemberInfo* leader = find_or_add(name);
+  if (leader == nullptr || (known_leader_ && term < known_leader_->term)) {
     return;
   }
   leader->seen = true;
-  if (!leader->speaks || leader->role == MemberState::Is::unknown || leader->term < term) {
-    leader->role = MemberState::Is::leads;
+  if (!leader->has_log || leader->role == MemberState::Role::unknown || leader->term < term) {
+    leader->role = MemberState::Role::leader;
   }
   leader->term = std::max(leader->term, term);
-  if (!reign_ || term > reign_->term) {
-    const auto* follows = std::get_if<Follows>(&sign.body);
-    const std::int64_t ago_us = reign_ || follows == nullptr ? 0 : follows->for_us;
-    const When since{sign.when.from_us - ago_us, sign.when.to_us - ago_us};
-    reign_ = Reigned{.leader = name, .term = term, .since = since, .proof = sign.proof};
-  } else if (sign.member == name && reign_->leader == name && reign_->proof.empty()) {
-    reign_->proof = sign.proof;
+  if (!known_leader_ || term > known_leader_->term) {
+    const auto* following = std::get_if<Following>(&obs.body);
+    const std::int64_t ago_us = known_leader_ || following == nullptr ? 0 : following->duration_us;
+    const TimeRange since{obs.when.from_us - ago_us, obs.when.to_us - ago_us};
+    known_leader_ =
+        KnownLeader{.leader = name, .term = term, .since = since, .evidence = obs.evidence};
+  } else if (obs.member == name && known_leader_->leader == name &&
+             known_leader_->evidence.empty()) {
+    known_leader_->evidence = obs.evidence;
   }
 }
 
 // Somebody else's word about a member; nobody's, when it has fallen silent.
-void Cluster::on_connection(const Sign& sign, const Connection& it) {
-  const Member* teller = find(sign.member);
-  Member* peer = sign.member.empty() ? member_named(it.peer) : place_for(it.peer);
-  if (peer == nullptr || (teller != nullptr && teller->removed)) {
+void Cluster::on_connection(const Observation& obs, const Connection& connection) {
+  const MemberInfo* observer = find(obs.member);
+  MemberInfo* peer =
+      obs.member.empty() ? find_mutable(connection.peer) : find_or_add(connection.peer);
+  if (peer == nullptr || (observer != nullptr && observer->removed)) {
     return;
   }
-  if (sign.member.empty()) {
-    peer->silent = !it.up;
+  if (obs.member.empty()) {
+    peer->silent = !connection.up;
     return;
   }
-  if (it.up) {
-    peer->unreached_by.erase(sign.member);
+  if (connection.up) {
+    peer->unreachable_from.erase(obs.member);
     peer->seen = true;
-    peer->down = peer->down && peer->speaks;
+    peer->down = peer->down && peer->has_log;
     return;
   }
-  peer->seen = peer->seen || it.had;
-  Lost lost{.when = sign.when, .proof = sign.proof, .how = it.loss, .again_us = 0, .had = it.had};
-  const auto [known, added] = peer->unreached_by.try_emplace(sign.member, lost);
-  const Connection::Loss before = known->second.how;
-  if (!added && (before == Connection::Loss::other || before == Connection::Loss::closed)) {
-    lost.had = lost.had || known->second.had;
-    known->second = lost;
+  peer->seen = peer->seen || connection.was_up;
+  ContactLoss loss{.when = obs.when,
+                   .evidence = obs.evidence,
+                   .kind = connection.loss,
+                   .last_reported_us = 0,
+                   .was_up = connection.was_up};
+  const auto [known, added] = peer->unreachable_from.try_emplace(obs.member, loss);
+  const Connection::Loss previous_kind = known->second.kind;
+  if (!added &&
+      (previous_kind == Connection::Loss::other || previous_kind == Connection::Loss::closed)) {
+    loss.was_up = loss.was_up || known->second.was_up;
+    known->second = loss;
   }
-  if (it.loss == Connection::Loss::refused || it.loss == Connection::Loss::broke_off) {
+  if (connection.loss == Connection::Loss::refused || connection.loss == Connection::Loss::reset) {
     peer->down = true;
   }
 }
 
-void Cluster::on_fault(const Fault& it) {
-  for (const std::string& name : it.members) {
-    Member* member = member_named(name);
+void Cluster::on_fault(const Fault& fault) {
+  for (const std::string& name : fault.members) {
+    MemberInfo* member = find_mutable(name);
     if (member == nullptr) {
       continue;
     }
-    if (cuts_off(it)) {
-      put(member->cut_by, it, faults_max);
-    } else if (stops(it)) {
-      put(member->paused_by, it, faults_max);
-    } else if (kills(it) && it.begins) {
+    if (is_partition(fault)) {
+      track_fault(member->partition_faults, fault, faults_max);
+    } else if (is_pause(fault)) {
+      track_fault(member->pause_faults, fault, faults_max);
+    } else if (is_kill(fault) && fault.active) {
       member->down = true;
     }
   }
 }
 
-void Cluster::pass(std::int64_t now_us) {
+void Cluster::advance(std::int64_t now_us) {
   // By then it is known whether the leader is silent itself.
-  constexpr std::int64_t long_us = 1'500'000;
-  constexpr std::int64_t says_so_again_us = 1'500'000;
-  const Member* leader = reign_ ? find(reign_->leader) : nullptr;
-  const std::int64_t leads_since_us =
-      leader == nullptr ? 0 : std::max(reign_->since.to_us, leader->up_us);
-  for (Member& member : members_) {
-    if (member.still_us != 0 && now_us >= goes_on_us(member)) {
-      member.up_us = std::exchange(member.still_us, 0);
+  constexpr std::int64_t isolated_after_us = 1'500'000;
+  constexpr std::int64_t report_expiry_us = 1'500'000;
+  const MemberInfo* leader = known_leader_ ? find(known_leader_->leader) : nullptr;
+  const std::int64_t leader_since_us =
+      leader == nullptr ? 0 : std::max(known_leader_->since.to_us, leader->up_since_us);
+  for (MemberInfo& member : members_) {
+    if (member.paused_until_us != 0 && now_us >= resume_us(member)) {
+      member.up_since_us = std::exchange(member.paused_until_us, 0);
     }
-    if (!member.lost_leader) {
+    if (!member.leader_loss) {
       continue;
     }
-    if (member.lost_leader->again_us != 0 &&
-        now_us - member.lost_leader->again_us > says_so_again_us) {
-      member.lost_leader.reset();
+    if (member.leader_loss->last_reported_us != 0 &&
+        now_us - member.leader_loss->last_reported_us > report_expiry_us) {
+      member.leader_loss.reset();
       member.isolated = false;
-    } else if (now_us - std::max(member.lost_leader->when.to_us, leads_since_us) > long_us &&
-               !is_away(member) && is_led()) {
+    } else if (now_us - std::max(member.leader_loss->when.to_us, leader_since_us) >
+                   isolated_after_us &&
+               !is_unavailable(member) && has_leader()) {
       member.isolated = true;
     }
   }
@@ -403,90 +421,93 @@ void Cluster::pass(std::int64_t now_us) {
 // ---- Availability, leadership and quorum ----
 
 // It leads a term that is over, and has not heard of it.
-bool Cluster::is_deposed(const Member& member) const {
-  return member.role == MemberState::Is::leads && reign_ && member.term < reign_->term;
+bool Cluster::is_deposed(const MemberInfo& member) const {
+  return member.role == MemberState::Role::leader && known_leader_ &&
+         member.term < known_leader_->term;
 }
 
-bool Cluster::is_away(const Member& member) const {
-  const bool needs_others = !member.votes || voters() > 1;
-  return member.belongs && member.seen &&
+bool Cluster::is_unavailable(const MemberInfo& member) const {
+  const bool needs_peers = !member.is_voter || voter_count() > 1;
+  return member.in_cluster && member.seen &&
          (member.down || member.silent || member.isolated || is_deposed(member) ||
-          (!member.cut_by.empty() && needs_others) || !member.paused_by.empty() ||
-          member.still_us != 0 || is_unheard(member));
+          (!member.partition_faults.empty() && needs_peers) || !member.pause_faults.empty() ||
+          member.paused_until_us != 0 || is_unreachable(member));
 }
 
-bool Cluster::is_heard(const Member& member) {
-  return member.belongs && member.speaks && !member.down && !member.silent;
+bool Cluster::is_reporting(const MemberInfo& member) {
+  return member.in_cluster && member.has_log && !member.down && !member.silent;
 }
 
-std::size_t Cluster::heard() const {
-  return static_cast<std::size_t>(std::count_if(members_.begin(), members_.end(), is_heard));
+std::size_t Cluster::reporting_count() const {
+  return static_cast<std::size_t>(std::count_if(members_.begin(), members_.end(), is_reporting));
 }
 
-bool Cluster::is_led() const {
-  const Member* leader = reign_ ? find(reign_->leader) : nullptr;
-  return leader != nullptr && leader->belongs && !is_away(*leader) && !is_missed(*leader) &&
-         (!leader->speaks ||
-          (leader->role == MemberState::Is::leads && leader->term == reign_->term));
+bool Cluster::has_leader() const {
+  const MemberInfo* leader = known_leader_ ? find(known_leader_->leader) : nullptr;
+  return leader != nullptr && leader->in_cluster && !is_unavailable(*leader) &&
+         !is_lost_by_followers(*leader) &&
+         (!leader->has_log ||
+          (leader->role == MemberState::Role::leader && leader->term == known_leader_->term));
 }
 
-std::size_t Cluster::voters() const {
-  return static_cast<std::size_t>(std::count_if(
-      members_.begin(), members_.end(), [](auto& it) { return it.belongs && it.votes; }));
+std::size_t Cluster::voter_count() const {
+  return static_cast<std::size_t>(std::count_if(members_.begin(), members_.end(), [](auto& member) {
+    return member.in_cluster && member.is_voter;
+  }));
 }
 
 std::vector<std::string> Cluster::voter_names() const {
   std::vector<std::string> names;
-  for (const Member& member : members_) {
-    if (member.belongs && member.votes) {
+  for (const MemberInfo& member : members_) {
+    if (member.in_cluster && member.is_voter) {
       names.push_back(member.name);
     }
   }
   return names;
 }
 
-Missed Cluster::voters_missing() const {
-  Missed missed;
-  for (const Member& member : members_) {
-    if (member.votes && is_away(member) && is_vouched(member)) {
-      missed.names.push_back(member.name);
-      missed.all_down = missed.all_down && member.down;
-      missed.all_cut_off = missed.all_cut_off && !member.cut_by.empty();
-      missed.all_still = missed.all_still && !member.down && stands_still(member);
+MissingVoters Cluster::missing_voters() const {
+  MissingVoters missing;
+  for (const MemberInfo& member : members_) {
+    if (member.is_voter && is_unavailable(member) && is_observable(member)) {
+      missing.names.push_back(member.name);
+      missing.all_down = missing.all_down && member.down;
+      missing.all_partitioned = missing.all_partitioned && !member.partition_faults.empty();
+      missing.all_paused = missing.all_paused && !member.down && is_paused(member);
     }
   }
-  return missed;
+  return missing;
 }
 
 // Logs that begin in the middle may not say how many there are: then one who is there may be
 // enough.
-bool Cluster::has_majority() const {
-  const std::size_t there = voters() - voters_missing().names.size();
-  const bool may_be_more = inferred_ && told_voters_.empty() && !has_beginning_;
-  return there > (may_be_more ? 0 : voters() / 2);
+bool Cluster::has_quorum() const {
+  const std::size_t available = voter_count() - missing_voters().names.size();
+  const bool size_unknown = inferred_ && known_voters_.empty() && !has_seen_start_;
+  return available > (size_unknown ? 0 : voter_count() / 2);
 }
 
-MemberState Cluster::state_of(const Member& member) const {
-  MemberState state{.is = member.role,
+MemberState Cluster::state_of(const MemberInfo& member) const {
+  MemberState state{.role = member.role,
                     .term = member.term,
-                    .cut_off = member.isolated || is_deposed(member) || !member.cut_by.empty() ||
-                               is_unheard(member),
-                    .stands_still = stands_still(member)};
-  if (!member.belongs) {
-    return {.is = MemberState::Is::absent};
+                    .partitioned = member.isolated || is_deposed(member) ||
+                                   !member.partition_faults.empty() || is_unreachable(member),
+                    .paused = is_paused(member)};
+  if (!member.in_cluster) {
+    return {.role = MemberState::Role::absent};
   }
   if (member.down || member.silent) {
-    return {.is = MemberState::Is::down, .term = member.term};
+    return {.role = MemberState::Role::down, .term = member.term};
   }
   if (!member.seen) {
-    state.is = MemberState::Is::absent;
+    state.role = MemberState::Role::absent;
   }
   return state;
 }
 
-States Cluster::states() const {
-  States states;
-  for (const Member& member : members_) {
+MemberStates Cluster::states() const {
+  MemberStates states;
+  for (const MemberInfo& member : members_) {
     states.push_back(state_of(member));
   }
   return states;
@@ -494,80 +515,85 @@ States Cluster::states() const {
 
 // ---- Members that are silent or whose logs are missing ----
 
-bool Cluster::can_tell(const Member& member) const {
-  return member.speaks && member.belongs && !member.down && member.still_us == 0;
+bool Cluster::can_observe(const MemberInfo& member) const {
+  return member.has_log && member.in_cluster && !member.down && member.paused_until_us == 0;
 }
 
 // All others that can tell have lost the connection with it, and not with most of those that ran.
-bool Cluster::is_unheard(const Member& member) const {
-  if (!inferred_ || member.unreached_by.empty()) {
+bool Cluster::is_unreachable(const MemberInfo& member) const {
+  if (!inferred_ || member.unreachable_from.empty()) {
     return false;
   }
   bool any = false;
-  for (const Member& other : members_) {
-    if (other.name == member.name || !can_tell(other)) {
+  for (const MemberInfo& other : members_) {
+    if (other.name == member.name || !can_observe(other)) {
       continue;
     }
-    const auto lost = member.unreached_by.find(other.name);
-    if (lost == member.unreached_by.end() || !lost->second.had ||
-        lost->second.how != Connection::Loss::silence) {
+    const auto loss = member.unreachable_from.find(other.name);
+    if (loss == member.unreachable_from.end() || !loss->second.was_up ||
+        loss->second.kind != Connection::Loss::timeout) {
       return false;
     }
-    const auto misses = static_cast<std::size_t>(
-        std::count_if(members_.begin(), members_.end(), [&](const Member& it) {
-          return it.belongs && it.still_us == 0 && it.unreached_by.contains(other.name);
+    const auto lost_count = static_cast<std::size_t>(
+        std::count_if(members_.begin(), members_.end(), [&](const MemberInfo& peer) {
+          return peer.in_cluster && peer.paused_until_us == 0 &&
+                 peer.unreachable_from.contains(other.name);
         }));
     // One that has lost its leader as well may be cut off itself.
-    any = any || (misses <= std::max<std::size_t>(1, (voters() - 1) / 2) &&
-                  (is_witnessed() || !other.follows.empty()));
+    any = any || (lost_count <= std::max<std::size_t>(1, (voter_count() - 1) / 2) &&
+                  (has_enough_logs() || !other.following.empty()));
   }
   return any;
 }
 
 // Of a leader without a log only the others know that it leads.
-bool Cluster::is_missed(const Member& leader) const {
-  if (!inferred_ || leader.speaks) {
+bool Cluster::is_lost_by_followers(const MemberInfo& leader) const {
+  if (!inferred_ || leader.has_log) {
     return false;
   }
   bool any = false;
-  for (const Member& member : members_) {
-    if (can_tell(member) && member.follows == leader.name) {
+  for (const MemberInfo& member : members_) {
+    if (can_observe(member) && member.following == leader.name) {
       return false;
     }
     // Who is in a later term does not hear it any more, unless it has only begun.
-    any = any || (can_tell(member) &&
-                  (member.lost_leader || (member.has_followed && member.term > leader.term)));
+    any = any || (can_observe(member) &&
+                  (member.leader_loss || (member.has_followed && member.term > leader.term)));
   }
   return any;
 }
 
 // A member without a log is only known to be away while somebody can tell it.
-bool Cluster::is_vouched(const Member& member) const {
-  return !inferred_ || member.speaks ||
-         std::any_of(members_.begin(), members_.end(), [&](const Member& other) {
-           return can_tell(other) && member.unreached_by.contains(other.name);
+bool Cluster::is_observable(const MemberInfo& member) const {
+  return !inferred_ || member.has_log ||
+         std::any_of(members_.begin(), members_.end(), [&](const MemberInfo& other) {
+           return can_observe(other) && member.unreachable_from.contains(other.name);
          });
 }
 
-bool Cluster::is_witnessed() const {
-  const auto tell = static_cast<std::size_t>(std::count_if(
-      members_.begin(), members_.end(), [](auto& it) { return it.belongs && it.speaks; }));
-  return !inferred_ || tell > voters() / 2;
+bool Cluster::has_enough_logs() const {
+  const auto with_log =
+      static_cast<std::size_t>(std::count_if(members_.begin(), members_.end(), [](auto& member) {
+        return member.in_cluster && member.has_log;
+      }));
+  return !inferred_ || with_log > voter_count() / 2;
 }
 
-std::int64_t Cluster::goes_on_us(const Member& member) const {
-  const bool leads = reign_ && reign_->leader == member.name;
-  return member.still_us + (!leads ? 0 : inferred_ ? learns_in_us : node_learns_in_us);
+std::int64_t Cluster::resume_us(const MemberInfo& member) const {
+  const bool is_leader = known_leader_ && known_leader_->leader == member.name;
+  return member.paused_until_us + (!is_leader  ? 0
+                                   : inferred_ ? leader_resume_grace_us
+                                               : graftd_leader_resume_grace_us);
 }
 
-std::optional<std::int64_t> Cluster::due_us() const {
+std::optional<std::int64_t> Cluster::next_resume_us() const {
   std::optional<std::int64_t> due;
-  for (const Member& member : members_) {
-    if (member.still_us != 0) {
-      due = std::min(due.value_or(goes_on_us(member)), goes_on_us(member));
+  for (const MemberInfo& member : members_) {
+    if (member.paused_until_us != 0) {
+      due = std::min(due.value_or(resume_us(member)), resume_us(member));
     }
   }
   return due;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

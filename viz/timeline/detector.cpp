@@ -3,54 +3,55 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 // When the leader began to hand over, by its own words or by those of whom it has asked to stand
 // for election. Null: it did not, or it failed.
-const Moment* handover(const std::deque<Moment>& recent,
-                       const Reigned& reign,
-                       std::int64_t since_us) {
-  const Moment* begun = nullptr;
-  for (const Moment& moment : recent) {
-    const Sign& sign = moment.sign;
-    const auto* transfer = std::get_if<Transfer>(&sign.body);
-    const auto* role = std::get_if<RoleTaken>(&sign.body);
-    const bool is_own = transfer != nullptr && sign.member == reign.leader;
-    const bool stands =
-        role != nullptr && role->why == RoleTaken::Why::asked && sign.term > reign.term;
-    if (is_own && transfer->phase == Transfer::Phase::failed) {
-      begun = nullptr;
-    } else if (begun == nullptr && (is_own || stands) && sign.when.from_us > since_us) {
-      begun = &moment;
+const ObservationRecord* find_transfer_start(const std::deque<ObservationRecord>& recent,
+                                             const KnownLeader& known_leader,
+                                             std::int64_t since_us) {
+  const ObservationRecord* start = nullptr;
+  for (const ObservationRecord& record : recent) {
+    const Observation& obs = record.obs;
+    const auto* transfer = std::get_if<LeadershipTransfer>(&obs.body);
+    const auto* role = std::get_if<RoleChanged>(&obs.body);
+    const bool is_from_leader = transfer != nullptr && obs.member == known_leader.leader;
+    const bool is_campaign = role != nullptr &&
+                             role->reason == RoleChanged::Reason::transfer_requested &&
+                             obs.term > known_leader.term;
+    if (is_from_leader && transfer->phase == LeadershipTransfer::Phase::failed) {
+      start = nullptr;
+    } else if (start == nullptr && (is_from_leader || is_campaign) && obs.when.from_us > since_us) {
+      start = &record;
     }
   }
-  return begun;
+  return start;
 }
 
 // Members that go away so soon after each other are one incident.
-constexpr std::int64_t together_us = 1 * second;
+constexpr std::int64_t merge_window_us = 1 * second;
 // What a member says so soon after its return is still about that.
-constexpr std::int64_t aftermath_us = 10 * second;
+constexpr std::int64_t recovery_window_us = 10 * second;
 
-void add(std::vector<std::string>& names, const std::string& name) {
-  if (!name.empty() && !holds(names, name)) {
+void add_unique(std::vector<std::string>& names, const std::string& name) {
+  if (!name.empty() && !contains_name(names, name)) {
     names.push_back(name);
   }
 }
 
-bool names(const Sign& sign, const std::set<std::string>& members) {
-  if (members.contains(sign.member)) {
+bool mentions(const Observation& obs, const std::set<std::string>& members) {
+  if (members.contains(obs.member)) {
     return true;
   }
-  if (const auto* connection = std::get_if<Connection>(&sign.body)) {
+  if (const auto* connection = std::get_if<Connection>(&obs.body)) {
     return members.contains(connection->peer);
   }
-  if (const auto* vote = std::get_if<VoteAnswered>(&sign.body)) {
+  if (const auto* vote = std::get_if<VoteCast>(&obs.body)) {
     return members.contains(vote->candidate);
   }
-  if (const auto* fault = std::get_if<Fault>(&sign.body)) {
+  if (const auto* fault = std::get_if<Fault>(&obs.body)) {
     return std::any_of(fault->members.begin(), fault->members.end(), [&](const auto& name) {
       return members.contains(name);
     });
@@ -59,152 +60,155 @@ bool names(const Sign& sign, const std::set<std::string>& members) {
 }
 
 // What is told on the return of a member, and not before.
-bool is_aftermath(const Sign& sign) {
-  return std::holds_alternative<ThrownAway>(sign.body) ||
-         std::holds_alternative<CaughtUp>(sign.body) || std::holds_alternative<Ended>(sign.body) ||
-         std::holds_alternative<LateHeartbeat>(sign.body) ||
-         std::holds_alternative<StoodStill>(sign.body) ||
-         std::holds_alternative<SlowDisk>(sign.body);
+bool is_recovery_event(const Observation& obs) {
+  return std::holds_alternative<LogTruncated>(obs.body) ||
+         std::holds_alternative<SnapshotInstalled>(obs.body) ||
+         std::holds_alternative<Exited>(obs.body) ||
+         std::holds_alternative<LateHeartbeat>(obs.body) ||
+         std::holds_alternative<Paused>(obs.body) || std::holds_alternative<SlowDisk>(obs.body);
 }
 
 // Who joins so soon after the founding, or after the one before, is one of the founders.
-constexpr std::int64_t founding_us = 5 * second;
+constexpr std::int64_t bootstrap_window_us = 5 * second;
 // What follows so soon is about the same.
-constexpr std::int64_t sequel_us = 10 * second;
+constexpr std::int64_t repeat_window_us = 10 * second;
 
 // Worth a line of its own when it belongs to nothing else.
-bool is_notable(const Sign& sign) {
-  return std::holds_alternative<Succeeded>(sign.body) ||
-         std::holds_alternative<ThrownAway>(sign.body) ||
-         std::holds_alternative<CaughtUp>(sign.body) ||
-         std::holds_alternative<Refused>(sign.body) || std::holds_alternative<Missing>(sign.body) ||
-         std::holds_alternative<ClockSet>(sign.body) ||
-         std::holds_alternative<RuleBroken>(sign.body);
+bool is_minor_event(const Observation& obs) {
+  return std::holds_alternative<LeaderChanged>(obs.body) ||
+         std::holds_alternative<LogTruncated>(obs.body) ||
+         std::holds_alternative<SnapshotInstalled>(obs.body) ||
+         std::holds_alternative<RequestsRejected>(obs.body) ||
+         std::holds_alternative<EventGap>(obs.body) ||
+         std::holds_alternative<ClockJump>(obs.body) ||
+         std::holds_alternative<InvariantViolated>(obs.body);
 }
 
 }  // namespace
 
-void Chronicle::take(Sign sign) {
-  if (is_of_another(sign)) {
+void IncidentDetector::observe(Observation obs) {
+  if (route_to_other_cluster(obs)) {
     return;
   }
-  cluster_.complete(sign);
-  pass_due(sign.when.from_us - 1);
-  pass(sign.when.from_us);
-  const Before before = look(sign);
-  cluster_.take(sign);
-  const Moment moment{std::move(sign), cluster_.states()};
-  compare(before, moment.sign);
-  give(moment);
-  note(before, moment);
-  remember(moment);
-  note_back(moment.sign.when);
-  keep_places();
-  choose_cluster(moment.sign.when);
+  cluster_.fill_in(obs);
+  advance_to_resumes(obs.when.from_us - 1);
+  advance(obs.when.from_us);
+  const PriorState before = capture_state(obs);
+  cluster_.observe(obs);
+  const ObservationRecord record{std::move(obs), cluster_.states()};
+  detect_changes(before, record.obs);
+  assign(record);
+  record_minor_event(before, record);
+  add_recent(record);
+  close_recovered(record.obs.when);
+  align_slots();
+  choose_cluster(record.obs.when);
 }
 
-void Chronicle::pass(std::int64_t now_us) {
+void IncidentDetector::advance(std::int64_t now_us) {
   now_us_ = std::max(now_us_, now_us);
-  const Before before = look(Sign{});
-  cluster_.pass(now_us_);
-  for (const std::string& name : away()) {
-    const Member& member = *cluster_.find(name);
-    if (!holds(before.away, name) && member.lost_leader) {
-      Sign sign;
-      sign.when = member.lost_leader->when;
-      sign.proof = member.lost_leader->proof;
-      for (const auto& [other, lost] : member.unreached_by) {
-        if (lost.how == Connection::Loss::silence && lost.when.from_us < sign.when.from_us) {
-          sign.when = lost.when;
-          sign.proof = lost.proof;
+  const PriorState before = capture_state(Observation{});
+  cluster_.advance(now_us_);
+  for (const std::string& name : unavailable_members()) {
+    const MemberInfo& member = *cluster_.find(name);
+    if (!contains_name(before.unavailable, name) && member.leader_loss) {
+      Observation obs;
+      obs.when = member.leader_loss->when;
+      obs.evidence = member.leader_loss->evidence;
+      for (const auto& [other, loss] : member.unreachable_from) {
+        if (loss.kind == Connection::Loss::timeout && loss.when.from_us < obs.when.from_us) {
+          obs.when = loss.when;
+          obs.evidence = loss.evidence;
         }
       }
-      go_away(before, sign, name);
+      on_member_unavailable(before, obs, name);
     }
   }
-  note_back({now_us_, now_us_});
+  close_recovered({now_us_, now_us_});
 }
 
-void Chronicle::forget_member(std::size_t place) {
-  const auto forget = [place](States& states) {
-    if (place < states.size()) {
-      states.erase(states.begin() + static_cast<std::ptrdiff_t>(place));
+void IncidentDetector::erase_member(std::size_t slot) {
+  const auto erase_slot = [slot](MemberStates& states) {
+    if (slot < states.size()) {
+      states.erase(states.begin() + static_cast<std::ptrdiff_t>(slot));
     }
   };
-  cluster_.forget(place);
-  for (Other& other : others_) {
-    other.cluster.forget(place);
-    for (Moment& moment : other.recent) {
-      forget(moment.states);
+  cluster_.erase_member(slot);
+  for (OtherCluster& other : other_clusters_) {
+    other.cluster.erase_member(slot);
+    for (ObservationRecord& record : other.recent) {
+      erase_slot(record.states);
     }
   }
-  forget(earlier_);
-  for (Moment& moment : recent_) {
-    forget(moment.states);
+  erase_slot(states_before_recent_);
+  for (ObservationRecord& record : recent_) {
+    erase_slot(record.states);
   }
-  for (PastFault& fault : faults_) {
-    forget(fault.begun.states);
-    if (fault.ended) {
-      forget(fault.ended->states);
+  for (FaultRecord& fault : faults_) {
+    erase_slot(fault.start.states);
+    if (fault.end) {
+      erase_slot(fault.end->states);
     }
   }
-  for (Episode& episode : episodes_) {
-    forget(episode.states);
-    for (Moment& moment : episode.moments) {
-      forget(moment.states);
+  for (RawIncident& raw : incidents_) {
+    erase_slot(raw.states_before);
+    for (ObservationRecord& record : raw.records) {
+      erase_slot(record.states);
     }
   }
 }
 
 // ---- comparing ----
 
-Chronicle::Before Chronicle::look(const Sign& sign) const {
+IncidentDetector::PriorState IncidentDetector::capture_state(const Observation& obs) const {
   return {.states = cluster_.states(),
-          .reign = cluster_.reign(),
-          .led = cluster_.is_led(),
-          .away = away(),
-          .loss = first_loss(sign)};
+          .known_leader = cluster_.known_leader(),
+          .has_leader = cluster_.has_leader(),
+          .unavailable = unavailable_members(),
+          .loss = earliest_leader_loss(obs)};
 }
 
-void Chronicle::compare(const Before& before, const Sign& sign) {
-  const std::optional<Reigned>& reign = cluster_.reign();
-  if (reign && !before.reign) {
-    note_reign(*reign);
-    begin(before, sign);
-  } else if (reign && reign->term > before.reign->term) {
-    end_reign(before.loss.when);
-    note_reign(*reign);
-    win(before, sign);
-  } else if (before.led && !cluster_.is_led()) {
-    end_reign(before.loss.when);
-    lose_leader(before, *reign);
+void IncidentDetector::detect_changes(const PriorState& before, const Observation& obs) {
+  const std::optional<KnownLeader>& known_leader = cluster_.known_leader();
+  if (known_leader && !before.known_leader) {
+    start_leadership(*known_leader);
+    on_first_leader(before, obs);
+  } else if (known_leader && known_leader->term > before.known_leader->term) {
+    end_leadership(before.loss.when);
+    start_leadership(*known_leader);
+    on_new_leader(before, obs);
+  } else if (before.has_leader && !cluster_.has_leader()) {
+    end_leadership(before.loss.when);
+    on_leader_lost(before, *known_leader);
   }
-  for (const std::string& name : away()) {
-    if (!holds(before.away, name)) {
-      go_away(before, sign, name);
+  for (const std::string& name : unavailable_members()) {
+    if (!contains_name(before.unavailable, name)) {
+      on_member_unavailable(before, obs, name);
     }
   }
-  note_majority(sign.when);
+  update_quorum(obs.when);
 }
 
-void Chronicle::note_reign(const Reigned& reign) {
-  reigns_.push_back(
-      {.from_us = reign.since.from_us, .to_us = 0, .leader = reign.leader, .term = reign.term});
-  if (reigns_.size() > reigns_max) {
-    reigns_.pop_front();
+void IncidentDetector::start_leadership(const KnownLeader& known_leader) {
+  periods_.push_back({.from_us = known_leader.since.from_us,
+                      .to_us = 0,
+                      .leader = known_leader.leader,
+                      .term = known_leader.term});
+  if (periods_.size() > periods_max) {
+    periods_.pop_front();
   }
 }
 
-void Chronicle::end_reign(const When& when) {
-  if (!reigns_.empty() && reigns_.back().to_us == 0) {
-    reigns_.back().to_us = std::max(reigns_.back().from_us, when.from_us);
+void IncidentDetector::end_leadership(const TimeRange& when) {
+  if (!periods_.empty() && periods_.back().to_us == 0) {
+    periods_.back().to_us = std::max(periods_.back().from_us, when.from_us);
   }
 }
 
-std::vector<std::string> Chronicle::away() const {
+std::vector<std::string> IncidentDetector::unavailable_members() const {
   std::vector<std::string> names;
-  for (const Member& member : cluster_.members()) {
-    if (cluster_.is_away(member)) {
+  for (const MemberInfo& member : cluster_.members()) {
+    if (cluster_.is_unavailable(member)) {
       names.push_back(member.name);
     }
   }
@@ -213,548 +217,585 @@ std::vector<std::string> Chronicle::away() const {
 
 // The earliest proof that the leader does not serve any more: somebody has lost it, or it hands
 // over.
-Lost Chronicle::first_loss(const Sign& sign) const {
-  Lost first{.when = sign.when, .proof = sign.proof};
-  const auto* follows = std::get_if<Follows>(&sign.body);
-  first.late = follows != nullptr && follows->late;
-  if (!cluster_.reign() || sign.when.from_us == 0) {
+ContactLoss IncidentDetector::earliest_leader_loss(const Observation& obs) const {
+  ContactLoss first{.when = obs.when, .evidence = obs.evidence};
+  const auto* following = std::get_if<Following>(&obs.body);
+  first.start_unknown = following != nullptr && following->start_unknown;
+  if (!cluster_.known_leader() || obs.when.from_us == 0) {
     return first;
   }
-  const Reigned& reign = *cluster_.reign();
-  constexpr std::int64_t related_us = 15 * second;
-  const auto see = [&](const Lost& lost) {
-    const bool is_first = lost.when.from_us < first.when.from_us ||
-                          (lost.late && lost.when.from_us == first.when.from_us);
-    if (is_first && lost.when.to_us >= reign.since.from_us &&
-        lost.when.from_us >= sign.when.from_us - related_us) {
-      first = lost;
+  const KnownLeader& known_leader = *cluster_.known_leader();
+  constexpr std::int64_t related_window_us = 15 * second;
+  const auto consider = [&](const ContactLoss& loss) {
+    const bool is_first = loss.when.from_us < first.when.from_us ||
+                          (loss.start_unknown && loss.when.from_us == first.when.from_us);
+    if (is_first && loss.when.to_us >= known_leader.since.from_us &&
+        loss.when.from_us >= obs.when.from_us - related_window_us) {
+      first = loss;
     }
   };
   // Who is elected missed the leader when a majority did. Others may have been cut off before.
-  const auto* role = std::get_if<RoleTaken>(&sign.body);
-  const Member* elected = role != nullptr && role->role == Role::leader && !sign.inferred
-                              ? cluster_.find(sign.member)
-                              : nullptr;
-  const bool missed_it = elected != nullptr && elected->lost_leader;
-  for (const Member& member : cluster_.members()) {
+  const auto* role = std::get_if<RoleChanged>(&obs.body);
+  const MemberInfo* elected = role != nullptr && role->role == Role::leader && !obs.inferred
+                                  ? cluster_.find(obs.member)
+                                  : nullptr;
+  const bool lost_leader = elected != nullptr && elected->leader_loss;
+  for (const MemberInfo& member : cluster_.members()) {
     // Who was removed hears no leader any more, and that is right.
-    if (member.lost_leader && member.belongs && member.name != reign.leader &&
-        !cluster_.is_away(member) && (!missed_it || &member == elected)) {
-      see(*member.lost_leader);
+    if (member.leader_loss && member.in_cluster && member.name != known_leader.leader &&
+        !cluster_.is_unavailable(member) && (!lost_leader || &member == elected)) {
+      consider(*member.leader_loss);
     }
-    if (member.name == reign.leader) {
-      for (const auto& [name, lost] : member.unreached_by) {
-        const Member* teller = cluster_.find(name);
-        if (teller == nullptr || (teller->belongs && !cluster_.is_away(*teller))) {
-          see(lost);
+    if (member.name == known_leader.leader) {
+      for (const auto& [name, loss] : member.unreachable_from) {
+        const MemberInfo* observer = cluster_.find(name);
+        if (observer == nullptr || (observer->in_cluster && !cluster_.is_unavailable(*observer))) {
+          consider(loss);
         }
       }
     }
   }
-  if (const Moment* begun = handover(recent_, reign, sign.when.from_us - 5 * second)) {
-    see({.when = begun->sign.when, .proof = begun->sign.proof});
+  if (const ObservationRecord* start =
+          find_transfer_start(recent_, known_leader, obs.when.from_us - 5 * second)) {
+    consider({.when = start->obs.when, .evidence = start->obs.evidence});
   }
   return first;
 }
 
 // ---- what is remembered ----
 
-void Chronicle::remember(const Moment& moment) {
+void IncidentDetector::add_recent(const ObservationRecord& record) {
   // What a process says of its machine, it says again when it begins anew.
-  for (PastFault& fault : faults_) {
-    if (std::holds_alternative<Started>(moment.sign.body) && !fault.ended &&
-        fault.begun.sign.member == moment.sign.member) {
-      fault.ended = moment;
+  for (FaultRecord& fault : faults_) {
+    if (std::holds_alternative<Started>(record.obs.body) && !fault.end &&
+        fault.start.obs.member == record.obs.member) {
+      fault.end = record;
     }
   }
-  if (const auto* fault = std::get_if<Fault>(&moment.sign.body)) {
-    remember_fault(moment, *fault);
+  if (const auto* fault = std::get_if<Fault>(&record.obs.body)) {
+    record_fault(record, *fault);
   } else {
-    recent_.push_back(moment);
+    recent_.push_back(record);
   }
   while (recent_.size() > recent_max ||
-         (!recent_.empty() && end_of(recent_.front().sign) < now_us_ - recent_us)) {
-    earlier_ = std::move(recent_.front().states);
+         (!recent_.empty() && end_time_us(recent_.front().obs) < now_us_ - recent_window_us)) {
+    states_before_recent_ = std::move(recent_.front().states);
     recent_.pop_front();
   }
 }
 
-void Chronicle::remember_fault(const Moment& moment, const Fault& fault) {
-  std::erase_if(faults_, [&](const PastFault& it) {
-    return it.ended && it.ended->sign.when.from_us < now_us_ - recent_us;
+void IncidentDetector::record_fault(const ObservationRecord& record, const Fault& fault) {
+  std::erase_if(faults_, [&](const FaultRecord& tracked) {
+    return tracked.end && tracked.end->obs.when.from_us < now_us_ - recent_window_us;
   });
-  const auto known = std::find_if(faults_.begin(), faults_.end(), [&](const PastFault& it) {
-    return !it.ended && std::get<Fault>(it.begun.sign.body).id == fault.id;
+  const auto known = std::find_if(faults_.begin(), faults_.end(), [&](const FaultRecord& tracked) {
+    return !tracked.end && std::get<Fault>(tracked.start.obs.body).id == fault.id;
   });
-  if (!fault.begins && known != faults_.end()) {
-    known->ended = moment;
+  if (!fault.active && known != faults_.end()) {
+    known->end = record;
   }
-  if (!fault.begins || known != faults_.end()) {
+  if (!fault.active || known != faults_.end()) {
     return;
   }
   if (faults_.size() >= faults_max) {
-    const auto over =
-        std::find_if(faults_.begin(), faults_.end(), [](auto& it) { return it.ended; });
-    faults_.erase(over == faults_.end() ? faults_.begin() : over);
+    const auto ended =
+        std::find_if(faults_.begin(), faults_.end(), [](auto& tracked) { return tracked.end; });
+    faults_.erase(ended == faults_.end() ? faults_.begin() : ended);
   }
-  faults_.push_back({moment, std::nullopt});
+  faults_.push_back({record, std::nullopt});
 }
 
 // ---- Opening, extending and closing incidents ----
 
-void append(Episode& episode, const Moment& moment) {
-  if (episode.moments.size() < Episode::moments_max) {
-    episode.moments.push_back(moment);
+void append_record(RawIncident& raw, const ObservationRecord& record) {
+  if (raw.records.size() < RawIncident::records_max) {
+    raw.records.push_back(record);
   } else {
-    ++episode.left_out;
+    ++raw.omitted;
   }
 }
 
-std::int64_t end_of(const Sign& sign) {
-  if (const auto* slow = std::get_if<SlowDisk>(&sign.body)) {
-    return sign.when.to_us + slow->took_us;
+std::int64_t end_time_us(const Observation& obs) {
+  if (const auto* slow = std::get_if<SlowDisk>(&obs.body)) {
+    return obs.when.to_us + slow->duration_us;
   }
-  if (const auto* late = std::get_if<LateHeartbeat>(&sign.body)) {
-    return sign.when.to_us + late->late_us;
+  if (const auto* late = std::get_if<LateHeartbeat>(&obs.body)) {
+    return obs.when.to_us + late->delay_us;
   }
-  if (const auto* still = std::get_if<StoodStill>(&sign.body)) {
-    return sign.when.to_us + still->for_us;
+  if (const auto* paused = std::get_if<Paused>(&obs.body)) {
+    return obs.when.to_us + paused->duration_us;
   }
-  return sign.when.to_us;
+  return obs.when.to_us;
 }
 
 // ---- beginning ----
 
-Episode& Chronicle::open(Episode::About about, const Before& before, const Lost& first) {
-  if (episodes_.size() >= 2 * episodes_max) {
-    episodes_.erase(episodes_.begin());
+RawIncident& IncidentDetector::open_incident(RawIncident::Category category,
+                                             const PriorState& before,
+                                             const ContactLoss& first) {
+  if (incidents_.size() >= 2 * incidents_max) {
+    incidents_.erase(incidents_.begin());
   }
-  Episode episode{.id = first.proof,
-                  .about = about,
+  RawIncident raw{.id = first.evidence,
+                  .category = category,
                   .from = first.when,
                   .to = {},
-                  .before = before.reign,
-                  .after = {},
-                  .no_majority = {},
-                  .majority = {},
-                  .waits_for = {},
+                  .leader_before = before.known_leader,
+                  .leader_after = {},
+                  .quorum_lost_at = {},
+                  .quorum_restored_at = {},
+                  .awaited = {},
                   .members = {},
                   .voters = cluster_.voter_names(),
                   .missing = {},
-                  .states = earlier_,
-                  .moments = {}};
-  episode.late = first.late;
-  for (const PastFault& fault : faults_) {
-    if (!fault.ended || fault.ended->sign.when.from_us >= first.when.from_us) {
-      append(episode, fault.begun);
+                  .states_before = states_before_recent_,
+                  .records = {}};
+  raw.start_unknown = first.start_unknown;
+  for (const FaultRecord& fault : faults_) {
+    if (!fault.end || fault.end->obs.when.from_us >= first.when.from_us) {
+      append_record(raw, fault.start);
     }
-    if (fault.ended && fault.ended->sign.when.from_us >= first.when.from_us) {
-      append(episode, *fault.ended);
-    }
-  }
-  for (const Moment& moment : recent_) {
-    if (moment.sign.when.from_us < first.when.from_us) {
-      episode.states = moment.states;
-    }
-    if (end_of(moment.sign) >= first.when.from_us) {
-      append(episode, moment);
+    if (fault.end && fault.end->obs.when.from_us >= first.when.from_us) {
+      append_record(raw, *fault.end);
     }
   }
-  episodes_.push_back(std::move(episode));
-  return episodes_.back();
+  for (const ObservationRecord& record : recent_) {
+    if (record.obs.when.from_us < first.when.from_us) {
+      raw.states_before = record.states;
+    }
+    if (end_time_us(record.obs) >= first.when.from_us) {
+      append_record(raw, record);
+    }
+  }
+  incidents_.push_back(std::move(raw));
+  return incidents_.back();
 }
 
 // The first leader that is known. When nobody has started or won, the record begins in the middle,
 // and that is no incident.
-void Chronicle::begin(const Before& before, const Sign& sign) {
-  const auto started = std::find_if(recent_.begin(), recent_.end(), [](const Moment& moment) {
-    return std::holds_alternative<Started>(moment.sign.body);
-  });
+void IncidentDetector::on_first_leader(const PriorState& before, const Observation& obs) {
+  const auto started =
+      std::find_if(recent_.begin(), recent_.end(), [](const ObservationRecord& record) {
+        return std::holds_alternative<Started>(record.obs.body);
+      });
   // A server may tell whom it follows only when it loses that leader. Then nobody knows since when.
-  constexpr std::int64_t vague_us = 2 * second;
-  const bool is_vague = sign.when.to_us - sign.when.from_us > vague_us;
-  if (is_vague || !is_beginning(sign)) {
+  constexpr std::int64_t imprecision_us_max = 2 * second;
+  const bool is_imprecise = obs.when.to_us - obs.when.from_us > imprecision_us_max;
+  if (is_imprecise || !is_initial_election(obs)) {
     return;
   }
-  const Sign& first = started == recent_.end() ? sign : started->sign;
-  Episode& episode =
-      open(Episode::About::beginning, before, {.when = first.when, .proof = first.proof});
-  episode.after = cluster_.reign();
-  episode.to = sign.when;
-  episode.by_one = cluster_.voters() <= 1;
+  const Observation& first = started == recent_.end() ? obs : started->obs;
+  RawIncident& raw = open_incident(RawIncident::Category::first_leader,
+                                   before,
+                                   {.when = first.when, .evidence = first.evidence});
+  raw.leader_after = cluster_.known_leader();
+  raw.to = obs.when;
+  raw.single_bootstrap = cluster_.voter_count() <= 1;
 }
 
-void Chronicle::win(const Before& before, const Sign& sign) {
-  Episode* episode = without_leader();
-  const bool unseen = is_unseen(sign);
-  if (is_only_found(sign) && episode == nullptr && finds_leader(sign)) {
+void IncidentDetector::on_new_leader(const PriorState& before, const Observation& obs) {
+  RawIncident* raw = find_leaderless_incident();
+  const bool unobserved = is_election_unobserved(obs);
+  if (is_leader_only_discovered(obs) && raw == nullptr && attach_to_outage(obs)) {
     return;
   }
-  if (episode == nullptr) {
-    episode = &open(Episode::About::leader, before, before.loss);
+  if (raw == nullptr) {
+    raw = &open_incident(RawIncident::Category::leader, before, before.loss);
   }
-  const std::string& old = before.reign->leader;
-  episode->after = cluster_.reign();
-  episode->unseen = unseen;
-  if (!episode->no_majority) {
-    add(episode->members, old);
+  const std::string& old_leader = before.known_leader->leader;
+  raw->leader_after = cluster_.known_leader();
+  raw->election_unobserved = unobserved;
+  if (!raw->quorum_lost_at) {
+    add_unique(raw->members, old_leader);
   }
-  if (old != cluster_.reign()->leader) {
-    episode->waits_for.insert(old);
+  if (old_leader != cluster_.known_leader()->leader) {
+    raw->awaited.insert(old_leader);
   }
-  episode->waits_for.erase(cluster_.reign()->leader);
+  raw->awaited.erase(cluster_.known_leader()->leader);
 }
 
 // When too few are left for a majority, that is the incident, and not that the leader gives up.
-void Chronicle::lose_leader(const Before& before, const Reigned& leader) {
-  if (without_leader() != nullptr) {
+void IncidentDetector::on_leader_lost(const PriorState& before, const KnownLeader& leader) {
+  if (find_leaderless_incident() != nullptr) {
     return;
   }
-  const auto too_few = std::find_if(episodes_.rbegin(), episodes_.rend(), [&](const Episode& it) {
-    const bool together =
-        !cluster_.has_majority() && it.from.from_us > before.loss.when.from_us - together_us;
-    return it.about == Episode::About::others && !it.to &&
-           ((it.no_majority && !it.majority) || together);
-  });
-  if (too_few != episodes_.rend()) {
-    too_few->about = Episode::About::leader;
-    too_few->before = leader;
-    too_few->after.reset();
+  const auto quorum_incident =
+      std::find_if(incidents_.rbegin(), incidents_.rend(), [&](const RawIncident& incident) {
+        const bool simultaneous =
+            !cluster_.has_quorum() &&
+            incident.from.from_us > before.loss.when.from_us - merge_window_us;
+        return incident.category == RawIncident::Category::followers && !incident.to &&
+               ((incident.quorum_lost_at && !incident.quorum_restored_at) || simultaneous);
+      });
+  if (quorum_incident != incidents_.rend()) {
+    quorum_incident->category = RawIncident::Category::leader;
+    quorum_incident->leader_before = leader;
+    quorum_incident->leader_after.reset();
     return;
   }
-  Episode& episode = open(Episode::About::leader, before, before.loss);
-  episode.before = leader;
-  episode.by_others = cluster_.is_inferred() && !cluster_.find(leader.leader)->speaks;
-  add(episode.members, leader.leader);
+  RawIncident& raw = open_incident(RawIncident::Category::leader, before, before.loss);
+  raw.leader_before = leader;
+  raw.reported_by_followers = cluster_.is_inferred() && !cluster_.find(leader.leader)->has_log;
+  add_unique(raw.members, leader.leader);
 }
 
 // Without a leader, whatever happens belongs together.
-Episode* Chronicle::without_leader() {
-  const auto found = std::find_if(episodes_.rbegin(), episodes_.rend(), [](const Episode& it) {
-    return it.about == Episode::About::leader && !it.to && !it.after;
-  });
-  return found == episodes_.rend() ? nullptr : &*found;
+RawIncident* IncidentDetector::find_leaderless_incident() {
+  const auto found =
+      std::find_if(incidents_.rbegin(), incidents_.rend(), [](const RawIncident& incident) {
+        return incident.category == RawIncident::Category::leader && !incident.to &&
+               !incident.leader_after;
+      });
+  return found == incidents_.rend() ? nullptr : &*found;
 }
 
-Episode* Chronicle::others_away_since(std::int64_t since_us) {
-  const auto found = std::find_if(episodes_.rbegin(), episodes_.rend(), [&](const Episode& it) {
-    return it.about == Episode::About::others && !it.to && it.from.from_us >= since_us;
-  });
-  return found == episodes_.rend() ? nullptr : &*found;
+RawIncident* IncidentDetector::find_follower_incident(std::int64_t since_us) {
+  const auto found =
+      std::find_if(incidents_.rbegin(), incidents_.rend(), [&](const RawIncident& incident) {
+        return incident.category == RawIncident::Category::followers && !incident.to &&
+               incident.from.from_us >= since_us;
+      });
+  return found == incidents_.rend() ? nullptr : &*found;
 }
 
 // Who hands over and ends has done so because it was told to end.
-Episode* Chronicle::handed_over_by(const std::string& leader, std::int64_t since_us) {
-  const auto found = std::find_if(episodes_.rbegin(), episodes_.rend(), [&](const Episode& it) {
-    return it.about == Episode::About::leader && it.before && it.before->leader == leader &&
-           it.from.from_us >= since_us;
-  });
-  if (found == episodes_.rend()) {
+RawIncident* IncidentDetector::reopen_leader_incident(const std::string& leader,
+                                                      std::int64_t since_us) {
+  const auto found =
+      std::find_if(incidents_.rbegin(), incidents_.rend(), [&](const RawIncident& incident) {
+        return incident.category == RawIncident::Category::leader && incident.leader_before &&
+               incident.leader_before->leader == leader && incident.from.from_us >= since_us;
+      });
+  if (found == incidents_.rend()) {
     return nullptr;
   }
   found->to.reset();
   return &*found;
 }
 
-void Chronicle::go_away(const Before& before, const Sign& sign, const std::string& name) {
-  for (const Episode& episode : episodes_) {
-    if (!episode.to && episode.waits_for.contains(name)) {
+void IncidentDetector::on_member_unavailable(const PriorState& before,
+                                             const Observation& obs,
+                                             const std::string& name) {
+  for (const RawIncident& raw : incidents_) {
+    if (!raw.to && raw.awaited.contains(name)) {
       return;
     }
   }
-  Episode* episode = without_leader();
-  const auto* ended = std::get_if<Ended>(&sign.body);
-  if (episode == nullptr && ended != nullptr && ended->why != Ended::Why::unseen) {
-    episode = handed_over_by(name, sign.when.from_us - aftermath_us);
+  RawIncident* raw = find_leaderless_incident();
+  const auto* exited = std::get_if<Exited>(&obs.body);
+  if (raw == nullptr && exited != nullptr && exited->reason != Exited::Reason::unlogged) {
+    raw = reopen_leader_incident(name, obs.when.from_us - recovery_window_us);
   }
-  if (episode == nullptr) {
-    episode = others_away_since(sign.when.from_us - together_us);
+  if (raw == nullptr) {
+    raw = find_follower_incident(obs.when.from_us - merge_window_us);
   }
-  if (episode == nullptr) {
-    episode = &open(Episode::About::others, before, {.when = sign.when, .proof = sign.proof});
+  if (raw == nullptr) {
+    raw = &open_incident(
+        RawIncident::Category::followers, before, {.when = obs.when, .evidence = obs.evidence});
   }
-  episode->waits_for.insert(name);
-  add(episode->members, name);
+  raw->awaited.insert(name);
+  add_unique(raw->members, name);
 }
 
 // ---- going on, and ending ----
 
-void Chronicle::note_majority(const When& when) {
-  const bool enough = cluster_.has_majority();
+void IncidentDetector::update_quorum(const TimeRange& when) {
+  const bool has_quorum = cluster_.has_quorum();
   // It belongs to what happened last.
-  const std::int64_t newest_us = episodes_.empty() ? 0 : episodes_.back().from.from_us;
-  for (Episode& episode : episodes_) {
-    const bool is_leaderless = episode.about == Episode::About::leader && !episode.after;
-    const bool concerned = !episode.to && (is_leaderless || !episode.waits_for.empty());
-    episode.too_few_later = episode.too_few_later || (!enough && concerned);
-    if (!enough && concerned && !episode.no_majority && episode.from.from_us >= newest_us) {
-      episode.no_majority = when;
-      episode.voters = cluster_.voter_names();
-      episode.missing = cluster_.voters_missing();
-      for (const std::string& name : away()) {
-        add(episode.members, name);
+  const std::int64_t latest_us = incidents_.empty() ? 0 : incidents_.back().from.from_us;
+  for (RawIncident& raw : incidents_) {
+    const bool is_leaderless = raw.category == RawIncident::Category::leader && !raw.leader_after;
+    const bool affected = !raw.to && (is_leaderless || !raw.awaited.empty());
+    raw.quorum_lost_later = raw.quorum_lost_later || (!has_quorum && affected);
+    if (!has_quorum && affected && !raw.quorum_lost_at && raw.from.from_us >= latest_us) {
+      raw.quorum_lost_at = when;
+      raw.voters = cluster_.voter_names();
+      raw.missing = cluster_.missing_voters();
+      for (const std::string& name : unavailable_members()) {
+        add_unique(raw.members, name);
       }
-    } else if (enough && episode.no_majority && !episode.majority) {
-      episode.majority = when;
+    } else if (has_quorum && raw.quorum_lost_at && !raw.quorum_restored_at) {
+      raw.quorum_restored_at = when;
     }
     // Others may go away, too, before it is back.
-    if (episode.no_majority && !episode.majority) {
-      Missed now = cluster_.voters_missing();
-      const std::size_t before = episode.missing.names.size();
-      if (now.names.size() > before || (now.names.size() == before && now.all_down)) {
-        episode.missing = std::move(now);
+    if (raw.quorum_lost_at && !raw.quorum_restored_at) {
+      MissingVoters missing = cluster_.missing_voters();
+      const std::size_t previous_count = raw.missing.names.size();
+      if (missing.names.size() > previous_count ||
+          (missing.names.size() == previous_count && missing.all_down)) {
+        raw.missing = std::move(missing);
       }
     }
   }
 }
 
 // A member that follows somebody again, or says nothing of that but has been there for a while.
-bool Chronicle::is_well(const std::string& name) const {
-  constexpr std::int64_t settled_us = 3 * second;
-  const Member* member = cluster_.find(name);
-  if (member == nullptr || !member->belongs) {
+bool IncidentDetector::is_recovered(const std::string& name) const {
+  constexpr std::int64_t stable_after_us = 3 * second;
+  const MemberInfo* member = cluster_.find(name);
+  if (member == nullptr || !member->in_cluster) {
     return true;
   }
   // It cannot have followed a leader before there was one.
-  const std::int64_t leads_since_us = cluster_.reign() ? cluster_.reign()->since.to_us : 0;
-  const bool is_settled =
-      !member->lost_leader && now_us_ - std::max(member->up_us, leads_since_us) > settled_us;
-  return !cluster_.is_away(*member) && (!member->speaks || !member->follows.empty() || is_settled);
+  const std::int64_t leader_since_us =
+      cluster_.known_leader() ? cluster_.known_leader()->since.to_us : 0;
+  const bool is_stable = !member->leader_loss &&
+                         now_us_ - std::max(member->up_since_us, leader_since_us) > stable_after_us;
+  return !cluster_.is_unavailable(*member) &&
+         (!member->has_log || !member->following.empty() || is_stable);
 }
 
 // The leader says that it went on, or others who had not missed it. Then whoever had was away.
-void Chronicle::put_right(Episode& episode) const {
-  const std::string& leader = episode.before->leader;
-  const auto missed_it = [&](const std::string& name) {
-    return std::any_of(episode.moments.begin(), episode.moments.end(), [&](const Moment& moment) {
-      const auto* follows = std::get_if<Follows>(&moment.sign.body);
-      return moment.sign.member == name && follows != nullptr && follows->leader.empty();
-    });
+void IncidentDetector::reclassify(RawIncident& raw) const {
+  const std::string& leader = raw.leader_before->leader;
+  const auto lost_leader = [&](const std::string& name) {
+    return std::any_of(
+        raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
+          const auto* following = std::get_if<Following>(&record.obs.body);
+          return record.obs.member == name && following != nullptr && following->leader.empty();
+        });
   };
-  const std::vector<Member>& members = cluster_.members();
-  const bool went_on = std::any_of(members.begin(), members.end(), [&](const Member& member) {
-    return member.speaks && member.follows == leader && !missed_it(member.name);
-  });
-  if (episode.by_others && (cluster_.find(leader)->speaks || went_on)) {
-    episode.about = Episode::About::others;
-    episode.members.assign(episode.waits_for.begin(), episode.waits_for.end());
+  const std::vector<MemberInfo>& members = cluster_.members();
+  const bool kept_leading =
+      std::any_of(members.begin(), members.end(), [&](const MemberInfo& member) {
+        return member.has_log && member.following == leader && !lost_leader(member.name);
+      });
+  if (raw.reported_by_followers && (cluster_.find(leader)->has_log || kept_leading)) {
+    raw.category = RawIncident::Category::followers;
+    raw.members.assign(raw.awaited.begin(), raw.awaited.end());
   }
 }
 
-void Chronicle::note_back(const When& when) {
-  for (Episode& episode : episodes_) {
-    if (episode.to || episode.about == Episode::About::beginning ||
-        episode.about == Episode::About::members || episode.about == Episode::About::note) {
+void IncidentDetector::close_recovered(const TimeRange& when) {
+  for (RawIncident& raw : incidents_) {
+    if (raw.to || raw.category == RawIncident::Category::first_leader ||
+        raw.category == RawIncident::Category::membership ||
+        raw.category == RawIncident::Category::minor_event) {
       continue;
     }
-    std::erase_if(episode.waits_for, [this](const std::string& name) { return is_well(name); });
-    if (episode.about == Episode::About::leader && !episode.after && cluster_.is_led()) {
-      episode.after = cluster_.reign();  // the same one goes on
-      reigns_.back().to_us = 0;
-      put_right(episode);
+    std::erase_if(raw.awaited, [this](const std::string& name) { return is_recovered(name); });
+    if (raw.category == RawIncident::Category::leader && !raw.leader_after &&
+        cluster_.has_leader()) {
+      raw.leader_after = cluster_.known_leader();  // the same one goes on
+      periods_.back().to_us = 0;
+      reclassify(raw);
     }
-    if (episode.waits_for.empty() && (episode.about == Episode::About::others || episode.after)) {
-      episode.after = episode.after ? episode.after : cluster_.reign();
-      episode.to = when;
+    if (raw.awaited.empty() &&
+        (raw.category == RawIncident::Category::followers || raw.leader_after)) {
+      raw.leader_after = raw.leader_after ? raw.leader_after : cluster_.known_leader();
+      raw.to = when;
     }
   }
 }
 
-bool Chronicle::concerns(const Episode& episode, const Sign& sign) const {
-  if (episode.after && !sign.proof.empty() && episode.after->proof == sign.proof) {
+bool IncidentDetector::is_relevant(const RawIncident& raw, const Observation& obs) const {
+  if (raw.leader_after && !obs.evidence.empty() && raw.leader_after->evidence == obs.evidence) {
     return true;  // who has won
   }
-  if (episode.about != Episode::About::leader && episode.about != Episode::About::others) {
+  if (raw.category != RawIncident::Category::leader &&
+      raw.category != RawIncident::Category::followers) {
     return false;
   }
-  if (episode.to) {
-    return is_aftermath(sign) && holds(episode.members, sign.member) &&
-           sign.when.from_us - episode.to->to_us < aftermath_us;
+  if (raw.to) {
+    return is_recovery_event(obs) && contains_name(raw.members, obs.member) &&
+           obs.when.from_us - raw.to->to_us < recovery_window_us;
   }
-  const bool is_leaderless = episode.about == Episode::About::leader && !episode.after;
-  return is_leaderless || names(sign, episode.waits_for);
+  const bool is_leaderless = raw.category == RawIncident::Category::leader && !raw.leader_after;
+  return is_leaderless || mentions(obs, raw.awaited);
 }
 
 // What a member threw away or got on its return belongs to one incident: the last one about it.
-void Chronicle::give_once(const Moment& moment) {
-  Episode* last = nullptr;
-  for (Episode& episode : episodes_) {
-    const bool is_about_it = holds(episode.members, moment.sign.member);
-    if (concerns(episode, moment.sign) &&
-        (last == nullptr || is_about_it || !holds(last->members, moment.sign.member))) {
-      last = &episode;
+void IncidentDetector::assign_to_latest(const ObservationRecord& record) {
+  RawIncident* last = nullptr;
+  for (RawIncident& raw : incidents_) {
+    const bool is_affected = contains_name(raw.members, record.obs.member);
+    if (is_relevant(raw, record.obs) &&
+        (last == nullptr || is_affected || !contains_name(last->members, record.obs.member))) {
+      last = &raw;
     }
   }
   if (last != nullptr) {
-    append(*last, moment);
+    append_record(*last, record);
   }
 }
 
-void Chronicle::give(const Moment& moment) {
-  if (std::holds_alternative<ThrownAway>(moment.sign.body) ||
-      std::holds_alternative<CaughtUp>(moment.sign.body)) {
-    return give_once(moment);
+void IncidentDetector::assign(const ObservationRecord& record) {
+  if (std::holds_alternative<LogTruncated>(record.obs.body) ||
+      std::holds_alternative<SnapshotInstalled>(record.obs.body)) {
+    return assign_to_latest(record);
   }
-  for (Episode& episode : episodes_) {
-    if (concerns(episode, moment.sign)) {
-      append(episode, moment);
+  for (RawIncident& raw : incidents_) {
+    if (is_relevant(raw, record.obs)) {
+      append_record(raw, record);
     }
   }
 }
 
-std::vector<Episode> Chronicle::take_over(std::int64_t before_us) {
-  std::vector<Episode> over;
-  std::vector<Episode> rest;
-  std::size_t too_many = episodes_.size() - std::min(episodes_.size(), episodes_max);
-  for (Episode& episode : episodes_) {
-    const bool is_over = episode.to && (episode.to->to_us < before_us || too_many > 0);
-    too_many -= is_over && too_many > 0 ? 1U : 0U;
-    (is_over ? over : rest).push_back(std::move(episode));
+std::vector<RawIncident> IncidentDetector::extract_finished(std::int64_t before_us) {
+  std::vector<RawIncident> finished;
+  std::vector<RawIncident> remaining;
+  std::size_t excess = incidents_.size() - std::min(incidents_.size(), incidents_max);
+  for (RawIncident& raw : incidents_) {
+    const bool is_finished = raw.to && (raw.to->to_us < before_us || excess > 0);
+    excess -= is_finished && excess > 0 ? 1U : 0U;
+    (is_finished ? finished : remaining).push_back(std::move(raw));
   }
-  episodes_ = std::move(rest);
-  return over;
+  incidents_ = std::move(remaining);
+  return finished;
 }
 
 // ---- Events that are inferred from their consequences ----
 
-void Chronicle::pass_due(std::int64_t until_us) {
-  for (auto due = cluster_.due_us(); due && *due <= until_us; due = cluster_.due_us()) {
-    pass(*due);
+void IncidentDetector::advance_to_resumes(std::int64_t until_us) {
+  for (auto due = cluster_.next_resume_us(); due && *due <= until_us;
+       due = cluster_.next_resume_us()) {
+    advance(*due);
   }
 }
 
 // Somebody founded the cluster or was elected. Who only finds a leader when it begins anew, or when
 // its log begins, tells of no election.
-bool Chronicle::is_beginning(const Sign& sign) const {
-  const auto* won = std::get_if<RoleTaken>(&sign.body);
-  if (won != nullptr && won->role == Role::leader) {
+bool IncidentDetector::is_initial_election(const Observation& obs) const {
+  const auto* change = std::get_if<RoleChanged>(&obs.body);
+  if (change != nullptr && change->role == Role::leader) {
     return true;
   }
-  return std::any_of(recent_.begin(), recent_.end(), [&](const Moment& moment) {
-    const auto* role = std::get_if<RoleTaken>(&moment.sign.body);
-    const auto* vote = std::get_if<VoteAnswered>(&moment.sign.body);
-    const bool elects = (role != nullptr && role->role == Role::candidate) ||
-                        (vote != nullptr && vote->granted && !vote->pre);
-    return sign.inferred ? elects && moment.sign.term == sign.term
-                         : std::holds_alternative<Started>(moment.sign.body);
+  return std::any_of(recent_.begin(), recent_.end(), [&](const ObservationRecord& record) {
+    const auto* role = std::get_if<RoleChanged>(&record.obs.body);
+    const auto* vote = std::get_if<VoteCast>(&record.obs.body);
+    const bool is_election = (role != nullptr && role->role == Role::candidate) ||
+                             (vote != nullptr && vote->granted && !vote->pre_vote);
+    return obs.inferred ? is_election && record.obs.term == obs.term
+                        : std::holds_alternative<Started>(record.obs.body);
   });
 }
 
-bool Chronicle::is_only_found(const Sign& sign) const {
-  return !cluster_.is_witnessed() && std::holds_alternative<Follows>(sign.body);
+bool IncidentDetector::is_leader_only_discovered(const Observation& obs) const {
+  return !cluster_.has_enough_logs() && std::holds_alternative<Following>(obs.body);
 }
 
 // Few can tell, and none of them took part in the election.
-bool Chronicle::is_unseen(const Sign& sign) const {
-  if (!is_only_found(sign)) {
+bool IncidentDetector::is_election_unobserved(const Observation& obs) const {
+  if (!is_leader_only_discovered(obs)) {
     return false;
   }
-  return std::none_of(recent_.begin(), recent_.end(), [&](const Moment& moment) {
-    const auto* role = std::get_if<RoleTaken>(&moment.sign.body);
-    const bool takes_part = std::holds_alternative<VoteAnswered>(moment.sign.body) ||
-                            (role != nullptr && role->role != Role::follower);
-    return takes_part && moment.sign.term == sign.term;
+  return std::none_of(recent_.begin(), recent_.end(), [&](const ObservationRecord& record) {
+    const auto* role = std::get_if<RoleChanged>(&record.obs.body);
+    const bool participated = std::holds_alternative<VoteCast>(record.obs.body) ||
+                              (role != nullptr && role->role != Role::follower);
+    return participated && record.obs.term == obs.term;
   });
 }
 
 // Who comes back finds another leader: that belongs to its absence.
-bool Chronicle::finds_leader(const Sign& sign) {
-  const auto absence = std::find_if(episodes_.rbegin(), episodes_.rend(), [&](const Episode& it) {
-    return it.about == Episode::About::others && !it.to && it.waits_for.contains(sign.member);
-  });
-  if (absence == episodes_.rend()) {
+bool IncidentDetector::attach_to_outage(const Observation& obs) {
+  const auto outage =
+      std::find_if(incidents_.rbegin(), incidents_.rend(), [&](const RawIncident& incident) {
+        return incident.category == RawIncident::Category::followers && !incident.to &&
+               incident.awaited.contains(obs.member);
+      });
+  if (outage == incidents_.rend()) {
     return false;
   }
-  absence->after = cluster_.reign();
-  absence->unseen = true;
+  outage->leader_after = cluster_.known_leader();
+  outage->election_unobserved = true;
   return true;
 }
 
 // ---- Membership changes and other standalone events ----
 
-void Chronicle::note_members(const Before& before,
-                             const Moment& moment,
-                             const MembersChanged& change) {
-  const std::string leader = before.reign ? before.reign->leader : "";
-  std::vector<std::string> whom = change.added;
-  whom.insert(whom.end(), change.promoted.begin(), change.promoted.end());
+void IncidentDetector::on_membership_change(const PriorState& before,
+                                            const ObservationRecord& record,
+                                            const MembershipChanged& change) {
+  const std::string leader = before.known_leader ? before.known_leader->leader : "";
+  std::vector<std::string> affected = change.added;
+  affected.insert(affected.end(), change.promoted.begin(), change.promoted.end());
   for (const std::string& name : change.removed) {
     if (name != leader) {
-      whom.push_back(name);
+      affected.push_back(name);
     }
   }
-  if (whom.empty()) {
+  if (affected.empty()) {
     return;
   }
-  const When& when = moment.sign.when;
-  Episode* episode = nullptr;
-  for (Episode& it : episodes_) {
-    const bool founding =
-        it.by_one && change.removed.empty() && when.from_us - it.to->to_us < founding_us;
-    const bool same = (it.about == Episode::About::members || it.by_one) &&
-                      !change.promoted.empty() &&
-                      std::any_of(whom.begin(), whom.end(), [&](const std::string& name) {
-                        return holds(it.members, name);
-                      });
-    episode = founding || same ? &it : episode;
+  const TimeRange& when = record.obs.when;
+  RawIncident* raw = nullptr;
+  for (RawIncident& incident : incidents_) {
+    const bool is_bootstrap = incident.single_bootstrap && change.removed.empty() &&
+                              when.from_us - incident.to->to_us < bootstrap_window_us;
+    const bool is_continuation =
+        (incident.category == RawIncident::Category::membership || incident.single_bootstrap) &&
+        !change.promoted.empty() &&
+        std::any_of(affected.begin(), affected.end(), [&](const std::string& name) {
+          return contains_name(incident.members, name);
+        });
+    raw = is_bootstrap || is_continuation ? &incident : raw;
   }
-  if (episode == nullptr) {
-    episode = &open(Episode::About::members, before, {.when = when, .proof = moment.sign.proof});
-    episode->moments.clear();
+  if (raw == nullptr) {
+    raw = &open_incident(
+        RawIncident::Category::membership, before, {.when = when, .evidence = record.obs.evidence});
+    raw->records.clear();
   }
-  for (const std::string& name : whom) {
-    if (!holds(episode->members, name)) {
-      episode->members.push_back(name);
+  for (const std::string& name : affected) {
+    if (!contains_name(raw->members, name)) {
+      raw->members.push_back(name);
     }
   }
-  append(*episode, moment);
-  episode->to = when;
+  append_record(*raw, record);
+  raw->to = when;
 }
 
-void Chronicle::note(const Before& before, const Moment& moment) {
-  const Sign& sign = moment.sign;
-  if (const auto* change = std::get_if<MembersChanged>(&sign.body)) {
-    note_members(before, moment, *change);
+void IncidentDetector::record_minor_event(const PriorState& before,
+                                          const ObservationRecord& record) {
+  const Observation& obs = record.obs;
+  if (const auto* change = std::get_if<MembershipChanged>(&obs.body)) {
+    on_membership_change(before, record, *change);
     return;
   }
-  if (const auto* full = std::get_if<Full>(&sign.body)) {
-    return note_full(before, moment, *full);
+  if (const auto* alarm = std::get_if<QuotaAlarm>(&obs.body)) {
+    return on_quota_alarm(before, record, *alarm);
   }
-  if (!is_notable(sign)) {
+  if (!is_minor_event(obs)) {
     return;
   }
-  for (Episode& episode : episodes_) {
-    const bool same =
-        episode.about == Episode::About::note && !std::holds_alternative<Succeeded>(sign.body) &&
-        episode.moments.back().sign.body.index() == sign.body.index() &&
-        holds(episode.members, sign.member) && sign.when.from_us - episode.to->to_us < sequel_us;
-    if (same) {
-      append(episode, moment);
-      episode.to = sign.when;
+  for (RawIncident& raw : incidents_) {
+    const bool is_continuation = raw.category == RawIncident::Category::minor_event &&
+                                 !std::holds_alternative<LeaderChanged>(obs.body) &&
+                                 raw.records.back().obs.body.index() == obs.body.index() &&
+                                 contains_name(raw.members, obs.member) &&
+                                 obs.when.from_us - raw.to->to_us < repeat_window_us;
+    if (is_continuation) {
+      append_record(raw, record);
+      raw.to = obs.when;
     }
-    if (same || concerns(episode, sign)) {
+    if (is_continuation || is_relevant(raw, obs)) {
       return;
     }
   }
-  Episode& episode = open(Episode::About::note, before, {.when = sign.when, .proof = sign.proof});
-  episode.moments = {moment};
-  episode.members = {sign.member};
-  episode.to = sign.when;
+  RawIncident& raw = open_incident(
+      RawIncident::Category::minor_event, before, {.when = obs.when, .evidence = obs.evidence});
+  raw.records = {record};
+  raw.members = {obs.member};
+  raw.to = obs.when;
 }
 
 // All members tell of it, and it lasts until somebody lifts it.
-void Chronicle::note_full(const Before& before, const Moment& moment, const Full& full) {
-  const auto known = std::find_if(episodes_.rbegin(), episodes_.rend(), [](const Episode& it) {
-    return it.about == Episode::About::note && !it.to &&
-           std::holds_alternative<Full>(it.moments.front().sign.body);
-  });
-  if (known != episodes_.rend() && !full.begins) {
-    known->to = moment.sign.when;
-  } else if (known == episodes_.rend() && full.begins) {
-    Episode& episode =
-        open(Episode::About::note, before, {.when = moment.sign.when, .proof = moment.sign.proof});
-    episode.moments = {moment};
-    episode.members = {full.by.empty() ? moment.sign.member : full.by};
+void IncidentDetector::on_quota_alarm(const PriorState& before,
+                                      const ObservationRecord& record,
+                                      const QuotaAlarm& alarm) {
+  const auto known =
+      std::find_if(incidents_.rbegin(), incidents_.rend(), [](const RawIncident& incident) {
+        return incident.category == RawIncident::Category::minor_event && !incident.to &&
+               std::holds_alternative<QuotaAlarm>(incident.records.front().obs.body);
+      });
+  if (known != incidents_.rend() && !alarm.active) {
+    known->to = record.obs.when;
+  } else if (known == incidents_.rend() && alarm.active) {
+    RawIncident& raw = open_incident(RawIncident::Category::minor_event,
+                                     before,
+                                     {.when = record.obs.when, .evidence = record.obs.evidence});
+    raw.records = {record};
+    raw.members = {alarm.member.empty() ? record.obs.member : alarm.member};
   }
 }
 
@@ -762,111 +803,118 @@ void Chronicle::note_full(const Before& before, const Moment& moment, const Full
 
 // Its terms, entries and members say nothing of the one that is told of. What names no cluster, as
 // log lines and faults do, is about that one.
-bool Chronicle::is_of_another(const Sign& sign) {
-  if (sign.member.empty()) {
-    for (Other& other : others_) {
-      other.cluster.take(sign);  // who is silent, or was cut off, is so in all of them
+bool IncidentDetector::route_to_other_cluster(const Observation& obs) {
+  if (obs.member.empty()) {
+    for (OtherCluster& other : other_clusters_) {
+      other.cluster.observe(obs);  // who is silent, or was cut off, is so in all of them
     }
   }
-  if (sign.run.empty() || sign.member.empty()) {
+  if (obs.cluster_id.empty() || obs.member.empty()) {
     return false;
   }
-  run_ = run_.empty() ? sign.run : run_;
-  leave_others(sign);
-  if (sign.run == run_) {
+  cluster_id_ = cluster_id_.empty() ? obs.cluster_id : cluster_id_;
+  leave_other_clusters(obs);
+  if (obs.cluster_id == cluster_id_) {
     return false;
   }
-  Other& other = other_of(sign.run);
-  const Member* speaker = other.cluster.find(sign.member);
-  const bool is_known = speaker != nullptr && Cluster::is_heard(*speaker);
-  if (is_better(other.cluster, is_known ? 0 : 1)) {
-    tell_of(other, sign.when);
+  OtherCluster& other = find_or_add_cluster(obs.cluster_id);
+  const MemberInfo* member = other.cluster.find(obs.member);
+  const bool is_reporting = member != nullptr && Cluster::is_reporting(*member);
+  if (is_preferred(other.cluster, is_reporting ? 0 : 1)) {
+    switch_to(other, obs.when);
     return false;
   }
-  Sign known = sign;
-  other.cluster.complete(known);
-  other.cluster.take(known);
-  other.recent.push_back({std::move(known), other.cluster.states()});
+  Observation completed = obs;
+  other.cluster.fill_in(completed);
+  other.cluster.observe(completed);
+  other.recent.push_back({std::move(completed), other.cluster.states()});
   while (other.recent.size() > recent_max ||
-         end_of(other.recent.front().sign) < sign.when.from_us - recent_us) {
+         end_time_us(other.recent.front().obs) < obs.when.from_us - recent_window_us) {
     other.recent.pop_front();
   }
-  keep_places();
+  align_slots();
   return true;
 }
 
 // A server is in one cluster at a time, and for the others its process is gone.
-void Chronicle::leave_others(const Sign& sign) {
-  const auto is_there = [&](const Cluster& cluster) {
-    const Member* member = cluster.find(sign.member);
-    return member != nullptr && Cluster::is_heard(*member);
+void IncidentDetector::leave_other_clusters(const Observation& obs) {
+  const auto is_reporting = [&](const Cluster& cluster) {
+    const MemberInfo* member = cluster.find(obs.member);
+    return member != nullptr && Cluster::is_reporting(*member);
   };
-  const Sign end{.when = sign.when,
-                 .member = sign.member,
-                 .proof = sign.proof,
-                 .body = Ended{.why = Ended::Why::unseen, .error = {}}};
-  for (Other& other : others_) {
-    if (other.run != sign.run && is_there(other.cluster)) {
-      other.cluster.take(end);
+  const Observation exited{.when = obs.when,
+                           .member = obs.member,
+                           .evidence = obs.evidence,
+                           .body = Exited{.reason = Exited::Reason::unlogged, .error = {}}};
+  for (OtherCluster& other : other_clusters_) {
+    if (other.cluster_id != obs.cluster_id && is_reporting(other.cluster)) {
+      other.cluster.observe(exited);
     }
   }
-  if (run_ != sign.run && is_there(cluster_)) {
-    take(end);
+  if (cluster_id_ != obs.cluster_id && is_reporting(cluster_)) {
+    observe(exited);
   }
 }
 
-Chronicle::Other& Chronicle::other_of(const std::string& run) {
-  const auto known = std::ranges::find(others_, run, &Other::run);
-  if (known != others_.end()) {
-    std::rotate(known, known + 1, others_.end());
-    return others_.back();
+IncidentDetector::OtherCluster& IncidentDetector::find_or_add_cluster(
+    const std::string& cluster_id) {
+  const auto known = std::ranges::find(other_clusters_, cluster_id, &OtherCluster::cluster_id);
+  if (known != other_clusters_.end()) {
+    std::rotate(known, known + 1, other_clusters_.end());
+    return other_clusters_.back();
   }
-  if (others_.size() >= others_max) {
-    others_.pop_front();
+  if (other_clusters_.size() >= other_clusters_max) {
+    other_clusters_.pop_front();
   }
-  others_.push_back({.run = run, .cluster = cluster_.begun_anew(), .recent = {}});
-  return others_.back();
+  other_clusters_.push_back(
+      {.cluster_id = cluster_id, .cluster = cluster_.empty_copy(), .recent = {}});
+  return other_clusters_.back();
 }
 
 // With so many more than are heard there by now.
-bool Chronicle::is_better(const Cluster& other, std::size_t more) const {
-  const std::size_t heard = other.heard() + more;
-  return heard > cluster_.heard() ||
-         (heard == cluster_.heard() && other.is_led() && !cluster_.is_led());
+bool IncidentDetector::is_preferred(const Cluster& other, std::size_t extra_members) const {
+  const std::size_t reporting = other.reporting_count() + extra_members;
+  return reporting > cluster_.reporting_count() ||
+         (reporting == cluster_.reporting_count() && other.has_leader() && !cluster_.has_leader());
 }
 
-void Chronicle::choose_cluster(const When& when) {
-  const auto better = std::ranges::find_if(
-      others_, [this](const Other& other) { return is_better(other.cluster, 0); });
-  if (better != others_.end()) {
-    tell_of(*better, when);
+void IncidentDetector::choose_cluster(const TimeRange& when) {
+  const auto better = std::ranges::find_if(other_clusters_, [this](const OtherCluster& other) {
+    return is_preferred(other.cluster, 0);
+  });
+  if (better != other_clusters_.end()) {
+    switch_to(*better, when);
   }
 }
 
 // What went on in the old one is over, as far as anybody can tell.
-void Chronicle::tell_of(Other& other, const When& when) {
-  for (Episode& episode : episodes_) {
-    episode.to = episode.to.value_or(when);
+void IncidentDetector::switch_to(OtherCluster& other, const TimeRange& when) {
+  for (RawIncident& raw : incidents_) {
+    raw.to = raw.to.value_or(when);
   }
-  end_reign(when);
-  std::swap(run_, other.run);
+  end_leadership(when);
+  std::swap(cluster_id_, other.cluster_id);
   std::swap(cluster_, other.cluster);
   std::swap(recent_, other.recent);
-  earlier_.clear();
-  if (const std::optional<Reigned>& reign = cluster_.reign()) {
-    note_reign(*reign);
-    begin({}, {.when = reign->since, .member = reign->leader, .proof = reign->proof, .body = {}});
+  states_before_recent_.clear();
+  if (const std::optional<KnownLeader>& known_leader = cluster_.known_leader()) {
+    start_leadership(*known_leader);
+    on_first_leader({},
+                    {.when = known_leader->since,
+                     .member = known_leader->leader,
+                     .evidence = known_leader->evidence,
+                     .body = {}});
   }
 }
 
 // So that the states of all of them can stand side by side.
-void Chronicle::keep_places() {
-  for (Other& other : others_) {
-    cluster_.keep_places_of(other.cluster);
+void IncidentDetector::align_slots() {
+  for (OtherCluster& other : other_clusters_) {
+    cluster_.align_slots_with(other.cluster);
   }
-  for (Other& other : others_) {
-    other.cluster.keep_places_of(cluster_);
+  for (OtherCluster& other : other_clusters_) {
+    other.cluster.align_slots_with(cluster_);
   }
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -4,45 +4,45 @@
 
 #include <algorithm>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
-bool has_answered(const Election& election, const std::string& voter) {
+bool has_voted(const Election& election, const std::string& voter) {
   return std::any_of(election.votes.begin(), election.votes.end(), [&](const auto& vote) {
     return vote.first == voter;
   });
 }
 
 // The same may be told twice: by the voter, and by the candidate.
-void count(Election& election, const Sign& sign, const VoteAnswered& vote) {
-  if (!has_answered(election, sign.member)) {
-    election.votes.emplace_back(sign.member, vote.granted);
+void record_vote(Election& election, const Observation& obs, const VoteCast& vote) {
+  if (!has_voted(election, obs.member)) {
+    election.votes.emplace_back(obs.member, vote.granted);
   }
-  (vote.granted ? election.granted : election.refused).push_back(sign.proof);
+  (vote.granted ? election.grant_evidence : election.rejection_evidence).push_back(obs.evidence);
   // That the log is behind explains more than that another was quicker.
-  if (!vote.granted && (election.refusal == VoteAnswered::Refusal::none ||
-                        vote.refusal == VoteAnswered::Refusal::log_behind)) {
-    election.refusal = vote.refusal;
-    election.refused_by = sign.member;
-    election.lacks = vote.lacks;
+  if (!vote.granted && (election.reject_reason == VoteCast::RejectReason::none ||
+                        vote.reject_reason == VoteCast::RejectReason::log_behind)) {
+    election.reject_reason = vote.reject_reason;
+    election.rejected_by = obs.member;
+    election.missing_entries = vote.missing_entries;
   }
 }
 
 // The leader names its voters; their own words lead to the proof.
-void add_voters(Election& election, const Sign& sign, const RoleTaken& role) {
+void add_voters(Election& election, const Observation& obs, const RoleChanged& role) {
   for (const std::string& voter : role.votes) {
-    if (voter != election.candidate && !has_answered(election, voter)) {
+    if (voter != election.candidate && !has_voted(election, voter)) {
       election.votes.emplace_back(voter, true);
-      election.granted.push_back(sign.proof);
+      election.grant_evidence.push_back(obs.evidence);
     }
   }
 }
 
-std::vector<std::string> who(const Election& election, bool granted) {
+std::vector<std::string> filter_voters(const Election& election, bool granted) {
   std::vector<std::string> names;
-  for (const auto& [name, yes] : election.votes) {
-    if (yes == granted) {
+  for (const auto& [name, vote] : election.votes) {
+    if (vote == granted) {
       names.push_back(name);
     }
   }
@@ -50,25 +50,26 @@ std::vector<std::string> who(const Election& election, bool granted) {
 }
 
 // "node0", "both others", "all seven others".
-std::string voters_text(const std::vector<std::string>& names) {
-  constexpr std::size_t few = 3;
-  return names.size() <= few ? list_text(names) : count_text(names.size()) + " others";
+std::string format_voters(const std::vector<std::string>& names) {
+  constexpr std::size_t listed_max = 3;
+  return names.size() <= listed_max ? format_list(names) : format_count(names.size()) + " others";
 }
 
-std::vector<Election> candidacies(const Episode& episode) {
+std::vector<Election> collect_candidacies(const RawIncident& raw) {
   std::vector<Election> elections;
-  for (const Moment& moment : episode.moments) {
-    const Sign& sign = moment.sign;
-    const auto* role = std::get_if<RoleTaken>(&sign.body);
-    const bool is_known = std::any_of(elections.begin(), elections.end(), [&](const auto& it) {
-      return it.candidate == sign.member && (sign.term == 0 || it.term == sign.term);
-    });
+  for (const ObservationRecord& record : raw.records) {
+    const Observation& obs = record.obs;
+    const auto* role = std::get_if<RoleChanged>(&obs.body);
+    const bool is_known =
+        std::any_of(elections.begin(), elections.end(), [&](const auto& election) {
+          return election.candidate == obs.member && (obs.term == 0 || election.term == obs.term);
+        });
     if (role != nullptr && role->role == Role::candidate && !is_known) {
       elections.emplace_back();
-      elections.back().term = sign.term;
-      elections.back().candidate = sign.member;
-      elections.back().asked = sign.when;
-      elections.back().proof = sign.proof;
+      elections.back().term = obs.term;
+      elections.back().candidate = obs.member;
+      elections.back().started = obs.when;
+      elections.back().evidence = obs.evidence;
     }
   }
   return elections;
@@ -77,224 +78,236 @@ std::vector<Election> candidacies(const Episode& episode) {
 // The last one that may have begun before the sign. Who refuses may stay in its own term.
 Election* find_election(std::vector<Election>& elections,
                         const std::string& candidate,
-                        const Sign& sign,
+                        const Observation& obs,
                         bool any_term = false) {
-  const auto found = std::find_if(elections.rbegin(), elections.rend(), [&](const Election& it) {
-    return it.candidate == candidate && it.asked.from_us <= sign.when.to_us &&
-           (any_term || sign.term == 0 || it.term == sign.term);
-  });
+  const auto found =
+      std::find_if(elections.rbegin(), elections.rend(), [&](const Election& election) {
+        return election.candidate == candidate && election.started.from_us <= obs.when.to_us &&
+               (any_term || obs.term == 0 || election.term == obs.term);
+      });
   return found == elections.rend() ? nullptr : &*found;
 }
 
 // One may be lost at every start.
 constexpr std::uint64_t elections_min = 2;
 
-bool names_leader(const Sign& sign) {
-  const auto* taken = std::get_if<RoleTaken>(&sign.body);
-  const auto* follows = std::get_if<Follows>(&sign.body);
-  return (taken != nullptr && taken->role == Role::leader) ||
-         (follows != nullptr && !follows->leader.empty()) ||
-         std::holds_alternative<Succeeded>(sign.body) ||
-         std::holds_alternative<HeardLeader>(sign.body);
+bool implies_leader(const Observation& obs) {
+  const auto* change = std::get_if<RoleChanged>(&obs.body);
+  const auto* following = std::get_if<Following>(&obs.body);
+  return (change != nullptr && change->role == Role::leader) ||
+         (following != nullptr && !following->leader.empty()) ||
+         std::holds_alternative<LeaderChanged>(obs.body) ||
+         std::holds_alternative<LeaderContact>(obs.body);
 }
 
-std::vector<std::string> listed(const std::set<std::string>& names) {
+std::vector<std::string> to_vector(const std::set<std::string>& names) {
   return {names.begin(), names.end()};
 }
 
 }  // namespace
 
-std::vector<Election> elections_of(const Episode& episode) {
-  std::vector<Election> elections = candidacies(episode);
-  for (const Moment& moment : episode.moments) {
-    const Sign& sign = moment.sign;
-    if (const auto* role = std::get_if<RoleTaken>(&sign.body)) {
+std::vector<Election> collect_elections(const RawIncident& raw) {
+  std::vector<Election> elections = collect_candidacies(raw);
+  for (const ObservationRecord& record : raw.records) {
+    const Observation& obs = record.obs;
+    if (const auto* role = std::get_if<RoleChanged>(&obs.body)) {
       Election* won =
-          role->role == Role::leader ? find_election(elections, sign.member, sign) : nullptr;
+          role->role == Role::leader ? find_election(elections, obs.member, obs) : nullptr;
       if (won != nullptr) {
-        add_voters(*won, sign, *role);
+        add_voters(*won, obs, *role);
       }
-    } else if (const auto* no = std::get_if<RefusalHeard>(&sign.body)) {
-      Election* lost = find_election(elections, sign.member, sign);
-      if (lost != nullptr && !has_answered(*lost, no->from)) {
-        lost->votes.emplace_back(no->from, false);
-        lost->refused.push_back(sign.proof);
+    } else if (const auto* rejection = std::get_if<VoteRejected>(&obs.body)) {
+      Election* lost = find_election(elections, obs.member, obs);
+      if (lost != nullptr && !has_voted(*lost, rejection->from)) {
+        lost->votes.emplace_back(rejection->from, false);
+        lost->rejection_evidence.push_back(obs.evidence);
       }
-    } else if (const auto* vote = std::get_if<VoteAnswered>(&sign.body)) {
-      Election* asked = find_election(elections, vote->candidate, sign, !vote->granted);
-      if (asked != nullptr && !vote->pre && vote->candidate != sign.member) {
-        count(*asked, sign, *vote);
+    } else if (const auto* vote = std::get_if<VoteCast>(&obs.body)) {
+      Election* election = find_election(elections, vote->candidate, obs, !vote->granted);
+      if (election != nullptr && !vote->pre_vote && vote->candidate != obs.member) {
+        record_vote(*election, obs, *vote);
       }
     }
   }
   return elections;
 }
 
-bool is_won(const Episode& episode, const Election& election) {
-  const bool leads_after = episode.after && episode.after->term == election.term &&
-                           episode.after->leader == election.candidate;
+bool is_won(const RawIncident& raw, const Election& election) {
+  const bool leads_after = raw.leader_after && raw.leader_after->term == election.term &&
+                           raw.leader_after->leader == election.candidate;
   // Or it led for a moment, before another one did.
   return leads_after ||
-         std::any_of(episode.moments.begin(), episode.moments.end(), [&](const Moment& moment) {
-           const auto* role = std::get_if<RoleTaken>(&moment.sign.body);
+         std::any_of(raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
+           const auto* role = std::get_if<RoleChanged>(&record.obs.body);
            return role != nullptr && role->role == Role::leader &&
-                  moment.sign.member == election.candidate && moment.sign.term == election.term;
+                  record.obs.member == election.candidate && record.obs.term == election.term;
          });
 }
 
-Election won_election(const Episode& episode, const std::vector<Election>& elections) {
-  const auto won = std::find_if(elections.rbegin(), elections.rend(), [&](const Election& it) {
-    return is_won(episode, it);
-  });
+Election find_won_election(const RawIncident& raw, const std::vector<Election>& elections) {
+  const auto won = std::find_if(elections.rbegin(),
+                                elections.rend(),
+                                [&](const Election& election) { return is_won(raw, election); });
   return won == elections.rend() ? Election{} : *won;
 }
 
-Text asked_text(const Election& election) {
-  Text text = phrase("{} requested votes", {proved(election.candidate, {election.proof})});
-  const std::vector<std::string> yes = who(election, true);
-  const std::vector<std::string> no = who(election, false);
-  const Text answer =
-      !yes.empty()  ? phrase(", and {}.", {proved(voters_text(yes) + " agreed", election.granted)})
-      : !no.empty() ? phrase(". {}.", {proved(voters_text(no) + " refused", election.refused)})
-                    : phrase(".");
-  text.insert(text.end(), answer.begin(), answer.end());
+Text render_vote_request(const Election& election) {
+  Text text =
+      format_text("{} requested votes", {with_evidence(election.candidate, {election.evidence})});
+  const std::vector<std::string> granted = filter_voters(election, true);
+  const std::vector<std::string> rejected = filter_voters(election, false);
+  const Text outcome =
+      !granted.empty()
+          ? format_text(
+                ", and {}.",
+                {with_evidence(format_voters(granted) + " agreed", election.grant_evidence)})
+      : !rejected.empty()
+          ? format_text(
+                ". {}.",
+                {with_evidence(format_voters(rejected) + " refused", election.rejection_evidence)})
+          : format_text(".");
+  text.insert(text.end(), outcome.begin(), outcome.end());
   return text;
 }
 
-Text refusal_text(const Election& election) {
-  const Part voter = plain(election.refused_by);
-  const Part candidate = plain(election.candidate);
+Text render_reject_reason(const Election& election) {
+  const TextSpan voter = plain(election.rejected_by);
+  const TextSpan candidate = plain(election.candidate);
   if (election.votes.empty()) {
-    return phrase("No voter responded in time.");
+    return format_text("No voter responded in time.");
   }
-  switch (election.refusal) {
-    case VoteAnswered::Refusal::none:
+  switch (election.reject_reason) {
+    case VoteCast::RejectReason::none:
       return {};
-    case VoteAnswered::Refusal::leader_alive:
-      return phrase("{} had recently received a heartbeat from the leader.", {voter});
-    case VoteAnswered::Refusal::already_voted:
-      return phrase("{} had already voted for another candidate.", {voter});
-    case VoteAnswered::Refusal::old_term:
-      return phrase("{} had a stale term.", {candidate});
-    case VoteAnswered::Refusal::log_behind:
-      return election.lacks == 0
-                 ? phrase("The log of {} was behind that of {}.", {candidate, voter})
-                 : phrase("{} was {} behind.",
-                          {candidate, plain(count_text(election.lacks, "entry", "entries"))});
+    case VoteCast::RejectReason::leader_alive:
+      return format_text("{} had recently received a heartbeat from the leader.", {voter});
+    case VoteCast::RejectReason::already_voted:
+      return format_text("{} had already voted for another candidate.", {voter});
+    case VoteCast::RejectReason::stale_term:
+      return format_text("{} had a stale term.", {candidate});
+    case VoteCast::RejectReason::log_behind:
+      return election.missing_entries == 0
+                 ? format_text("The log of {} was behind that of {}.", {candidate, voter})
+                 : format_text("{} was {} behind.",
+                               {candidate,
+                                plain(format_count(election.missing_entries, "entry", "entries"))});
   }
   return {};
 }
 
-Text won_text(const Election& election, const Reigned& leader) {
-  const std::vector<std::string> voters = who(election, true);
-  const Part name = proved(leader.leader, {leader.proof});
+Text render_election_win(const Election& election, const KnownLeader& leader) {
+  const std::vector<std::string> voters = filter_voters(election, true);
+  const TextSpan name = with_evidence(leader.leader, {leader.evidence});
   if (voters.empty()) {
-    return phrase("{} became leader in {}.", {name, named_term(leader.term)});
+    return format_text("{} became leader in {}.", {name, term_span(leader.term)});
   }
   const std::string votes = voters.size() == 1 ? "the vote of " : "the votes of ";
-  return phrase(
-      "{} became leader in {}, with {}.",
-      {name, named_term(leader.term), proved(votes + voters_text(voters), election.granted)});
+  return format_text("{} became leader in {}, with {}.",
+                     {name,
+                      term_span(leader.term),
+                      with_evidence(votes + format_voters(voters), election.grant_evidence)});
 }
 
 // ---- nobody was ever elected ----
 
-void Unelected::take(const Sign& sign) {
-  is_led_ = is_led_ || names_leader(sign);
-  if (is_led_) {
+void LeaderlessDetector::observe(const Observation& obs) {
+  has_seen_leader_ = has_seen_leader_ || implies_leader(obs);
+  if (has_seen_leader_) {
     return;
   }
-  const auto note = [&](std::set<std::string>& names, const std::string& name) {
+  const auto insert_bounded = [&](std::set<std::string>& names, const std::string& name) {
     if (names.size() < members_max_) {
       names.insert(name);
     }
   };
-  if (const auto* taken = std::get_if<RoleTaken>(&sign.body)) {
-    take(sign, *taken);
-  } else if (const auto* link = std::get_if<Connection>(&sign.body)) {
-    link->up ? void(unreached_.erase(link->peer)) : note(unreached_, link->peer);
-  } else if (const auto* silent = std::get_if<Unanswered>(&sign.body)) {
-    note(unreached_, silent->by);
-  } else if (const auto* heard = std::get_if<RefusalHeard>(&sign.body)) {
-    note(refused_by_, heard->from);
-  } else if (const auto* vote = std::get_if<VoteAnswered>(&sign.body);
+  if (const auto* change = std::get_if<RoleChanged>(&obs.body)) {
+    observe(obs, *change);
+  } else if (const auto* connection = std::get_if<Connection>(&obs.body)) {
+    connection->up ? void(unreachable_.erase(connection->peer))
+                   : insert_bounded(unreachable_, connection->peer);
+  } else if (const auto* failed = std::get_if<VoteRequestFailed>(&obs.body)) {
+    insert_bounded(unreachable_, failed->peer);
+  } else if (const auto* rejection = std::get_if<VoteRejected>(&obs.body)) {
+    insert_bounded(rejected_by_, rejection->from);
+  } else if (const auto* vote = std::get_if<VoteCast>(&obs.body);
              vote != nullptr && !vote->granted && candidates_.contains(vote->candidate)) {
-    note(refused_by_, sign.member);
+    insert_bounded(rejected_by_, obs.member);
   }
 }
 
-void Unelected::take(const Sign& sign, const RoleTaken& taken) {
-  const bool is_known = candidates_.contains(sign.member);
-  if ((taken.role != Role::candidate && taken.role != Role::pre_candidate) ||
+void LeaderlessDetector::observe(const Observation& obs, const RoleChanged& change) {
+  const bool is_known = candidates_.contains(obs.member);
+  if ((change.role != Role::candidate && change.role != Role::pre_candidate) ||
       (!is_known && candidates_.size() >= members_max_)) {
     return;
   }
   if (candidates_.empty()) {
-    first_ = sign.proof;
-    from_ = sign.when;
+    first_event_id_ = obs.evidence;
+    from_ = obs.when;
   }
-  to_ = sign.when;
-  Candidate& it = candidates_[sign.member];
-  it.elections += taken.role == Role::candidate && it.asked_before ? 0 : 1;
-  it.asked_before = taken.role == Role::pre_candidate;
+  to_ = obs.when;
+  Candidate& candidate = candidates_[obs.member];
+  candidate.elections += change.role == Role::candidate && candidate.in_pre_vote ? 0 : 1;
+  candidate.in_pre_vote = change.role == Role::pre_candidate;
 }
 
-std::optional<Incident> Unelected::tell(const Cluster& cluster) const {
+std::optional<Incident> LeaderlessDetector::render(const Cluster& cluster) const {
   std::uint64_t elections = 0;
   std::vector<std::string> names;
-  for (const auto& [name, it] : candidates_) {
-    elections += it.elections;
+  for (const auto& [name, candidate] : candidates_) {
+    elections += candidate.elections;
     names.push_back(name);
   }
-  if (is_led_ || elections < elections_min) {
+  if (has_seen_leader_ || elections < elections_min) {
     return std::nullopt;
   }
-  const std::string times = duration_text(between(from_, to_));
+  const std::string duration = format_duration(elapsed(from_, to_));
   Incident incident{
-      .id = first_,
+      .id = first_event_id_,
       .from = from_,
       .to = std::nullopt,
       .kind = "no-leader-elected",
       .level = Level::bad,
-      .head = phrase("{} requested votes {} times in {}, and {} elected.",
-                     {strong(list_text(names)),
-                      strong(count_text(elections)),
-                      {.text = times, .proof = {}},
-                      {.text = names.size() > 1 ? "none was" : "was not", .proof = {}}}),
-      .cost = {},
-      .cause = cause(),
+      .title = format_text("{} requested votes {} times in {}, and {} elected.",
+                           {strong(format_list(names)),
+                            strong(format_count(elections)),
+                            {.text = duration, .evidence = {}},
+                            {.text = names.size() > 1 ? "none was" : "was not", .evidence = {}}}),
+      .impact = {},
+      .cause = render_cause(),
       .members = names,
       .leader = {},
       .no_writes_us = {},
-      .cost_known = false,
-      .before = cluster.states(),
-      .rows = {}};
-  incident.rows.push_back({.at = from_,
-                           .mark = Mark::ask,
-                           .member = names.front(),
-                           .text = phrase("{} requested votes.", {proved(names.front(), {first_})}),
-                           .why = {},
-                           .votes = {},
-                           .states = cluster.states(),
-                           .until_next = {}});
+      .impact_known = false,
+      .states_before = cluster.states(),
+      .steps = {}};
+  incident.steps.push_back({.at = from_,
+                            .icon = Icon::campaign,
+                            .member = names.front(),
+                            .text = format_text("{} requested votes.",
+                                                {with_evidence(names.front(), {first_event_id_})}),
+                            .reason = {},
+                            .votes = {},
+                            .states = cluster.states(),
+                            .until_next = {}});
   return incident;
 }
 
-Text Unelected::cause() const {
-  if (unreached_.empty() && refused_by_.empty()) {
-    return phrase("No candidate won a quorum of votes. The other nodes' logs would show why.");
+Text LeaderlessDetector::render_cause() const {
+  if (unreachable_.empty() && rejected_by_.empty()) {
+    return format_text("No candidate won a quorum of votes. The other nodes' logs would show why.");
   }
   Text text;
-  if (!unreached_.empty()) {
+  if (!unreachable_.empty()) {
     add_sentence(text,
-                 phrase("{} {} unreachable.",
-                        {strong(list_text(listed(unreached_))),
-                         {.text = unreached_.size() > 1 ? "were" : "was", .proof = {}}}));
+                 format_text("{} {} unreachable.",
+                             {strong(format_list(to_vector(unreachable_))),
+                              {.text = unreachable_.size() > 1 ? "were" : "was", .evidence = {}}}));
   }
-  if (!refused_by_.empty()) {
-    add_sentence(text, phrase("{} refused.", {strong(list_text(listed(refused_by_)))}));
+  if (!rejected_by_.empty()) {
+    add_sentence(text, format_text("{} refused.", {strong(format_list(to_vector(rejected_by_)))}));
   }
   return text;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

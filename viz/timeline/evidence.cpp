@@ -4,137 +4,144 @@
 #include <optional>
 #include <set>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 // Whether it ran and could answer then, as far as that is known.
-bool was_there(const Question& it, const std::string& name, std::int64_t at_us) {
-  if (is_full(it, name, at_us, "none")) {
+bool was_available(const CauseInput& input, const std::string& name, std::int64_t at_us) {
+  if (is_disk_full(input, name, at_us, "none")) {
     return false;  // it answers nothing that it would have to store
   }
   // Who hears no leader has nothing to say until it asks for votes.
-  const std::optional<Silence> silence = it.voices.silence(name, at_us, at_us + 1);
-  if (it.voices.is_steady(name) && silence &&
-      silence->to_us - silence->from_us > Voices::usual_us) {
+  const std::optional<Silence> silence = input.activity.longest_silence(name, at_us, at_us + 1);
+  if (input.activity.emits_regularly(name) && silence &&
+      silence->to_us - silence->from_us > ActivityTracker::default_threshold_us) {
     return false;
   }
-  const std::vector<Member>& members = it.cluster.members();
-  const auto place = static_cast<std::size_t>(
-      std::find_if(
-          members.begin(), members.end(), [&](const Member& one) { return one.name == name; }) -
+  const std::vector<MemberInfo>& members = input.cluster.members();
+  const auto slot = static_cast<std::size_t>(
+      std::find_if(members.begin(),
+                   members.end(),
+                   [&](const MemberInfo& member) { return member.name == name; }) -
       members.begin());
-  const States* states = &it.episode.states;
-  for (const Moment& moment : it.episode.moments) {
-    states = moment.sign.when.from_us <= at_us ? &moment.states : states;
+  const MemberStates* states = &input.raw.states_before;
+  for (const ObservationRecord& record : input.raw.records) {
+    states = record.obs.when.from_us <= at_us ? &record.states : states;
   }
-  return place >= states->size() || ((*states)[place].is != MemberState::Is::down &&
-                                     !(*states)[place].cut_off && !(*states)[place].stands_still);
+  return slot >= states->size() || ((*states)[slot].role != MemberState::Role::down &&
+                                    !(*states)[slot].partitioned && !(*states)[slot].paused);
 }
 
 }  // namespace
 
-const Sign* began_unseen(const Episode& episode, std::string_view member) {
-  constexpr std::int64_t at_once_us = 1000;
+const Observation* find_unlogged_exit(const RawIncident& raw, std::string_view member) {
+  constexpr std::int64_t simultaneous_us = 1000;
   const auto found =
-      std::find_if(episode.moments.begin(), episode.moments.end(), [&](const Moment& moment) {
-        const Sign& sign = moment.sign;
-        const auto* ended = std::get_if<Ended>(&sign.body);
-        return ended != nullptr && ended->why == Ended::Why::unseen &&
-               (member.empty() || sign.member == member) &&
-               sign.when.from_us - episode.from.from_us < at_once_us;
+      std::find_if(raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
+        const Observation& obs = record.obs;
+        const auto* exited = std::get_if<Exited>(&obs.body);
+        return exited != nullptr && exited->reason == Exited::Reason::unlogged &&
+               (member.empty() || obs.member == member) &&
+               obs.when.from_us - raw.from.from_us < simultaneous_us;
       });
-  return found == episode.moments.end() ? nullptr : &found->sign;
+  return found == raw.records.end() ? nullptr : &found->obs;
 }
 
-const Sign* gave_up(const Question& it) {
-  return own<RoleTaken>(it, [](const Sign&, const RoleTaken& role) {
-    return role.why == RoleTaken::Why::no_majority;
+const Observation* find_step_down(const CauseInput& input) {
+  return find_first_by_member<RoleChanged>(input, [](const Observation&, const RoleChanged& role) {
+    return role.reason == RoleChanged::Reason::quorum_lost;
   });
 }
 
-bool spoke_between(const Question& it, std::int64_t from_us, std::int64_t to_us) {
+bool was_active_between(const CauseInput& input, std::int64_t from_us, std::int64_t to_us) {
   return std::any_of(
-      it.episode.moments.begin(), it.episode.moments.end(), [&](const Moment& moment) {
-        const Sign& sign = moment.sign;
-        return sign.member == it.member && sign.when.from_us > from_us && sign.when.to_us < to_us;
+      input.raw.records.begin(), input.raw.records.end(), [&](const ObservationRecord& record) {
+        const Observation& obs = record.obs;
+        return obs.member == input.member && obs.when.from_us > from_us && obs.when.to_us < to_us;
       });
 }
 
-bool is_full(const Question& it,
-             const std::string& member,
-             std::int64_t at_us,
-             std::string_view space) {
+bool is_disk_full(const CauseInput& input,
+                  const std::string& member,
+                  std::int64_t at_us,
+                  std::string_view space) {
   bool full = false;
-  for (const Moment& moment : it.episode.moments) {
-    const Sign& sign = moment.sign;
-    if (sign.member != member || sign.when.from_us > at_us) {
+  for (const ObservationRecord& record : input.raw.records) {
+    const Observation& obs = record.obs;
+    if (obs.member != member || obs.when.from_us > at_us) {
       continue;
     }
-    const auto* fault = std::get_if<Fault>(&sign.body);
-    if (std::holds_alternative<Started>(sign.body) || (fault != nullptr && !fault->begins)) {
+    const auto* fault = std::get_if<Fault>(&obs.body);
+    if (std::holds_alternative<Started>(obs.body) || (fault != nullptr && !fault->active)) {
       full = false;
     } else if (fault != nullptr && fault->kind == "disk-full" &&
-               (space.empty() || fault->text == space)) {
+               (space.empty() || fault->detail == space)) {
       full = true;
     }
   }
   return full;
 }
 
-bool others_were_there(const Question& it, std::int64_t at_us) {
-  const std::vector<std::string>& voters = it.episode.voters;
-  const auto there = std::count_if(voters.begin(), voters.end(), [&](const std::string& name) {
-    return name == it.member || was_there(it, name, at_us);
+bool was_quorum_available(const CauseInput& input, std::int64_t at_us) {
+  const std::vector<std::string>& voters = input.raw.voters;
+  const auto available = std::count_if(voters.begin(), voters.end(), [&](const std::string& name) {
+    return name == input.member || was_available(input, name, at_us);
   });
-  return 2 * static_cast<std::size_t>(there) > voters.size();
+  return 2 * static_cast<std::size_t>(available) > voters.size();
 }
 
-std::vector<std::string> broken_links(const Question& it) {
-  std::vector<std::string> proof;
-  std::set<std::string> tellers;
-  for (const Moment& moment : it.episode.moments) {
-    const auto* link = std::get_if<Connection>(&moment.sign.body);
-    if (link != nullptr && !link->up && link->peer == it.member && !moment.sign.member.empty() &&
-        link->loss != Connection::Loss::silence && moment.sign.when.from_us <= it.until_us &&
-        tellers.insert(moment.sign.member).second) {
-      proof.push_back(moment.sign.proof);
+std::vector<std::string> lost_connection_evidence(const CauseInput& input) {
+  std::vector<std::string> evidence;
+  std::set<std::string> observers;
+  for (const ObservationRecord& record : input.raw.records) {
+    const auto* connection = std::get_if<Connection>(&record.obs.body);
+    if (connection != nullptr && !connection->up && connection->peer == input.member &&
+        !record.obs.member.empty() && connection->loss != Connection::Loss::timeout &&
+        record.obs.when.from_us <= input.until_us && observers.insert(record.obs.member).second) {
+      evidence.push_back(record.obs.evidence);
     }
   }
-  return proof;
+  return evidence;
 }
 
-const Sign* began_anew(const Question& it) {
-  return own<Started>(
-      it, [&](const Sign& sign, const Started&) { return sign.when.from_us >= it.from_us; });
+const Observation* find_restart(const CauseInput& input) {
+  return find_first_by_member<Started>(input, [&](const Observation& obs, const Started&) {
+    return obs.when.from_us >= input.from_us;
+  });
 }
 
 // Connections break at once when a process ends, and only after 5 s when it or its machine stands
 // still: one that broke after another had taken over proves that the process was there until then.
-bool ended_later(const Question& it) {
-  constexpr std::int64_t silent_us = 4'500'000;
-  const Sign* started = began_anew(it);
-  const Sign* broke = first<Connection>(it, [&](const Sign& sign, const Connection& link) {
-    return !link.up && link.peer == it.member && link.loss == Connection::Loss::other &&
-           sign.when.from_us > it.until_us && sign.when.from_us < it.from_us + silent_us;
-  });
-  return started != nullptr && broke != nullptr && broke->when.from_us < started->when.from_us;
+bool exited_after_failover(const CauseInput& input) {
+  constexpr std::int64_t connection_timeout_us = 4'500'000;
+  const Observation* started = find_restart(input);
+  const Observation* disconnect =
+      find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
+        return !connection.up && connection.peer == input.member &&
+               connection.loss == Connection::Loss::other && obs.when.from_us > input.until_us &&
+               obs.when.from_us < input.from_us + connection_timeout_us;
+      });
+  return started != nullptr && disconnect != nullptr &&
+         disconnect->when.from_us < started->when.from_us;
 }
 
-const Sign* answer_of(const Question& it) {
-  return first<VoterHeard>(it, [&](const Sign& sign, const VoterHeard& heard) {
-    return heard.from == it.member && sign.when.from_us > it.from_us &&
-           sign.when.from_us <= it.until_us;
-  });
+const Observation* find_vote_reply(const CauseInput& input) {
+  return find_first<VoteReplyReceived>(
+      input, [&](const Observation& obs, const VoteReplyReceived& reply) {
+        return reply.from == input.member && obs.when.from_us > input.from_us &&
+               obs.when.from_us <= input.until_us;
+      });
 }
 
-bool was_elected_without(const Question& it) {
-  const Missed& missing = it.episode.missing;
-  const std::optional<Reigned>& after = it.episode.after;
-  return missing.all_down && after && after->leader != it.member &&
-         first<Started>(it, [&](const Sign& sign, const Started&) {
-           return holds(missing.names, sign.member) && sign.when.from_us <= after->since.to_us;
+bool was_elected_without_missing(const CauseInput& input) {
+  const MissingVoters& missing = input.raw.missing;
+  const std::optional<KnownLeader>& after = input.raw.leader_after;
+  return missing.all_down && after && after->leader != input.member &&
+         find_first<Started>(input, [&](const Observation& obs, const Started&) {
+           return contains_name(missing.names, obs.member) &&
+                  obs.when.from_us <= after->since.to_us;
          }) == nullptr;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

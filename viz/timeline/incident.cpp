@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
@@ -11,196 +11,210 @@ using Kind = Cause::Kind;
 
 // A leader that was missed for a moment, or a member that was silent only because its events came
 // late.
-bool is_nothing(const Case& it) {
-  const Episode& episode = it.episode;
-  if (!it.led() && episode.members.empty()) {
+bool is_spurious(const IncidentAnalysis& analysis) {
+  const RawIncident& raw = analysis.raw;
+  if (!analysis.is_leader_incident() && raw.members.empty()) {
     return true;
   }
-  if (!episode.to || it.changed()) {
+  if (!raw.to || analysis.term_changed()) {
     return false;
   }
-  constexpr std::int64_t short_us = 100'000;
-  const bool is_short = episode.to->from_us - episode.from.from_us < short_us;
-  const bool is_late = it.cause.kind == Kind::unknown && it.how.voices.is_steady(it.whom) &&
-                       !it.how.voices.silence(it.whom, episode.from.from_us, episode.to->from_us);
+  constexpr std::int64_t duration_us_min = 100'000;
+  const bool is_short = raw.to->from_us - raw.from.from_us < duration_us_min;
+  const bool is_delivery_delay =
+      analysis.cause.kind == Kind::unknown &&
+      analysis.ctx.activity.emits_regularly(analysis.subject) &&
+      !analysis.ctx.activity.longest_silence(analysis.subject, raw.from.from_us, raw.to->from_us);
   // A single one may have lost them one after the other, being cut off itself.
-  constexpr std::int64_t idle_us = 2'000'000;
-  const bool is_doubtful = !it.led() && it.cause.kind == Kind::unknown &&
-                           !it.how.cluster.is_witnessed() &&
-                           episode.to->from_us - episode.from.from_us < idle_us;
-  return (is_short && !began_unseen(it)) || is_late || is_doubtful;
+  constexpr std::int64_t doubtful_us_max = 2'000'000;
+  const bool is_doubtful = !analysis.is_leader_incident() && analysis.cause.kind == Kind::unknown &&
+                           !analysis.ctx.cluster.has_enough_logs() &&
+                           raw.to->from_us - raw.from.from_us < doubtful_us_max;
+  return (is_short && !is_start_unobserved(analysis)) || is_delivery_delay || is_doubtful;
 }
 
-Level level_of(const Case& it) {
-  const Episode& episode = it.episode;
-  if (it.lasts && ((it.led() && !episode.after) || (episode.no_majority && !episode.majority))) {
+Level incident_level(const IncidentAnalysis& analysis) {
+  const RawIncident& raw = analysis.raw;
+  if (analysis.ongoing && ((analysis.is_leader_incident() && !raw.leader_after) ||
+                           (raw.quorum_lost_at && !raw.quorum_restored_at))) {
     return Level::bad;
   }
-  return it.cause.kind == Kind::handed_over || it.cause.kind == Kind::told_to_end ||
-                 it.cause.kind == Kind::removed
+  return analysis.cause.kind == Kind::transferred || analysis.cause.kind == Kind::shutdown ||
+                 analysis.cause.kind == Kind::removed
              ? Level::ok
              : Level::warn;
 }
 
 // While it stood still, was down or cut off, whatever it believed.
-void correct(const Case& it, MemberState& state, std::int64_t at_us) {
-  const Moment* back = return_of(it, it.whom);
-  if (at_us < it.cause.since.from_us || (back != nullptr && at_us >= back->sign.when.from_us)) {
+void override_state(const IncidentAnalysis& analysis, MemberState& state, std::int64_t at_us) {
+  const ObservationRecord* recovery = find_recovery(analysis, analysis.subject);
+  if (at_us < analysis.cause.since.from_us ||
+      (recovery != nullptr && at_us >= recovery->obs.when.from_us)) {
     return;
   }
-  if (it.cause.kind == Kind::stopped || it.cause.kind == Kind::failed) {
-    state = {.is = MemberState::Is::down, .term = state.term};
-  } else if (it.cause.kind == Kind::stood_still) {
-    state.stands_still = true;
-    state.cut_off = false;
-  } else if (it.cause.kind == Kind::cut_off) {
-    state.cut_off = true;
+  if (analysis.cause.kind == Kind::stopped || analysis.cause.kind == Kind::failed) {
+    state = {.role = MemberState::Role::down, .term = state.term};
+  } else if (analysis.cause.kind == Kind::paused) {
+    state.paused = true;
+    state.partitioned = false;
+  } else if (analysis.cause.kind == Kind::partitioned) {
+    state.partitioned = true;
   }
 }
 
-States padded(States states, const Cluster& cluster) {
-  states.resize(cluster.members().size(), {.is = MemberState::Is::absent});
+MemberStates pad_states(MemberStates states, const Cluster& cluster) {
+  states.resize(cluster.members().size(), {.role = MemberState::Role::absent});
   return states;
 }
 
 }  // namespace
 
-bool is_gone(const MemberState& state) {
-  return state.is == MemberState::Is::down || state.cut_off || state.stands_still;
+bool is_unavailable(const MemberState& state) {
+  return state.role == MemberState::Role::down || state.partitioned || state.paused;
 }
 
-bool is_complete(const Case& it) {
-  const std::vector<Member>& members = it.how.cluster.members();
-  return std::all_of(members.begin(), members.end(), [](const Member& member) {
-    return member.speaks || !member.belongs || !member.votes;
+bool has_all_voter_logs(const IncidentAnalysis& analysis) {
+  const std::vector<MemberInfo>& members = analysis.ctx.cluster.members();
+  return std::all_of(members.begin(), members.end(), [](const MemberInfo& member) {
+    return member.has_log || !member.in_cluster || !member.is_voter;
   });
 }
 
-bool is_told_late(const Case& it) {
-  const Episode& episode = it.episode;
-  return it.changed() && episode.after->leader != it.whom && it.cause.kind != Kind::told_to_end &&
-         std::any_of(episode.moments.begin(), episode.moments.end(), [&](const Moment& moment) {
-           return moment.sign.inferred && moment.sign.member == it.whom &&
-                  moment.sign.proof == episode.after->proof;
+bool is_election_time_unknown(const IncidentAnalysis& analysis) {
+  const RawIncident& raw = analysis.raw;
+  return analysis.term_changed() && raw.leader_after->leader != analysis.subject &&
+         analysis.cause.kind != Kind::shutdown &&
+         std::any_of(raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
+           return record.obs.inferred && record.obs.member == analysis.subject &&
+                  record.obs.evidence == raw.leader_after->evidence;
          });
 }
 
-std::size_t place_of(const Cluster& cluster, const std::string& name) {
-  const std::vector<Member>& members = cluster.members();
-  return static_cast<std::size_t>(
-      std::find_if(members.begin(), members.end(), [&](auto& it) { return it.name == name; }) -
-      members.begin());
+std::size_t slot_of(const Cluster& cluster, const std::string& name) {
+  const std::vector<MemberInfo>& members = cluster.members();
+  return static_cast<std::size_t>(std::find_if(members.begin(),
+                                               members.end(),
+                                               [&](auto& member) { return member.name == name; }) -
+                                  members.begin());
 }
 
-States states_at(const Case& it, std::int64_t at_us) {
-  const States* latest = &it.episode.states;
-  for (const Moment& moment : it.episode.moments) {
-    if (moment.sign.when.from_us <= at_us) {
-      latest = &moment.states;
+MemberStates states_at(const IncidentAnalysis& analysis, std::int64_t at_us) {
+  const MemberStates* latest = &analysis.raw.states_before;
+  for (const ObservationRecord& record : analysis.raw.records) {
+    if (record.obs.when.from_us <= at_us) {
+      latest = &record.states;
     }
   }
-  States states = padded(*latest, it.how.cluster);
-  if (const std::size_t place = place_of(it.how.cluster, it.whom); place < states.size()) {
-    correct(it, states[place], at_us);
+  MemberStates states = pad_states(*latest, analysis.ctx.cluster);
+  if (const std::size_t slot = slot_of(analysis.ctx.cluster, analysis.subject);
+      slot < states.size()) {
+    override_state(analysis, states[slot], at_us);
   }
   return states;
 }
 
-const Moment* return_of(const Case& it, const std::string& name) {
-  const Episode& episode = it.episode;
-  const std::size_t place = place_of(it.how.cluster, name);
-  const std::uint64_t term = episode.after ? episode.after->term : 0;
+const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const std::string& name) {
+  const RawIncident& raw = analysis.raw;
+  const std::size_t slot = slot_of(analysis.ctx.cluster, name);
+  const std::uint64_t term = raw.leader_after ? raw.leader_after->term : 0;
   // Who is told to end follows its successor before it goes.
-  bool gone = it.led() && name == it.whom && it.cause.kind != Kind::told_to_end;
-  for (const Moment& moment : episode.moments) {
-    if (place >= moment.states.size() || moment.sign.when.from_us < it.cause.since.from_us) {
+  bool was_unavailable = analysis.is_leader_incident() && name == analysis.subject &&
+                         analysis.cause.kind != Kind::shutdown;
+  for (const ObservationRecord& record : raw.records) {
+    if (slot >= record.states.size() || record.obs.when.from_us < analysis.cause.since.from_us) {
       continue;
     }
-    const MemberState& state = moment.states[place];
-    gone = gone || is_gone(state);
-    const auto* follows = std::get_if<Follows>(&moment.sign.body);
-    const auto* role = std::get_if<RoleTaken>(&moment.sign.body);
-    const bool leads =
-        it.how.cluster.is_inferred() && role != nullptr && role->role == Role::leader;
-    const bool speaks =
-        moment.sign.member == name && (leads || (follows != nullptr && !follows->leader.empty()));
-    const bool is_reached = !it.how.cluster.members()[place].speaks;
-    if (gone && !is_gone(state) && state.term >= term && (speaks || is_reached)) {
-      return &moment;
+    const MemberState& state = record.states[slot];
+    was_unavailable = was_unavailable || is_unavailable(state);
+    const auto* following = std::get_if<Following>(&record.obs.body);
+    const auto* role = std::get_if<RoleChanged>(&record.obs.body);
+    const bool is_leader =
+        analysis.ctx.cluster.is_inferred() && role != nullptr && role->role == Role::leader;
+    const bool reports_leader = record.obs.member == name &&
+                                (is_leader || (following != nullptr && !following->leader.empty()));
+    const bool lacks_log = !analysis.ctx.cluster.members()[slot].has_log;
+    if (was_unavailable && !is_unavailable(state) && state.term >= term &&
+        (reports_leader || lacks_log)) {
+      return &record;
     }
   }
   return nullptr;
 }
 
-Part member_part(const Case& it, const std::string& name) {
-  constexpr std::size_t proofs_max = 8;
-  std::vector<std::string> proof;
-  for (const Moment& moment : it.episode.moments) {
-    const auto* link = std::get_if<Connection>(&moment.sign.body);
-    if (proof.size() < proofs_max && moment.sign.when.from_us >= it.episode.from.from_us &&
-        (moment.sign.member == name || (link != nullptr && link->peer == name))) {
-      proof.push_back(moment.sign.proof);
+TextSpan member_span(const IncidentAnalysis& analysis, const std::string& name) {
+  constexpr std::size_t evidence_max = 8;
+  std::vector<std::string> evidence;
+  for (const ObservationRecord& record : analysis.raw.records) {
+    const auto* connection = std::get_if<Connection>(&record.obs.body);
+    if (evidence.size() < evidence_max && record.obs.when.from_us >= analysis.raw.from.from_us &&
+        (record.obs.member == name || (connection != nullptr && connection->peer == name))) {
+      evidence.push_back(record.obs.evidence);
     }
   }
-  return proved(name, proof);
+  return with_evidence(name, evidence);
 }
 
-Incident begun(const Episode& episode, std::string kind, Level level) {
-  return {.id = episode.id,
-          .from = episode.from,
-          .to = episode.to,
+Incident make_incident(const RawIncident& raw, std::string kind, Level level) {
+  return {.id = raw.id,
+          .from = raw.from,
+          .to = raw.to,
           .kind = std::move(kind),
           .level = level,
-          .head = {},
-          .cost = {},
+          .title = {},
+          .impact = {},
           .cause = {},
-          .members = episode.members,
+          .members = raw.members,
           .leader = {},
           .no_writes_us = {},
-          .before = episode.states,
-          .rows = {}};
+          .states_before = raw.states_before,
+          .steps = {}};
 }
 
-std::optional<Incident> tell(const Episode& episode, const Telling& how) {
-  switch (episode.about) {
-    case Episode::About::beginning:
-      return tell_beginning(episode, how);
-    case Episode::About::members:
-      return tell_members(episode, how);
-    case Episode::About::note:
-      return tell_note(episode, how);
-    case Episode::About::leader:
-    case Episode::About::others:
+std::optional<Incident> render_incident(const RawIncident& raw, const RenderContext& ctx) {
+  switch (raw.category) {
+    case RawIncident::Category::first_leader:
+      return render_first_leader(raw, ctx);
+    case RawIncident::Category::membership:
+      return render_membership_change(raw, ctx);
+    case RawIncident::Category::minor_event:
+      return render_minor_event(raw, ctx);
+    case RawIncident::Category::leader:
+    case RawIncident::Category::followers:
       break;
   }
-  Case it{
-      .episode = episode, .how = how, .cause = {}, .whom = {}, .lasts = how.live && !episode.to};
-  it.whom = it.led() || episode.members.empty() ? episode.before->leader : episode.members.front();
-  it.cause = cause_of(episode, it.whom, how.cluster, how.voices);
-  if (is_nothing(it)) {
+  IncidentAnalysis analysis{
+      .raw = raw, .ctx = ctx, .cause = {}, .subject = {}, .ongoing = ctx.live && !raw.to};
+  analysis.subject = analysis.is_leader_incident() || raw.members.empty()
+                         ? raw.leader_before->leader
+                         : raw.members.front();
+  analysis.cause = find_cause(raw, analysis.subject, ctx.cluster, ctx.activity);
+  if (is_spurious(analysis)) {
     return std::nullopt;
   }
-  Incident incident = begun(episode, kind_of(it), level_of(it));
-  incident.from = it.cause.since;
-  incident.head = head_of(it);
-  incident.cost = cost_of(it);
-  incident.cause = cause_text(it);
-  incident.likely = it.cause.likely;
-  const bool goes_on = !it.led() && !episode.after && how.cluster.is_led();
-  if (const std::optional<Reigned>& leader = goes_on ? how.cluster.reign() : episode.after) {
+  Incident incident = make_incident(raw, incident_kind(analysis), incident_level(analysis));
+  incident.from = analysis.cause.since;
+  incident.title = render_title(analysis);
+  incident.impact = render_impact(analysis);
+  incident.cause = render_cause(analysis);
+  incident.likely = analysis.cause.likely;
+  const bool still_leading =
+      !analysis.is_leader_incident() && !raw.leader_after && ctx.cluster.has_leader();
+  if (const std::optional<KnownLeader>& leader =
+          still_leading ? ctx.cluster.known_leader() : raw.leader_after) {
     incident.leader = leader->leader;
     incident.term = leader->term;
   }
-  incident.cost_known = knows_cost(it);
-  if (ended_unseen(it)) {
+  incident.impact_known = is_impact_known(analysis);
+  if (is_end_unobserved(analysis)) {
     incident.to.reset();
   }
-  if (const std::optional<Span> span = no_writes(it); span && incident.cost_known) {
-    incident.no_writes_us = (span->least_us + span->most_us) / 2;
+  if (const std::optional<DurationRange> outage = write_outage(analysis);
+      outage && incident.impact_known) {
+    incident.no_writes_us = (outage->min_us + outage->max_us) / 2;
   }
-  incident.before = padded(episode.states, how.cluster);
-  incident.rows = rows_of(it);
+  incident.states_before = pad_states(raw.states_before, ctx.cluster);
+  incident.steps = render_steps(analysis);
   return incident;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

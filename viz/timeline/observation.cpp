@@ -5,60 +5,61 @@
 #include <array>
 #include <cstddef>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 template <class Value>
-struct Named {
+struct NamedValue {
   std::string_view name;
   Value value;
 };
 
-constexpr std::array roles = {Named<Role>{"follower", Role::follower},
-                              Named<Role>{"learner", Role::learner},
-                              Named<Role>{"pre-candidate", Role::pre_candidate},
-                              Named<Role>{"candidate", Role::candidate},
-                              Named<Role>{"leader", Role::leader}};
+constexpr std::array roles = {NamedValue<Role>{"follower", Role::follower},
+                              NamedValue<Role>{"learner", Role::learner},
+                              NamedValue<Role>{"pre-candidate", Role::pre_candidate},
+                              NamedValue<Role>{"candidate", Role::candidate},
+                              NamedValue<Role>{"leader", Role::leader}};
 
-using Why = RoleTaken::Why;
+using Reason = RoleChanged::Reason;
 
 constexpr std::array role_reasons = {
-    Named<Why>{"message", Why::higher_term},
-    Named<Why>{"quorum-lost", Why::no_majority},
-    Named<Why>{"transfer", Why::asked},
-    Named<Why>{"disk-stalled", Why::disk},
-    Named<Why>{"removed", Why::removed},
-    Named<Why>{"leader-seen", Why::leader_heard},
+    NamedValue<Reason>{"message", Reason::higher_term},
+    NamedValue<Reason>{"quorum-lost", Reason::quorum_lost},
+    NamedValue<Reason>{"transfer", Reason::transfer_requested},
+    NamedValue<Reason>{"disk-stalled", Reason::disk_stalled},
+    NamedValue<Reason>{"removed", Reason::removed},
+    NamedValue<Reason>{"leader-seen", Reason::leader_seen},
 };
 
-using Refusal = VoteAnswered::Refusal;
+using RejectReason = VoteCast::RejectReason;
 
-constexpr std::array refusals = {
-    Named<Refusal>{"log-behind", Refusal::log_behind},
-    Named<Refusal>{"already-voted", Refusal::already_voted},
-    Named<Refusal>{"leader-alive", Refusal::leader_alive},
-    Named<Refusal>{"leader", Refusal::leader_alive},
-    Named<Refusal>{"stale-term", Refusal::old_term},
+constexpr std::array reject_reasons = {
+    NamedValue<RejectReason>{"log-behind", RejectReason::log_behind},
+    NamedValue<RejectReason>{"already-voted", RejectReason::already_voted},
+    NamedValue<RejectReason>{"leader-alive", RejectReason::leader_alive},
+    NamedValue<RejectReason>{"leader", RejectReason::leader_alive},
+    NamedValue<RejectReason>{"stale-term", RejectReason::stale_term},
 };
 
 template <class Value, std::size_t size>
-std::optional<Value> find_named(const std::array<Named<Value>, size>& all, std::string_view name) {
+std::optional<Value> find_by_name(const std::array<NamedValue<Value>, size>& table,
+                                  std::string_view name) {
   const auto found =
-      std::find_if(all.begin(), all.end(), [&](const auto& it) { return it.name == name; });
-  return found == all.end() ? std::nullopt : std::optional(found->value);
+      std::find_if(table.begin(), table.end(), [&](const auto& item) { return item.name == name; });
+  return found == table.end() ? std::nullopt : std::optional(found->value);
 }
 
 }  // namespace
 
-std::optional<Role> role_named(std::string_view name) { return find_named(roles, name); }
+std::optional<Role> parse_role(std::string_view name) { return find_by_name(roles, name); }
 
-Why reason_named(std::string_view name) {
-  return find_named(role_reasons, name).value_or(Why::unknown);
+Reason parse_role_reason(std::string_view name) {
+  return find_by_name(role_reasons, name).value_or(Reason::unknown);
 }
 
-Refusal refusal_named(std::string_view name) {
-  return find_named(refusals, name).value_or(Refusal::none);
+RejectReason parse_reject_reason(std::string_view name) {
+  return find_by_name(reject_reasons, name).value_or(RejectReason::none);
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

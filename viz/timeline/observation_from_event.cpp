@@ -3,13 +3,14 @@
 #include "viz/timeline/timeline_builder.hpp"
 
 #include <boost/json/array.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
@@ -21,18 +22,18 @@ constexpr std::size_t text_bytes_max = 400;
 // Beyond the year 2200 no clock is right.
 constexpr std::uint64_t time_us_max = 7'258'118'400'000'000;
 // Disks that are quicker are no story.
-constexpr std::int64_t slow_us = 100'000;
+constexpr std::int64_t slow_disk_us_min = 100'000;
 
 using Details = json::object;
-using Read = std::optional<Body> (*)(const Details&, Sign&);
+using ParseFunction = std::optional<Body> (*)(const Details&, Observation&);
 
-std::string word(const Details& d, std::string_view field) {
-  return std::string(text_of(d, field).substr(0, name_bytes_max));
+std::string get_name(const Details& details, std::string_view field) {
+  return std::string(get_string(details, field).substr(0, name_bytes_max));
 }
 
-std::vector<std::string> words(const Details& d, std::string_view field) {
+std::vector<std::string> get_names(const Details& details, std::string_view field) {
   std::vector<std::string> names;
-  const json::array* list = list_of(d, field);
+  const json::array* list = find_array(details, field);
   for (std::size_t i = 0; list != nullptr && i < std::min(list->size(), names_max); ++i) {
     if (const json::string* name = (*list)[i].if_string()) {
       names.emplace_back(std::string_view(*name).substr(0, name_bytes_max));
@@ -41,312 +42,326 @@ std::vector<std::string> words(const Details& d, std::string_view field) {
   return names;
 }
 
-std::int64_t time_in(const Details& d, std::string_view field) {
-  return static_cast<std::int64_t>(std::min(number_of(d, field).value_or(0), time_us_max));
+std::int64_t get_micros(const Details& details, std::string_view field) {
+  return static_cast<std::int64_t>(std::min(get_uint(details, field).value_or(0), time_us_max));
 }
 
-void move_back(Sign& sign, std::int64_t least_us, std::int64_t most_us) {
-  sign.when = {std::max<std::int64_t>(0, sign.when.from_us - most_us),
-               std::max<std::int64_t>(0, sign.when.to_us - least_us)};
-  sign.term = 0;  // it is told in one that may not have begun then
+void backdate(Observation& obs, std::int64_t min_us, std::int64_t max_us) {
+  obs.when = {std::max<std::int64_t>(0, obs.when.from_us - max_us),
+              std::max<std::int64_t>(0, obs.when.to_us - min_us)};
+  obs.term = 0;  // it is told in one that may not have begun then
 }
 
 // ---- the process ----
 
-std::optional<Body> start(const Details& d, Sign& sign) {
+std::optional<Body> parse_start(const Details& details, Observation& obs) {
   Started started;
-  if (const Details* restored = find_object(d, "restored")) {
+  if (const Details* restored = find_object(details, "restored")) {
     // A founder begins with the entry that names itself.
-    started.had_data = number_of(*restored, "last").value_or(0) > 1 || sign.term > 1;
+    started.had_data = get_uint(*restored, "last").value_or(0) > 1 || obs.term > 1;
   }
-  if (const Details* config = find_object(d, "config")) {
-    started.voters = words(*config, "voters");
+  if (const Details* config = find_object(details, "config")) {
+    started.voters = get_names(*config, "voters");
   }
   return started;
 }
 
-std::optional<Body> stop(const Details& d, Sign&) {
-  const std::string_view reason = text_of(d, "reason");
-  const std::string error(text_of(d, "error").substr(0, text_bytes_max));
-  const bool asked = error.empty() && reason == "asked";
-  return Ended{.why = asked ? Ended::Why::asked : Ended::Why::failed, .error = error};
+std::optional<Body> parse_stop(const Details& details, Observation&) {
+  const std::string_view reason = get_string(details, "reason");
+  const std::string error(get_string(details, "error").substr(0, text_bytes_max));
+  const bool requested = error.empty() && reason == "asked";
+  return Exited{.reason = requested ? Exited::Reason::requested : Exited::Reason::failed,
+                .error = error};
 }
 
-std::optional<Body> gap(const Details& d, Sign&) {
-  const std::uint64_t from = number_of(d, "from").value_or(0);
-  const std::uint64_t to = number_of(d, "to").value_or(0);
-  return from == 0 || to < from ? std::nullopt : std::optional<Body>(Missing{to - from + 1});
+std::optional<Body> parse_gap(const Details& details, Observation&) {
+  const std::uint64_t from = get_uint(details, "from").value_or(0);
+  const std::uint64_t to = get_uint(details, "to").value_or(0);
+  return from == 0 || to < from ? std::nullopt : std::optional<Body>(EventGap{to - from + 1});
 }
 
 // The slowest write of the last second.
-std::optional<Body> stat(const Details& d, Sign& sign) {
-  const std::int64_t took = time_in(d, "sync_us_max");
-  if (const std::string leader = word(d, "leader"); took < slow_us) {
-    return leader.empty() ? Body(Spoke{})
-                          : Follows{.leader = leader,
-                                    .for_us = time_in(d, "leader_us"),
-                                    .voters = words(d, "voters")};
+std::optional<Body> parse_stat(const Details& details, Observation& obs) {
+  const std::int64_t duration_us = get_micros(details, "sync_us_max");
+  if (const std::string leader = get_name(details, "leader"); duration_us < slow_disk_us_min) {
+    return leader.empty() ? Body(Alive{})
+                          : Following{.leader = leader,
+                                      .duration_us = get_micros(details, "leader_us"),
+                                      .voters = get_names(details, "voters")};
   }
-  constexpr std::int64_t reported_every_us = 1'000'000;
-  move_back(sign, took, took + reported_every_us);
-  return SlowDisk{took};
+  constexpr std::int64_t stat_interval_us = 1'000'000;
+  backdate(obs, duration_us, duration_us + stat_interval_us);
+  return SlowDisk{duration_us};
 }
 
 // It began so long ago.
-std::optional<Body> stall(const Details& d, Sign& sign) {
-  const std::int64_t lasted = time_in(d, "us");
-  move_back(sign, lasted, lasted);
-  return StoodStill{.for_us = lasted};
+std::optional<Body> parse_stall(const Details& details, Observation& obs) {
+  const std::int64_t duration_us = get_micros(details, "us");
+  backdate(obs, duration_us, duration_us);
+  return Paused{.duration_us = duration_us};
 }
 
-std::optional<Body> write(const Details& d, Sign&) {
-  const std::int64_t took = time_in(d, "us");
-  return took < slow_us ? Body(Spoke{}) : Body(SlowDisk{took});
+std::optional<Body> parse_persist(const Details& details, Observation&) {
+  const std::int64_t duration_us = get_micros(details, "us");
+  return duration_us < slow_disk_us_min ? Body(Alive{}) : Body(SlowDisk{duration_us});
 }
 
 // ---- leaders ----
 
-std::optional<Body> role(const Details& d, Sign&) {
-  const std::optional<Role> to = role_named(text_of(d, "to"));
+std::optional<Body> parse_role_change(const Details& details, Observation&) {
+  const std::optional<Role> to = parse_role(get_string(details, "to"));
   if (!to) {
     return std::nullopt;
   }
-  RoleTaken taken{.role = *to, .votes = words(d, "votes"), .by = {}};
-  taken.why = reason_named(text_of(d, "why"));
-  return taken;
+  RoleChanged change{.role = *to, .votes = get_names(details, "votes"), .term_source = {}};
+  change.reason = parse_role_reason(get_string(details, "why"));
+  return change;
 }
 
-std::optional<Body> vote(const Details& d, Sign& sign) {
-  VoteAnswered answer{
-      .candidate = word(d, "for"), .granted = flag_of(d, "granted"), .pre = flag_of(d, "pre")};
-  if (answer.candidate == sign.member) {
-    return Spoke{};
+std::optional<Body> parse_vote(const Details& details, Observation& obs) {
+  VoteCast vote{.candidate = get_name(details, "for"),
+                .granted = get_bool(details, "granted"),
+                .pre_vote = get_bool(details, "pre")};
+  if (vote.candidate == obs.member) {
+    return Alive{};
   }
-  answer.refusal = refusal_named(text_of(d, "why"));
-  return answer;
+  vote.reject_reason = parse_reject_reason(get_string(details, "why"));
+  return vote;
 }
 
 // It has heard no leader since its timer was set.
-std::optional<Body> timer(const Details& d, Sign& sign) {
-  if (text_of(d, "timer") != "election") {
-    return Spoke{.everything = true};
+std::optional<Body> parse_timer(const Details& details, Observation& obs) {
+  if (get_string(details, "timer") != "election") {
+    return Alive{.full_trace = true};
   }
-  const std::int64_t waited = time_in(d, "waited_us");
-  move_back(sign, waited, waited);
-  return Follows{};
+  const std::int64_t waited_us = get_micros(details, "waited_us");
+  backdate(obs, waited_us, waited_us);
+  return Following{};
 }
 
-std::optional<Body> receive(const Details& d, Sign& sign) {
-  const std::string_view kind = text_of(d, "kind");
-  const std::string_view verdict = text_of(d, "verdict");
+std::optional<Body> parse_receive(const Details& details, Observation& obs) {
+  const std::string_view kind = get_string(details, "kind");
+  const std::string_view result = get_string(details, "verdict");
   if (kind == "PreVoteReply" || kind == "RequestVoteReply") {
-    return VoterHeard{word(d, "from")};
+    return VoteReplyReceived{get_name(details, "from")};
   }
-  if ((kind != "AppendEntries" && kind != "InstallSnapshot") || verdict == "stale-term" ||
-      number_of(d, "mterm") != sign.term) {
-    return Spoke{.everything = true};
+  if ((kind != "AppendEntries" && kind != "InstallSnapshot") || result == "stale-term" ||
+      get_uint(details, "mterm") != obs.term) {
+    return Alive{.full_trace = true};
   }
-  return Follows{word(d, "from")};
+  return Following{get_name(details, "from")};
 }
 
 // Only a leader counts who has an entry; the others hear of it.
-std::optional<Body> commit(const Details& d, Sign& sign) {
-  return text_of(d, "by") == "quorum" ? Body(Follows{sign.member}) : Body(HeardLeader{});
+std::optional<Body> parse_commit(const Details& details, Observation& obs) {
+  return get_string(details, "by") == "quorum" ? Body(Following{obs.member})
+                                               : Body(LeaderContact{});
 }
 
-std::optional<Body> transfer(const Details& d, Sign&) {
-  const bool failed = text_of(d, "phase") == "aborted";
-  return Transfer{.to = word(d, "to"),
-                  .phase = failed ? Transfer::Phase::failed : Transfer::Phase::begun};
+std::optional<Body> parse_transfer(const Details& details, Observation&) {
+  const bool failed = get_string(details, "phase") == "aborted";
+  return LeadershipTransfer{
+      .to = get_name(details, "to"),
+      .phase = failed ? LeadershipTransfer::Phase::failed : LeadershipTransfer::Phase::started};
 }
 
 // ---- links and members ----
 
-std::optional<Body> connection(const Details& d, Sign&) {
-  const std::string_view state = text_of(d, "state");
-  const std::string_view error = text_of(d, "error");
-  const auto says = [&](std::string_view words) {
-    return error.find(words) != std::string_view::npos;
+std::optional<Body> parse_connection(const Details& details, Observation&) {
+  const std::string_view state = get_string(details, "state");
+  const std::string_view error = get_string(details, "error");
+  const auto error_contains = [&](std::string_view needle) {
+    return error.find(needle) != std::string_view::npos;
   };
   if (state == "refused") {
-    return Spoke{};  // somebody answers, and is none of this cluster
+    return Alive{};  // somebody answers, and is none of this cluster
   }
-  Connection link{.peer = word(d, "peer"), .up = state == "up"};
-  if (says("refused")) {
-    link.loss = Connection::Loss::refused;
-  } else if (says("End of file") || says("reset")) {
-    link.loss = Connection::Loss::broke_off;
-  } else if (says("silent") || says("timed out") || says("unreachable")) {
-    link.loss = Connection::Loss::silence;
+  Connection connection{.peer = get_name(details, "peer"), .up = state == "up"};
+  if (error_contains("refused")) {
+    connection.loss = Connection::Loss::refused;
+  } else if (error_contains("End of file") || error_contains("reset")) {
+    connection.loss = Connection::Loss::reset;
+  } else if (error_contains("silent") || error_contains("timed out") ||
+             error_contains("unreachable")) {
+    connection.loss = Connection::Loss::timeout;
   }
-  return link;
+  return connection;
 }
 
-std::optional<Body> members(const Details& d, Sign&) {
-  if (text_of(d, "phase") != "committed") {
-    return Spoke{};
+std::optional<Body> parse_config_change(const Details& details, Observation&) {
+  if (get_string(details, "phase") != "committed") {
+    return Alive{};
   }
-  MembersChanged change{.added = {},
-                        .promoted = {},
-                        .removed = {},
-                        .voters = words(d, "voters"),
-                        .members = words(d, "learners"),
-                        .index = number_of(d, "index").value_or(0),
-                        .adds = text_of(d, "kind") == "add"};
+  MembershipChanged change{.added = {},
+                           .promoted = {},
+                           .removed = {},
+                           .voters = get_names(details, "voters"),
+                           .members = get_names(details, "learners"),
+                           .index = get_uint(details, "index").value_or(0),
+                           .is_add = get_string(details, "kind") == "add"};
   change.members.insert(change.members.end(), change.voters.begin(), change.voters.end());
   return change;
 }
 
-std::optional<Body> truncate(const Details& d, Sign&) {
-  const std::uint64_t first = number_of(d, "from").value_or(0);
-  const std::uint64_t last = number_of(d, "old_last").value_or(0);
+std::optional<Body> parse_truncate(const Details& details, Observation&) {
+  const std::uint64_t first = get_uint(details, "from").value_or(0);
+  const std::uint64_t last = get_uint(details, "old_last").value_or(0);
   return first == 0 || last < first ? std::nullopt
-                                    : std::optional<Body>(ThrownAway{first, last - first + 1});
+                                    : std::optional<Body>(LogTruncated{first, last - first + 1});
 }
 
 // A write is answered with its place in the log, and a read with a value. What another server has
 // passed on is told there, too.
-std::optional<Body> answer(const Details& d, Sign& sign) {
-  const std::string_view status = text_of(d, "status");
-  const bool passed_on = !text_of(d, "op").starts_with("op." + sign.member + ".");
-  const bool written = status == "ok" && number_of(d, "index").value_or(0) > 0 &&
-                       find(d, "val") == nullptr && find(d, "vlen") == nullptr;
-  if (passed_on || (!written && status != "unknown")) {
-    return Spoke{.everything = true};
+std::optional<Body> parse_client_response(const Details& details, Observation& obs) {
+  const std::string_view status = get_string(details, "status");
+  const bool forwarded = !get_string(details, "op").starts_with(fmt::format("op.{}.", obs.member));
+  const bool written = status == "ok" && get_uint(details, "index").value_or(0) > 0 &&
+                       find_field(details, "val") == nullptr &&
+                       find_field(details, "vlen") == nullptr;
+  if (forwarded || (!written && status != "unknown")) {
+    return Alive{.full_trace = true};
   }
-  const std::int64_t took = time_in(d, "us");
-  move_back(sign, took, took);
-  return WriteSeen{.outcome = written ? WriteSeen::Outcome::confirmed : WriteSeen::Outcome::unknown,
-                   .took_us = took};
+  const std::int64_t duration_us = get_micros(details, "us");
+  backdate(obs, duration_us, duration_us);
+  return ClientWrite{
+      .outcome = written ? ClientWrite::Outcome::committed : ClientWrite::Outcome::unknown,
+      .duration_us = duration_us};
 }
 
 // ---- what others tell ----
 
-std::optional<Body> fault(const Details& d, Sign& sign) {
-  Fault fault{
-      .id = word(d, "id"), .kind = word(d, "kind"), .text = {}, .members = words(d, "nodes")};
-  const Details* params = find_object(d, "params");
+std::optional<Body> parse_fault(const Details& details, Observation& obs) {
+  Fault fault{.id = get_name(details, "id"),
+              .kind = get_name(details, "kind"),
+              .detail = {},
+              .members = get_names(details, "nodes")};
+  const Details* params = find_object(details, "params");
   if (params != nullptr) {
-    const std::string_view text = text_of(*params, "text");
-    fault.text = (text.empty() ? text_of(*params, "space") : text).substr(0, text_bytes_max);
-    if (fault.members.empty() && !word(*params, "node").empty()) {
-      fault.members = {word(*params, "node")};
+    const std::string_view text = get_string(*params, "text");
+    fault.detail = (text.empty() ? get_string(*params, "space") : text).substr(0, text_bytes_max);
+    if (fault.members.empty() && !get_name(*params, "node").empty()) {
+      fault.members = {get_name(*params, "node")};
     }
   }
-  if (fault.members.empty() && !sign.member.empty()) {
-    fault.members = {sign.member};
+  if (fault.members.empty() && !obs.member.empty()) {
+    fault.members = {obs.member};
   }
   // Who is cut off from one peer only can still work.
-  const std::string peer = params == nullptr ? "" : word(*params, "peer");
+  const std::string peer = params == nullptr ? "" : get_name(*params, "peer");
   if (!peer.empty() && peer != "*") {
     fault.members.push_back(peer);
   }
   return fault;
 }
 
-std::optional<Body> fault_begin(const Details& d, Sign& sign) {
-  std::optional<Body> body = fault(d, sign);
-  std::get<Fault>(*body).begins = true;
+std::optional<Body> parse_fault_begin(const Details& details, Observation& obs) {
+  std::optional<Body> body = parse_fault(details, obs);
+  std::get<Fault>(*body).active = true;
   return body;
 }
 
-std::optional<Body> violation(const Details& d, Sign&) {
-  return RuleBroken{.rule = word(d, "property"),
-                    .text = std::string(text_of(d, "message").substr(0, text_bytes_max))};
+std::optional<Body> parse_violation(const Details& details, Observation&) {
+  return InvariantViolated{
+      .invariant = get_name(details, "property"),
+      .message = std::string(get_string(details, "message").substr(0, text_bytes_max))};
 }
 
-std::optional<Body> alive(const Details&, Sign&) { return Spoke{}; }
+std::optional<Body> parse_other(const Details&, Observation&) { return Alive{}; }
 
-struct Reader {
+struct EventParser {
   std::string_view type;
-  Read read;
+  ParseFunction parse;
 };
 
-constexpr std::array readers = {
-    Reader{"node.start", start},
-    Reader{"node.stop", stop},
-    Reader{"node.stat", stat},
-    Reader{"node.stall", stall},
-    Reader{"trace.gap", gap},
-    Reader{"log.persist", write},
-    Reader{"hs.persist", write},
-    Reader{"role.change", role},
-    Reader{
-        "leader.seen",
-        [](const Details& d, Sign&) -> std::optional<Body> { return Follows{word(d, "leader")}; }},
-    Reader{"vote", vote},
-    Reader{"timer.fire", timer},
-    Reader{"msg.recv", receive},
-    Reader{"msg.send",
-           [](const Details&, Sign&) -> std::optional<Body> { return Spoke{.everything = true}; }},
-    Reader{"commit", commit},
-    Reader{"client.resp", answer},
-    Reader{"transfer", transfer},
-    Reader{"peer.conn", connection},
-    Reader{"config.change", members},
-    Reader{"log.truncate", truncate},
-    Reader{"snap.install",
-           [](const Details& d, Sign&) -> std::optional<Body> {
-             return CaughtUp{.from = word(d, "from")};
-           }},
-    Reader{"fault.begin", fault_begin},
-    Reader{"fault.end", fault},
-    Reader{"check.violation", violation},
+constexpr std::array event_parsers = {
+    EventParser{"node.start", parse_start},
+    EventParser{"node.stop", parse_stop},
+    EventParser{"node.stat", parse_stat},
+    EventParser{"node.stall", parse_stall},
+    EventParser{"trace.gap", parse_gap},
+    EventParser{"log.persist", parse_persist},
+    EventParser{"hs.persist", parse_persist},
+    EventParser{"role.change", parse_role_change},
+    EventParser{"leader.seen",
+                [](const Details& details, Observation&) -> std::optional<Body> {
+                  return Following{get_name(details, "leader")};
+                }},
+    EventParser{"vote", parse_vote},
+    EventParser{"timer.fire", parse_timer},
+    EventParser{"msg.recv", parse_receive},
+    EventParser{"msg.send",
+                [](const Details&, Observation&) -> std::optional<Body> {
+                  return Alive{.full_trace = true};
+                }},
+    EventParser{"commit", parse_commit},
+    EventParser{"client.resp", parse_client_response},
+    EventParser{"transfer", parse_transfer},
+    EventParser{"peer.conn", parse_connection},
+    EventParser{"config.change", parse_config_change},
+    EventParser{"log.truncate", parse_truncate},
+    EventParser{"snap.install",
+                [](const Details& details, Observation&) -> std::optional<Body> {
+                  return SnapshotInstalled{.from = get_name(details, "from")};
+                }},
+    EventParser{"fault.begin", parse_fault_begin},
+    EventParser{"fault.end", parse_fault},
+    EventParser{"check.violation", parse_violation},
 };
 
 // Clients, the commands of `graftd chaos` and vizor itself are no members.
-std::string teller_of(const json::object& event, std::string_view type) {
-  const std::string_view node = text_of(event, "node");
-  const bool outside = type.starts_with("op.") || type.starts_with("check.") || node == "chaos" ||
-                       node == "vizor" || text_of(event, "mod") == "client";
-  return outside ? std::string() : std::string(node.substr(0, name_bytes_max));
+std::string reporting_member(const json::object& event, std::string_view type) {
+  const std::string_view node = get_string(event, "node");
+  const bool external = type.starts_with("op.") || type.starts_with("check.") || node == "chaos" ||
+                        node == "vizor" || get_string(event, "mod") == "client";
+  return external ? std::string() : std::string(node.substr(0, name_bytes_max));
 }
 
 // By the clock of the record, where there is one: those of the nodes may differ.
-std::optional<std::int64_t> time_of(const json::object& event) {
-  std::optional<std::uint64_t> time = number_of(event, "at");
-  const json::array* hlc = list_of(event, "hlc");
+std::optional<std::int64_t> event_time_us(const json::object& event) {
+  std::optional<std::uint64_t> time = get_uint(event, "at");
+  const json::array* hlc = find_array(event, "hlc");
   if (!time && hlc != nullptr && !hlc->empty()) {
-    time = number_of(&hlc->front());
+    time = get_uint(&hlc->front());
   }
-  time = time ? time : number_of(event, "wall");
+  time = time ? time : get_uint(event, "wall");
   return time ? std::optional(static_cast<std::int64_t>(std::min(*time, time_us_max)))
               : std::nullopt;
 }
 
-std::string proof_of(const json::object& event) {
-  const auto incarnation = number_of(event, "inc");
-  const auto seq = number_of(event, "seq");
-  return incarnation && seq
-             ? word(event, "node") + "/" + std::to_string(*incarnation) + "/" + std::to_string(*seq)
-             : std::string();
+std::string event_id(const json::object& event) {
+  const auto incarnation = get_uint(event, "inc");
+  const auto seq = get_uint(event, "seq");
+  return incarnation && seq ? fmt::format("{}/{}/{}", get_name(event, "node"), *incarnation, *seq)
+                            : std::string();
 }
 
 }  // namespace
 
-std::optional<Sign> read_sign(const json::object& event) {
-  static const Details nothing;
-  const std::string_view type = text_of(event, "type");
-  const std::optional<std::int64_t> time = time_of(event);
+std::optional<Observation> parse_observation(const json::object& event) {
+  static const Details no_details;
+  const std::string_view type = get_string(event, "type");
+  const std::optional<std::int64_t> time = event_time_us(event);
   if (type.empty() || !time) {
     return std::nullopt;
   }
-  Sign sign{.when = {*time, *time},
-            .member = teller_of(event, type),
-            .run = word(event, "run"),
-            .term = number_of(event, "term").value_or(0),
-            .proof = proof_of(event),
-            .body = Spoke{}};
-  const auto* reader = std::find_if(
-      readers.begin(), readers.end(), [&](const Reader& it) { return it.type == type; });
-  const Details* d = find_object(event, "d");
-  std::optional<Body> body =
-      (reader == readers.end() ? alive : reader->read)(d == nullptr ? nothing : *d, sign);
-  if (!body || (sign.member.empty() && std::holds_alternative<Spoke>(*body))) {
+  Observation obs{.when = {*time, *time},
+                  .member = reporting_member(event, type),
+                  .cluster_id = get_name(event, "run"),
+                  .term = get_uint(event, "term").value_or(0),
+                  .evidence = event_id(event),
+                  .body = Alive{}};
+  const auto* parser =
+      std::find_if(event_parsers.begin(), event_parsers.end(), [&](const EventParser& candidate) {
+        return candidate.type == type;
+      });
+  const Details* details = find_object(event, "d");
+  std::optional<Body> body = (parser == event_parsers.end() ? parse_other : parser->parse)(
+      details == nullptr ? no_details : *details, obs);
+  if (!body || (obs.member.empty() && std::holds_alternative<Alive>(*body))) {
     return std::nullopt;
   }
-  sign.body = std::move(*body);
-  return sign;
+  obs.body = std::move(*body);
+  return obs;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -15,101 +15,103 @@
 #include <string>
 #include <vector>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 // How an incident is told: by whom it is known, and from when it is looked at.
-struct Telling {
+struct RenderContext {
   const Cluster& cluster;
-  const Voices& voices;
-  const Writes& writes;
+  const ActivityTracker& activity;
+  const WriteTracker& writes;
   bool live = false;  // what lasts is told in the present tense
   std::int64_t now_us = 0;
-  std::size_t rows_max = 40;
+  std::size_t steps_max = 40;
 };
 
 // An episode with what follows from it.
-struct Case {
-  const Episode& episode;
-  const Telling& how;
-  Cause cause;         // of what happened to `whom`
-  std::string whom;    // the old leader, or the first that went away
-  bool lasts = false;  // and is looked at while it does
+struct IncidentAnalysis {
+  const RawIncident& raw;
+  const RenderContext& ctx;
+  Cause cause;           // of what happened to `whom`
+  std::string subject;   // the old leader, or the first that went away
+  bool ongoing = false;  // and is looked at while it does
 
   // In good order: then writes go on.
-  bool handed_over() const {
-    return cause.kind == Cause::Kind::handed_over ||
-           (cause.kind == Cause::Kind::full_disk && !cause.by.empty());
+  bool is_transfer() const {
+    return cause.kind == Cause::Kind::transferred ||
+           (cause.kind == Cause::Kind::full_disk && !cause.successor.empty());
   }
 
-  bool led() const { return episode.about == Episode::About::leader; }
+  bool is_leader_incident() const { return raw.category == RawIncident::Category::leader; }
 
   // Another leader, or the same one in a new term.
-  bool changed() const {
-    return led() && episode.after && episode.after->term != episode.before->term;
+  bool term_changed() const {
+    return is_leader_incident() && raw.leader_after &&
+           raw.leader_after->term != raw.leader_before->term;
   }
 };
 
 // Nothing when it was nothing after all.
-std::optional<Incident> tell(const Episode& episode, const Telling& how);
+std::optional<Incident> render_incident(const RawIncident& raw, const RenderContext& ctx);
 
 // ---- the parts of it ----
 
-std::string kind_of(const Case& it);
-Text head_of(const Case& it);
-Text cause_text(const Case& it);
-Text cost_of(const Case& it);
-std::vector<Row> rows_of(const Case& it);
+std::string incident_kind(const IncidentAnalysis& analysis);
+Text render_title(const IncidentAnalysis& analysis);
+Text render_cause(const IncidentAnalysis& analysis);
+Text render_impact(const IncidentAnalysis& analysis);
+std::vector<Step> render_steps(const IncidentAnalysis& analysis);
 
 // For how long no write could be confirmed, as Raft's rules have it.
-std::optional<Span> no_writes(const Case& it);
+std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis);
 // Of these, those that came to nothing before somebody won.
-std::vector<Election> failed_elections(const Case& it, std::vector<Election> elections);
+std::vector<Election> failed_elections(const IncidentAnalysis& analysis,
+                                       std::vector<Election> elections);
 // When the cluster was led again: by another leader, or by the same one. Nothing: not yet.
-std::optional<When> led_again(const Case& it);
+std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis);
 // The log of each voter is there. Else another one may have led, and nobody says so.
-bool is_complete(const Case& it);
+bool has_all_voter_logs(const IncidentAnalysis& analysis);
 // Only the old leader tells of the new one, when it is back. Since when that led is not known.
-bool is_told_late(const Case& it);
+bool is_election_time_unknown(const IncidentAnalysis& analysis);
 // Members that were away at the same time as too few were left.
-std::vector<std::string> missing_members(const Case& it);
+std::vector<std::string> missing_members(const IncidentAnalysis& analysis);
 // down, cut off, standing still; or away, when not all are the same
-std::string missing_as(const Case& it);
+std::string describe_missing(const IncidentAnalysis& analysis);
 // What the members were then, in the order in which the cluster has them now.
-States states_at(const Case& it, std::int64_t at_us);
-bool is_gone(const MemberState& state);
+MemberStates states_at(const IncidentAnalysis& analysis, std::int64_t at_us);
+bool is_unavailable(const MemberState& state);
 // The sign that shows that a member is back and follows, if it is.
-const Moment* return_of(const Case& it, const std::string& name);
-std::size_t place_of(const Cluster& cluster, const std::string& name);
+const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const std::string& name);
+std::size_t slot_of(const Cluster& cluster, const std::string& name);
 // Logs begin late, or are missing: it began at some time before its first sign, and was over at
 // some time before the last one; and for how long no write went through is only known to members
 // that are a majority.
-bool began_unseen(const Case& it);
-bool ended_unseen(const Case& it);
-bool knows_cost(const Case& it);
+bool is_start_unobserved(const IncidentAnalysis& analysis);
+bool is_end_unobserved(const IncidentAnalysis& analysis);
+bool is_impact_known(const IncidentAnalysis& analysis);
 // Of whom it happened to.
-bool has_log(const Case& it);
+bool has_subject_log(const IncidentAnalysis& analysis);
 // Nobody says since when the old leader did not lead.
-bool lost_late(const Case& it);
+bool is_loss_time_unknown(const IncidentAnalysis& analysis);
 // "node0 lost its leader node2.", when that is all that is known of node2; else nothing.
-Text lost_by_others(const Case& it);
+Text render_loss_by_followers(const IncidentAnalysis& analysis);
 // Its events in this incident.
-Part member_part(const Case& it, const std::string& name);
+TextSpan member_span(const IncidentAnalysis& analysis, const std::string& name);
 
 // Of the beginning, of members that come and go, and of what is one line by itself.
-Incident tell_beginning(const Episode& episode, const Telling& how);
-Incident tell_members(const Episode& episode, const Telling& how);
-Incident tell_note(const Episode& episode, const Telling& how);
+Incident render_first_leader(const RawIncident& raw, const RenderContext& ctx);
+Incident render_membership_change(const RawIncident& raw, const RenderContext& ctx);
+Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx);
 // What these have in common.
-Incident begun(const Episode& episode, std::string kind, Level level);
-Row row_of(const Moment& moment, Mark mark, Text text);
+Incident make_incident(const RawIncident& raw, std::string kind, Level level);
+Step make_step(const ObservationRecord& record, Icon icon, Text text);
 // Leaves out what is in the middle: the first and the last ones say most.
-void shorten(std::vector<Row>& rows, std::size_t most);
+void elide_steps(std::vector<Step>& steps, std::size_t limit);
 
 // Is it well, and who leads: as it is now, or as it was when the record ended. `incidents` are
 // those of the story, the newest first.
-Now headline(const Cluster& cluster,
-             const std::vector<Incident>& incidents,
-             bool live,
-             std::int64_t at_us);
+Health render_health(const Cluster& cluster,
+                     const std::vector<Incident>& incidents,
+                     bool live,
+                     std::int64_t at_us);
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

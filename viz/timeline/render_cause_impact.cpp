@@ -5,265 +5,288 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 using Kind = Cause::Kind;
 
-Text ordered(const Cause& cause) {
-  const std::string command = cause.text == "partition" ? "isolate" : cause.text;
-  return phrase("Injected fault: {}.", {proved("graftd chaos " + command, cause.proof)});
+Text render_injected_cause(const Cause& cause) {
+  const std::string command = cause.detail == "partition" ? "isolate" : cause.detail;
+  return format_text("Injected fault: {}.",
+                     {with_evidence("graftd chaos " + command, cause.evidence)});
 }
 
-Text stopped(const Case& it) {
-  const Cause& cause = it.cause;
-  if (!cause.text.empty()) {
-    return ordered(cause);
+Text render_stop_cause(const IncidentAnalysis& analysis) {
+  const Cause& cause = analysis.cause;
+  if (!cause.detail.empty()) {
+    return render_injected_cause(cause);
   }
-  if (cause.likely && !has_log(it)) {
-    return phrase("Likely its process or machine went down: {}.",
-                  {proved("its connections closed", cause.proof)});
+  if (cause.likely && !has_subject_log(analysis)) {
+    return format_text("Likely its process or machine went down: {}.",
+                       {with_evidence("its connections closed", cause.evidence)});
   }
   if (cause.likely) {
-    return phrase("Likely it was killed or crashed: its log ends {}.",
-                  {proved("without a shutdown message", cause.proof)});
+    return format_text("Likely it was killed or crashed: its log ends {}.",
+                       {with_evidence("without a shutdown message", cause.evidence)});
   }
-  const auto began =
-      std::find_if(it.episode.moments.begin(), it.episode.moments.end(), [&](const Moment& moment) {
-        return std::holds_alternative<Started>(moment.sign.body) &&
-               cause.proof == std::vector<std::string>{moment.sign.proof};
-      });
-  if (began != it.episode.moments.end()) {
-    return phrase("Its process {} without a clean shutdown.", {proved("restarted", cause.proof)});
+  const auto restart =
+      std::find_if(analysis.raw.records.begin(),
+                   analysis.raw.records.end(),
+                   [&](const ObservationRecord& record) {
+                     return std::holds_alternative<Started>(record.obs.body) &&
+                            cause.evidence == std::vector<std::string>{record.obs.evidence};
+                   });
+  if (restart != analysis.raw.records.end()) {
+    return format_text("Its process {} without a clean shutdown.",
+                       {with_evidence("restarted", cause.evidence)});
   }
-  const std::size_t tellers = cause.proof.size();
-  return phrase("Its process exited: {} lost {} to it.",
-                {plain(tellers == 1 ? "another node" : count_text(tellers) + " other nodes"),
-                 proved(tellers == 1 ? "its connection" : "their connections", cause.proof)});
+  const std::size_t observers = cause.evidence.size();
+  return format_text(
+      "Its process exited: {} lost {} to it.",
+      {plain(observers == 1 ? "another node" : format_count(observers) + " other nodes"),
+       with_evidence(observers == 1 ? "its connection" : "their connections", cause.evidence)});
 }
 
-Text slow_disk(const Case& it) {
-  if (it.cause.likely) {
-    return phrase("Likely a disk stall: it {} but emitted no events.",
-                  {proved("responded to other nodes", it.cause.proof)});
+Text render_slow_disk_cause(const IncidentAnalysis& analysis) {
+  if (analysis.cause.likely) {
+    return format_text("Likely a disk stall: it {} but emitted no events.",
+                       {with_evidence("responded to other nodes", analysis.cause.evidence)});
   }
-  if (it.cause.took_us == 0) {
-    return phrase("{} did not respond in time, so it stepped down.",
-                  {proved("Its disk", it.cause.proof)});
+  if (analysis.cause.duration_us == 0) {
+    return format_text("{} did not respond in time, so it stepped down.",
+                       {with_evidence("Its disk", analysis.cause.evidence)});
   }
-  return phrase("It waited {} for its disk and sent no heartbeats in that time.",
-                {proved(duration_text(it.cause.took_us), it.cause.proof)});
+  return format_text(
+      "It waited {} for its disk and sent no heartbeats in that time.",
+      {with_evidence(format_duration(analysis.cause.duration_us), analysis.cause.evidence)});
 }
 
-Text unknown(const Case& it) {
-  if (!has_log(it)) {
-    return phrase("The cause is unknown: the log of {} is missing.", {plain(it.whom)});
+Text render_unknown_cause(const IncidentAnalysis& analysis) {
+  if (!has_subject_log(analysis)) {
+    return format_text("The cause is unknown: the log of {} is missing.",
+                       {plain(analysis.subject)});
   }
-  return it.changed() ? phrase("The cause is unknown. It may have been paused or partitioned.")
-                      : phrase("The cause is unknown.");
+  return analysis.term_changed()
+             ? format_text("The cause is unknown. It may have been paused or partitioned.")
+             : format_text("The cause is unknown.");
 }
 
-std::uint64_t thrown_away(const Episode& episode) {
+std::uint64_t count_truncated(const RawIncident& raw) {
   std::uint64_t count = 0;
-  for (const Moment& moment : episode.moments) {
-    if (const auto* thrown = std::get_if<ThrownAway>(&moment.sign.body)) {
-      count += thrown->count;
+  for (const ObservationRecord& record : raw.records) {
+    if (const auto* truncation = std::get_if<LogTruncated>(&record.obs.body)) {
+      count += truncation->count;
     }
   }
   return count;
 }
 
-bool has_all_events(const Episode& episode) {
-  return std::none_of(episode.moments.begin(), episode.moments.end(), [](const Moment& moment) {
-    return std::holds_alternative<Missing>(moment.sign.body);
+bool has_all_events(const RawIncident& raw) {
+  return std::none_of(raw.records.begin(), raw.records.end(), [](const ObservationRecord& record) {
+    return std::holds_alternative<EventGap>(record.obs.body);
   });
 }
 
 // When the cluster was led again.
-bool is_known(const Case& it) {
-  return it.cause.kind == Kind::handed_over ||
-         (!is_told_late(it) && (it.episode.after || it.lasts || is_complete(it)));
+bool is_outage_end_known(const IncidentAnalysis& analysis) {
+  return analysis.cause.kind == Kind::transferred ||
+         (!is_election_time_unknown(analysis) &&
+          (analysis.raw.leader_after || analysis.ongoing || has_all_voter_logs(analysis)));
 }
 
 // What clients saw says more than what the rules of Raft do.
-Text waited(const Case& it, const Writes::Waits& waits) {
+Text render_client_waits(const IncidentAnalysis& analysis, const WriteTracker::Waits& waits) {
   const bool none_lost =
-      waits.unknown == 0 && thrown_away(it.episode) == 0 && has_all_events(it.episode);
-  Text text =
-      phrase(none_lost ? "Writes waited {} at most; none was lost." : "Writes waited {} at most.",
-             {strong(duration_text(waits.longest_us))});
+      waits.unknown == 0 && count_truncated(analysis.raw) == 0 && has_all_events(analysis.raw);
+  Text text = format_text(
+      none_lost ? "Writes waited {} at most; none was lost." : "Writes waited {} at most.",
+      {strong(format_duration(waits.longest_us))});
   if (waits.unknown > 0) {
-    add_sentence(
-        text,
-        phrase("{} an \"outcome unknown\" error.",
-               {plain(capital(count_text(waits.unknown, "client received", "clients received")))}));
+    add_sentence(text,
+                 format_text("{} an \"outcome unknown\" error.",
+                             {plain(capitalize(format_count(
+                                 waits.unknown, "client received", "clients received")))}));
   }
   return text;
 }
 
-Text waits(const Case& it) {
-  if (lost_late(it)) {
-    return phrase("It is unknown how long writes were unavailable.");
+Text render_write_outage(const IncidentAnalysis& analysis) {
+  if (is_loss_time_unknown(analysis)) {
+    return format_text("It is unknown how long writes were unavailable.");
   }
-  if (!knows_cost(it)) {
+  if (!is_impact_known(analysis)) {
     return {};
   }
-  const std::optional<Span> span = no_writes(it);
+  const std::optional<DurationRange> outage = write_outage(analysis);
   // Nobody knows since when another one led; or another incident tells of a pause meanwhile.
-  const bool is_open = it.led() ? !is_known(it)
-                                : it.episode.after && it.episode.before &&
-                                      it.episode.after->term != it.episode.before->term;
-  if (!span && is_open) {
+  const bool is_uncertain =
+      analysis.is_leader_incident()
+          ? !is_outage_end_known(analysis)
+          : analysis.raw.leader_after && analysis.raw.leader_before &&
+                analysis.raw.leader_after->term != analysis.raw.leader_before->term;
+  if (!outage && is_uncertain) {
     return {};
   }
-  if (!span) {
-    return phrase(it.episode.too_few_later ? "Writes continued until quorum was lost."
-                                           : "Writes continued.");
+  if (!outage) {
+    return format_text(analysis.raw.quorum_lost_later ? "Writes continued until quorum was lost."
+                                                      : "Writes continued.");
   }
-  if (it.cause.kind == Kind::no_majority && it.changed()) {
+  if (analysis.cause.kind == Kind::quorum_lost && analysis.term_changed()) {
     return {};  // the headline says it
   }
-  constexpr std::int64_t at_once_us = 1000;
-  constexpr std::int64_t all_ended_us = 2'000'000;  // all were ended, one after the other
-  const std::int64_t last_us = it.how.cluster.heard() == 0 ? all_ended_us : at_once_us;
-  if (!it.how.live && !it.episode.after && span->most_us < last_us) {
+  constexpr std::int64_t simultaneous_us = 1000;
+  constexpr std::int64_t full_shutdown_us = 2'000'000;  // all were ended, one after the other
+  const std::int64_t outage_us_min =
+      analysis.ctx.cluster.reporting_count() == 0 ? full_shutdown_us : simultaneous_us;
+  if (!analysis.ctx.live && !analysis.raw.leader_after && outage->max_us < outage_us_min) {
     return {};  // the record ends with it
   }
-  const std::int64_t from_us = it.cause.since.from_us;
-  const std::optional<Writes::Waits> seen = it.how.writes.waits(from_us, from_us + span->most_us);
-  if (seen && it.episode.after) {
-    return waited(it, *seen);
+  const std::int64_t from_us = analysis.cause.since.from_us;
+  const std::optional<WriteTracker::Waits> observed =
+      analysis.ctx.writes.waits_between(from_us, from_us + outage->max_us);
+  if (observed && analysis.raw.leader_after) {
+    return render_client_waits(analysis, *observed);
   }
-  if (began_unseen(it)) {
-    return phrase("Writes were unavailable for at least {}.", {strong(duration_text(*span))});
+  if (is_start_unobserved(analysis)) {
+    return format_text("Writes were unavailable for at least {}.",
+                       {strong(format_duration(*outage))});
   }
-  return it.lasts && !it.episode.after
-             ? phrase("Writes have been unavailable for {}.", {strong(duration_text(*span))})
-             : phrase("Writes were unavailable for {}.", {strong(duration_text(*span))});
+  return analysis.ongoing && !analysis.raw.leader_after
+             ? format_text("Writes have been unavailable for {}.",
+                           {strong(format_duration(*outage))})
+             : format_text("Writes were unavailable for {}.", {strong(format_duration(*outage))});
 }
 
 }  // namespace
 
-Text cause_text(const Case& it) {
-  const Cause& cause = it.cause;
+Text render_cause(const IncidentAnalysis& analysis) {
+  const Cause& cause = analysis.cause;
   switch (cause.kind) {
-    case Kind::told_to_end:
-      return phrase(
+    case Kind::shutdown:
+      return format_text(
           cause.likely ? "Likely a shutdown: its process {} a moment later." : "Its process {}.",
-          {proved("was asked to stop", cause.proof)});
-    case Kind::handed_over:
+          {with_evidence("was asked to stop", cause.evidence)});
+    case Kind::transferred:
       if (cause.likely) {
-        return phrase("Likely on request, or because its disk was full. It reported no reason.");
+        return format_text(
+            "Likely on request, or because its disk was full. It reported no reason.");
       }
-      return phrase("It was {}.", {proved("asked to transfer leadership", cause.proof)});
+      return format_text("It was {}.",
+                         {with_evidence("asked to transfer leadership", cause.evidence)});
     case Kind::removed:
-      return phrase("It was {}.", {proved("removed from the cluster", cause.proof)});
+      return format_text("It was {}.", {with_evidence("removed from the cluster", cause.evidence)});
     case Kind::failed:
-      return cause.text.empty() ? phrase("Its log gives no reason.")
-                                : phrase("{}.", {proved(capital(cause.text), cause.proof)});
-    case Kind::no_majority:
-      if (began_unseen(it)) {
-        return phrase("The start of the outage is unknown: their logs end {}.",
-                      {proved("without a shutdown message", cause.proof)});
+      return cause.detail.empty()
+                 ? format_text("Its log gives no reason.")
+                 : format_text("{}.", {with_evidence(capitalize(cause.detail), cause.evidence)});
+    case Kind::quorum_lost:
+      if (is_start_unobserved(analysis)) {
+        return format_text("The start of the outage is unknown: their logs end {}.",
+                           {with_evidence("without a shutdown message", cause.evidence)});
       }
-      return phrase("{} {} {}, and every write needs a quorum.",
-                    {proved(list_text(missing_members(it)), cause.proof),
-                     plain(missing_members(it).size() > 1 ? "were" : "was"),
-                     plain(missing_as(it))});
-    case Kind::unheard:
-      return phrase("It {}, and every write needs a quorum.",
-                    {proved("stepped down", cause.proof)});
+      return format_text("{} {} {}, and every write needs a quorum.",
+                         {with_evidence(format_list(missing_members(analysis)), cause.evidence),
+                          plain(missing_members(analysis).size() > 1 ? "were" : "was"),
+                          plain(describe_missing(analysis))});
+    case Kind::stepped_down:
+      return format_text("It {}, and every write needs a quorum.",
+                         {with_evidence("stepped down", cause.evidence)});
     case Kind::stopped:
-      return stopped(it);
+      return render_stop_cause(analysis);
     case Kind::slow_disk:
-      return slow_disk(it);
+      return render_slow_disk_cause(analysis);
     case Kind::full_disk:
-      return phrase("There was {}.", {proved("no space left on its disk", cause.proof)});
-    case Kind::stood_still:
-      if (!cause.likely && cause.text.empty()) {
-        return phrase("Its process {}: it was suspended or starved of CPU.",
-                      {proved("did not run", cause.proof)});
+      return format_text("There was {}.",
+                         {with_evidence("no space left on its disk", cause.evidence)});
+    case Kind::paused:
+      if (!cause.likely && cause.detail.empty()) {
+        return format_text("Its process {}: it was suspended or starved of CPU.",
+                           {with_evidence("did not run", cause.evidence)});
       }
       return cause.likely
-                 ? phrase(cause.took_us == 0
-                              ? "Likely its process was suspended or starved of CPU: it {}."
-                              : "Likely its process was suspended or starved of CPU: it {}, then "
-                                "resumed.",
-                          {proved("logged nothing", cause.proof)})
-                 : ordered(cause);
-    case Kind::cut_off:
+                 ? format_text(
+                       cause.duration_us == 0
+                           ? "Likely its process was suspended or starved of CPU: it {}."
+                           : "Likely its process was suspended or starved of CPU: it {}, then "
+                             "resumed.",
+                       {with_evidence("logged nothing", cause.evidence)})
+                 : render_injected_cause(cause);
+    case Kind::partitioned:
       return cause.likely
-                 ? phrase("Likely a network partition: it {} but could not reach a quorum.",
-                          {proved("kept running", cause.proof)})
-                 : ordered(cause);
+                 ? format_text("Likely a network partition: it {} but could not reach a quorum.",
+                               {with_evidence("kept running", cause.evidence)})
+                 : render_injected_cause(cause);
     case Kind::deposed:
-      return phrase("It had missed the leader's heartbeats and started an election. {}.",
-                    {proved("A higher term forces the leader to step down", cause.proof)});
+      return format_text(
+          "It had missed the leader's heartbeats and started an election. {}.",
+          {with_evidence("A higher term forces the leader to step down", cause.evidence)});
     case Kind::unknown:
-      return unknown(it);
+      return render_unknown_cause(analysis);
   }
   return {};
 }
 
-std::vector<Election> failed_elections(const Case& it, std::vector<Election> elections) {
+std::vector<Election> failed_elections(const IncidentAnalysis& analysis,
+                                       std::vector<Election> elections) {
   std::erase_if(elections, [&](const Election& election) {
     const bool is_late =  // by somebody who has not heard of the new leader
-        it.changed() && election.asked.from_us > it.episode.after->since.from_us;
-    return is_late || is_won(it.episode, election);
+        analysis.term_changed() &&
+        election.started.from_us > analysis.raw.leader_after->since.from_us;
+    return is_late || is_won(analysis.raw, election);
   });
   return elections;
 }
 
-std::vector<std::string> missing_members(const Case& it) {
-  return it.episode.no_majority ? it.episode.missing.names : it.episode.members;
+std::vector<std::string> missing_members(const IncidentAnalysis& analysis) {
+  return analysis.raw.quorum_lost_at ? analysis.raw.missing.names : analysis.raw.members;
 }
 
-std::string missing_as(const Case& it) {
-  const Missed& missing = it.episode.missing;
-  return missing.all_down      ? "down"
-         : missing.all_cut_off ? "partitioned"
-         : missing.all_still   ? "paused"
-                               : "unavailable";
+std::string describe_missing(const IncidentAnalysis& analysis) {
+  const MissingVoters& missing = analysis.raw.missing;
+  return missing.all_down          ? "down"
+         : missing.all_partitioned ? "partitioned"
+         : missing.all_paused      ? "paused"
+                                   : "unavailable";
 }
 
-std::optional<When> led_again(const Case& it) {
-  if (it.changed()) {
-    return it.episode.after->since;
+std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis) {
+  if (analysis.term_changed()) {
+    return analysis.raw.leader_after->since;
   }
-  return it.episode.after ? it.episode.to : std::nullopt;
+  return analysis.raw.leader_after ? analysis.raw.to : std::nullopt;
 }
 
-std::optional<Span> no_writes(const Case& it) {
-  const Episode& episode = it.episode;
-  const When now{it.how.now_us, it.how.now_us};
-  if (it.led() && !is_known(it)) {
+std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis) {
+  const RawIncident& raw = analysis.raw;
+  const TimeRange now{analysis.ctx.now_us, analysis.ctx.now_us};
+  if (analysis.is_leader_incident() && !is_outage_end_known(analysis)) {
     return std::nullopt;
   }
-  if (it.led() && !it.handed_over()) {
-    return between(it.cause.since, led_again(it).value_or(now));
+  if (analysis.is_leader_incident() && !analysis.is_transfer()) {
+    return elapsed(analysis.cause.since, leader_restored_at(analysis).value_or(now));
   }
-  if (!it.led() && episode.no_majority) {
-    return between(*episode.no_majority, episode.majority ? *episode.majority : now);
+  if (!analysis.is_leader_incident() && raw.quorum_lost_at) {
+    return elapsed(*raw.quorum_lost_at, raw.quorum_restored_at ? *raw.quorum_restored_at : now);
   }
   return std::nullopt;
 }
 
-Text cost_of(const Case& it) {
-  Text text = waits(it);
-  const std::size_t failed = failed_elections(it, elections_of(it.episode)).size();
-  if (failed > 0 && it.changed()) {
+Text render_impact(const IncidentAnalysis& analysis) {
+  Text text = render_write_outage(analysis);
+  const std::size_t failed = failed_elections(analysis, collect_elections(analysis.raw)).size();
+  if (failed > 0 && analysis.term_changed()) {
     add_sentence(text,
-                 phrase("{} failed before one was won.",
-                        {plain(capital(count_text(failed, "election", "elections")))}));
+                 format_text("{} failed before one was won.",
+                             {plain(capitalize(format_count(failed, "election", "elections")))}));
   }
-  if (const std::uint64_t count = thrown_away(it.episode); count > 0) {
+  if (const std::uint64_t count = count_truncated(analysis.raw); count > 0) {
     add_sentence(text,
-                 phrase("{} truncated; no committed write was lost.",
-                        {plain(capital(count_text(
-                            count, "uncommitted entry was", "uncommitted entries were")))}));
+                 format_text("{} truncated; no committed write was lost.",
+                             {plain(capitalize(format_count(
+                                 count, "uncommitted entry was", "uncommitted entries were")))}));
   }
   return text;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

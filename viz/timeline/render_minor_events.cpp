@@ -3,43 +3,45 @@
 #include "viz/timeline/elections.hpp"
 #include "viz/timeline/render.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
-States padded(States states, const Telling& how) {
-  states.resize(how.cluster.members().size(), {.is = MemberState::Is::absent});
+MemberStates pad_states(MemberStates states, const RenderContext& ctx) {
+  states.resize(ctx.cluster.members().size(), {.role = MemberState::Role::absent});
   return states;
 }
 
 // ---- the beginning ----
 
-const Sign* founder(const Episode& episode) {
-  for (const Moment& moment : episode.moments) {
-    const auto* started = std::get_if<Started>(&moment.sign.body);
+const Observation* find_bootstrap(const RawIncident& raw) {
+  for (const ObservationRecord& record : raw.records) {
+    const auto* started = std::get_if<Started>(&record.obs.body);
     if (started != nullptr && !started->had_data &&
-        started->voters == std::vector<std::string>{moment.sign.member}) {
-      return &moment.sign;
+        started->voters == std::vector<std::string>{record.obs.member}) {
+      return &record.obs;
     }
   }
   return nullptr;
 }
 
 // All at about the same time, or one after the other.
-Text joined(const Episode& episode, const Sign& founded) {
+Text render_joins(const RawIncident& raw, const Observation& bootstrap) {
   std::vector<std::string> names;
-  std::vector<std::string> proof;
-  std::optional<When> first;
-  When last;
-  for (const Moment& moment : episode.moments) {
-    if (const auto* change = std::get_if<MembersChanged>(&moment.sign.body)) {
+  std::vector<std::string> evidence;
+  std::optional<TimeRange> first;
+  TimeRange last;
+  for (const ObservationRecord& record : raw.records) {
+    if (const auto* change = std::get_if<MembershipChanged>(&record.obs.body)) {
       names.insert(names.end(), change->added.begin(), change->added.end());
-      proof.push_back(moment.sign.proof);
+      evidence.push_back(record.obs.evidence);
       if (!change->added.empty()) {
-        last = moment.sign.when;
+        last = record.obs.when;
         first = first.value_or(last);
       }
     }
@@ -47,70 +49,75 @@ Text joined(const Episode& episode, const Sign& founded) {
   if (names.empty()) {
     return {};
   }
-  constexpr std::size_t few = 3;
-  const Part who = proved(
-      names.size() <= few ? list_text(names) : capital(count_text(names.size())) + " nodes", proof);
-  const std::int64_t founded_us = founded.when.from_us;
-  const bool at_once = 2 * (first->from_us - founded_us) >= last.from_us - founded_us;
-  return phrase(names.size() <= few && at_once ? "{} joined {} later." : "{} joined within {}.",
-                {who, plain(duration_text(between(founded.when, last)))});
+  constexpr std::size_t listed_max = 3;
+  const TextSpan subject =
+      with_evidence(names.size() <= listed_max ? format_list(names)
+                                               : capitalize(format_count(names.size())) + " nodes",
+                    evidence);
+  const std::int64_t bootstrap_us = bootstrap.when.from_us;
+  const bool simultaneous = 2 * (first->from_us - bootstrap_us) >= last.from_us - bootstrap_us;
+  return format_text(
+      names.size() <= listed_max && simultaneous ? "{} joined {} later." : "{} joined within {}.",
+      {subject, plain(format_duration(elapsed(bootstrap.when, last)))});
 }
 
 // Who was started again before it, if anybody.
-Text elected_later(const Episode& episode) {
+Text render_later_election(const RawIncident& raw) {
   std::vector<std::string> names;
-  std::vector<std::string> proof;
-  for (const Moment& moment : episode.moments) {
-    if (std::holds_alternative<Started>(moment.sign.body) &&
-        std::find(names.begin(), names.end(), moment.sign.member) == names.end()) {
-      names.push_back(moment.sign.member);
-      proof.push_back(moment.sign.proof);
+  std::vector<std::string> evidence;
+  for (const ObservationRecord& record : raw.records) {
+    if (std::holds_alternative<Started>(record.obs.body) &&
+        std::find(names.begin(), names.end(), record.obs.member) == names.end()) {
+      names.push_back(record.obs.member);
+      evidence.push_back(record.obs.evidence);
     }
   }
-  const Reigned& leader = *episode.after;
-  const Part who = proved(leader.leader, {leader.proof});
+  const KnownLeader& leader = *raw.leader_after;
+  const TextSpan subject = with_evidence(leader.leader, {leader.evidence});
   if (names.empty()) {
-    return phrase("{} was elected.", {who});
+    return format_text("{} was elected.", {subject});
   }
-  return phrase(names.size() > 1 ? "{} were restarted. {} was elected {} later."
-                                 : "{} was restarted. {} was elected {} later.",
-                {proved(list_text(names), proof),
-                 who,
-                 plain(duration_text(between(episode.from, leader.since)))});
+  return format_text(names.size() > 1 ? "{} were restarted. {} was elected {} later."
+                                      : "{} was restarted. {} was elected {} later.",
+                     {with_evidence(format_list(names), evidence),
+                      subject,
+                      plain(format_duration(elapsed(raw.from, leader.since)))});
 }
 
-void add_crown(const Episode& episode, Incident& incident, const Telling& how) {
-  const Election won = won_election(episode, elections_of(episode));
-  const Reigned& leader = *episode.after;
-  Row row{.at = leader.since,
-          .mark = Mark::crown,
-          .member = leader.leader,
-          .text = won_text(won, leader),
-          .why = {},
-          .votes = won.votes,
-          .states = {},
-          .until_next = {}};
-  for (const Moment& moment : episode.moments) {
-    if (moment.sign.when.from_us <= leader.since.from_us) {
-      row.states = padded(moment.states, how);
+void add_elected_step(const RawIncident& raw, Incident& incident, const RenderContext& ctx) {
+  const Election won = find_won_election(raw, collect_elections(raw));
+  const KnownLeader& leader = *raw.leader_after;
+  Step step{.at = leader.since,
+            .icon = Icon::elected,
+            .member = leader.leader,
+            .text = render_election_win(won, leader),
+            .reason = {},
+            .votes = won.votes,
+            .states = {},
+            .until_next = {}};
+  for (const ObservationRecord& record : raw.records) {
+    if (record.obs.when.from_us <= leader.since.from_us) {
+      step.states = pad_states(record.states, ctx);
     }
   }
-  incident.rows.push_back(std::move(row));
+  incident.steps.push_back(std::move(step));
 }
 
-void add_joins(const Episode& episode, Incident& incident, const Telling& how) {
-  for (const Moment& moment : episode.moments) {
-    const auto* change = std::get_if<MembersChanged>(&moment.sign.body);
+void add_membership_steps(const RawIncident& raw, Incident& incident, const RenderContext& ctx) {
+  for (const ObservationRecord& record : raw.records) {
+    const auto* change = std::get_if<MembershipChanged>(&record.obs.body);
     if (change == nullptr) {
       continue;
     }
-    const auto add = [&](const std::vector<std::string>& names, const char* deed) {
+    const auto add = [&](const std::vector<std::string>& names, const char* action) {
       for (const std::string& name : names) {
-        Row row = row_of(
-            moment, Mark::back, phrase("{} {}.", {proved(name, {moment.sign.proof}), plain(deed)}));
-        row.member = name;
-        row.states = padded(row.states, how);
-        incident.rows.push_back(std::move(row));
+        Step step = make_step(
+            record,
+            Icon::recovered,
+            format_text("{} {}.", {with_evidence(name, {record.obs.evidence}), plain(action)}));
+        step.member = name;
+        step.states = pad_states(step.states, ctx);
+        incident.steps.push_back(std::move(step));
       }
     };
     add(change->added, "joined");
@@ -122,219 +129,229 @@ void add_joins(const Episode& episode, Incident& incident, const Telling& how) {
 // ---- one line ----
 
 template <class Body>
-std::uint64_t sum(const Episode& episode, std::uint64_t Body::*field) {
+std::uint64_t sum_field(const RawIncident& raw, std::uint64_t Body::*field) {
   std::uint64_t total = 0;
-  for (const Moment& moment : episode.moments) {
-    if (const auto* body = std::get_if<Body>(&moment.sign.body)) {
+  for (const ObservationRecord& record : raw.records) {
+    if (const auto* body = std::get_if<Body>(&record.obs.body)) {
       total += body->*field;
     }
   }
   return total;
 }
 
-Text thrown_away(const Part& who, std::uint64_t count) {
-  return phrase("{} truncated {} that no other node had. {} committed.",
-                {who,
-                 plain(count_text(count, "entry", "entries")),
-                 plain(count == 1 ? "It was not" : "None was")});
+Text render_truncation(const TextSpan& subject, std::uint64_t count) {
+  return format_text("{} truncated {} that no other node had. {} committed.",
+                     {subject,
+                      plain(format_count(count, "entry", "entries")),
+                      plain(count == 1 ? "It was not" : "None was")});
 }
 
-Text caught_up(const Part& who, const CaughtUp& it) {
-  if (it.bytes == 0) {
-    return phrase("{} was far behind and received a snapshot.", {who});
+Text render_snapshot_install(const TextSpan& subject, const SnapshotInstalled& install) {
+  if (install.bytes == 0) {
+    return format_text("{} was far behind and received a snapshot.", {subject});
   }
   constexpr std::uint64_t million = 1'000'000;
-  const std::string size = it.bytes < million
+  const std::string size = install.bytes < million
                                ? "less than 1 MB"
-                               : std::to_string((it.bytes + million / 2) / million) + " MB";
-  return phrase("{} was far behind and received a snapshot ({}, {}).",
-                {who, plain(size), plain(duration_text(it.took_us))});
+                               : fmt::format("{} MB", (install.bytes + million / 2) / million);
+  return format_text("{} was far behind and received a snapshot ({}, {}).",
+                     {subject, plain(size), plain(format_duration(install.duration_us))});
 }
 
-Text refused(const Part& who, const Episode& episode, const Refused& it) {
-  const std::uint64_t count = sum(episode, &Refused::requests);
-  const Text reason = it.why.empty() ? phrase(".") : phrase(": {}.", {plain(it.why)});
-  Text text = phrase("{} rejected {} in {}",
-                     {who,
-                      plain(count_text(count, "request", "requests")),
-                      plain(duration_text(between(episode.from, *episode.to)))});
+Text render_rejections(const TextSpan& subject,
+                       const RawIncident& raw,
+                       const RequestsRejected& rejected) {
+  const std::uint64_t count = sum_field(raw, &RequestsRejected::requests);
+  const Text reason =
+      rejected.reason.empty() ? format_text(".") : format_text(": {}.", {plain(rejected.reason)});
+  Text text = format_text("{} rejected {} in {}",
+                          {subject,
+                           plain(format_count(count, "request", "requests")),
+                           plain(format_duration(elapsed(raw.from, *raw.to)))});
   text.insert(text.end(), reason.begin(), reason.end());
   return text;
 }
 
 // Deletions still go through, so that somebody can make room.
-Text full(const Episode& episode) {
-  return episode.to ? phrase("The database was full. New data was rejected for {}.",
-                             {plain(duration_text(between(episode.from, *episode.to)))})
-                    : phrase("The database was full. From then on, new data was rejected.");
+Text render_quota_alarm(const RawIncident& raw) {
+  return raw.to ? format_text("The database was full. New data was rejected for {}.",
+                              {plain(format_duration(elapsed(raw.from, *raw.to)))})
+                : format_text("The database was full. From then on, new data was rejected.");
 }
 
-Text clock_set(const Part& who, const ClockSet& it) {
-  const std::int64_t by_us = it.by_us < 0 ? -it.by_us : it.by_us;
-  return it.likely_zone
-             ? phrase("The clock of {} is off by {}.", {who, plain(duration_text(by_us))})
-             : phrase("The clock of {} jumped by {}.", {who, plain(duration_text(by_us))});
+Text render_clock_jump(const TextSpan& subject, const ClockJump& jump) {
+  const std::int64_t offset_us = jump.offset_us < 0 ? -jump.offset_us : jump.offset_us;
+  return jump.likely_time_zone ? format_text("The clock of {} is off by {}.",
+                                             {subject, plain(format_duration(offset_us))})
+                               : format_text("The clock of {} jumped by {}.",
+                                             {subject, plain(format_duration(offset_us))});
 }
 
-Text succeeded(const Succeeded& it, const std::string& proof) {
-  const Part who = proved(it.leader, {proof});
-  return it.leader == it.before ? phrase("{} was elected again.", {who})
-                                : phrase("{} took over from {}.", {who, plain(it.before)});
+Text render_leader_change(const LeaderChanged& change, const std::string& evidence) {
+  const TextSpan subject = with_evidence(change.leader, {evidence});
+  return change.leader == change.previous_leader
+             ? format_text("{} was elected again.", {subject})
+             : format_text("{} took over from {}.", {subject, plain(change.previous_leader)});
 }
 
-Text missing(const Part& who, const Episode& episode) {
-  const std::uint64_t count = sum(episode, &Missing::events);
-  return phrase("{} of {} {} missing. Its activity in that period is unknown.",
-                {plain(capital(count_text(count, "event", "events"))),
-                 who,
-                 plain(count == 1 ? "is" : "are")});
+Text render_event_gap(const TextSpan& subject, const RawIncident& raw) {
+  const std::uint64_t count = sum_field(raw, &EventGap::events);
+  return format_text("{} of {} {} missing. Its activity in that period is unknown.",
+                     {plain(capitalize(format_count(count, "event", "events"))),
+                      subject,
+                      plain(count == 1 ? "is" : "are")});
 }
 
-struct Note {
+struct MinorEvent {
   std::string kind;
   Level level = Level::warn;
-  Text head;
+  Text title;
   Text cause;
 };
 
-Note note_of(const Episode& episode) {
-  const Sign& sign = episode.moments.front().sign;
-  const Part who = proved(sign.member, {sign.proof});
-  if (std::holds_alternative<ThrownAway>(sign.body)) {
-    return {
-        "entries-truncated", Level::warn, thrown_away(who, sum(episode, &ThrownAway::count)), {}};
-  }
-  if (const auto* copy = std::get_if<CaughtUp>(&sign.body)) {
-    return {"far-behind", Level::warn, caught_up(who, *copy), {}};
-  }
-  if (const auto* no = std::get_if<Refused>(&sign.body)) {
-    return {"writes-rejected", Level::warn, refused(who, episode, *no), {}};
-  }
-  if (const auto* clock = std::get_if<ClockSet>(&sign.body)) {
-    return {"clock-jump",
+MinorEvent describe_minor_event(const RawIncident& raw) {
+  const Observation& obs = raw.records.front().obs;
+  const TextSpan subject = with_evidence(obs.member, {obs.evidence});
+  if (std::holds_alternative<LogTruncated>(obs.body)) {
+    return {"entries-truncated",
             Level::warn,
-            clock_set(who, *clock),
-            clock->likely_zone ? phrase("Likely a different time zone.") : Text{}};
-  }
-  if (const auto* change = std::get_if<Succeeded>(&sign.body)) {
-    return {"leader-lost",
-            Level::warn,
-            succeeded(*change, sign.proof),
-            phrase("The cause and the time without a leader are unknown: the other nodes' logs are "
-                   "missing.")};
-  }
-  if (std::holds_alternative<Full>(sign.body)) {
-    return {"database-full",
-            Level::bad,
-            full(episode),
-            phrase("{} reached its storage quota and {}.",
-                   {plain(episode.members.front()), proved("raised the alarm", {sign.proof})})};
-  }
-  if (const auto* rule = std::get_if<RuleBroken>(&sign.body)) {
-    return {"invariant-violated",
-            Level::bad,
-            phrase("{}. This must never happen.", {proved(capital(rule->text), {sign.proof})}),
+            render_truncation(subject, sum_field(raw, &LogTruncated::count)),
             {}};
   }
-  return {"events-missing", Level::warn, missing(who, episode), {}};
+  if (const auto* install = std::get_if<SnapshotInstalled>(&obs.body)) {
+    return {"far-behind", Level::warn, render_snapshot_install(subject, *install), {}};
+  }
+  if (const auto* rejected = std::get_if<RequestsRejected>(&obs.body)) {
+    return {"writes-rejected", Level::warn, render_rejections(subject, raw, *rejected), {}};
+  }
+  if (const auto* clock = std::get_if<ClockJump>(&obs.body)) {
+    return {"clock-jump",
+            Level::warn,
+            render_clock_jump(subject, *clock),
+            clock->likely_time_zone ? format_text("Likely a different time zone.") : Text{}};
+  }
+  if (const auto* change = std::get_if<LeaderChanged>(&obs.body)) {
+    return {"leader-lost",
+            Level::warn,
+            render_leader_change(*change, obs.evidence),
+            format_text(
+                "The cause and the time without a leader are unknown: the other nodes' logs are "
+                "missing.")};
+  }
+  if (std::holds_alternative<QuotaAlarm>(obs.body)) {
+    return {"database-full",
+            Level::bad,
+            render_quota_alarm(raw),
+            format_text(
+                "{} reached its storage quota and {}.",
+                {plain(raw.members.front()), with_evidence("raised the alarm", {obs.evidence})})};
+  }
+  if (const auto* violation = std::get_if<InvariantViolated>(&obs.body)) {
+    return {"invariant-violated",
+            Level::bad,
+            format_text("{}. This must never happen.",
+                        {with_evidence(capitalize(violation->message), {obs.evidence})}),
+            {}};
+  }
+  return {"events-missing", Level::warn, render_event_gap(subject, raw), {}};
 }
 
 }  // namespace
 
-Row row_of(const Moment& moment, Mark mark, Text text) {
-  return {.at = moment.sign.when,
-          .mark = mark,
-          .member = moment.sign.member,
+Step make_step(const ObservationRecord& record, Icon icon, Text text) {
+  return {.at = record.obs.when,
+          .icon = icon,
+          .member = record.obs.member,
           .text = std::move(text),
-          .why = {},
+          .reason = {},
           .votes = {},
-          .states = moment.states,
+          .states = record.states,
           .until_next = {}};
 }
 
-Incident tell_beginning(const Episode& episode, const Telling& how) {
-  const Sign* founded = founder(episode);
-  const Reigned& leader = *episode.after;
-  const bool fresh = std::any_of(episode.moments.begin(), episode.moments.end(), [](auto& it) {
-    const auto* started = std::get_if<Started>(&it.sign.body);
+Incident render_first_leader(const RawIncident& raw, const RenderContext& ctx) {
+  const Observation* bootstrap = find_bootstrap(raw);
+  const KnownLeader& leader = *raw.leader_after;
+  const bool fresh = std::any_of(raw.records.begin(), raw.records.end(), [](auto& record) {
+    const auto* started = std::get_if<Started>(&record.obs.body);
     return started != nullptr && !started->had_data;
   });
   // Logs that begin late tell of a later election as well.
-  const bool is_later = how.cluster.is_inferred() && founded == nullptr && !fresh;
-  Incident incident = begun(episode,
-                            founded != nullptr ? "cluster-bootstrapped"
-                            : is_later         ? "leader-elected"
-                                               : "first-election",
-                            Level::ok);
+  const bool is_later = ctx.cluster.is_inferred() && bootstrap == nullptr && !fresh;
+  Incident incident = make_incident(raw,
+                                    bootstrap != nullptr ? "cluster-bootstrapped"
+                                    : is_later           ? "leader-elected"
+                                                         : "first-election",
+                                    Level::ok);
   if (is_later) {
-    incident.head = elected_later(episode);
-    incident.cause = phrase("These logs do not cover earlier events.");
-    incident.cost_known = false;
-  } else if (founded != nullptr) {
-    incident.head =
-        phrase("{} bootstrapped the cluster.", {proved(founded->member, {founded->proof})});
-    add_sentence(incident.head, joined(episode, *founded));
+    incident.title = render_later_election(raw);
+    incident.cause = format_text("These logs do not cover earlier events.");
+    incident.impact_known = false;
+  } else if (bootstrap != nullptr) {
+    incident.title = format_text("{} bootstrapped the cluster.",
+                                 {with_evidence(bootstrap->member, {bootstrap->evidence})});
+    add_sentence(incident.title, render_joins(raw, *bootstrap));
   } else {
-    incident.head = phrase(fresh ? "{} won the first election." : "{} was elected.",
-                           {proved(leader.leader, {leader.proof})});
+    incident.title = format_text(fresh ? "{} won the first election." : "{} was elected.",
+                                 {with_evidence(leader.leader, {leader.evidence})});
   }
-  if (founded == nullptr && (fresh || !is_later)) {
+  if (bootstrap == nullptr && (fresh || !is_later)) {
     incident.from = leader.since;
   }
   incident.leader = leader.leader;
   incident.term = leader.term;
-  incident.before = padded(episode.states, how);
-  add_crown(episode, incident, how);
-  add_joins(episode, incident, how);
-  shorten(incident.rows, how.rows_max);
+  incident.states_before = pad_states(raw.states_before, ctx);
+  add_elected_step(raw, incident, ctx);
+  add_membership_steps(raw, incident, ctx);
+  elide_steps(incident.steps, ctx.steps_max);
   return incident;
 }
 
-Incident tell_members(const Episode& episode, const Telling& how) {
-  const auto& first = std::get<MembersChanged>(episode.moments.back().sign.body);
-  const bool removed = !first.removed.empty();
-  const bool promoted = first.added.empty() && !removed && episode.moments.size() == 1;
-  Incident incident = begun(episode,
-                            removed    ? "member-removed"
-                            : promoted ? "member-promoted"
-                                       : "member-added",
-                            Level::ok);
-  incident.head = phrase(removed    ? "{} {} removed on request."
-                         : promoted ? "{} {} promoted to voter."
-                                    : "{} joined.",
-                         {proved(list_text(episode.members), {episode.id}),
-                          plain(episode.members.size() > 1 ? "were" : "was")});
-  if (episode.before) {
-    incident.leader = episode.before->leader;
-    incident.term = episode.before->term;
+Incident render_membership_change(const RawIncident& raw, const RenderContext& ctx) {
+  const auto& change = std::get<MembershipChanged>(raw.records.back().obs.body);
+  const bool removed = !change.removed.empty();
+  const bool promoted = change.added.empty() && !removed && raw.records.size() == 1;
+  Incident incident = make_incident(raw,
+                                    removed    ? "member-removed"
+                                    : promoted ? "member-promoted"
+                                               : "member-added",
+                                    Level::ok);
+  incident.title = format_text(removed    ? "{} {} removed on request."
+                               : promoted ? "{} {} promoted to voter."
+                                          : "{} joined.",
+                               {with_evidence(format_list(raw.members), {raw.id}),
+                                plain(raw.members.size() > 1 ? "were" : "was")});
+  if (raw.leader_before) {
+    incident.leader = raw.leader_before->leader;
+    incident.term = raw.leader_before->term;
   }
-  incident.before = padded(episode.states, how);
-  add_joins(episode, incident, how);
-  shorten(incident.rows, how.rows_max);
+  incident.states_before = pad_states(raw.states_before, ctx);
+  add_membership_steps(raw, incident, ctx);
+  elide_steps(incident.steps, ctx.steps_max);
   return incident;
 }
 
-Incident tell_note(const Episode& episode, const Telling& how) {
-  Note note = note_of(episode);
-  Incident incident = begun(episode, std::move(note.kind), note.level);
-  incident.head = std::move(note.head);
-  incident.likely = !note.cause.empty() && incident.kind == "clock-jump";
-  incident.cause = std::move(note.cause);
-  incident.before = padded(episode.states, how);
-  Row row = row_of(episode.moments.front(), Mark::note, incident.head);
-  row.states = padded(row.states, how);
-  incident.rows.push_back(std::move(row));
-  if (const auto* change = std::get_if<Succeeded>(&episode.moments.front().sign.body)) {
+Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx) {
+  MinorEvent event = describe_minor_event(raw);
+  Incident incident = make_incident(raw, std::move(event.kind), event.level);
+  incident.title = std::move(event.title);
+  incident.likely = !event.cause.empty() && incident.kind == "clock-jump";
+  incident.cause = std::move(event.cause);
+  incident.states_before = pad_states(raw.states_before, ctx);
+  Step step = make_step(raw.records.front(), Icon::info, incident.title);
+  step.states = pad_states(step.states, ctx);
+  incident.steps.push_back(std::move(step));
+  if (const auto* change = std::get_if<LeaderChanged>(&raw.records.front().obs.body)) {
     incident.leader = change->leader;
-    incident.cost_known = false;
+    incident.impact_known = false;
   }
   if (incident.kind == "database-full") {
-    const std::int64_t until_us = episode.to ? episode.to->from_us : how.now_us;
-    incident.no_writes_us = until_us - episode.from.from_us;
-  } else if (note.level == Level::bad) {
+    const std::int64_t until_us = raw.to ? raw.to->from_us : ctx.now_us;
+    incident.no_writes_us = until_us - raw.from.from_us;
+  } else if (event.level == Level::bad) {
     incident.to.reset();  // it stays what it is
   }
   return incident;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -5,24 +5,24 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 using Kind = Cause::Kind;
 
 // Whoever says that it follows the old leader no more.
-std::vector<std::string> losers(const Case& it) {
+std::vector<std::string> members_that_lost_leader(const IncidentAnalysis& analysis) {
   std::vector<std::string> names;
-  for (const Moment& moment : it.episode.moments) {
-    const Sign& sign = moment.sign;
-    const auto* follows = std::get_if<Follows>(&sign.body);
-    const auto* role = std::get_if<RoleTaken>(&sign.body);
-    const bool lost = (follows != nullptr && follows->leader.empty()) ||
+  for (const ObservationRecord& record : analysis.raw.records) {
+    const Observation& obs = record.obs;
+    const auto* following = std::get_if<Following>(&obs.body);
+    const auto* role = std::get_if<RoleChanged>(&obs.body);
+    const bool lost = (following != nullptr && following->leader.empty()) ||
                       (role != nullptr && role->role != Role::leader);
-    if (lost && sign.member != it.whom &&
-        std::find(names.begin(), names.end(), sign.member) == names.end()) {
-      names.push_back(sign.member);
+    if (lost && obs.member != analysis.subject &&
+        std::find(names.begin(), names.end(), obs.member) == names.end()) {
+      names.push_back(obs.member);
     }
   }
   return names;
@@ -30,70 +30,77 @@ std::vector<std::string> losers(const Case& it) {
 
 }  // namespace
 
-bool began_unseen(const Case& it) { return began_unseen(it.episode) != nullptr; }
+bool is_start_unobserved(const IncidentAnalysis& analysis) {
+  return find_unlogged_exit(analysis.raw) != nullptr;
+}
 
 // The only one that can tell was away itself in between.
-bool ended_unseen(const Case& it) {
-  const Cluster& cluster = it.how.cluster;
-  const Member* whom = cluster.find(it.whom);
-  if (cluster.is_witnessed() || whom == nullptr || whom->speaks || it.led()) {
+bool is_end_unobserved(const IncidentAnalysis& analysis) {
+  const Cluster& cluster = analysis.ctx.cluster;
+  const MemberInfo* subject = cluster.find(analysis.subject);
+  if (cluster.has_enough_logs() || subject == nullptr || subject->has_log ||
+      analysis.is_leader_incident()) {
     return false;
   }
-  return std::any_of(cluster.members().begin(), cluster.members().end(), [&](const Member& member) {
-    return member.speaks && member.up_us > it.episode.from.to_us && it.episode.to &&
-           member.up_us <= it.episode.to->to_us;
-  });
+  return std::any_of(
+      cluster.members().begin(), cluster.members().end(), [&](const MemberInfo& member) {
+        return member.has_log && member.up_since_us > analysis.raw.from.to_us && analysis.raw.to &&
+               member.up_since_us <= analysis.raw.to->to_us;
+      });
 }
 
-bool has_log(const Case& it) {
-  const Member* member = it.how.cluster.find(it.whom);
-  return member != nullptr && member->speaks;
+bool has_subject_log(const IncidentAnalysis& analysis) {
+  const MemberInfo* member = analysis.ctx.cluster.find(analysis.subject);
+  return member != nullptr && member->has_log;
 }
 
-bool lost_late(const Case& it) {
-  return it.episode.late && it.changed() && !it.handed_over() && it.cause.since == it.episode.from;
+bool is_loss_time_unknown(const IncidentAnalysis& analysis) {
+  return analysis.raw.start_unknown && analysis.term_changed() && !analysis.is_transfer() &&
+         analysis.cause.since == analysis.raw.from;
 }
 
-bool knows_cost(const Case& it) {
-  const Cluster& cluster = it.how.cluster;
-  if (lost_late(it)) {
+bool is_impact_known(const IncidentAnalysis& analysis) {
+  const Cluster& cluster = analysis.ctx.cluster;
+  if (is_loss_time_unknown(analysis)) {
     return false;
   }
-  if (!cluster.is_inferred() || (cluster.is_witnessed() && !it.episode.unseen)) {
+  if (!cluster.is_inferred() || (cluster.has_enough_logs() && !analysis.raw.election_unobserved)) {
     return true;
   }
-  if (it.episode.unseen) {
+  if (analysis.raw.election_unobserved) {
     return false;
   }
-  const std::optional<Reigned>& before = it.episode.before;
-  const std::optional<Reigned>& after = it.episode.after;
-  if (!it.led()) {
+  const std::optional<KnownLeader>& before = analysis.raw.leader_before;
+  const std::optional<KnownLeader>& after = analysis.raw.leader_after;
+  if (!analysis.is_leader_incident()) {
     // A leader that has lost its majority does not lead on in the same term.
     return before && after && before->term == after->term;
   }
-  return !it.cause.likely && it.cause.kind != Kind::unknown && it.cause.kind != Kind::slow_disk &&
-         it.cause.kind != Kind::deposed;
+  return !analysis.cause.likely && analysis.cause.kind != Kind::unknown &&
+         analysis.cause.kind != Kind::slow_disk && analysis.cause.kind != Kind::deposed;
 }
 
 // Of a leader whose own log is missing it is only known who has lost it.
-Text lost_by_others(const Case& it) {
-  const Member* leader = it.how.cluster.find(it.whom);
-  const std::vector<std::string> names = losers(it);
-  if (!it.how.cluster.is_inferred() || it.cause.kind != Kind::unknown || names.empty() ||
-      leader == nullptr || leader->speaks) {
+Text render_loss_by_followers(const IncidentAnalysis& analysis) {
+  const MemberInfo* leader = analysis.ctx.cluster.find(analysis.subject);
+  const std::vector<std::string> names = members_that_lost_leader(analysis);
+  if (!analysis.ctx.cluster.is_inferred() || analysis.cause.kind != Kind::unknown ||
+      names.empty() || leader == nullptr || leader->has_log) {
     return {};
   }
-  const bool many = names.size() > 1;
-  Text text = phrase(
-      many ? "{} lost their leader {}." : "{} lost its leader {}.",
-      {many ? plain(list_text(names)) : member_part(it, names.front()), member_part(it, it.whom)});
-  const std::optional<When> again = led_again(it);
-  if (again && !it.changed()) {
-    add_sentence(text,
-                 phrase(many ? "They regained contact after {}." : "It regained contact after {}.",
-                        {plain(duration_text(between(it.cause.since, *again)))}));
+  const bool plural = names.size() > 1;
+  Text text =
+      format_text(plural ? "{} lost their leader {}." : "{} lost its leader {}.",
+                  {plural ? plain(format_list(names)) : member_span(analysis, names.front()),
+                   member_span(analysis, analysis.subject)});
+  const std::optional<TimeRange> restored_at = leader_restored_at(analysis);
+  if (restored_at && !analysis.term_changed()) {
+    add_sentence(
+        text,
+        format_text(plural ? "They regained contact after {}." : "It regained contact after {}.",
+                    {plain(format_duration(elapsed(analysis.cause.since, *restored_at)))}));
   }
   return text;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

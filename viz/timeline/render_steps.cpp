@@ -5,19 +5,19 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 using Kind = Cause::Kind;
-using Is = MemberState::Is;
+using MemberRoleState = MemberState::Role;
 
-Row row_at(const When& at, Mark mark, std::string member, Text text, Text why = {}) {
+Step make_step_at(const TimeRange& at, Icon icon, std::string member, Text text, Text reason = {}) {
   return {.at = at,
-          .mark = mark,
+          .icon = icon,
           .member = std::move(member),
           .text = std::move(text),
-          .why = std::move(why),
+          .reason = std::move(reason),
           .votes = {},
           .states = {},
           .until_next = {}};
@@ -25,34 +25,34 @@ Row row_at(const When& at, Mark mark, std::string member, Text text, Text why = 
 
 // ---- who goes ----
 
-Mark mark_of(Kind kind) {
+Icon icon_for(Kind kind) {
   switch (kind) {
-    case Kind::told_to_end:
+    case Kind::shutdown:
     case Kind::failed:
     case Kind::stopped:
-    case Kind::no_majority:
-      return Mark::stop;
-    case Kind::cut_off:
-      return Mark::cut;
+    case Kind::quorum_lost:
+      return Icon::stop;
+    case Kind::partitioned:
+      return Icon::partition;
     case Kind::slow_disk:
     case Kind::full_disk:
-      return Mark::slow;
-    case Kind::handed_over:
+      return Icon::slow;
+    case Kind::transferred:
     case Kind::removed:
-    case Kind::stood_still:
+    case Kind::paused:
     case Kind::deposed:
-    case Kind::unheard:
+    case Kind::stepped_down:
     case Kind::unknown:
-      return Mark::note;
+      return Icon::info;
   }
-  return Mark::note;
+  return Icon::info;
 }
 
-std::string deed(const Cause& cause) {
+std::string describe_loss(const Cause& cause) {
   switch (cause.kind) {
-    case Kind::told_to_end:
+    case Kind::shutdown:
       return "was shut down";
-    case Kind::handed_over:
+    case Kind::transferred:
       return "transferred leadership";
     case Kind::removed:
       return "was removed";
@@ -64,166 +64,179 @@ std::string deed(const Cause& cause) {
       return "waited for its disk";
     case Kind::full_disk:
       return "ran out of disk space";
-    case Kind::stood_still:
+    case Kind::paused:
       return "was paused";
-    case Kind::cut_off:
+    case Kind::partitioned:
       return cause.likely ? "became unreachable" : "was partitioned";
-    case Kind::no_majority:
+    case Kind::quorum_lost:
     case Kind::deposed:
-    case Kind::unheard:
+    case Kind::stepped_down:
     case Kind::unknown:
       return "lost its followers";
   }
   return "";
 }
 
-void add_loss(const Case& it, std::vector<Row>& rows) {
-  const bool led = it.led() && it.cause.kind != Kind::no_majority;
-  if (led || it.episode.members.size() == 1) {
-    const Part who = member_part(it, it.whom);
-    Row row = row_at(it.cause.since,
-                     mark_of(it.cause.kind),
-                     it.whom,
-                     phrase(led ? "{}, the leader, {}." : "{} {}.",
-                            {who, plain(began_unseen(it) ? "was restarted" : deed(it.cause))}),
-                     cause_text(it));
-    row.likely = it.cause.likely;
-    row.unserved = no_writes(it).has_value() && !lost_late(it);
-    rows.push_back(std::move(row));
+void add_loss_step(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
+  const bool was_leader = analysis.is_leader_incident() && analysis.cause.kind != Kind::quorum_lost;
+  if (was_leader || analysis.raw.members.size() == 1) {
+    const TextSpan subject = member_span(analysis, analysis.subject);
+    Step step = make_step_at(
+        analysis.cause.since,
+        icon_for(analysis.cause.kind),
+        analysis.subject,
+        format_text(was_leader ? "{}, the leader, {}." : "{} {}.",
+                    {subject,
+                     plain(is_start_unobserved(analysis) ? "was restarted"
+                                                         : describe_loss(analysis.cause))}),
+        render_cause(analysis));
+    step.likely = analysis.cause.likely;
+    step.writes_unavailable = write_outage(analysis).has_value() && !is_loss_time_unknown(analysis);
+    steps.push_back(std::move(step));
   }
 }
 
 // Nobody says so but the clock.
-bool is_silence(const Sign& sign) {
-  return sign.member.empty() && std::holds_alternative<Connection>(sign.body);
+bool is_silence(const Observation& obs) {
+  return obs.member.empty() && std::holds_alternative<Connection>(obs.body);
 }
 
 // Of several that went away, each has a row of its own.
-void add_missing(const Case& it, std::vector<Row>& rows) {
-  if (began_unseen(it)) {
+void add_unavailable_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
+  if (is_start_unobserved(analysis)) {
     return;  // when each went is not known
   }
-  for (const std::string& name : it.episode.members) {
-    if (!rows.empty() && name == it.whom) {
+  for (const std::string& name : analysis.raw.members) {
+    if (!steps.empty() && name == analysis.subject) {
       continue;
     }
-    const std::size_t place = place_of(it.how.cluster, name);
-    if (place < it.episode.states.size() && is_gone(it.episode.states[place])) {
+    const std::size_t slot = slot_of(analysis.ctx.cluster, name);
+    if (slot < analysis.raw.states_before.size() &&
+        is_unavailable(analysis.raw.states_before[slot])) {
       continue;  // that is another story
     }
-    const auto gone = std::find_if(
-        it.episode.moments.begin(), it.episode.moments.end(), [&](const Moment& moment) {
-          return place < moment.states.size() && is_gone(moment.states[place]);
-        });
-    if (gone == it.episode.moments.end()) {
+    const auto first_unavailable =
+        std::find_if(analysis.raw.records.begin(),
+                     analysis.raw.records.end(),
+                     [&](const ObservationRecord& record) {
+                       return slot < record.states.size() && is_unavailable(record.states[slot]);
+                     });
+    if (first_unavailable == analysis.raw.records.end()) {
       continue;
     }
-    const bool silent = is_silence(gone->sign);
-    const bool stopped = gone->states[place].is == Is::down && !silent;
-    const bool still = gone->states[place].stands_still;
-    rows.push_back(row_at(gone->sign.when,
-                          stopped ? Mark::stop : Mark::cut,
-                          name,
-                          phrase("{} {}.",
-                                 {proved(name, {gone->sign.proof}),
+    const bool silent = is_silence(first_unavailable->obs);
+    const bool stopped = first_unavailable->states[slot].role == MemberRoleState::down && !silent;
+    const bool paused = first_unavailable->states[slot].paused;
+    steps.push_back(
+        make_step_at(first_unavailable->obs.when,
+                     stopped ? Icon::stop : Icon::partition,
+                     name,
+                     format_text("{} {}.",
+                                 {with_evidence(name, {first_unavailable->obs.evidence}),
                                   plain(stopped  ? "stopped"
-                                        : still  ? "was paused"
+                                        : paused ? "was paused"
                                         : silent ? "stopped responding"
                                                  : "became unreachable")})));
   }
 }
 
-void add_giving_up(const Case& it, std::vector<Row>& rows) {
-  constexpr std::int64_t soon_us = 50'000;
-  if (!it.led() || it.cause.kind == Kind::handed_over || it.cause.kind == Kind::stopped) {
+void add_step_down_step(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
+  constexpr std::int64_t simultaneous_us = 50'000;
+  if (!analysis.is_leader_incident() || analysis.cause.kind == Kind::transferred ||
+      analysis.cause.kind == Kind::stopped) {
     return;
   }
-  for (const Moment& moment : it.episode.moments) {
-    const Sign& sign = moment.sign;
-    const auto* role = std::get_if<RoleTaken>(&sign.body);
-    const bool stands = role != nullptr && role->role == Role::candidate;
-    const bool begins_anew =
-        std::holds_alternative<Started>(sign.body) && sign.when.from_us > it.cause.since.from_us;
-    if (sign.member == it.episode.before->leader && (stands || begins_anew)) {
+  for (const ObservationRecord& record : analysis.raw.records) {
+    const Observation& obs = record.obs;
+    const auto* role = std::get_if<RoleChanged>(&obs.body);
+    const bool is_campaign = role != nullptr && role->role == Role::candidate;
+    const bool restarted = std::holds_alternative<Started>(obs.body) &&
+                           obs.when.from_us > analysis.cause.since.from_us;
+    if (obs.member == analysis.raw.leader_before->leader && (is_campaign || restarted)) {
       return;  // it had given up before
     }
-    if (role == nullptr || sign.member != it.episode.before->leader ||
-        role->role != Role::follower || sign.when.from_us < it.cause.since.from_us) {
+    if (role == nullptr || obs.member != analysis.raw.leader_before->leader ||
+        role->role != Role::follower || obs.when.from_us < analysis.cause.since.from_us) {
       continue;
     }
-    if (sign.when.from_us < it.cause.since.to_us + soon_us) {
+    if (obs.when.from_us < analysis.cause.since.to_us + simultaneous_us) {
       return;  // that is how it began
     }
-    const Text why = role->why == RoleTaken::Why::no_majority ? phrase("It had lost quorum.")
-                     : role->why == RoleTaken::Why::higher_term
-                         ? phrase("It saw {}.",
-                                  {sign.term > it.episode.before->term ? named_term(sign.term)
+    const Text reason =
+        role->reason == RoleChanged::Reason::quorum_lost ? format_text("It had lost quorum.")
+        : role->reason == RoleChanged::Reason::higher_term
+            ? format_text("It saw {}.",
+                          {obs.term > analysis.raw.leader_before->term ? term_span(obs.term)
                                                                        : plain("a higher term")})
-                         : Text{};
-    rows.push_back(
-        row_at(sign.when,
-               Mark::note,
-               sign.member,
-               phrase("{} {}.", {plain(sign.member), proved("stepped down", {sign.proof})}),
-               why));
+            : Text{};
+    steps.push_back(make_step_at(
+        obs.when,
+        Icon::info,
+        obs.member,
+        format_text("{} {}.", {plain(obs.member), with_evidence("stepped down", {obs.evidence})}),
+        reason));
     return;
   }
 }
 
 // ---- who comes ----
 
-void add_failed(const std::vector<Election>& failed, std::vector<Row>& rows) {
+void add_failed_election_steps(const std::vector<Election>& failed, std::vector<Step>& steps) {
   for (std::size_t i = 0; i < std::min<std::size_t>(failed.size(), 2); ++i) {
     const Election& election = failed[i];
-    const std::size_t more = failed.size() - 1;
-    const bool together = i == 1 && more > 1;
-    rows.push_back(row_at(
-        election.asked,
-        Mark::ask,
+    const std::size_t remaining = failed.size() - 1;
+    const bool summarize = i == 1 && remaining > 1;
+    steps.push_back(make_step_at(
+        election.started,
+        Icon::campaign,
         election.candidate,
-        together ? phrase("{} failed.",
-                          {proved(capital(count_text(more) + " more elections"), {election.proof})})
-                 : asked_text(election),
-        refusal_text(together ? failed.back() : election)));
-    rows.back().votes = election.votes;
+        summarize
+            ? format_text("{} failed.",
+                          {with_evidence(capitalize(format_count(remaining) + " more elections"),
+                                         {election.evidence})})
+            : render_vote_request(election),
+        render_reject_reason(summarize ? failed.back() : election)));
+    steps.back().votes = election.votes;
   }
 }
 
-void add_elections(const Case& it, std::vector<Row>& rows) {
-  const std::vector<Election> elections = elections_of(it.episode);
-  const std::vector<Election> failed = failed_elections(it, elections);
-  Election won = won_election(it.episode, elections);
-  const bool short_story = rows.size() < 2 && failed.empty();
-  add_failed(failed, rows);
-  if (!it.changed() || it.episode.unseen) {
+void add_election_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
+  const std::vector<Election> elections = collect_elections(analysis.raw);
+  const std::vector<Election> failed = failed_elections(analysis, elections);
+  Election won = find_won_election(analysis.raw, elections);
+  const bool has_few_steps = steps.size() < 2 && failed.empty();
+  add_failed_election_steps(failed, steps);
+  if (!analysis.term_changed() || analysis.raw.election_unobserved) {
     return;
   }
-  const Reigned& after = *it.episode.after;
+  const KnownLeader& after = *analysis.raw.leader_after;
   // Where nothing else happened, the question has a row of its own.
-  if (short_story && !won.votes.empty()) {
-    rows.push_back(row_at(won.asked, Mark::ask, won.candidate, asked_text(won)));
-    rows.back().votes = std::exchange(won.votes, {});
+  if (has_few_steps && !won.votes.empty()) {
+    steps.push_back(
+        make_step_at(won.started, Icon::campaign, won.candidate, render_vote_request(won)));
+    steps.back().votes = std::exchange(won.votes, {});
   }
-  rows.push_back(row_at(after.since, Mark::crown, after.leader, won_text(won, after)));
-  rows.back().votes = won.votes;
+  steps.push_back(
+      make_step_at(after.since, Icon::elected, after.leader, render_election_win(won, after)));
+  steps.back().votes = won.votes;
 }
 
-std::string return_text(const Cause& cause) {
+std::string describe_recovery(const Cause& cause) {
   switch (cause.kind) {
-    case Kind::told_to_end:
+    case Kind::shutdown:
     case Kind::failed:
     case Kind::stopped:
-    case Kind::no_majority:
+    case Kind::quorum_lost:
       return "came back";
-    case Kind::cut_off:
+    case Kind::partitioned:
       return "reconnected";
-    case Kind::handed_over:
+    case Kind::transferred:
     case Kind::removed:
     case Kind::slow_disk:
     case Kind::full_disk:
-    case Kind::stood_still:
+    case Kind::paused:
     case Kind::deposed:
-    case Kind::unheard:
+    case Kind::stepped_down:
     case Kind::unknown:
       return "recovered";
   }
@@ -231,112 +244,122 @@ std::string return_text(const Cause& cause) {
 }
 
 // Whom it follows. Who comes back and is elected itself was there since it began anew.
-const Moment* add_follower(const Case& it,
-                           const std::string& name,
-                           const Moment* back,
-                           std::string& leader) {
-  const auto* follows = std::get_if<Follows>(&back->sign.body);
-  leader = follows != nullptr                                   ? follows->leader
-           : std::holds_alternative<RoleTaken>(back->sign.body) ? name
-                                                                : leader;
+const ObservationRecord* resolve_recovery(const IncidentAnalysis& analysis,
+                                          const std::string& name,
+                                          const ObservationRecord* recovery,
+                                          std::string& leader) {
+  const auto* following = std::get_if<Following>(&recovery->obs.body);
+  leader = following != nullptr                                      ? following->leader
+           : std::holds_alternative<RoleChanged>(recovery->obs.body) ? name
+                                                                     : leader;
   if (leader != name) {
-    return back;
+    return recovery;
   }
   leader.clear();
-  for (const Moment& moment : it.episode.moments) {
-    if (moment.sign.member == name && std::holds_alternative<Started>(moment.sign.body) &&
-        moment.sign.when.from_us > it.cause.since.from_us) {
-      return &moment;
+  for (const ObservationRecord& record : analysis.raw.records) {
+    if (record.obs.member == name && std::holds_alternative<Started>(record.obs.body) &&
+        record.obs.when.from_us > analysis.cause.since.from_us) {
+      return &record;
     }
   }
-  return back;
+  return recovery;
 }
 
-void add_returns(const Case& it, std::vector<Row>& rows) {
+void add_recovery_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
   // Who hands over, or gives way to a later term, was there all the time.
-  if (it.cause.kind == Kind::handed_over || it.cause.kind == Kind::deposed || ended_unseen(it)) {
+  if (analysis.cause.kind == Kind::transferred || analysis.cause.kind == Kind::deposed ||
+      is_end_unobserved(analysis)) {
     return;
   }
-  for (const std::string& name : it.episode.members) {
-    const Moment* back = return_of(it, name);
-    const std::optional<Reigned>& reign = it.episode.after ? it.episode.after : it.episode.before;
-    std::string leader = reign ? reign->leader : "";
-    if (back == nullptr || leader == name) {
+  for (const std::string& name : analysis.raw.members) {
+    const ObservationRecord* recovery = find_recovery(analysis, name);
+    const std::optional<KnownLeader>& known_leader =
+        analysis.raw.leader_after ? analysis.raw.leader_after : analysis.raw.leader_before;
+    std::string leader = known_leader ? known_leader->leader : "";
+    if (recovery == nullptr || leader == name) {
       continue;
     }
-    back = add_follower(it, name, back, leader);
-    Text why;
-    for (const Moment& moment : it.episode.moments) {
-      const auto* thrown = std::get_if<ThrownAway>(&moment.sign.body);
-      if (thrown != nullptr && moment.sign.member == name) {
-        why = phrase("It truncated {} that no other node had.",
-                     {proved(count_text(thrown->count, "entry", "entries"), {moment.sign.proof})});
+    recovery = resolve_recovery(analysis, name, recovery, leader);
+    Text reason;
+    for (const ObservationRecord& record : analysis.raw.records) {
+      const auto* truncation = std::get_if<LogTruncated>(&record.obs.body);
+      if (truncation != nullptr && record.obs.member == name) {
+        reason = format_text("It truncated {} that no other node had.",
+                             {with_evidence(format_count(truncation->count, "entry", "entries"),
+                                            {record.obs.evidence})});
       }
     }
-    rows.push_back(row_at(
-        back->sign.when,
-        Mark::back,
-        name,
-        phrase(leader.empty() ? "{} {}." : "{} {} as a follower of {}.",
-               {proved(name, {back->sign.proof}), plain(return_text(it.cause)), plain(leader)}),
-        std::move(why)));
+    steps.push_back(
+        make_step_at(recovery->obs.when,
+                     Icon::recovered,
+                     name,
+                     format_text(leader.empty() ? "{} {}." : "{} {} as a follower of {}.",
+                                 {with_evidence(name, {recovery->obs.evidence}),
+                                  plain(describe_recovery(analysis.cause)),
+                                  plain(leader)}),
+                     std::move(reason)));
   }
 }
 
 // ---- between them ----
 
 // What takes no time is no stretch.
-bool is_stretch(const When& from, const When& to) { return between(from, to).most_us >= 1000; }
+bool is_measurable(const TimeRange& from, const TimeRange& to) {
+  return elapsed(from, to).max_us >= 1000;
+}
 
-void add_times(const Case& it, std::vector<Row>& rows) {
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    Row& row = rows[i];
-    row.states = states_at(it, row.at.from_us);
-    if (i == 0 && row.unserved && it.changed()) {
-      const bool gone = it.cause.kind == Kind::stopped || it.cause.kind == Kind::failed;
-      row.until_next = phrase("{} {}",
-                              {plain(duration_text(between(row.at, it.episode.after->since))),
-                               plain(gone ? "without a leader" : "with writes unavailable")});
+void add_states_and_durations(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    Step& step = steps[i];
+    step.states = states_at(analysis, step.at.from_us);
+    if (i == 0 && step.writes_unavailable && analysis.term_changed()) {
+      const bool leader_down =
+          analysis.cause.kind == Kind::stopped || analysis.cause.kind == Kind::failed;
+      step.until_next =
+          format_text("{} {}",
+                      {plain(format_duration(elapsed(step.at, analysis.raw.leader_after->since))),
+                       plain(leader_down ? "without a leader" : "with writes unavailable")});
     }
-    if (row.mark == Mark::crown && i + 1 < rows.size() && rows[i + 1].mark == Mark::back &&
-        is_stretch(row.at, rows[i + 1].at)) {
-      row.until_next = phrase(
+    if (step.icon == Icon::elected && i + 1 < steps.size() &&
+        steps[i + 1].icon == Icon::recovered && is_measurable(step.at, steps[i + 1].at)) {
+      step.until_next = format_text(
           "{} without {}",
-          {plain(duration_text(between(row.at, rows[i + 1].at))), plain(rows[i + 1].member)});
+          {plain(format_duration(elapsed(step.at, steps[i + 1].at))), plain(steps[i + 1].member)});
     }
   }
 }
 
 }  // namespace
 
-void shorten(std::vector<Row>& rows, std::size_t most) {
-  if (rows.size() <= most || most < 3) {
+void elide_steps(std::vector<Step>& steps, std::size_t limit) {
+  if (steps.size() <= limit || limit < 3) {
     return;
   }
-  const std::size_t left_out = rows.size() - most + 1;
-  const auto from = rows.begin() + static_cast<std::ptrdiff_t>(most / 2);
-  States states = std::move(from->states);
-  *from = row_at(from->at,
-                 Mark::note,
-                 "",
-                 phrase("{} are omitted.", {plain(count_text(left_out) + " more steps")}));
+  const std::size_t omitted = steps.size() - limit + 1;
+  const auto from = steps.begin() + static_cast<std::ptrdiff_t>(limit / 2);
+  MemberStates states = std::move(from->states);
+  *from =
+      make_step_at(from->at,
+                   Icon::info,
+                   "",
+                   format_text("{} are omitted.", {plain(format_count(omitted) + " more steps")}));
   from->states = std::move(states);
-  rows.erase(from + 1, from + static_cast<std::ptrdiff_t>(left_out));
+  steps.erase(from + 1, from + static_cast<std::ptrdiff_t>(omitted));
 }
 
-std::vector<Row> rows_of(const Case& it) {
-  std::vector<Row> rows;
-  add_loss(it, rows);
-  add_missing(it, rows);
-  add_giving_up(it, rows);
-  add_elections(it, rows);
-  add_returns(it, rows);
-  std::stable_sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) {
+std::vector<Step> render_steps(const IncidentAnalysis& analysis) {
+  std::vector<Step> steps;
+  add_loss_step(analysis, steps);
+  add_unavailable_steps(analysis, steps);
+  add_step_down_step(analysis, steps);
+  add_election_steps(analysis, steps);
+  add_recovery_steps(analysis, steps);
+  std::stable_sort(steps.begin(), steps.end(), [](const Step& a, const Step& b) {
     return a.at.from_us < b.at.from_us;
   });
-  shorten(rows, it.how.rows_max);
-  add_times(it, rows);
-  return rows;
+  elide_steps(steps, analysis.ctx.steps_max);
+  add_states_and_durations(analysis, steps);
+  return steps;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -4,241 +4,262 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 using Kind = Cause::Kind;
 
-Part time_between(const When& from, const When& to, const std::vector<std::string>& proof) {
-  return proved(duration_text(between(from, to)), proof);
+TextSpan elapsed_span(const TimeRange& from,
+                      const TimeRange& to,
+                      const std::vector<std::string>& evidence) {
+  return with_evidence(format_duration(elapsed(from, to)), evidence);
 }
 
 // Of several, "were"; of what lasts, "is".
-std::string be(const Case& it, std::size_t count) {
-  return it.lasts ? (count > 1 ? "are" : "is") : (count > 1 ? "were" : "was");
+std::string verb_to_be(const IncidentAnalysis& analysis, std::size_t count) {
+  return analysis.ongoing ? (count > 1 ? "are" : "is") : (count > 1 ? "were" : "was");
 }
 
-Text ended_by_itself(const Case& it) {
-  const Part who = member_part(it, it.whom);
-  return it.cause.text.empty() ? phrase("{} exited unexpectedly.", {who})
-                               : phrase("{} exited: {}.", {who, plain(it.cause.text)});
+Text render_exit(const IncidentAnalysis& analysis) {
+  const TextSpan subject = member_span(analysis, analysis.subject);
+  return analysis.cause.detail.empty()
+             ? format_text("{} exited unexpectedly.", {subject})
+             : format_text("{} exited: {}.", {subject, plain(analysis.cause.detail)});
 }
 
-Text too_few(const Case& it) {
-  const std::size_t missing = missing_members(it).size();
-  const std::size_t all = it.episode.voters.size();
-  const bool is_all = missing == all && all > 1;
-  return phrase("{} {} nodes {} {}.",
-                {proved(is_all ? "All" : capital(count_text(missing)) + " of", it.cause.proof),
-                 plain(count_text(all)),
-                 plain(it.episode.majority ? (missing > 1 ? "were" : "was") : be(it, missing)),
-                 plain(missing_as(it))});
+Text render_quorum_loss(const IncidentAnalysis& analysis) {
+  const std::size_t missing = missing_members(analysis).size();
+  const std::size_t total = analysis.raw.voters.size();
+  const bool is_all = missing == total && total > 1;
+  return format_text("{} {} nodes {} {}.",
+                     {with_evidence(is_all ? "All" : capitalize(format_count(missing)) + " of",
+                                    analysis.cause.evidence),
+                      plain(format_count(total)),
+                      plain(analysis.raw.quorum_restored_at ? (missing > 1 ? "were" : "was")
+                                                            : verb_to_be(analysis, missing)),
+                      plain(describe_missing(analysis))});
 }
 
-Span stillness(const Case& it) { return {it.cause.took_us - it.cause.open_us, it.cause.took_us}; }
+DurationRange pause_duration(const IncidentAnalysis& analysis) {
+  return {analysis.cause.duration_us - analysis.cause.uncertainty_us, analysis.cause.duration_us};
+}
 
-Text stood_still(const Case& it) {
-  const Part who = member_part(it, it.whom);
-  if (it.lasts && it.cause.took_us == 0) {
-    return phrase("{} is paused.", {who});
+Text render_pause(const IncidentAnalysis& analysis) {
+  const TextSpan subject = member_span(analysis, analysis.subject);
+  if (analysis.ongoing && analysis.cause.duration_us == 0) {
+    return format_text("{} is paused.", {subject});
   }
-  return it.cause.took_us == 0
-             ? phrase("{} was paused.", {who})
-             : phrase("{} was paused for {}.", {who, plain(duration_text(stillness(it)))});
+  return analysis.cause.duration_us == 0
+             ? format_text("{} was paused.", {subject})
+             : format_text("{} was paused for {}.",
+                           {subject, plain(format_duration(pause_duration(analysis)))});
 }
 
 // What happened to the leader.
-Text loss(const Case& it) {
-  const Part who = member_part(it, it.whom);
-  switch (it.cause.kind) {
-    case Kind::told_to_end:
-      return phrase("{} was shut down.", {who});
-    case Kind::handed_over:
-      return phrase(it.cause.likely ? "{} transferred leadership to {}."
-                                    : "{} transferred leadership to {} on request.",
-                    {who, member_part(it, it.episode.after->leader)});
+Text render_leader_loss(const IncidentAnalysis& analysis) {
+  const TextSpan subject = member_span(analysis, analysis.subject);
+  switch (analysis.cause.kind) {
+    case Kind::shutdown:
+      return format_text("{} was shut down.", {subject});
+    case Kind::transferred:
+      return format_text(analysis.cause.likely ? "{} transferred leadership to {}."
+                                               : "{} transferred leadership to {} on request.",
+                         {subject, member_span(analysis, analysis.raw.leader_after->leader)});
     case Kind::full_disk:
-      return it.cause.by.empty()
-                 ? phrase("The disk of {} is full.", {who})
-                 : phrase("The disk of {} is full. It transferred leadership to {}.",
-                          {who, member_part(it, it.cause.by)});
+      return analysis.cause.successor.empty()
+                 ? format_text("The disk of {} is full.", {subject})
+                 : format_text("The disk of {} is full. It transferred leadership to {}.",
+                               {subject, member_span(analysis, analysis.cause.successor)});
     case Kind::removed:
-      return phrase("{} was removed on request.", {who});
+      return format_text("{} was removed on request.", {subject});
     case Kind::failed:
-      return ended_by_itself(it);
-    case Kind::no_majority:
-      return too_few(it);
-    case Kind::unheard:
-      return phrase("{} lost quorum.", {who});
+      return render_exit(analysis);
+    case Kind::quorum_lost:
+      return render_quorum_loss(analysis);
+    case Kind::stepped_down:
+      return format_text("{} lost quorum.", {subject});
     case Kind::stopped:
-      return phrase(began_unseen(it)  ? "{} was restarted."
-                    : it.cause.likely ? "{} stopped responding."
-                                      : "{} stopped.",
-                    {who});
+      return format_text(is_start_unobserved(analysis) ? "{} was restarted."
+                         : analysis.cause.likely       ? "{} stopped responding."
+                                                       : "{} stopped.",
+                         {subject});
     case Kind::slow_disk:
-      return phrase("The disk of {} became slow.", {who});
-    case Kind::stood_still:
-      return stood_still(it);
-    case Kind::cut_off:
-      return it.cause.likely ? phrase("{} lost contact with the other nodes.", {who})
-                             : phrase("{} {} partitioned.", {who, plain(be(it, 1))});
+      return format_text("The disk of {} became slow.", {subject});
+    case Kind::paused:
+      return render_pause(analysis);
+    case Kind::partitioned:
+      return analysis.cause.likely
+                 ? format_text("{} lost contact with the other nodes.", {subject})
+                 : format_text("{} {} partitioned.", {subject, plain(verb_to_be(analysis, 1))});
     case Kind::deposed:
-      return phrase("{} appeared with a higher term.", {member_part(it, it.cause.by)});
+      return format_text("{} appeared with a higher term.",
+                         {member_span(analysis, analysis.cause.successor)});
     case Kind::unknown:
-      return phrase("{} lost leadership.", {who});
+      return format_text("{} lost leadership.", {subject});
   }
   return {};
 }
 
-Text succession(const Case& it) {
-  const std::optional<Reigned>& after = it.episode.after;
-  if (!after && it.lasts && it.cause.kind == Kind::no_majority) {
+Text render_succession(const IncidentAnalysis& analysis) {
+  const std::optional<KnownLeader>& after = analysis.raw.leader_after;
+  if (!after && analysis.ongoing && analysis.cause.kind == Kind::quorum_lost) {
     return {};  // the old leader may lead on for a moment
   }
   if (!after) {
-    const Part since = plain(duration_text(it.how.now_us - it.cause.since.from_us));
-    return it.lasts          ? phrase("No leader for {}.", {since})
-           : is_complete(it) ? phrase("No new leader was elected.")
-                             : phrase("The next leader is unknown.");
+    const TextSpan since =
+        plain(format_duration(analysis.ctx.now_us - analysis.cause.since.from_us));
+    return analysis.ongoing               ? format_text("No leader for {}.", {since})
+           : has_all_voter_logs(analysis) ? format_text("No new leader was elected.")
+                                          : format_text("The next leader is unknown.");
   }
-  const Part who = member_part(it, after->leader);
-  if (is_told_late(it)) {
-    return phrase("When it returned, {} was the leader.", {who});
+  const TextSpan subject = member_span(analysis, after->leader);
+  if (is_election_time_unknown(analysis)) {
+    return format_text("When it returned, {} was the leader.", {subject});
   }
-  const std::optional<When> again = led_again(it);
-  if (!again) {
-    return phrase("It is the leader again.");
+  const std::optional<TimeRange> restored_at = leader_restored_at(analysis);
+  if (!restored_at) {
+    return format_text("It is the leader again.");
   }
-  if (it.episode.unseen && it.changed()) {
-    return phrase(
-        after->leader == it.whom ? "Meanwhile {} was elected again." : "Meanwhile {} took over.",
-        {who});
+  if (analysis.raw.election_unobserved && analysis.term_changed()) {
+    return format_text(after->leader == analysis.subject ? "Meanwhile {} was elected again."
+                                                         : "Meanwhile {} took over.",
+                       {subject});
   }
-  if (lost_late(it)) {
-    return phrase(after->leader == it.whom ? "{} was elected again." : "{} took over.", {who});
+  if (is_loss_time_unknown(analysis)) {
+    return format_text(
+        after->leader == analysis.subject ? "{} was elected again." : "{} took over.", {subject});
   }
-  const Part time = time_between(it.cause.since, *again, {it.episode.id, after->proof});
-  if (!it.changed()) {
-    return phrase("It resumed as leader after {}.", {time});
+  const TextSpan time =
+      elapsed_span(analysis.cause.since, *restored_at, {analysis.raw.id, after->evidence});
+  if (!analysis.term_changed()) {
+    return format_text("It resumed as leader after {}.", {time});
   }
-  if (it.cause.kind == Kind::no_majority) {
-    return phrase(began_unseen(it) ? "Writes were unavailable for at least {}."
-                                   : "Writes were unavailable for {}.",
-                  {time});
+  if (analysis.cause.kind == Kind::quorum_lost) {
+    return format_text(is_start_unobserved(analysis) ? "Writes were unavailable for at least {}."
+                                                     : "Writes were unavailable for {}.",
+                       {time});
   }
-  return after->leader == it.whom ? phrase("{} was elected again after {}.", {who, time})
-                                  : phrase("{} took over after {}.", {who, time});
+  return after->leader == analysis.subject
+             ? format_text("{} was elected again after {}.", {subject, time})
+             : format_text("{} took over after {}.", {subject, time});
 }
 
-Text head_of_leader(const Case& it) {
-  Text text = lost_by_others(it);
-  if (!text.empty() && !it.changed()) {
+Text render_leader_title(const IncidentAnalysis& analysis) {
+  Text text = render_loss_by_followers(analysis);
+  if (!text.empty() && !analysis.term_changed()) {
     return text;
   }
-  text = text.empty() ? loss(it) : text;
-  if (!it.handed_over()) {
-    add_sentence(text, succession(it));
+  text = text.empty() ? render_leader_loss(analysis) : text;
+  if (!analysis.is_transfer()) {
+    add_sentence(text, render_succession(analysis));
   }
   return text;
 }
 
 // "was down", "was partitioned": what it was while it was away.
-std::string absence(const Case& it) {
-  switch (it.cause.kind) {
-    case Kind::cut_off:
+std::string describe_outage(const IncidentAnalysis& analysis) {
+  switch (analysis.cause.kind) {
+    case Kind::partitioned:
       return "partitioned";
     case Kind::stopped:
-      return !it.cause.likely || has_log(it) ? "down"
-             : it.lasts                      ? "no longer reachable"
-                                             : "unreachable";
+      return !analysis.cause.likely || has_subject_log(analysis) ? "down"
+             : analysis.ongoing                                  ? "no longer reachable"
+                                                                 : "unreachable";
     case Kind::failed:
-    case Kind::told_to_end:
-    case Kind::no_majority:
+    case Kind::shutdown:
+    case Kind::quorum_lost:
       return "down";
     case Kind::slow_disk:
     case Kind::full_disk:
-    case Kind::stood_still:
-    case Kind::handed_over:
+    case Kind::paused:
+    case Kind::transferred:
     case Kind::removed:
     case Kind::deposed:
-    case Kind::unheard:
+    case Kind::stepped_down:
     case Kind::unknown:
-      return it.lasts ? "not responding" : "unresponsive";
+      return analysis.ongoing ? "not responding" : "unresponsive";
   }
   return "";
 }
 
-Text names_of(const Case& it) {
+Text render_member_names(const IncidentAnalysis& analysis) {
   Text text;
-  const std::vector<std::string>& names = it.episode.members;
+  const std::vector<std::string>& names = analysis.raw.members;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (i > 0) {
       text.push_back(plain(i + 1 == names.size() ? " and " : ", "));
     }
-    text.push_back(member_part(it, names[i]));
+    text.push_back(member_span(analysis, names[i]));
   }
   return text;
 }
 
-Text keeps_leading(const Case& it) {
-  const bool goes_on = !it.episode.after && it.how.cluster.is_led();
-  const std::optional<Reigned>& after = goes_on ? it.how.cluster.reign() : it.episode.after;
-  if (it.episode.unseen && after) {
-    return phrase("Meanwhile {} was elected.", {member_part(it, after->leader)});
+Text render_current_leader(const IncidentAnalysis& analysis) {
+  const bool still_leading = !analysis.raw.leader_after && analysis.ctx.cluster.has_leader();
+  const std::optional<KnownLeader>& after =
+      still_leading ? analysis.ctx.cluster.known_leader() : analysis.raw.leader_after;
+  if (analysis.raw.election_unobserved && after) {
+    return format_text("Meanwhile {} was elected.", {member_span(analysis, after->leader)});
   }
-  if (!it.episode.before || !after || after->term != it.episode.before->term) {
+  if (!analysis.raw.leader_before || !after || after->term != analysis.raw.leader_before->term) {
     return {};
   }
-  const Part who = member_part(it, it.episode.before->leader);
-  return it.lasts ? phrase("{} is the leader.", {who}) : phrase("{} remained the leader.", {who});
+  const TextSpan subject = member_span(analysis, analysis.raw.leader_before->leader);
+  return analysis.ongoing ? format_text("{} is the leader.", {subject})
+                          : format_text("{} remained the leader.", {subject});
 }
 
-Text head_of_others(const Case& it) {
-  const std::size_t count = it.episode.members.size();
-  Text text = names_of(it);
-  if (it.cause.kind == Kind::failed && count == 1) {
-    text = ended_by_itself(it);
-  } else if (began_unseen(it)) {
-    const Text rest = phrase(count > 1 ? " were restarted." : " was restarted.");
-    text.insert(text.end(), rest.begin(), rest.end());
-  } else if (it.episode.to && !ended_unseen(it)) {
-    const bool stood = it.cause.kind == Kind::stood_still;
-    const Text rest = phrase(
-        stood ? " was paused for {}." : " {} {} for {}.",
-        {plain(!stood                  ? be(it, count)
-               : it.cause.open_us != 0 ? duration_text(stillness(it))
-                                       : duration_text(between(it.episode.from, *it.episode.to))),
-         plain(absence(it)),
-         time_between(it.episode.from, *it.episode.to, {it.episode.id})});
-    text.insert(text.end(), rest.begin(), rest.end());
+Text render_follower_title(const IncidentAnalysis& analysis) {
+  const std::size_t count = analysis.raw.members.size();
+  Text text = render_member_names(analysis);
+  if (analysis.cause.kind == Kind::failed && count == 1) {
+    text = render_exit(analysis);
+  } else if (is_start_unobserved(analysis)) {
+    const Text suffix = format_text(count > 1 ? " were restarted." : " was restarted.");
+    text.insert(text.end(), suffix.begin(), suffix.end());
+  } else if (analysis.raw.to && !is_end_unobserved(analysis)) {
+    const bool paused = analysis.cause.kind == Kind::paused;
+    const Text suffix =
+        format_text(paused ? " was paused for {}." : " {} {} for {}.",
+                    {plain(!paused ? verb_to_be(analysis, count)
+                           : analysis.cause.uncertainty_us != 0
+                               ? format_duration(pause_duration(analysis))
+                               : format_duration(elapsed(analysis.raw.from, *analysis.raw.to))),
+                     plain(describe_outage(analysis)),
+                     elapsed_span(analysis.raw.from, *analysis.raw.to, {analysis.raw.id})});
+    text.insert(text.end(), suffix.begin(), suffix.end());
   } else {
-    const Text rest = phrase(" {} {}.", {plain(be(it, count)), plain(absence(it))});
-    text.insert(text.end(), rest.begin(), rest.end());
+    const Text suffix = format_text(
+        " {} {}.", {plain(verb_to_be(analysis, count)), plain(describe_outage(analysis))});
+    text.insert(text.end(), suffix.begin(), suffix.end());
   }
-  add_sentence(text, keeps_leading(it));
+  add_sentence(text, render_current_leader(analysis));
   return text;
 }
 
 }  // namespace
 
-Text head_of(const Case& it) { return it.led() ? head_of_leader(it) : head_of_others(it); }
+Text render_title(const IncidentAnalysis& analysis) {
+  return analysis.is_leader_incident() ? render_leader_title(analysis)
+                                       : render_follower_title(analysis);
+}
 
-std::string kind_of(const Case& it) {
-  if (!it.led()) {
-    return it.cause.kind == Kind::failed ? "process-exited" : "follower-unavailable";
+std::string incident_kind(const IncidentAnalysis& analysis) {
+  if (!analysis.is_leader_incident()) {
+    return analysis.cause.kind == Kind::failed ? "process-exited" : "follower-unavailable";
   }
-  switch (it.cause.kind) {
-    case Kind::told_to_end:
+  switch (analysis.cause.kind) {
+    case Kind::shutdown:
       return "leader-shutdown";
-    case Kind::handed_over:
+    case Kind::transferred:
       return "leader-transferred";
     case Kind::removed:
       return "leader-removed";
     case Kind::failed:
       return "leader-failed";
-    case Kind::no_majority:
-    case Kind::unheard:
+    case Kind::quorum_lost:
+    case Kind::stepped_down:
       return "quorum-lost";
     case Kind::stopped:
       return "leader-stopped";
@@ -246,9 +267,9 @@ std::string kind_of(const Case& it) {
       return "leader-disk-slow";
     case Kind::full_disk:
       return "leader-disk-full";
-    case Kind::stood_still:
+    case Kind::paused:
       return "leader-paused";
-    case Kind::cut_off:
+    case Kind::partitioned:
       return "leader-partitioned";
     case Kind::deposed:
       return "leader-deposed";
@@ -258,4 +279,4 @@ std::string kind_of(const Case& it) {
   return "";
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

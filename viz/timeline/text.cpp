@@ -2,44 +2,46 @@
 #include "viz/timeline/format.hpp"
 #include "viz/timeline/timeline.hpp"
 
-namespace graftd::viz::story {
+#include <fmt/core.h>
+
+namespace graftd::viz::timeline {
 
 namespace {
 
 constexpr const char* indent = "         ";
 
-std::string row_text(const Incident& incident, const Row& row) {
+std::string format_step(const Incident& incident, const Step& step) {
   std::string text = indent;
-  const Span span = between(incident.from, row.at);
-  const std::string after = "+" + duration_text(span);
-  text += after + std::string(after.size() < 8 ? 8 - after.size() : 0, ' ') + " ";
-  text += to_text(row.text);
-  return row.why.empty() ? text : text + " " + to_text(row.why);
+  const DurationRange range = elapsed(incident.from, step.at);
+  const std::string offset = "+" + format_duration(range);
+  text += fmt::format("{}{} ", offset, std::string(offset.size() < 8 ? 8 - offset.size() : 0, ' '));
+  text += to_text(step.text);
+  return step.reason.empty() ? text : fmt::format("{} {}", text, to_text(step.reason));
 }
 
 }  // namespace
 
 std::string to_text(const Text& text) {
-  std::string all;
-  for (const Part& part : text) {
-    all += part.text;
+  std::string out;
+  for (const TextSpan& span : text) {
+    out += span.text;
   }
-  return all;
+  return out;
 }
 
 std::string to_text(const Incident& incident) {
-  std::string text =
-      format_time_of_day(incident.from.from_us / second) + " " + to_text(incident.head) + "\n";
-  for (const Text* line : {&incident.cost, &incident.cause}) {
+  std::string text = fmt::format(
+      "{} {}\n", format_time_of_day(incident.from.from_us / second), to_text(incident.title));
+  for (const Text* line : {&incident.impact, &incident.cause}) {
     if (!line->empty()) {
-      text += indent + to_text(*line) + "\n";
+      text += fmt::format("{}{}\n", indent, to_text(*line));
     }
   }
   // What it began with is said above.
-  for (std::size_t i = 1; i < incident.rows.size(); ++i) {
-    text += row_text(incident, incident.rows[i]) + "\n";
+  for (std::size_t i = 1; i < incident.steps.size(); ++i) {
+    text += format_step(incident, incident.steps[i]) + "\n";
   }
   return text;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -12,17 +12,17 @@
 // The story as readers get it. The page, `GET /api/story`, `graftd vizor explain` and `graftd
 // client status` show these words; nobody else makes sentences of what happened.
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 // A piece of a sentence.
-struct Part {
+struct TextSpan {
   std::string text;
-  std::vector<std::string> proof;  // the events that it leads to
-  std::uint64_t term = 0;          // it names this term
-  bool strong = false;             // what matters in it
+  std::vector<std::string> evidence;  // the events that it leads to
+  std::uint64_t term = 0;             // it names this term
+  bool strong = false;                // what matters in it
 };
 
-using Text = std::vector<Part>;
+using Text = std::vector<TextSpan>;
 
 enum class Level : std::uint8_t { ok, warn, bad };
 
@@ -31,58 +31,58 @@ std::string_view name_of(Level level);
 // What a member is at a moment: what its lane is drawn of.
 struct MemberState {
   // absent: no member yet, or no longer.
-  enum class Is : std::uint8_t { down, follows, learns, asks, leads, unknown, absent };
-  Is is = Is::unknown;
+  enum class Role : std::uint8_t { down, follower, learner, candidate, leader, unknown, absent };
+  Role role = Role::unknown;
   std::uint64_t term = 0;
-  bool cut_off = false;
-  bool stands_still = false;
+  bool partitioned = false;
+  bool paused = false;
   bool operator==(const MemberState&) const = default;
 };
 
-using States = std::vector<MemberState>;  // in the order of Story::members
+using MemberStates = std::vector<MemberState>;  // in the order of Story::members
 
-enum class Mark : std::uint8_t { stop, cut, ask, crown, back, slow, write, note };
+enum class Icon : std::uint8_t { stop, partition, campaign, elected, recovered, slow, write, info };
 
 // One station of an incident.
-struct Row {
-  When at;
-  Mark mark = Mark::note;
+struct Step {
+  TimeRange at;
+  Icon icon = Icon::info;
   std::string member;
   Text text;
-  Text why;
+  Text reason;
   bool likely = false;                              // `why` fits, and is not proved
   std::vector<std::pair<std::string, bool>> votes;  // who answered `member`, and whether with yes
-  States states;                                    // from here on
+  MemberStates states;                              // from here on
   Text until_next;                                  // "36 ms without a leader"; may be empty
-  bool unserved = false;                            // from here on no write can be confirmed
+  bool writes_unavailable = false;                  // from here on no write can be confirmed
 };
 
 struct Incident {
   std::string id;  // that of its first event: it stays the same while the incident grows
-  When from;
-  std::optional<When> to;  // nothing: still going on
-  std::string kind;        // leader-stopped, member-added, ... (docs/guides/web-ui.md)
+  TimeRange from;
+  std::optional<TimeRange> to;  // nothing: still going on
+  std::string kind;             // leader-stopped, member-added, ... (docs/guides/web-ui.md)
   Level level = Level::warn;
-  Text head;
-  Text cost;
+  Text title;
+  Text impact;
   Text cause;
   bool likely = false;  // of `cause`: it fits, and is not proved
   std::vector<std::string> members;
   std::string leader;      // who led after it; empty: nobody, or not known
   std::uint64_t term = 0;  // of that leader
   std::optional<std::int64_t> no_writes_us;
-  bool cost_known = true;  // false: too few logs say for how long no write went through
-  States before;
-  std::vector<Row> rows;
+  bool impact_known = true;  // false: too few logs say for how long no write went through
+  MemberStates states_before;
+  std::vector<Step> steps;
 };
 
-struct Quiet {
+struct HealthyPeriod {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
   Text text;
 };
 
-struct Reign {
+struct LeadershipPeriod {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
   std::string leader;  // empty: nobody
@@ -90,21 +90,21 @@ struct Reign {
 };
 
 // The headline: is it well, who leads.
-struct Now {
+struct Health {
   std::int64_t at_us = 0;
   Level level = Level::ok;
-  std::vector<Text> head;  // one or two sentences
-  Text facts;
-  States states;
+  std::vector<Text> title;  // one or two sentences
+  Text details;
+  MemberStates states;
 };
 
-struct Story {
+struct Timeline {
   std::vector<std::string> members;
-  Now now;
-  std::vector<Reign> reign;
-  std::vector<Incident> incidents;  // the newest first
-  std::vector<Quiet> quiet;         // the newest first
-  std::uint64_t left_out = 0;       // incidents that are older than these
+  Health now;
+  std::vector<LeadershipPeriod> leaders;
+  std::vector<Incident> incidents;             // the newest first
+  std::vector<HealthyPeriod> healthy_periods;  // the newest first
+  std::uint64_t omitted = 0;                   // incidents that are older than these
 };
 
 // {"members":["node0"],"now":{"at":µs,"level":"ok","title":[TEXT],"facts":TEXT,"states":[STATE]},
@@ -122,7 +122,7 @@ struct Story {
 // {"role":"leader","term":4,"partitioned":true,"paused":true}, the last two left out when false;
 // `role` is down, follower, learner, candidate, leader, unknown or absent. Fields that are empty,
 // false or 0 may be left out everywhere else, too.
-std::string to_json(const Story& story);
+std::string to_json(const Timeline& timeline);
 std::string to_json(const Incident& incident);
 
 // As people copy it:
@@ -132,4 +132,4 @@ std::string to_json(const Incident& incident);
 std::string to_text(const Incident& incident);
 std::string to_text(const Text& text);
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

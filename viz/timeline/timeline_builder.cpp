@@ -7,369 +7,386 @@
 #include "viz/timeline/render.hpp"
 #include "viz/timeline/writes.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <deque>
 #include <map>
 #include <set>
 #include <utility>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 // A sign that comes later than others by so much is still taken where it belongs.
-constexpr std::int64_t late_us_max = 10'000'000;
-constexpr std::size_t late_max = 2000;
+constexpr std::int64_t reorder_window_us = 10'000'000;
+constexpr std::size_t reorder_buffer_max = 2000;
 // Nothing changes an incident that has been over for so long.
-constexpr std::int64_t settled_us = 12'000'000;
-constexpr std::int64_t quiet_us_min = 2'000'000;
+constexpr std::int64_t finalize_after_us = 12'000'000;
+constexpr std::int64_t healthy_period_us_min = 2'000'000;
 // Nodes of graftd speak once a second. Their clocks may be off by some.
-constexpr std::int64_t nobody_us = 10'000'000;
+constexpr std::int64_t no_events_warning_us = 10'000'000;
 
 // Without holes: between two leaders nobody led.
-std::vector<Reign> line_of(const std::deque<Reign>& reigns, std::int64_t now_us) {
-  std::vector<Reign> line;
-  const auto add_nobody = [&](std::int64_t until_us) {
-    if (!line.empty() && line.back().to_us < until_us) {
-      line.push_back({.from_us = line.back().to_us, .to_us = until_us, .leader = {}});
+std::vector<LeadershipPeriod> fill_leaderless_gaps(const std::deque<LeadershipPeriod>& periods,
+                                                   std::int64_t now_us) {
+  std::vector<LeadershipPeriod> result;
+  const auto add_leaderless = [&](std::int64_t until_us) {
+    if (!result.empty() && result.back().to_us < until_us) {
+      result.push_back({.from_us = result.back().to_us, .to_us = until_us, .leader = {}});
     }
   };
-  for (const Reign& reign : reigns) {
-    add_nobody(reign.from_us);
-    line.push_back(reign);
-    if (reign.to_us == 0) {
-      line.back().to_us = std::max(now_us, reign.from_us);
+  for (const LeadershipPeriod& period : periods) {
+    add_leaderless(period.from_us);
+    result.push_back(period);
+    if (period.to_us == 0) {
+      result.back().to_us = std::max(now_us, period.from_us);
     }
   }
-  add_nobody(now_us);
-  return line;
+  add_leaderless(now_us);
+  return result;
 }
 
-void put_in_order(std::deque<Sign>& signs, Sign sign) {
-  const auto place = std::upper_bound(
-      signs.begin(), signs.end(), sign.when.from_us, [](std::int64_t at_us, const Sign& it) {
-        return at_us < it.when.from_us;
-      });
-  signs.insert(place, std::move(sign));
+void insert_sorted(std::deque<Observation>& observations, Observation obs) {
+  const auto pos = std::upper_bound(
+      observations.begin(),
+      observations.end(),
+      obs.when.from_us,
+      [](std::int64_t at_us, const Observation& other) { return at_us < other.when.from_us; });
+  observations.insert(pos, std::move(obs));
 }
 
-Sign silence_of(const std::string& member, std::int64_t at_us, bool speaks) {
-  Sign sign;
-  sign.when = {at_us, at_us};
-  sign.body = Connection{.peer = member, .up = speaks, .loss = Connection::Loss::silence};
-  return sign;
+Observation make_silence_observation(const std::string& member, std::int64_t at_us, bool active) {
+  Observation obs;
+  obs.when = {at_us, at_us};
+  obs.body = Connection{.peer = member, .up = active, .loss = Connection::Loss::timeout};
+  return obs;
 }
 
 }  // namespace
 
-struct Teller::State {
-  explicit State(Limits wanted)
-      : limits(wanted),
-        voices(wanted.members),
-        chronicle(wanted.members),
-        unelected(wanted.members) {}
+struct Builder::Impl {
+  explicit Impl(Limits config)
+      : limits(config),
+        activity(config.members),
+        detector(config.members),
+        leaderless(config.members) {}
 
-  void take(const Sign& sign);
-  void insert(Sign sign);
-  void settle(bool all);
-  void listen(const Sign& sign, std::int64_t before_us);
+  void add(const Observation& obs);
+  void insert(Observation obs);
+  void flush_ordered(bool all);
+  void detect_silence(const Observation& obs, std::int64_t previous_us);
   std::int64_t silent_since(const std::string& member,
-                            std::int64_t said_us,
+                            std::int64_t last_event_us,
                             std::int64_t until_us) const;
-  bool is_news(const Sign& sign);
-  void make_room();
-  std::deque<Sign> with_silences(std::int64_t now_us) const;
-  Story tell(bool live, std::int64_t now_us) const;
-  Text quiet_text(std::int64_t from_us, std::int64_t to_us) const;
-  void tell_quiet(Story& story, std::int64_t now_us) const;
-  std::optional<Incident> finish(const Episode& episode) const;
+  bool is_significant(const Observation& obs);
+  void evict_removed_member();
+  std::deque<Observation> with_silences(std::int64_t now_us) const;
+  Timeline build(bool live, std::int64_t now_us) const;
+  Text render_healthy_period(std::int64_t from_us, std::int64_t to_us) const;
+  void add_healthy_periods(Timeline& timeline, std::int64_t now_us) const;
+  std::optional<Incident> finalize(const RawIncident& raw) const;
 
   Limits limits;
-  Voices voices;
-  Writes writes;
-  Chronicle chronicle;  // of what cannot come late any more
-  Unelected unelected;
-  std::deque<Sign> latest;                     // what may still be put in order
-  std::deque<Incident> over;                   // the oldest first
-  std::set<std::string> servers;               // that have told what they do
-  std::map<std::string, std::int64_t> silent;  // since when that is notable
-  std::map<std::string, std::pair<std::string, std::uint64_t>> followed;
-  std::map<std::string, std::int64_t> doubted;  // others have said that it is gone
-  std::int64_t newest_us = 0;
+  ActivityTracker activity;
+  WriteTracker writes;
+  IncidentDetector detector;  // of what cannot come late any more
+  LeaderlessDetector leaderless;
+  std::deque<Observation> reorder_buffer;              // what may still be put in order
+  std::deque<Incident> finalized;                      // the oldest first
+  std::set<std::string> servers;                       // that have told what they do
+  std::map<std::string, std::int64_t> silent_members;  // since when that is notable
+  std::map<std::string, std::pair<std::string, std::uint64_t>> last_following;
+  std::map<std::string, std::int64_t> suspected;  // others have said that it is gone
+  std::int64_t latest_us = 0;
   std::uint64_t version = 0;
-  std::uint64_t left_out = 0;
+  std::uint64_t omitted = 0;
 };
 
 // ---- taking ----
 
-void Teller::State::take(const Sign& sign) {
-  const std::int64_t before_us = std::exchange(newest_us, std::max(newest_us, sign.when.from_us));
-  if (!sign.member.empty()) {
-    voices.hear(sign);
+void Builder::Impl::add(const Observation& obs) {
+  const std::int64_t previous_us = std::exchange(latest_us, std::max(latest_us, obs.when.from_us));
+  if (!obs.member.empty()) {
+    activity.observe(obs);
   }
-  listen(sign, before_us);
-  unelected.take(sign);
-  if (const auto* write = std::get_if<WriteSeen>(&sign.body)) {
-    writes.take(sign, *write);
-  } else if (is_news(sign)) {
-    insert(sign);
+  detect_silence(obs, previous_us);
+  leaderless.observe(obs);
+  if (const auto* write = std::get_if<ClientWrite>(&obs.body)) {
+    writes.observe(obs, *write);
+  } else if (is_significant(obs)) {
+    insert(obs);
   }
-  settle(false);
+  flush_ordered(false);
 }
 
 // Who says only that it is alive says nothing new, unless others doubt it; and nodes of graftd say
 // again and again whom they follow.
-bool Teller::State::is_news(const Sign& sign) {
-  if (const auto* link = std::get_if<Connection>(&sign.body); link != nullptr && !link->up) {
-    if (doubted.size() < 4 * limits.members) {
-      doubted[link->peer] = sign.when.to_us;
+bool Builder::Impl::is_significant(const Observation& obs) {
+  if (const auto* connection = std::get_if<Connection>(&obs.body);
+      connection != nullptr && !connection->up) {
+    if (suspected.size() < 4 * limits.members) {
+      suspected[connection->peer] = obs.when.to_us;
     }
     return true;
   }
-  constexpr std::int64_t under_way_us = 50'000;
-  const auto doubt = doubted.find(sign.member);
-  const bool is_doubted =
-      doubt != doubted.end() && sign.when.from_us > doubt->second + under_way_us;
-  if (is_doubted) {
-    doubted.erase(doubt);
+  constexpr std::int64_t in_flight_us = 50'000;
+  const auto suspicion = suspected.find(obs.member);
+  const bool is_suspected =
+      suspicion != suspected.end() && obs.when.from_us > suspicion->second + in_flight_us;
+  if (is_suspected) {
+    suspected.erase(suspicion);
   }
-  const bool hears = std::holds_alternative<HeardLeader>(sign.body);
-  if (std::holds_alternative<Spoke>(sign.body) || (hears && followed.contains(sign.member))) {
-    return is_doubted;
+  const bool is_leader_contact = std::holds_alternative<LeaderContact>(obs.body);
+  if (std::holds_alternative<Alive>(obs.body) ||
+      (is_leader_contact && last_following.contains(obs.member))) {
+    return is_suspected;
   }
-  const auto* follows = std::get_if<Follows>(&sign.body);
-  if (!hears && (follows == nullptr || follows->leader.empty())) {
-    followed.erase(sign.member);
+  const auto* following = std::get_if<Following>(&obs.body);
+  if (!is_leader_contact && (following == nullptr || following->leader.empty())) {
+    last_following.erase(obs.member);
     return true;
   }
-  const std::pair now(hears ? std::string() : follows->leader, sign.term);
-  const auto known = followed.find(sign.member);
-  if (known != followed.end() && known->second == now) {
-    return is_doubted;
+  const std::pair current(is_leader_contact ? std::string() : following->leader, obs.term);
+  const auto known = last_following.find(obs.member);
+  if (known != last_following.end() && known->second == current) {
+    return is_suspected;
   }
-  if (followed.size() < 4 * limits.members) {
-    followed.insert_or_assign(sign.member, now);
+  if (last_following.size() < 4 * limits.members) {
+    last_following.insert_or_assign(obs.member, current);
   }
   return true;
 }
 
-void Teller::State::insert(Sign sign) {
+void Builder::Impl::insert(Observation obs) {
   ++version;
-  put_in_order(latest, std::move(sign));
+  insert_sorted(reorder_buffer, std::move(obs));
 }
 
 // Who is silent while others speak is away once they have waited for it. When all fell silent, they
 // are away since the last word that anybody said.
-std::int64_t Teller::State::silent_since(const std::string& member,
-                                         std::int64_t said_us,
+std::int64_t Builder::Impl::silent_since(const std::string& member,
+                                         std::int64_t last_event_us,
                                          std::int64_t until_us) const {
-  const std::int64_t last_us = voices.last_us(member).value_or(said_us);
-  const std::int64_t notable_us = last_us + Voices::usual_us;
-  return until_us - said_us > Voices::usual_us ? std::clamp(said_us, last_us, notable_us)
-                                               : notable_us;
+  const std::int64_t last_us = activity.last_active_us(member).value_or(last_event_us);
+  const std::int64_t threshold_us = last_us + ActivityTracker::default_threshold_us;
+  return until_us - last_event_us > ActivityTracker::default_threshold_us
+             ? std::clamp(last_event_us, last_us, threshold_us)
+             : threshold_us;
 }
 
 // Who is silent for longer than others wait is away; by the words of the others, not by a clock.
-void Teller::State::listen(const Sign& sign, std::int64_t before_us) {
-  if (const auto was = silent.extract(sign.member); !was.empty()) {
-    insert(silence_of(sign.member, std::max(sign.when.from_us, was.mapped()), true));
+void Builder::Impl::detect_silence(const Observation& obs, std::int64_t previous_us) {
+  if (const auto previous = silent_members.extract(obs.member); !previous.empty()) {
+    insert(
+        make_silence_observation(obs.member, std::max(obs.when.from_us, previous.mapped()), true));
   }
-  const bool is_server = std::holds_alternative<Started>(sign.body) ||
-                         std::holds_alternative<RoleTaken>(sign.body) ||
-                         std::holds_alternative<Follows>(sign.body);
+  const bool is_server = std::holds_alternative<Started>(obs.body) ||
+                         std::holds_alternative<RoleChanged>(obs.body) ||
+                         std::holds_alternative<Following>(obs.body);
   if (is_server && servers.size() < 4 * limits.members) {
-    servers.insert(sign.member);
+    servers.insert(obs.member);
   }
   for (const std::string& name : servers) {
-    if (!silent.contains(name) && voices.is_silent(name)) {
-      const std::int64_t since_us = silent_since(name, before_us, newest_us);
-      silent.emplace(name, since_us);
-      insert(silence_of(name, since_us, false));
+    if (!silent_members.contains(name) && activity.is_silent(name)) {
+      const std::int64_t since_us = silent_since(name, previous_us, latest_us);
+      silent_members.emplace(name, since_us);
+      insert(make_silence_observation(name, since_us, false));
     }
   }
 }
 
-void Teller::State::settle(bool all) {
-  while (!latest.empty() && (all || latest.size() > late_max ||
-                             latest.front().when.from_us < newest_us - late_us_max)) {
-    make_room();
-    chronicle.take(std::move(latest.front()));
-    latest.pop_front();
+void Builder::Impl::flush_ordered(bool all) {
+  while (!reorder_buffer.empty() &&
+         (all || reorder_buffer.size() > reorder_buffer_max ||
+          reorder_buffer.front().when.from_us < latest_us - reorder_window_us)) {
+    evict_removed_member();
+    detector.observe(std::move(reorder_buffer.front()));
+    reorder_buffer.pop_front();
   }
-  for (const Episode& episode : chronicle.take_over(newest_us - late_us_max - settled_us)) {
-    if (std::optional<Incident> incident = finish(episode)) {
-      over.push_back(std::move(*incident));
+  for (const RawIncident& raw :
+       detector.extract_finished(latest_us - reorder_window_us - finalize_after_us)) {
+    if (std::optional<Incident> incident = finalize(raw)) {
+      finalized.push_back(std::move(*incident));
     }
   }
-  while (over.size() > limits.incidents) {
-    over.pop_front();
-    ++left_out;
+  while (finalized.size() > limits.incidents) {
+    finalized.pop_front();
+    ++omitted;
   }
 }
 
-std::optional<Incident> Teller::State::finish(const Episode& episode) const {
-  return story::tell(episode,
-                     {.cluster = chronicle.cluster(),
-                      .voices = voices,
-                      .writes = writes,
-                      .live = false,
-                      .now_us = newest_us,
-                      .rows_max = limits.rows});
+std::optional<Incident> Builder::Impl::finalize(const RawIncident& raw) const {
+  return render_incident(raw,
+                         {.cluster = detector.cluster(),
+                          .activity = activity,
+                          .writes = writes,
+                          .live = false,
+                          .now_us = latest_us,
+                          .steps_max = limits.steps});
 }
 
 // Who was removed long ago makes room for others.
-void Teller::State::make_room() {
-  const std::vector<Member>& members = chronicle.cluster().members();
+void Builder::Impl::evict_removed_member() {
+  const std::vector<MemberInfo>& members = detector.cluster().members();
   if (members.size() < limits.members) {
     return;
   }
-  const auto gone = std::find_if(
-      members.begin(), members.end(), [](const Member& member) { return !member.belongs; });
-  if (gone == members.end()) {
+  const auto removed = std::find_if(
+      members.begin(), members.end(), [](const MemberInfo& member) { return !member.in_cluster; });
+  if (removed == members.end()) {
     return;
   }
-  const auto place = static_cast<std::size_t>(gone - members.begin());
-  const auto forget = [place](States& states) {
-    if (place < states.size()) {
-      states.erase(states.begin() + static_cast<std::ptrdiff_t>(place));
+  const auto slot = static_cast<std::size_t>(removed - members.begin());
+  const auto erase_slot = [slot](MemberStates& states) {
+    if (slot < states.size()) {
+      states.erase(states.begin() + static_cast<std::ptrdiff_t>(slot));
     }
   };
-  for (Incident& incident : over) {
-    forget(incident.before);
-    for (Row& row : incident.rows) {
-      forget(row.states);
+  for (Incident& incident : finalized) {
+    erase_slot(incident.states_before);
+    for (Step& step : incident.steps) {
+      erase_slot(step.states);
     }
   }
-  chronicle.forget_member(place);
+  detector.erase_member(slot);
 }
 
 // ---- telling ----
 
 // Where nobody else speaks either, the clock has to tell who should have spoken, and since when.
-std::deque<Sign> Teller::State::with_silences(std::int64_t now_us) const {
-  std::deque<Sign> signs = latest;
+std::deque<Observation> Builder::Impl::with_silences(std::int64_t now_us) const {
+  std::deque<Observation> observations = reorder_buffer;
   for (const std::string& name : servers) {
-    const std::int64_t notable_us = voices.last_us(name).value_or(now_us) + Voices::usual_us;
-    if (!silent.contains(name) && voices.ticks(name) && notable_us < now_us) {
-      put_in_order(signs, silence_of(name, silent_since(name, newest_us, now_us), false));
+    const std::int64_t threshold_us =
+        activity.last_active_us(name).value_or(now_us) + ActivityTracker::default_threshold_us;
+    if (!silent_members.contains(name) && activity.emits_heartbeats(name) &&
+        threshold_us < now_us) {
+      insert_sorted(observations,
+                    make_silence_observation(name, silent_since(name, latest_us, now_us), false));
     }
   }
-  return signs;
+  return observations;
 }
 
-Story Teller::State::tell(bool live, std::int64_t now_us) const {
-  Chronicle known = chronicle;
-  for (const Sign& sign : live ? with_silences(now_us) : latest) {
-    const auto* link = std::get_if<Connection>(&sign.body);
-    const bool at_the_end =
-        !live && sign.member.empty() && link != nullptr && !link->up && silent.contains(link->peer);
-    if (!at_the_end) {
-      known.take(sign);
+Timeline Builder::Impl::build(bool live, std::int64_t now_us) const {
+  IncidentDetector provisional = detector;
+  for (const Observation& obs : live ? with_silences(now_us) : reorder_buffer) {
+    const auto* connection = std::get_if<Connection>(&obs.body);
+    const bool is_trailing_silence = !live && obs.member.empty() && connection != nullptr &&
+                                     !connection->up && silent_members.contains(connection->peer);
+    if (!is_trailing_silence) {
+      provisional.observe(obs);
     }
   }
   if (live) {
-    known.pass(now_us);
+    provisional.advance(now_us);
   } else {
-    known.pass_due(now_us);
+    provisional.advance_to_resumes(now_us);
   }
-  Story story;
-  const Telling how{.cluster = known.cluster(),
-                    .voices = voices,
-                    .writes = writes,
-                    .live = live,
-                    .now_us = now_us,
-                    .rows_max = limits.rows};
-  story.incidents.assign(over.begin(), over.end());
-  for (const Episode& episode : known.episodes()) {
-    if (std::optional<Incident> incident = story::tell(episode, how)) {
-      story.incidents.push_back(std::move(*incident));
+  Timeline timeline;
+  const RenderContext ctx{.cluster = provisional.cluster(),
+                          .activity = activity,
+                          .writes = writes,
+                          .live = live,
+                          .now_us = now_us,
+                          .steps_max = limits.steps};
+  timeline.incidents.assign(finalized.begin(), finalized.end());
+  for (const RawIncident& raw : provisional.incidents()) {
+    if (std::optional<Incident> incident = render_incident(raw, ctx)) {
+      timeline.incidents.push_back(std::move(*incident));
     }
   }
-  if (std::optional<Incident> lost = live ? std::nullopt : unelected.tell(known.cluster())) {
-    story.incidents.push_back(std::move(*lost));
+  if (std::optional<Incident> leaderless_incident =
+          live ? std::nullopt : leaderless.render(provisional.cluster())) {
+    timeline.incidents.push_back(std::move(*leaderless_incident));
   }
-  std::stable_sort(story.incidents.begin(), story.incidents.end(), [](auto& a, auto& b) {
+  std::stable_sort(timeline.incidents.begin(), timeline.incidents.end(), [](auto& a, auto& b) {
     return a.from.from_us > b.from.from_us;
   });
-  story.left_out = left_out;
-  if (story.incidents.size() > limits.incidents) {
-    story.left_out += story.incidents.size() - limits.incidents;
-    story.incidents.resize(limits.incidents);
+  timeline.omitted = omitted;
+  if (timeline.incidents.size() > limits.incidents) {
+    timeline.omitted += timeline.incidents.size() - limits.incidents;
+    timeline.incidents.resize(limits.incidents);
   }
-  for (const Member& member : known.cluster().members()) {
-    story.members.push_back(member.name);
+  for (const MemberInfo& member : provisional.cluster().members()) {
+    timeline.members.push_back(member.name);
   }
-  for (Incident& incident : story.incidents) {
-    const MemberState absent{.is = MemberState::Is::absent};
-    incident.before.resize(story.members.size(), absent);
-    for (Row& row : incident.rows) {
-      row.states.resize(story.members.size(), absent);
+  for (Incident& incident : timeline.incidents) {
+    const MemberState absent{.role = MemberState::Role::absent};
+    incident.states_before.resize(timeline.members.size(), absent);
+    for (Step& step : incident.steps) {
+      step.states.resize(timeline.members.size(), absent);
     }
   }
-  story.reign = line_of(known.reigns(), now_us);
-  story.now = headline(known.cluster(), story.incidents, live, now_us);
-  if (live && now_us - newest_us > nobody_us && voices.is_any_steady()) {
-    story.now.level = Level::warn;
-    story.now.head = {phrase("No events received for {}.",
-                             {{.text = duration_text(now_us - newest_us), .proof = {}}})};
-    story.now.facts = {};
+  timeline.leaders = fill_leaderless_gaps(provisional.leadership_periods(), now_us);
+  timeline.now = render_health(provisional.cluster(), timeline.incidents, live, now_us);
+  if (live && now_us - latest_us > no_events_warning_us && activity.any_emits_regularly()) {
+    timeline.now.level = Level::warn;
+    timeline.now.title = {
+        format_text("No events received for {}.",
+                    {{.text = format_duration(now_us - latest_us), .evidence = {}}})};
+    timeline.now.details = {};
   }
-  tell_quiet(story, now_us);
-  return story;
+  add_healthy_periods(timeline, now_us);
+  return timeline;
 }
 
-Text Teller::State::quiet_text(std::int64_t from_us, std::int64_t to_us) const {
-  Text text =
-      phrase("No incidents for {}.", {{.text = duration_text(to_us - from_us), .proof = {}}});
-  if (const std::optional<Writes::Figures> figures = writes.between(from_us, to_us)) {
-    const std::string count = figures->count == 1
+Text Builder::Impl::render_healthy_period(std::int64_t from_us, std::int64_t to_us) const {
+  Text text = format_text("No incidents for {}.",
+                          {{.text = format_duration(to_us - from_us), .evidence = {}}});
+  if (const std::optional<WriteTracker::Stats> stats = writes.stats_between(from_us, to_us)) {
+    const std::string count = stats->count == 1
                                   ? "One write, latency"
-                                  : std::to_string(figures->count) + " writes, p50 latency";
+                                  : fmt::format("{} writes, p50 latency", stats->count);
     add_sentence(text,
-                 phrase("{} {}.",
-                        {{.text = count, .proof = {}},
-                         {.text = duration_text(figures->half_within_us), .proof = {}}}));
+                 format_text("{} {}.",
+                             {{.text = count, .evidence = {}},
+                              {.text = format_duration(stats->p50_us), .evidence = {}}}));
   }
   return text;
 }
 
 // What lies between the incidents, and after the last one.
-void Teller::State::tell_quiet(Story& story, std::int64_t now_us) const {
-  if (story.incidents.empty()) {
+void Builder::Impl::add_healthy_periods(Timeline& timeline, std::int64_t now_us) const {
+  if (timeline.incidents.empty()) {
     return;
   }
-  std::int64_t busy_until_us = story.incidents.back().from.from_us;
-  const auto note = [&](std::int64_t until_us) {
-    if (until_us - busy_until_us >= quiet_us_min) {
-      story.quiet.push_back({.from_us = busy_until_us,
-                             .to_us = until_us,
-                             .text = quiet_text(busy_until_us, until_us)});
+  std::int64_t incident_end_us = timeline.incidents.back().from.from_us;
+  const auto add_period = [&](std::int64_t until_us) {
+    if (until_us - incident_end_us >= healthy_period_us_min) {
+      timeline.healthy_periods.push_back(
+          {.from_us = incident_end_us,
+           .to_us = until_us,
+           .text = render_healthy_period(incident_end_us, until_us)});
     }
   };
-  for (auto incident = story.incidents.rbegin(); incident != story.incidents.rend(); ++incident) {
-    note(incident->from.from_us);
-    busy_until_us = std::max(busy_until_us, incident->to ? incident->to->to_us : now_us);
+  for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
+       ++incident) {
+    add_period(incident->from.from_us);
+    incident_end_us = std::max(incident_end_us, incident->to ? incident->to->to_us : now_us);
   }
-  note(now_us);
-  std::reverse(story.quiet.begin(), story.quiet.end());
+  add_period(now_us);
+  std::reverse(timeline.healthy_periods.begin(), timeline.healthy_periods.end());
 }
 
 // ---- what others see ----
 
-Teller::Teller(Limits limits) : state_(std::make_unique<State>(limits)) {}
+Builder::Builder(Limits limits) : impl_(std::make_unique<Impl>(limits)) {}
 
-Teller::~Teller() = default;
-Teller::Teller(Teller&&) noexcept = default;
-Teller& Teller::operator=(Teller&&) noexcept = default;
+Builder::~Builder() = default;
+Builder::Builder(Builder&&) noexcept = default;
+Builder& Builder::operator=(Builder&&) noexcept = default;
 
-void Teller::take(const Sign& sign) { state_->take(sign); }
+void Builder::add(const Observation& obs) { impl_->add(obs); }
 
-Story Teller::live(std::int64_t now_us) const {
-  return state_->tell(true, std::max(now_us, state_->newest_us));
+Timeline Builder::build_live(std::int64_t now_us) const {
+  return impl_->build(true, std::max(now_us, impl_->latest_us));
 }
 
-Story Teller::ended() const { return state_->tell(false, state_->newest_us); }
+Timeline Builder::build_final() const { return impl_->build(false, impl_->latest_us); }
 
-std::uint64_t Teller::version() const { return state_->version; }
+std::uint64_t Builder::version() const { return impl_->version; }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

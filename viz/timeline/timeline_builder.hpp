@@ -11,42 +11,42 @@
 #include <optional>
 #include <string_view>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 struct Limits {
   std::size_t members = 16;     // the next ones are left out
   std::size_t incidents = 200;  // the newest ones are kept
-  std::size_t rows = 40;        // of one incident; what is between is told as a number
+  std::size_t steps = 40;       // of one incident; what is between is told as a number
 };
 
 // Turns signs into incidents, and incidents into sentences. A function of the signs and of the time
 // that it is asked at: no clock, no I/O.
-class Teller {
+class Builder {
  public:
-  explicit Teller(Limits limits = {});
-  ~Teller();
-  Teller(Teller&&) noexcept;
-  Teller& operator=(Teller&&) noexcept;
+  explicit Builder(Limits limits = {});
+  ~Builder();
+  Builder(Builder&&) noexcept;
+  Builder& operator=(Builder&&) noexcept;
 
   // In the order of their beginnings, as far as that is known. One that comes late is taken where
   // it belongs, as long as its incident can still change.
-  void take(const Sign& sign);
+  void add(const Observation& obs);
 
   // While it goes on: in the present tense, silence counts, as seen at `now_us`.
-  Story live(std::int64_t now_us) const;
+  Timeline build_live(std::int64_t now_us) const;
   // Of a record that has ended: in the past tense. Silence at its end means nothing.
-  Story ended() const;
+  Timeline build_final() const;
 
   // Grows when a sign changed what is told. Durations also change as time goes by.
   std::uint64_t version() const;
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  struct Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 // What an event of graftd's stream says for the story; nothing when it says nothing new. `event` is
 // the whole line: its envelope and "d".
-std::optional<Sign> read_sign(const boost::json::object& event);
+std::optional<Observation> parse_observation(const boost::json::object& event);
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

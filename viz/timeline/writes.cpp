@@ -2,28 +2,28 @@
 
 #include <algorithm>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
-constexpr double first_end_us = 16;
-constexpr double growth = 1.25;
+constexpr double first_bucket_us = 16;
+constexpr double bucket_growth = 1.25;
 
 }  // namespace
 
-void Writes::take(const Sign& sign, const WriteSeen& write) {
-  const std::int64_t took_us = std::max<std::int64_t>(0, write.took_us);
-  const std::int64_t end_us = sign.when.from_us + took_us;
-  const bool confirmed = write.outcome == WriteSeen::Outcome::confirmed;
-  if (took_us >= slow_us || !confirmed) {
-    slow_.push_back({.from_us = sign.when.from_us,
+void WriteTracker::observe(const Observation& obs, const ClientWrite& write) {
+  const std::int64_t duration_us = std::max<std::int64_t>(0, write.duration_us);
+  const std::int64_t end_us = obs.when.from_us + duration_us;
+  const bool committed = write.outcome == ClientWrite::Outcome::committed;
+  if (duration_us >= slow_us || !committed) {
+    slow_.push_back({.from_us = obs.when.from_us,
                      .to_us = end_us,
-                     .unknown = write.outcome == WriteSeen::Outcome::unknown});
+                     .unknown = write.outcome == ClientWrite::Outcome::unknown});
     if (slow_.size() > slow_max) {
       slow_.pop_front();
     }
   }
-  if (!confirmed) {
+  if (!committed) {
     return;
   }
   // They come nearly in order; a second that has passed takes what is late.
@@ -32,58 +32,61 @@ void Writes::take(const Sign& sign, const WriteSeen& write) {
   }
   if (seconds_.size() > seconds_max) {
     seconds_.pop_front();
-    forgotten_ = true;
+    evicted_ = true;
   }
-  std::size_t place = 0;
-  for (double end = first_end_us; end < static_cast<double>(took_us) && place + 1 < lengths;
-       end *= growth) {
-    ++place;
+  std::size_t bucket = 0;
+  for (double bound_us = first_bucket_us;
+       bound_us < static_cast<double>(duration_us) && bucket + 1 < bucket_count;
+       bound_us *= bucket_growth) {
+    ++bucket;
   }
-  ++seconds_.back().took.at(place);
+  ++seconds_.back().buckets.at(bucket);
 }
 
-std::optional<Writes::Figures> Writes::between(std::int64_t from_us, std::int64_t to_us) const {
-  if (seconds_.empty() || (forgotten_ && from_us < seconds_.front().begin_us)) {
+std::optional<WriteTracker::Stats> WriteTracker::stats_between(std::int64_t from_us,
+                                                               std::int64_t to_us) const {
+  if (seconds_.empty() || (evicted_ && from_us < seconds_.front().begin_us)) {
     return std::nullopt;
   }
-  std::array<std::uint64_t, lengths> took{};
-  Figures figures;
-  for (const Second& it : seconds_) {
-    if (it.begin_us + second <= from_us || it.begin_us >= to_us) {
+  std::array<std::uint64_t, bucket_count> buckets{};
+  Stats stats;
+  for (const SecondHistogram& histogram : seconds_) {
+    if (histogram.begin_us + second <= from_us || histogram.begin_us >= to_us) {
       continue;
     }
-    for (std::size_t i = 0; i < lengths; ++i) {
-      took.at(i) += it.took.at(i);
-      figures.count += it.took.at(i);
+    for (std::size_t i = 0; i < bucket_count; ++i) {
+      buckets.at(i) += histogram.buckets.at(i);
+      stats.count += histogram.buckets.at(i);
     }
   }
-  if (figures.count == 0) {
+  if (stats.count == 0) {
     return std::nullopt;
   }
-  double end = first_end_us;
-  std::uint64_t quicker = 0;
-  for (const std::uint64_t count : took) {
-    quicker += count;
-    if (2 * quicker >= figures.count) {
+  double bound_us = first_bucket_us;
+  std::uint64_t cumulative = 0;
+  for (const std::uint64_t count : buckets) {
+    cumulative += count;
+    if (2 * cumulative >= stats.count) {
       break;
     }
-    end *= growth;
+    bound_us *= bucket_growth;
   }
-  figures.half_within_us = static_cast<std::int64_t>(end);
-  return figures;
+  stats.p50_us = static_cast<std::int64_t>(bound_us);
+  return stats;
 }
 
-std::optional<Writes::Waits> Writes::waits(std::int64_t from_us, std::int64_t to_us) const {
+std::optional<WriteTracker::Waits> WriteTracker::waits_between(std::int64_t from_us,
+                                                               std::int64_t to_us) const {
   std::optional<Waits> waits;
-  for (const Slow& it : slow_) {
-    if (it.to_us < from_us || it.from_us > to_us) {
+  for (const SlowWrite& write : slow_) {
+    if (write.to_us < from_us || write.from_us > to_us) {
       continue;
     }
     waits = waits.value_or(Waits{});
-    waits->longest_us = std::max(waits->longest_us, it.to_us - it.from_us);
-    waits->unknown += it.unknown ? 1U : 0U;
+    waits->longest_us = std::max(waits->longest_us, write.to_us - write.from_us);
+    waits->unknown += write.unknown ? 1U : 0U;
   }
   return waits;
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

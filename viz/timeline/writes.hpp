@@ -8,14 +8,14 @@
 #include <deque>
 #include <optional>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 // What clients saw of their writes: how many, how quick, and which ones had to wait.
-class Writes {
+class WriteTracker {
  public:
-  struct Figures {
+  struct Stats {
     std::uint64_t count = 0;
-    std::int64_t half_within_us = 0;
+    std::int64_t p50_us = 0;
   };
 
   struct Waits {
@@ -23,12 +23,12 @@ class Writes {
     std::uint64_t unknown = 0;  // nobody knows whether they were carried out
   };
 
-  void take(const Sign& sign, const WriteSeen& write);
+  void observe(const Observation& obs, const ClientWrite& write);
 
   // Nothing when none is known, or when it is too long ago.
-  std::optional<Figures> between(std::int64_t from_us, std::int64_t to_us) const;
+  std::optional<Stats> stats_between(std::int64_t from_us, std::int64_t to_us) const;
   // Of those that were under way at some time between the two.
-  std::optional<Waits> waits(std::int64_t from_us, std::int64_t to_us) const;
+  std::optional<Waits> waits_between(std::int64_t from_us, std::int64_t to_us) const;
 
  private:
   // Beyond, the oldest ones are forgotten.
@@ -36,22 +36,22 @@ class Writes {
   static constexpr std::size_t slow_max = 512;
   static constexpr std::int64_t slow_us = 20'000;
   // Each is 1.25 times as long as the one before; the first ends at 16 us.
-  static constexpr std::size_t lengths = 72;
+  static constexpr std::size_t bucket_count = 72;
 
-  struct Second {
+  struct SecondHistogram {
     std::int64_t begin_us = 0;
-    std::array<std::uint32_t, lengths> took{};
+    std::array<std::uint32_t, bucket_count> buckets{};
   };
 
-  struct Slow {
+  struct SlowWrite {
     std::int64_t from_us = 0;
     std::int64_t to_us = 0;
     bool unknown = false;
   };
 
-  std::deque<Second> seconds_;
-  std::deque<Slow> slow_;
-  bool forgotten_ = false;
+  std::deque<SecondHistogram> seconds_;
+  std::deque<SlowWrite> slow_;
+  bool evicted_ = false;
 };
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -2,6 +2,8 @@
 #include "cmd/sim/violation.hpp"
 #include "core/raft/progress.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <string>
 
@@ -9,13 +11,13 @@ namespace graftd::sim {
 
 namespace {
 
-std::size_t voters_not_in(const Configuration& a, const Configuration& b) {
+std::size_t count_voters_not_in(const Configuration& a, const Configuration& b) {
   const std::vector<NodeId> voters = a.voters();
   return static_cast<std::size_t>(
       std::ranges::count_if(voters, [&](const NodeId& id) { return !b.is_voter(id); }));
 }
 
-Configuration with_voters(const std::vector<NodeId>& voters) {
+Configuration make_configuration(const std::vector<NodeId>& voters) {
   Configuration configuration;
   for (const NodeId& id : voters) {
     configuration.members[id].role = MemberRole::voter;
@@ -25,199 +27,240 @@ Configuration with_voters(const std::vector<NodeId>& voters) {
 
 }  // namespace
 
-void Checker::check(const Node& node, View& view, const Event&, const event::NodeStart& it) {
-  view.configuration = it.configuration;
-  view.configuration_index = it.configuration_index;
-  view.commit = it.restored_snapshot.index;
-  view.applied = it.restored_snapshot.index;
-  require(it.restored_snapshot == node.disk().snapshot().position,
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event&,
+                          const event::NodeStart& body) {
+  view.configuration = body.configuration;
+  view.configuration_index = body.configuration_index;
+  view.commit_index = body.restored_snapshot.index;
+  view.applied_index = body.restored_snapshot.index;
+  require(body.restored_snapshot == node.disk().snapshot().position,
           "a server starts with the state that its disk has",
           [&] { return node.id().text; });
-  require(it.restored_tip == tips_at_start_[number_of(node.id())],
+  require(body.restored_last == last_position_at_start_[node_index_of(node.id())],
           "a server starts with what its disk has",
           [&] { return node.id().text; });
 }
 
-void Checker::check(const Node& node, View&, const Event&, const event::TermChange& it) {
-  require(it.to > it.from, "terms grow", [&] { return node.id().text; });
+void Checker::check_event(const Node& node,
+                          NodeView&,
+                          const event::Event&,
+                          const event::TermChange& body) {
+  require(body.to > body.from, "terms grow", [&] { return node.id().text; });
 }
 
-void Checker::check(const Node& node, View& view, const Event& event, const event::RoleChange& it) {
-  view.leads = it.to == "leader";
-  if (view.leads) {
-    check_election(node, view, event.term, it);
-    counts_.add(Mark::elections);
-    last_leader_ = number_of(node.id());
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event& event,
+                          const event::RoleChange& body) {
+  view.is_leader = body.to == "leader";
+  if (view.is_leader) {
+    check_election(node, view, event.term, body);
+    coverage_.add(Counter::elections);
+    last_leader_ = node_index_of(node.id());
   }
-  if (it.from == "leader") {
-    counts_.add(Mark::leader_stepped_down);
-    counts_.add(Mark::quorum_lost, it.why == "quorum-lost" ? 1 : 0);
-    counts_.add(Mark::disk_stalled, it.why == "disk-stalled" ? 1 : 0);
+  if (body.from == "leader") {
+    coverage_.add(Counter::leader_stepped_down);
+    coverage_.add(Counter::quorum_lost, body.reason == "quorum-lost" ? 1 : 0);
+    coverage_.add(Counter::disk_stalled, body.reason == "disk-stalled" ? 1 : 0);
   }
 }
 
 void Checker::check_election(const Node& node,
-                             const View& view,
+                             const NodeView& view,
                              Term term,
-                             const event::RoleChange& it) {
+                             const event::RoleChange& change) {
   check_leader(node, term);
-  std::size_t counted = 0;
-  for (const NodeId& voter : it.votes) {
-    const auto vote = granted_.find({term, voter});
-    require(voter == node.id() || (vote != granted_.end() && vote->second == node.id()),
+  std::size_t vote_count = 0;
+  for (const NodeId& voter : change.votes) {
+    const auto vote = granted_votes_.find({term, voter});
+    require(voter == node.id() || (vote != granted_votes_.end() && vote->second == node.id()),
             "only votes of this term that were given count (V4, V6)",
-            [&] { return voter.text + " for " + node.id().text; });
-    counted += view.configuration.is_voter(voter) ? 1U : 0U;
+            [&] { return fmt::format("{} for {}", voter.text, node.id().text); });
+    vote_count += view.configuration.is_voter(voter) ? 1U : 0U;
   }
-  require(counted >= majority_of(view.configuration.voters().size()),
+  require(vote_count >= raft::quorum_size(view.configuration.voters().size()),
           "a leader has the votes of a majority of the voters",
-          [&] { return node.id().text + " in term " + std::to_string(term.value); });
-  const Index known = canon_.last_before(term);
-  const std::optional<Position> there = stored_at(node, known);
-  require(known.value == 0 || (there && there->chain == canon_.at(known).chain),
+          [&] { return fmt::format("{} in term {}", node.id().text, term.value); });
+  const Index last_committed = ledger_.last_committed_before(term);
+  const std::optional<Position> stored = stored_position(node, last_committed);
+  require(last_committed.value == 0 ||
+              (stored && stored->log_hash == ledger_.at(last_committed).log_hash),
           "leader completeness",
           [&] {
-            return node.id().text + " in term " + std::to_string(term.value) + " lacks entry " +
-                   std::to_string(known.value);
+            return fmt::format(
+                "{} in term {} lacks entry {}", node.id().text, term.value, last_committed.value);
           });
 }
 
-void Checker::check(const Node&, View&, const Event&, const event::Vote& it) {
-  if (it.pre) {
-    counts_.add(Mark::pre_votes_refused, it.granted ? 0 : 1);
+void Checker::check_event(const Node&, NodeView&, const event::Event&, const event::Vote& body) {
+  if (body.pre_vote) {
+    coverage_.add(Counter::pre_votes_rejected, body.granted ? 0 : 1);
   } else {
-    counts_.add(it.granted ? Mark::votes_granted : Mark::votes_refused);
+    coverage_.add(body.granted ? Counter::votes_granted : Counter::votes_rejected);
   }
-  counts_.add(Mark::leaders_alive, it.why == "leader-alive" ? 1 : 0);
+  coverage_.add(Counter::votes_rejected_leader_alive, body.reason == "leader-alive" ? 1 : 0);
 }
 
-void Checker::check(const Node&, View&, const Event&, const event::QuorumCheck&) {}
+void Checker::check_event(const Node&, NodeView&, const event::Event&, const event::QuorumCheck&) {}
 
-void Checker::check(const Node&, View&, const Event&, const event::Transfer& it) {
-  counts_.add(Mark::transfers, it.phase == "ordered" ? 1 : 0);
-  counts_.add(Mark::transfers_aborted, it.phase == "aborted" ? 1 : 0);
+void Checker::check_event(const Node&,
+                          NodeView&,
+                          const event::Event&,
+                          const event::LeadershipTransfer& body) {
+  coverage_.add(Counter::transfers, body.phase == "ordered" ? 1 : 0);
+  coverage_.add(Counter::transfers_aborted, body.phase == "aborted" ? 1 : 0);
 }
 
-void Checker::check(const Node& node, View&, const Event& event, const event::LogAppend& it) {
-  for (const event::EntrySummary& entry : it.entries) {
-    require(it.source != "propose" || entry.term == event.term,
+void Checker::check_event(const Node& node,
+                          NodeView&,
+                          const event::Event& event,
+                          const event::LogAppend& body) {
+  for (const event::EntrySummary& entry : body.entries) {
+    require(body.source != "propose" || entry.term == event.term,
             "a leader's entries carry its term (V20)",
-            [&] { return node.id().text + " entry " + std::to_string(entry.index.value); });
+            [&] { return fmt::format("{} entry {}", node.id().text, entry.index.value); });
   }
 }
 
-void Checker::check(const Node& node, View& view, const Event&, const event::LogTruncate& it) {
-  const auto where = [&] { return node.id().text + " from " + std::to_string(it.from.value); };
-  require(!view.leads, "leader append-only", where);
-  require(it.from > view.commit, "committed entries are not cut off (C4)", where);
-  counts_.add(Mark::truncations);
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event&,
+                          const event::LogTruncate& body) {
+  const auto detail = [&] { return fmt::format("{} from {}", node.id().text, body.from.value); };
+  require(!view.is_leader, "leader append-only", detail);
+  require(body.from > view.commit_index, "committed entries are not cut off (C4)", detail);
+  coverage_.add(Counter::truncations);
 }
 
-void Checker::check(const Node& node, View&, const Event&, const event::LogCompact& it) {
-  require(it.to <= node.disk().snapshot().position.index,
+void Checker::check_event(const Node& node,
+                          NodeView&,
+                          const event::Event&,
+                          const event::LogCompact& body) {
+  require(body.to <= node.disk().snapshot().position.index,
           "the log is compacted up to the state on the disk at most (S11)",
-          [&] { return node.id().text + " to " + std::to_string(it.to.value); });
-  counts_.add(Mark::compactions);
+          [&] { return fmt::format("{} to {}", node.id().text, body.to.value); });
+  coverage_.add(Counter::compactions);
 }
 
-void Checker::check(const Node&, View&, const Event&, const event::SnapshotEnd&) {
-  counts_.add(Mark::snapshots);
+void Checker::check_event(const Node&, NodeView&, const event::Event&, const event::SnapshotEnd&) {
+  coverage_.add(Counter::snapshots);
 }
 
-void Checker::check(const Node& node, View& view, const Event&, const event::SnapshotInstall& it) {
-  require(it.position.index > view.commit, "an installed state is news (S3)", [&] {
-    return node.id().text + " at " + std::to_string(it.position.index.value);
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event&,
+                          const event::SnapshotInstall& body) {
+  require(body.position.index > view.commit_index, "an installed state is news (S3)", [&] {
+    return fmt::format("{} at {}", node.id().text, body.position.index.value);
   });
-  require(canon_.position_at(it.position.index) == it.position, "state machine safety", [&] {
-    return node.id().text + " installs " + std::to_string(it.position.index.value);
+  require(ledger_.position_at(body.position.index) == body.position, "state machine safety", [&] {
+    return fmt::format("{} installs {}", node.id().text, body.position.index.value);
   });
-  canon_.state(it.position.index, it.state);
-  view.applied = it.position.index;
-  counts_.add(Mark::installs);
+  ledger_.record_state_hash(body.position.index, body.state_hash);
+  view.applied_index = body.position.index;
+  coverage_.add(Counter::snapshots_installed);
 }
 
-void Checker::check(const Node& node, View& view, const Event& event, const event::Commit& it) {
-  const auto where = [&] {
-    return node.id().text + " commits " + std::to_string(it.from.value) + " to " +
-           std::to_string(it.to.value) + " in term " + std::to_string(event.term.value);
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event& event,
+                          const event::Commit& body) {
+  const auto detail = [&] {
+    return fmt::format("{} commits {} to {} in term {}",
+                       node.id().text,
+                       body.from.value,
+                       body.to.value,
+                       event.term.value);
   };
-  require(it.from == view.commit && it.to > it.from, "the commit index only grows", where);
-  const std::optional<Position> tip = stored_at(node, it.to);
-  require(tip && tip->chain == it.chain, "what is committed here is on this disk when told", where);
-  if (it.by == "quorum") {
-    require(view.leads, "only a leader counts", where);
-    require(it.term == event.term, "only entries of the own term are counted (C1)", where);
-    require(holders_of(it.to, it.chain, view.configuration) >=
-                majority_of(view.configuration.voters().size()),
+  require(
+      body.from == view.commit_index && body.to > body.from, "the commit index only grows", detail);
+  const std::optional<Position> last = stored_position(node, body.to);
+  require(last && last->log_hash == body.log_hash,
+          "what is committed here is on this disk when told",
+          detail);
+  if (body.source == "quorum") {
+    require(view.is_leader, "only a leader counts", detail);
+    require(body.term == event.term, "only entries of the own term are counted (C1)", detail);
+    require(count_replicas(body.to, body.log_hash, view.configuration) >=
+                raft::quorum_size(view.configuration.voters().size()),
             "a majority of the voters has on its disk what is committed",
-            where);
-    const Term before = stored_at(node, it.from.next())->term;
-    counts_.add(Mark::committed_by_counting_later, before < it.term ? 1 : 0);
-    view.committed_in = event.term;
+            detail);
+    const Term first_term = stored_position(node, body.from.next())->term;
+    coverage_.add(Counter::earlier_term_commits, first_term < body.term ? 1 : 0);
+    view.last_commit_term = event.term;
   }
-  for (Index i = it.from.next(); i <= it.to; i = i.next()) {
-    const Position position = *stored_at(node, i);
-    canon_.committed(i, position.term, position.chain, event.term);
+  for (Index i = body.from.next(); i <= body.to; i = i.next()) {
+    const Position position = *stored_position(node, i);
+    ledger_.record_commit(i, position.term, position.log_hash, event.term);
   }
-  view.commit = it.to;
-  counts_.add(Mark::commits);
+  view.commit_index = body.to;
+  coverage_.add(Counter::commits);
 }
 
-void Checker::check(const Node& node, View& view, const Event&, const event::Apply& it) {
-  const auto where = [&] {
-    return node.id().text + " applies " + std::to_string(it.first.value) + " to " +
-           std::to_string(it.last.value);
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event&,
+                          const event::Apply& body) {
+  const auto detail = [&] {
+    return fmt::format("{} applies {} to {}", node.id().text, body.first.value, body.last.value);
   };
-  require(it.first == view.applied.next() && it.last.value + 1 - it.first.value == it.chains.size(),
+  require(body.first == view.applied_index.next() &&
+              body.last.value + 1 - body.first.value == body.log_hashes.size(),
           "entries are applied in order, each once",
-          where);
-  require(it.last <= view.commit, "only committed entries are applied", where);
-  for (std::size_t i = 0; i < it.chains.size(); ++i) {
-    require(it.chains[i] == canon_.at({it.first.value + i}).chain, "state machine safety", where);
+          detail);
+  require(body.last <= view.commit_index, "only committed entries are applied", detail);
+  for (std::size_t i = 0; i < body.log_hashes.size(); ++i) {
+    require(body.log_hashes[i] == ledger_.at({body.first.value + i}).log_hash,
+            "state machine safety",
+            detail);
   }
-  canon_.state(it.last, it.state);
-  view.applied = it.last;
-  counts_.add(Mark::applied, it.chains.size());
+  ledger_.record_state_hash(body.last, body.state_hash);
+  view.applied_index = body.last;
+  coverage_.add(Counter::entries_applied, body.log_hashes.size());
 }
 
-void Checker::check(const Node& node,
-                    View& view,
-                    const Event&,
-                    const event::ConfigurationChange& it) {
-  if (it.phase == "appended") {
-    check_new_configuration(view, it);
-    view.configuration = it.configuration;
-    view.configuration_index = it.index;
-    counts_.add(Mark::configurations_appended);
-  } else if (it.phase == "rolled-back") {
-    view.configuration = it.configuration;
-    view.configuration_index = node.disk().configuration_at(it.index.prev()).index;
-    counts_.add(Mark::configurations_rolled_back);
+void Checker::check_event(const Node& node,
+                          NodeView& view,
+                          const event::Event&,
+                          const event::ConfigurationChange& body) {
+  if (body.phase == "appended") {
+    check_new_configuration(view, body);
+    view.configuration = body.configuration;
+    view.configuration_index = body.index;
+    coverage_.add(Counter::configurations_appended);
+  } else if (body.phase == "rolled-back") {
+    view.configuration = body.configuration;
+    view.configuration_index = node.disk().configuration_at(body.index.prev()).index;
+    coverage_.add(Counter::configurations_rolled_back);
   } else {
-    if (it.kind == "snapshot") {
-      view.configuration = it.configuration;
-      view.configuration_index = it.index;
+    if (body.kind == "snapshot") {
+      view.configuration = body.configuration;
+      view.configuration_index = body.index;
     }
-    counts_.add(Mark::configurations_committed);
+    coverage_.add(Counter::configurations_committed);
   }
 }
 
 // §4.1: any majority of the old voters meets any majority of the new ones.
-void Checker::check_new_configuration(const View& view,
-                                      const event::ConfigurationChange& it) const {
-  const auto where = [&] { return "at " + std::to_string(it.index.value); };
-  if (it.old_voters.empty()) {
+void Checker::check_new_configuration(const NodeView& view,
+                                      const event::ConfigurationChange& change) const {
+  const auto detail = [&] { return fmt::format("at {}", change.index.value); };
+  if (change.old_voters.empty()) {
     return;  // the first that this server hears of
   }
-  const Configuration old = with_voters(it.old_voters);
-  require(voters_not_in(it.configuration, old) + voters_not_in(old, it.configuration) <= 1,
+  const Configuration old_configuration = make_configuration(change.old_voters);
+  require(count_voters_not_in(change.configuration, old_configuration) +
+                  count_voters_not_in(old_configuration, change.configuration) <=
+              1,
           "one server at a time (M1)",
-          where);
-  if (view.leads) {
-    require(view.configuration_index <= view.commit, "one change at a time (M19)", where);
-    require(view.committed_in == view.term,
+          detail);
+  if (view.is_leader) {
+    require(view.configuration_index <= view.commit_index, "one change at a time (M19)", detail);
+    require(view.last_commit_term == view.term,
             "no change before a commit in the leader's own term (M1)",
-            where);
+            detail);
   }
 }
 

@@ -8,76 +8,77 @@ namespace graftd::sim {
 namespace {
 
 // More lines than vizor waits for, so that some come when they are given up.
-constexpr std::uint64_t lines_late_max = 10'000;
+constexpr std::uint64_t delay_lines_max = 10'000;
 
 }  // namespace
 
-EventWay::EventWay(std::uint64_t seed, EventFaults faults)
-    : faulty_(faults == EventFaults::all || (faults == EventFaults::some && seed % 3 == 0)),
-      chance_(seed * 0xa24baed4963ee407U + 17) {
-  if (!faulty_) {
+EventChannel::EventChannel(std::uint64_t seed, EventFaults faults)
+    : has_faults_(faults == EventFaults::all || (faults == EventFaults::some && seed % 3 == 0)),
+      rng_(seed * 0xa24baed4963ee407U + 17) {
+  if (!has_faults_) {
     return;
   }
   // Most runs with few faults: each makes something unknown, and then less can be seen.
-  loss_ = chance_.happens(700'000) ? chance_.skewed(1, 20'000) : 0;
-  row_max_ = chance_.skewed(1, 2000);
-  copy_ = chance_.happens(500'000) ? chance_.skewed(1, 100'000) : 0;
-  delay_ = chance_.happens(500'000) ? chance_.skewed(1, 100'000) : 0;
-  wrong_clocks_ = chance_.happens(300'000) ? chance_.number(100'000, 700'000) : 0;
+  loss_ppm_ = rng_.chance(700'000) ? rng_.skewed(1, 20'000) : 0;
+  loss_burst_max_ = rng_.skewed(1, 2000);
+  duplicate_ppm_ = rng_.chance(500'000) ? rng_.skewed(1, 100'000) : 0;
+  delay_ppm_ = rng_.chance(500'000) ? rng_.skewed(1, 100'000) : 0;
+  clock_skew_ppm_ = rng_.chance(300'000) ? rng_.between(100'000, 700'000) : 0;
 }
 
-std::vector<std::string> EventWay::pass(const std::string& source, const std::string& line) {
-  if (!faulty_) {
+std::vector<std::string> EventChannel::transmit(const std::string& source,
+                                                const std::string& line) {
+  if (!has_faults_) {
     return {line};
   }
-  Source& way = sources_[source];
+  Source& state = sources_[source];
   std::vector<std::string> arriving;
-  std::erase_if(way.late, [&](Late& late) {
-    if (late.lines_left-- > 0) {
+  std::erase_if(state.delayed, [&](DelayedLine& delayed) {
+    if (delayed.lines_left-- > 0) {
       return false;
     }
-    arriving.push_back(std::move(late.line));
+    arriving.push_back(std::move(delayed.line));
     return true;
   });
-  if (way.losing == 0 && chance_.happens(loss_)) {
-    way.losing = chance_.skewed(1, row_max_);
+  if (state.lines_to_drop == 0 && rng_.chance(loss_ppm_)) {
+    state.lines_to_drop = rng_.skewed(1, loss_burst_max_);
   }
-  if (way.losing > 0) {
-    --way.losing;
+  if (state.lines_to_drop > 0) {
+    --state.lines_to_drop;
     return arriving;
   }
-  const bool copied = chance_.happens(copy_);
-  const bool late = chance_.happens(delay_);
-  if ((copied || late) && way.late.size() < late_max) {
-    way.late.push_back({chance_.skewed(0, lines_late_max), line});
+  const bool duplicated = rng_.chance(duplicate_ppm_);
+  const bool delayed = rng_.chance(delay_ppm_);
+  if ((duplicated || delayed) && state.delayed.size() < delayed_lines_max) {
+    state.delayed.push_back({rng_.skewed(0, delay_lines_max), line});
   }
-  if (!late) {
+  if (!delayed) {
     arriving.push_back(line);
   }
   return arriving;
 }
 
-std::vector<std::pair<std::string, std::string>> EventWay::rest() {
+std::vector<std::pair<std::string, std::string>> EventChannel::drain() {
   std::vector<std::pair<std::string, std::string>> arriving;
-  for (auto& [source, way] : sources_) {
-    for (Late& late : way.late) {
-      arriving.emplace_back(source, std::move(late.line));
+  for (auto& [source, state] : sources_) {
+    for (DelayedLine& delayed : state.delayed) {
+      arriving.emplace_back(source, std::move(delayed.line));
     }
-    way.late.clear();
+    state.delayed.clear();
   }
   return arriving;
 }
 
-void EventWay::set_clock(viz::check::Seen& seen) {
-  if (wrong_clocks_ == 0 || viz::check::is_of_client(seen)) {
+void EventChannel::skew_clock(viz::check::Event& event) {
+  if (clock_skew_ppm_ == 0 || viz::check::is_client_event(event)) {
     return;
   }
-  const auto [clock, added] = clocks_.try_emplace({seen.node, seen.incarnation}, 0);
-  if (added && chance_.happens(wrong_clocks_)) {
+  const auto [offset, inserted] = clock_offsets_us_.try_emplace({event.node, event.incarnation}, 0);
+  if (inserted && rng_.chance(clock_skew_ppm_)) {
     constexpr std::int64_t hour_us = std::chrono::microseconds(std::chrono::hours(1)).count();
-    clock->second = chance_.happens(500'000) ? hour_us : -hour_us;
+    offset->second = rng_.chance(500'000) ? hour_us : -hour_us;
   }
-  seen.stamp.us += clock->second;
+  event.hlc.us += offset->second;
 }
 
 }  // namespace graftd::sim

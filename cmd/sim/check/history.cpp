@@ -4,6 +4,8 @@
 #include "core/kv/sessions.hpp"
 #include "core/overloaded.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -12,265 +14,274 @@ namespace graftd::sim {
 
 namespace {
 
-using viz::check_linearizability;
-using viz::Linearizability;
-
-bool is_unknown(const std::optional<Outcome>& outcome) {
-  return !outcome || std::holds_alternative<Unknown>(*outcome);
+bool is_unknown(const std::optional<kv::Response>& response) {
+  return !response || std::holds_alternative<kv::UnknownOutcome>(*response);
 }
 
-Command without_session(InSession command) {
-  return std::visit([](auto& write) { return Command(std::move(write)); }, command.write);
+kv::Command without_session(kv::SessionWrite command) {
+  return std::visit([](auto& write) { return kv::Command(std::move(write)); }, command.write);
 }
 
-bool has_pair(const Command& command, const std::string& key, const std::string& value) {
-  const auto* put = std::get_if<Put>(&command);
-  return put != nullptr && std::ranges::any_of(put->pairs, [&](const KeyValue& pair) {
+bool has_pair(const kv::Command& command, const std::string& key, const std::string& value) {
+  const auto* put = std::get_if<kv::Put>(&command);
+  return put != nullptr && std::ranges::any_of(put->pairs, [&](const kv::PutOp& pair) {
            return pair.key == key && pair.value == value;
          });
 }
 
 }  // namespace
 
-std::vector<ClientHistory::Effect> ClientHistory::effects_of(const std::vector<Entry>& log) {
+std::vector<ClientHistory::LoggedCommand> ClientHistory::decode_log(const std::vector<Entry>& log) {
   std::set<std::pair<std::string, std::uint64_t>> seen;
-  Sessions sessions;  // which of the first are refused is a rule of theirs
-  std::vector<Effect> effects;
-  effects.reserve(log.size());
+  kv::Sessions sessions;  // which of the first are refused is a rule of theirs
+  std::vector<LoggedCommand> commands;
+  commands.reserve(log.size());
   for (const Entry& entry : log) {
-    std::optional<Command> command = decode_command(entry.payload);
+    std::optional<kv::Command> command = kv::decode_command(entry.payload);
     require(command.has_value(), "committed entries can be read", [&] {
-      return "entry " + std::to_string(entry.index.value);
+      return fmt::format("entry {}", entry.index.value);
     });
-    if (auto* in_session = std::get_if<InSession>(&*command)) {
-      const bool first = seen.emplace(in_session->key.client, in_session->key.sequence).second;
-      const bool fresh =
-          std::holds_alternative<Sessions::Fresh>(sessions.take(entry.index, *in_session));
-      effects.push_back({.command = without_session(std::move(*in_session)),
-                         .first = first,
-                         .carried_out = fresh});
+    if (auto* session_write = std::get_if<kv::SessionWrite>(&*command)) {
+      const bool is_first =
+          seen.emplace(session_write->key.client, session_write->key.sequence).second;
+      const bool is_new = std::holds_alternative<kv::Sessions::NewWrite>(
+          sessions.register_write(entry.index, *session_write));
+      commands.push_back({.command = without_session(std::move(*session_write)),
+                          .is_first = is_first,
+                          .is_applied = is_new});
     } else {
-      effects.push_back({.command = std::move(*command)});
+      commands.push_back({.command = std::move(*command)});
     }
   }
-  return effects;
+  return commands;
 }
 
-std::size_t ClientHistory::called(Request request) {
+std::size_t ClientHistory::record_invoke(kv::Request request) {
   operations_.push_back({.request = std::move(request),
-                         .called = ++time_,
-                         .returned = {},
-                         .outcome = {},
-                         .repeats = {}});
+                         .invoked_at = ++time_,
+                         .returned_at = {},
+                         .response = {},
+                         .duplicate_responses = {}});
   return operations_.size() - 1;
 }
 
-void ClientHistory::returned(std::size_t operation, const std::optional<Outcome>& outcome) {
-  operations_[operation].returned = ++time_;
-  operations_[operation].outcome = outcome;
+void ClientHistory::record_return(std::size_t operation,
+                                  const std::optional<kv::Response>& response) {
+  operations_[operation].returned_at = ++time_;
+  operations_[operation].response = response;
 }
 
-void ClientHistory::repeated(std::size_t operation, const Outcome& outcome) {
-  operations_[operation].repeats.push_back(outcome);
+void ClientHistory::record_duplicate(std::size_t operation, const kv::Response& response) {
+  operations_[operation].duplicate_responses.push_back(response);
 }
 
 void ClientHistory::check(const std::vector<Entry>& log) const {
-  const std::vector<Effect> effects = effects_of(log);
-  check_each_once(effects);
+  const std::vector<LoggedCommand> commands = decode_log(log);
+  check_applied_once(commands);
   KeyModel model;
-  std::vector<KeyModel::Told> told;
+  std::vector<KeyModel::ApplyResult> results;
   for (std::size_t i = 0; i < log.size(); ++i) {
-    told.push_back(model.carry_out(log[i], effects[i].command, effects[i].carried_out));
+    results.push_back(model.apply(log[i], commands[i].command, commands[i].is_applied));
   }
-  check_transactions(effects, told);
-  require(model.leases() == 0, "a lease whose holder is silent ends (L2)", [&] {
-    return std::to_string(model.leases()) + " are left";
+  check_txns(commands, results);
+  require(model.lease_count() == 0, "a lease whose holder is silent ends (L2)", [&] {
+    return fmt::format("{} are left", model.lease_count());
   });
-  std::vector<AskedOfKeys> asked;
+  std::vector<CompletedOperation> completed;
   for (const ClientOperation& operation : operations_) {
-    check_against(effects, model, operation);
-    check_repeats(operation);
-    if (operation.returned && operation.outcome) {
-      asked.push_back(
-          {&operation.request, &*operation.outcome, operation.called, *operation.returned});
+    check_response_against_log(commands, model, operation);
+    check_duplicate_responses(operation);
+    if (operation.returned_at && operation.response) {
+      completed.push_back(
+          {&operation.request, &*operation.response, operation.invoked_at, *operation.returned_at});
     }
   }
-  check_revisions(log, model, told, asked);
-  std::map<std::string, std::vector<viz::Operation>> keys = by_key();
+  check_revisions(log, model, results, completed);
+  std::map<std::string, std::vector<viz::check::Operation>> keys = operations_by_key();
   for (auto& [key, operations] : keys) {
-    require(check_linearizability(std::move(operations)) != Linearizability::no,
-            "linearizability",
-            [&, &name = key] { return "key " + name; });
+    require(
+        viz::check::check_linearizability(std::move(operations)) != viz::check::Linearizability::no,
+        "linearizability",
+        [&, &name = key] { return "key " + name; });
   }
 }
 
 // Each value is written by one operation only, so that the log tells what became of it.
-void ClientHistory::check_each_once(const std::vector<Effect>& log) const {
+void ClientHistory::check_applied_once(const std::vector<LoggedCommand>& log) const {
   std::map<Write, std::size_t> written;
   for (std::size_t i = 0; i < log.size(); ++i) {
-    if (const auto* put = std::get_if<Put>(&log[i].command); put != nullptr && log[i].first) {
-      for (const KeyValue& pair : put->pairs) {
-        const auto [found, added] = written.try_emplace({pair.key, pair.value}, i + 1);
-        require(added, "a write is carried out once (K1, K2)", [&, first = found->second] {
-          return pair.key + "=" + pair.value + " at " + std::to_string(first) + " and " +
-                 std::to_string(i + 1);
+    if (const auto* put = std::get_if<kv::Put>(&log[i].command);
+        put != nullptr && log[i].is_first) {
+      for (const kv::PutOp& pair : put->pairs) {
+        const auto [found, inserted] = written.try_emplace({pair.key, pair.value}, i + 1);
+        require(inserted, "a write is carried out once (K1, K2)", [&, first = found->second] {
+          return fmt::format("{}={} at {} and {}", pair.key, pair.value, first, i + 1);
         });
       }
     }
   }
   for (const ClientOperation& operation : operations_) {
-    check_refused(written, operation);
+    check_rejected_not_applied(written, operation);
   }
 }
 
 // Each writes a value of its own, so two alike are one that was carried out twice. Those that write
 // nothing are by servers: they end an expired lease.
-void ClientHistory::check_transactions(const std::vector<Effect>& log,
-                                       const std::vector<KeyModel::Told>& outcomes) const {
+void ClientHistory::check_txns(const std::vector<LoggedCommand>& log,
+                               const std::vector<KeyModel::ApplyResult>& results) const {
   std::set<std::string> written;
   for (std::size_t i = 0; i < log.size(); ++i) {
-    const Effect& effect = log[i];
-    const bool was_rejected = outcomes[i].decision && outcomes[i].decision->flaw != Flaw::none;
-    const auto* transaction = std::get_if<KeyTransaction>(&effect.command);
-    const bool puts =
-        transaction != nullptr &&
-        std::ranges::any_of(transaction->then, [](const graftd::Operation& operation) {
-          return std::holds_alternative<KeyValue>(operation);
+    const LoggedCommand& logged = log[i];
+    const bool was_rejected =
+        results[i].txn_result && results[i].txn_result->error != kv::TxnError::none;
+    const auto* txn = std::get_if<kv::Txn>(&logged.command);
+    const bool has_put =
+        txn != nullptr && std::ranges::any_of(txn->then_ops, [](const kv::Operation& operation) {
+          return std::holds_alternative<kv::PutOp>(operation);
         });
-    if (puts && effect.first && !was_rejected) {
-      require(written.insert(encode_command(effect.command)).second,
+    if (has_put && logged.is_first && !was_rejected) {
+      require(written.insert(kv::encode_command(logged.command)).second,
               "a transaction is carried out once (K1)",
               [] { return std::string(); });
     }
   }
   for (const ClientOperation& operation : operations_) {
-    const auto* asked = std::get_if<TransactionRequest>(&operation.request);
-    const auto* refused = operation.outcome ? std::get_if<Refused>(&*operation.outcome) : nullptr;
-    const bool is_decided =  // in the log, that it has no effect
-        refused != nullptr &&
-        (refused->code == ErrorCode::not_found || refused->code == ErrorCode::conflict ||
-         refused->code == ErrorCode::key_missing || refused->code == ErrorCode::not_yet ||
-         refused->code == ErrorCode::compacted);  // or it was, and nobody knows what it read
-    if (asked != nullptr && refused != nullptr && !is_decided) {
-      require(!written.contains(encode_command(asked->transaction)),
+    const auto* request = std::get_if<kv::TxnRequest>(&operation.request);
+    const auto* error = operation.response ? std::get_if<kv::Error>(&*operation.response) : nullptr;
+    const bool may_be_logged =  // in the log, that it has no effect
+        error != nullptr &&
+        (error->code == kv::ErrorCode::not_found || error->code == kv::ErrorCode::conflict ||
+         error->code == kv::ErrorCode::key_not_found ||
+         error->code == kv::ErrorCode::future_revision ||
+         error->code == kv::ErrorCode::compacted);  // or it was, and nobody knows what it read
+    if (request != nullptr && error != nullptr && !may_be_logged) {
+      require(!written.contains(kv::encode_command(request->txn)),
               "what was refused is not carried out (K3)",
-              [&] { return "a transaction: " + refused->message; });
+              [&] { return "a transaction: " + error->message; });
     }
   }
 }
 
 // A repetition changes nothing, and is told where the write was carried out.
-void ClientHistory::check_repeats(const ClientOperation& operation) {
-  const auto* first = operation.outcome ? std::get_if<Applied>(&*operation.outcome) : nullptr;
-  const auto* decided = operation.outcome ? std::get_if<Decided>(&*operation.outcome) : nullptr;
-  for (const Outcome& outcome : operation.repeats) {
-    if (const auto* again = std::get_if<Decided>(&outcome)) {
-      require(decided != nullptr && again->index == decided->index &&
-                  again->revision == decided->revision && again->decision == decided->decision,
+void ClientHistory::check_duplicate_responses(const ClientOperation& operation) {
+  const auto* first_applied =
+      operation.response ? std::get_if<kv::AppliedResponse>(&*operation.response) : nullptr;
+  const auto* first_txn =
+      operation.response ? std::get_if<kv::TxnResponse>(&*operation.response) : nullptr;
+  for (const kv::Response& response : operation.duplicate_responses) {
+    if (const auto* duplicate = std::get_if<kv::TxnResponse>(&response)) {
+      require(first_txn != nullptr && duplicate->index == first_txn->index &&
+                  duplicate->revision == first_txn->revision &&
+                  duplicate->result == first_txn->result,
               "a repeated transaction is told what the first one was (K7)",
-              [&] { return "again at " + std::to_string(again->index.value); });
+              [&] { return fmt::format("again at {}", duplicate->index.value); });
     }
-    if (const auto* again = std::get_if<Applied>(&outcome)) {
-      require(first != nullptr && again->index == first->index,
+    if (const auto* duplicate = std::get_if<kv::AppliedResponse>(&response)) {
+      require(first_applied != nullptr && duplicate->index == first_applied->index,
               "a repeated write in a session is carried out once (K1, K4)",
-              [&] { return "again at " + std::to_string(again->index.value); });
+              [&] { return fmt::format("again at {}", duplicate->index.value); });
     }
   }
 }
 
-void ClientHistory::check_refused(const std::map<Write, std::size_t>& written,
-                                  const ClientOperation& operation) const {
-  const auto* put = std::get_if<PutRequest>(&operation.request);
-  if (put == nullptr || !operation.outcome ||
-      !std::holds_alternative<Refused>(*operation.outcome)) {
+void ClientHistory::check_rejected_not_applied(const std::map<Write, std::size_t>& written,
+                                               const ClientOperation& operation) const {
+  const auto* put = std::get_if<kv::PutRequest>(&operation.request);
+  if (put == nullptr || !operation.response ||
+      !std::holds_alternative<kv::Error>(*operation.response)) {
     return;
   }
-  if (put->session && std::get<Refused>(*operation.outcome).code == ErrorCode::conflict) {
+  if (put->session && std::get<kv::Error>(*operation.response).code == kv::ErrorCode::conflict) {
     return;  // the log holds it, and its session has said no: a read that sees it is caught
   }
-  for (const KeyValue& pair : put->pairs) {
+  for (const kv::PutOp& pair : put->pairs) {
     require(!written.contains({pair.key, pair.value}),
             "what was refused is not carried out (K3)",
-            [&] { return pair.key + "=" + pair.value; });
+            [&] { return fmt::format("{}={}", pair.key, pair.value); });
   }
 }
 
 // What was acknowledged is in the log where the answer says, and what was read was written there.
-void ClientHistory::check_against(const std::vector<Effect>& log,
-                                  const KeyModel& model,
-                                  const ClientOperation& operation) const {
-  if (!operation.outcome) {
+void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>& log,
+                                               const KeyModel& model,
+                                               const ClientOperation& operation) const {
+  if (!operation.response) {
     return;
   }
-  const auto at = [&](Index index) -> const Command& {
-    const auto where = [&] { return "index " + std::to_string(index.value); };
+  const auto command_at = [&](Index index) -> const kv::Command& {
+    const auto detail = [&] { return fmt::format("index {}", index.value); };
     require(index.value >= 1 && index.value <= log.size(),
             "an acknowledged write is in the log (D1)",
-            where);
-    require(log[index.value - 1].first, "a write in a session is carried out once (K1, K4)", where);
+            detail);
+    require(
+        log[index.value - 1].is_first, "a write in a session is carried out once (K1, K4)", detail);
     return log[index.value - 1].command;
   };
-  const auto where = [](Index index) {
-    return [index] { return "index " + std::to_string(index.value); };
+  const auto detail = [](Index index) {
+    return [index] { return fmt::format("index {}", index.value); };
   };
-  std::visit(overloaded{
-                 [&](const Applied& it) {
-                   const Command& there = at(it.index);
-                   if (const auto* put = std::get_if<PutRequest>(&operation.request)) {
-                     const auto* written = std::get_if<Put>(&there);
-                     require(written != nullptr && written->pairs == put->pairs,
-                             "an acknowledged write is in the log (D1)",
-                             where(it.index));
-                   } else if (const auto* del = std::get_if<DeleteRequest>(&operation.request)) {
-                     require(there == Command(Delete{del->key}),
-                             "an acknowledged delete is in the log (D1)",
-                             where(it.index));
-                   }
-                 },
-                 [&](const Found& it) {
-                   const auto& get = std::get<GetRequest>(operation.request);
-                   const Index index = model.index_of(it.revision);
-                   require(has_pair(at(index), get.key, it.value),
-                           "what is read was written at its revision",
-                           where(index));
-                 },
-                 [](const auto&) {},
-             },
-             *operation.outcome);
+  std::visit(
+      overloaded{
+          [&](const kv::AppliedResponse& applied) {
+            const kv::Command& command = command_at(applied.index);
+            if (const auto* put = std::get_if<kv::PutRequest>(&operation.request)) {
+              const auto* written = std::get_if<kv::Put>(&command);
+              require(written != nullptr && written->pairs == put->pairs,
+                      "an acknowledged write is in the log (D1)",
+                      detail(applied.index));
+            } else if (const auto* del = std::get_if<kv::DeleteRequest>(&operation.request)) {
+              require(command == kv::Command(kv::Delete{del->key}),
+                      "an acknowledged delete is in the log (D1)",
+                      detail(applied.index));
+            }
+          },
+          [&](const kv::GetResponse& response) {
+            const auto& get = std::get<kv::GetRequest>(operation.request);
+            const Index index = model.index_of(response.mod_revision);
+            require(has_pair(command_at(index), get.key, response.value),
+                    "what is read was written at its revision",
+                    detail(index));
+          },
+          [](const auto&) {},
+      },
+      *operation.response);
 }
 
-void ClientHistory::add_put(std::map<std::string, std::vector<viz::Operation>>& keys,
+void ClientHistory::add_put(std::map<std::string, std::vector<viz::check::Operation>>& keys,
                             const ClientOperation& operation,
-                            const PutRequest& put) {
-  const bool known = operation.returned && !is_unknown(operation.outcome);
-  for (const KeyValue& pair : put.pairs) {
-    keys[pair.key].push_back({.kind = OperationKind::write,
-                              .value = pair.value,
-                              .called = operation.called,
-                              .returned = known ? operation.returned : std::nullopt});
+                            const kv::PutRequest& put) {
+  const bool has_known_outcome = operation.returned_at && !is_unknown(operation.response);
+  for (const kv::PutOp& pair : put.pairs) {
+    keys[pair.key].push_back(
+        {.kind = viz::check::OperationKind::write,
+         .value = pair.value,
+         .called = operation.invoked_at,
+         .returned = has_known_outcome ? operation.returned_at : std::nullopt});
   }
 }
 
-std::map<std::string, std::vector<viz::Operation>> ClientHistory::by_key() const {
-  std::map<std::string, std::vector<viz::Operation>> keys;
+std::map<std::string, std::vector<viz::check::Operation>> ClientHistory::operations_by_key() const {
+  std::map<std::string, std::vector<viz::check::Operation>> keys;
   for (const ClientOperation& operation : operations_) {
-    if (operation.outcome && std::holds_alternative<Refused>(*operation.outcome)) {
+    if (operation.response && std::holds_alternative<kv::Error>(*operation.response)) {
       continue;
     }
-    const bool known = operation.returned && !is_unknown(operation.outcome);
-    if (const auto* put = std::get_if<PutRequest>(&operation.request)) {
+    const bool has_known_outcome = operation.returned_at && !is_unknown(operation.response);
+    if (const auto* put = std::get_if<kv::PutRequest>(&operation.request)) {
       add_put(keys, operation, *put);
-    } else if (const auto* del = std::get_if<DeleteRequest>(&operation.request)) {
-      keys[del->key].push_back({.kind = OperationKind::erase,
-                                .called = operation.called,
-                                .returned = known ? operation.returned : std::nullopt});
-    } else if (const auto* get = std::get_if<GetRequest>(&operation.request);
-               get != nullptr && known && get->level == ReadLevel::linearizable) {
-      const auto* found = std::get_if<Found>(&*operation.outcome);
-      keys[get->key].push_back({.kind = OperationKind::read,
+    } else if (const auto* del = std::get_if<kv::DeleteRequest>(&operation.request)) {
+      keys[del->key].push_back(
+          {.kind = viz::check::OperationKind::remove,
+           .called = operation.invoked_at,
+           .returned = has_known_outcome ? operation.returned_at : std::nullopt});
+    } else if (const auto* get = std::get_if<kv::GetRequest>(&operation.request);
+               get != nullptr && has_known_outcome &&
+               get->consistency == kv::ReadConsistency::linearizable) {
+      const auto* found = std::get_if<kv::GetResponse>(&*operation.response);
+      keys[get->key].push_back({.kind = viz::check::OperationKind::read,
                                 .value = found ? std::optional(found->value) : std::nullopt,
-                                .called = operation.called,
-                                .returned = operation.returned});
+                                .called = operation.invoked_at,
+                                .returned = operation.returned_at});
     }
   }
   return keys;

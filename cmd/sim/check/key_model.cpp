@@ -3,6 +3,8 @@
 #include "cmd/sim/violation.hpp"
 #include "core/overloaded.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -11,218 +13,236 @@ namespace graftd::sim {
 
 namespace {
 
-bool agrees(int order, Relation relation) {
-  return relation == Relation::equal     ? order == 0
-         : relation == Relation::unequal ? order != 0
-         : relation == Relation::greater ? order > 0
-                                         : order < 0;
+bool satisfies(int order, kv::Relation relation) {
+  return relation == kv::Relation::equal       ? order == 0
+         : relation == kv::Relation::not_equal ? order != 0
+         : relation == kv::Relation::greater   ? order > 0
+                                               : order < 0;
 }
 
-int order_of(std::uint64_t a, std::uint64_t b) { return a == b ? 0 : a < b ? -1 : 1; }
+int compare_numbers(std::uint64_t a, std::uint64_t b) { return a == b ? 0 : a < b ? -1 : 1; }
 
-bool is_in(const KeyRange& keys, const std::string& key) {
-  return key >= keys.from && (!keys.to || key < *keys.to);
+bool range_contains(const kv::KeyRange& range, const std::string& key) {
+  return key >= range.from && (!range.to || key < *range.to);
 }
 
-bool holds(const KeyModel::Keys& keys, const Comparison& it) {
-  bool any = false;
-  bool all = true;
-  const auto look = [&](const Versioned& version, bool is_there) {
-    const std::uint64_t number = it.field == KeyField::version   ? version.counts.version
-                                 : it.field == KeyField::created ? version.counts.created.value
-                                                                 : version.revision.value;
-    const int order =
-        it.field == KeyField::value ? version.value.compare(it.value) : order_of(number, it.number);
-    all = all && (is_there || it.field != KeyField::value) && agrees(order, it.relation);
+bool evaluate_comparison(const KeyModel::Keys& keys, const kv::Comparison& comparison) {
+  bool any_key = false;
+  bool all_match = true;
+  const auto compare_key = [&](const kv::VersionedValue& versioned, bool exists) {
+    const std::uint64_t number = comparison.target == kv::CompareTarget::version
+                                     ? versioned.metadata.version
+                                 : comparison.target == kv::CompareTarget::create_revision
+                                     ? versioned.metadata.create_revision.value
+                                     : versioned.mod_revision.value;
+    const int order = comparison.target == kv::CompareTarget::value
+                          ? versioned.value.compare(comparison.value)
+                          : compare_numbers(number, comparison.number);
+    all_match = all_match && (exists || comparison.target != kv::CompareTarget::value) &&
+                satisfies(order, comparison.relation);
   };
-  for (const auto& [key, version] : keys) {
-    if (is_in(it.keys, key)) {
-      any = true;
-      look(version, true);
+  for (const auto& [key, versioned] : keys) {
+    if (range_contains(comparison.range, key)) {
+      any_key = true;
+      compare_key(versioned, true);
     }
   }
-  if (!any) {
-    look({}, false);
+  if (!any_key) {
+    compare_key({}, false);
   }
-  return all;
+  return all_match;
 }
 
 }  // namespace
 
-void KeyModel::put(Keys& keys, const KeyValue& pair, Revision at) {
-  const auto [found, added] = keys.try_emplace(pair.key);
-  const Versioned before = found->second;
-  found->second = {
-      pair.value, at, {added ? at : before.counts.created, before.counts.version + 1, pair.lease}};
+void KeyModel::put(Keys& keys, const kv::PutOp& pair, Revision revision) {
+  const auto [found, inserted] = keys.try_emplace(pair.key);
+  const kv::VersionedValue previous = found->second;
+  found->second = {pair.value,
+                   revision,
+                   {inserted ? revision : previous.metadata.create_revision,
+                    previous.metadata.version + 1,
+                    pair.lease}};
 }
 
 namespace {
 
-Listing listing_of(const KeyModel::Keys& keys, const ReadKeys& read) {
-  Listing listing;
-  for (const auto& [key, version] : keys) {
-    if (is_in(read.keys, key)) {
-      listing.cells.push_back({key, version});
+kv::RangeResult range_over(const KeyModel::Keys& keys, const kv::RangeOp& op) {
+  kv::RangeResult result;
+  for (const auto& [key, versioned] : keys) {
+    if (range_contains(op.range, key)) {
+      result.kvs.push_back({key, versioned});
     }
   }
-  const std::size_t count = listing.cells.size();
-  if (read.extent == Extent::count) {
-    listing.cells.clear();
-  } else if (read.keys_max > 0 && count > read.keys_max) {
-    listing.cells.resize(read.keys_max);
-    listing.more = true;
+  const std::size_t count = result.kvs.size();
+  if (op.mode == kv::RangeMode::count) {
+    result.kvs.clear();
+  } else if (op.limit > 0 && count > op.limit) {
+    result.kvs.resize(op.limit);
+    result.more = true;
   }
-  listing.count = read.extent == Extent::keys ? 0 : count;
-  return listing;
+  result.count = op.mode == kv::RangeMode::keys ? 0 : count;
+  return result;
 }
 
 }  // namespace
 
 // A transaction inside another is asked about the keys as they were before all of it.
-Decision KeyModel::carry_out(const KeyTransaction& transaction, Doing& doing) const {
-  Decision decision;
-  decision.held = std::ranges::all_of(transaction.comparisons, [&](const Comparison& comparison) {
-    return holds(doing.before, comparison);
-  });
-  for (const Operation& operation : decision.held ? transaction.then : transaction.otherwise) {
-    decision.results.push_back(carry_out(operation, doing));
+kv::TxnResult KeyModel::apply(const kv::Txn& txn, TxnContext& ctx) const {
+  kv::TxnResult txn_result;
+  txn_result.succeeded =
+      std::ranges::all_of(txn.comparisons, [&](const kv::Comparison& comparison) {
+        return evaluate_comparison(ctx.before, comparison);
+      });
+  for (const kv::Operation& operation : txn_result.succeeded ? txn.then_ops : txn.else_ops) {
+    txn_result.results.push_back(apply(operation, ctx));
   }
-  return decision;
+  return txn_result;
 }
 
-OperationResult KeyModel::carry_out(const Operation& operation, Doing& doing) const {
-  const auto erase = [&](const auto& is_meant) {
-    return KeysErased{std::erase_if(doing.keys, [&](const auto& item) {
-      const bool is_erased = is_meant(item);
-      if (is_erased) {
-        doing.changed.push_back(item.first);
+kv::OperationResult KeyModel::apply(const kv::Operation& operation, TxnContext& ctx) const {
+  const auto delete_if = [&](const auto& matches) {
+    return kv::DeleteResult{std::erase_if(ctx.keys, [&](const auto& item) {
+      const bool is_deleted = matches(item);
+      if (is_deleted) {
+        ctx.changed.push_back(item.first);
       }
-      return is_erased;
+      return is_deleted;
     })};
   };
-  const auto expect = [&](bool is_so, Flaw flaw) { doing.flaw = is_so ? doing.flaw : flaw; };
+  const auto expect = [&](bool condition, kv::TxnError error) {
+    ctx.error = condition ? ctx.error : error;
+  };
   return std::visit(
       overloaded{
-          [&](const KeyValue& it) -> OperationResult {
-            KeyValue tied = it;
-            tied.lease = it.lease == lease_granted_here ? doing.granted : it.lease;
-            expect(tied.lease == LeaseId{} || doing.leases.contains(tied.lease),
-                   Flaw::lease_missing);
-            put(doing.keys, tied, doing.at);
-            doing.changed.push_back(it.key);
+          [&](const kv::PutOp& op) -> kv::OperationResult {
+            kv::PutOp resolved = op;
+            resolved.lease = op.lease == kv::lease_granted_in_txn ? ctx.granted : op.lease;
+            expect(resolved.lease == LeaseId{} || ctx.leases.contains(resolved.lease),
+                   kv::TxnError::lease_not_found);
+            put(ctx.keys, resolved, ctx.revision);
+            ctx.changed.push_back(op.key);
             return std::monostate{};
           },
-          [&](const ChangeKey& it) -> OperationResult {
-            expect(doing.keys.contains(it.key), Flaw::key_missing);
-            const Versioned old = doing.keys[it.key];
-            doing.changed.push_back(it.key);
-            put(doing.keys,
-                {it.key, it.value.value_or(old.value), it.lease.value_or(old.counts.lease)},
-                doing.at);
+          [&](const kv::UpdateOp& op) -> kv::OperationResult {
+            expect(ctx.keys.contains(op.key), kv::TxnError::key_not_found);
+            const kv::VersionedValue old = ctx.keys[op.key];
+            ctx.changed.push_back(op.key);
+            put(ctx.keys,
+                {op.key, op.value.value_or(old.value), op.lease.value_or(old.metadata.lease)},
+                ctx.revision);
             return std::monostate{};
           },
-          [&](const EraseKeys& it) -> OperationResult {
-            std::uint64_t left = it.keys_max == 0 ? ~std::uint64_t{0} : it.keys_max;
-            return erase([&](const auto& item) {
-              return is_in(it.keys, item.first) && left > 0 && left-- > 0;
+          [&](const kv::DeleteRangeOp& op) -> kv::OperationResult {
+            std::uint64_t remaining = op.limit == 0 ? ~std::uint64_t{0} : op.limit;
+            return delete_if([&](const auto& item) {
+              return range_contains(op.range, item.first) && remaining > 0 && remaining-- > 0;
             });
           },
-          [&](const GrantLease& it) -> OperationResult {
-            doing.granted = it.id == LeaseId{} ? LeaseId{doing.index.value} : it.id;
-            expect(doing.leases.emplace(doing.granted, it.time).second, Flaw::lease_taken);
-            return LeaseGranted{doing.granted, it.time};
+          [&](const kv::GrantLeaseOp& op) -> kv::OperationResult {
+            ctx.granted = op.id == LeaseId{} ? LeaseId{ctx.index.value} : op.id;
+            expect(ctx.leases.emplace(ctx.granted, op.ttl).second, kv::TxnError::lease_exists);
+            return kv::GrantLeaseResult{ctx.granted, op.ttl};
           },
-          [&](const EndLease& it) -> OperationResult {
-            expect(doing.leases.erase(it.id) > 0, Flaw::lease_missing);
-            return erase([&](const auto& item) { return item.second.counts.lease == it.id; });
+          [&](const kv::RevokeLeaseOp& op) -> kv::OperationResult {
+            expect(ctx.leases.erase(op.id) > 0, kv::TxnError::lease_not_found);
+            return delete_if([&](const auto& item) { return item.second.metadata.lease == op.id; });
           },
-          [&](const ReadKeys& it) -> OperationResult {
-            expect(it.at <= last_, Flaw::not_yet);
-            expect(it.at == Revision{} || it.at >= compacted_, Flaw::compacted);
-            return listing_of(it.at == Revision{} ? doing.keys : *at(it.at), it);
+          [&](const kv::RangeOp& op) -> kv::OperationResult {
+            expect(op.revision <= current_revision_, kv::TxnError::future_revision);
+            expect(op.revision == Revision{} || op.revision >= compacted_revision_,
+                   kv::TxnError::compacted);
+            return range_over(op.revision == Revision{} ? ctx.keys : *keys_at(op.revision), op);
           },
-          [&](const InnerTransaction& it) -> OperationResult {
-            return InnerDecision{{carry_out(it.one.front(), doing)}};
+          [&](const kv::NestedTxn& op) -> kv::OperationResult {
+            return kv::NestedTxnResult{{apply(op.nested.front(), ctx)}};
           },
       },
       operation);
 }
 
-Decision KeyModel::decide(Keys& keys,
-                          LeasesGiven& leases,
-                          const KeyTransaction& transaction,
-                          Revision at,
-                          Index index,
-                          std::vector<std::string>& changed) const {
+kv::TxnResult KeyModel::apply_txn(Keys& keys,
+                                  LeaseTtls& leases,
+                                  const kv::Txn& txn,
+                                  Revision revision,
+                                  Index index,
+                                  std::vector<std::string>& changed) const {
   const Keys keys_before = keys;
-  const LeasesGiven leases_before = leases;
-  Doing doing{.before = keys_before, .keys = keys, .leases = leases, .at = at, .index = index};
-  Decision decision = carry_out(transaction, doing);
-  decision.flaw = doing.flaw;
-  if (decision.flaw != Flaw::none) {
+  const LeaseTtls leases_before = leases;
+  TxnContext ctx{
+      .before = keys_before, .keys = keys, .leases = leases, .revision = revision, .index = index};
+  kv::TxnResult txn_result = apply(txn, ctx);
+  txn_result.error = ctx.error;
+  if (txn_result.error != kv::TxnError::none) {
     keys = keys_before;
     leases = leases_before;
-    decision.results.clear();
+    txn_result.results.clear();
   } else {
-    changed = std::move(doing.changed);
+    changed = std::move(ctx.changed);
   }
-  return decision;
+  return txn_result;
 }
 
-KeyModel::Told KeyModel::carry_out(const Entry& entry, const Command& command, bool counts) {
-  if (!counts) {
-    return {.revision = last_, .decision = {}};
+KeyModel::ApplyResult KeyModel::apply(const Entry& entry,
+                                      const kv::Command& command,
+                                      bool is_applied) {
+  if (!is_applied) {
+    return {.revision = current_revision_, .txn_result = {}};
   }
-  const Revision at = last_.next();
-  Keys keys = *this->at(last_);
+  const Revision revision = current_revision_.next();
+  Keys keys = *this->keys_at(current_revision_);
   std::vector<std::string> changed;
-  Told told;
-  if (const auto* pairs = std::get_if<Put>(&command)) {
-    for (const KeyValue& pair : pairs->pairs) {
-      put(keys, pair, at);
+  ApplyResult result;
+  if (const auto* put_command = std::get_if<kv::Put>(&command)) {
+    for (const kv::PutOp& pair : put_command->pairs) {
+      put(keys, pair, revision);
       changed.push_back(pair.key);
     }
-  } else if (const auto* erased = std::get_if<Delete>(&command);
-             erased != nullptr && keys.erase(erased->key) > 0) {
-    changed.push_back(erased->key);
-  } else if (const auto* transaction = std::get_if<KeyTransaction>(&command)) {
-    told.decision = decide(keys, leases_, *transaction, at, entry.index, changed);
-  } else if (const auto* compaction = std::get_if<CompactHistory>(&command);
-             compaction != nullptr && compaction->to <= last_) {
-    compacted_ = std::max(compacted_, compaction->to.value_or(last_));
+  } else if (const auto* del = std::get_if<kv::Delete>(&command);
+             del != nullptr && keys.erase(del->key) > 0) {
+    changed.push_back(del->key);
+  } else if (const auto* txn = std::get_if<kv::Txn>(&command)) {
+    result.txn_result = apply_txn(keys, leases_, *txn, revision, entry.index, changed);
+  } else if (const auto* compaction = std::get_if<kv::CompactHistory>(&command);
+             compaction != nullptr && compaction->to <= current_revision_) {
+    compacted_revision_ = std::max(compacted_revision_, compaction->to.value_or(current_revision_));
   }
   if (!changed.empty()) {
-    last_ = at;
-    steps_.insert_or_assign(at, Step{entry.index, std::move(keys), std::move(changed)});
+    current_revision_ = revision;
+    states_.insert_or_assign(revision,
+                             RevisionState{entry.index, std::move(keys), std::move(changed)});
   }
-  told.revision = last_;
-  return told;
+  result.revision = current_revision_;
+  return result;
 }
 
-const KeyModel::Keys* KeyModel::at(Revision revision) const {
+const KeyModel::Keys* KeyModel::keys_at(Revision revision) const {
   static const Keys none;
-  const auto after = steps_.upper_bound(revision);
-  return after == steps_.begin() ? &none : &std::prev(after)->second.keys;
+  const auto after = states_.upper_bound(revision);
+  return after == states_.begin() ? &none : &std::prev(after)->second.keys;
 }
 
-Listing KeyModel::list(const ReadKeys& read) const { return listing_of(*at(read.at), read); }
+kv::RangeResult KeyModel::range(const kv::RangeOp& op) const {
+  return range_over(*keys_at(op.revision), op);
+}
 
-std::vector<KeyEvent> KeyModel::events(const WatchRequest& watch,
-                                       Revision from,
-                                       Revision next) const {
-  std::vector<KeyEvent> events;
-  for (auto step = steps_.lower_bound(from); step != steps_.end() && step->first < next; ++step) {
-    const Keys& before = *at(step->first.prev());
-    const Keys& now = step->second.keys;
-    for (const std::string& key : step->second.changed) {
-      const auto was = before.find(key);
-      const auto is = now.find(key);
-      const bool is_gone = is == now.end();
-      if (is_in(watch.keys, key)) {
-        events.push_back({.key = key, .at = step->first, .now = {}, .before = {}});
-        events.back().now = is_gone ? std::nullopt : std::optional(is->second);
-        if (watch.with_before && was != before.end()) {
-          events.back().before = was->second;
+std::vector<kv::WatchEvent> KeyModel::watch_events(const kv::WatchRequest& watch,
+                                                   Revision from,
+                                                   Revision next) const {
+  std::vector<kv::WatchEvent> events;
+  for (auto state = states_.lower_bound(from); state != states_.end() && state->first < next;
+       ++state) {
+    const Keys& before = *keys_at(state->first.prev());
+    const Keys& after = state->second.keys;
+    for (const std::string& key : state->second.changed) {
+      const auto old_item = before.find(key);
+      const auto new_item = after.find(key);
+      const bool is_deleted = new_item == after.end();
+      if (range_contains(watch.range, key)) {
+        events.push_back({.key = key, .revision = state->first, .current = {}, .previous = {}});
+        events.back().current = is_deleted ? std::nullopt : std::optional(new_item->second);
+        if (watch.prev_kv && old_item != before.end()) {
+          events.back().previous = old_item->second;
         }
       }
     }
@@ -231,88 +251,98 @@ std::vector<KeyEvent> KeyModel::events(const WatchRequest& watch,
 }
 
 Index KeyModel::index_of(Revision revision) const {
-  const auto step = steps_.find(revision);
-  return step == steps_.end() ? Index{} : step->second.index;
+  const auto state = states_.find(revision);
+  return state == states_.end() ? Index{} : state->second.index;
 }
 
 namespace {
 
 // Returns the store revision that a write or a linearizable read reports, if it reports one.
-std::optional<Revision> revision_told(const AskedOfKeys& it) {
-  if (const auto* applied = std::get_if<Applied>(it.outcome)) {
+std::optional<Revision> reported_revision(const CompletedOperation& operation) {
+  if (const auto* applied = std::get_if<kv::AppliedResponse>(operation.response)) {
     return applied->revision == Revision{} ? std::nullopt : std::optional(applied->revision);
   }
-  if (const auto* decided = std::get_if<Decided>(it.outcome)) {
-    return decided->revision;
+  if (const auto* txn = std::get_if<kv::TxnResponse>(operation.response)) {
+    return txn->revision;
   }
-  const auto* listed = std::get_if<Listed>(it.outcome);
-  const auto* list = std::get_if<ListRequest>(it.request);
-  const bool is_new = list != nullptr && list->level == ReadLevel::linearizable;
-  return listed != nullptr && is_new ? std::optional(listed->current) : std::nullopt;
+  const auto* range = std::get_if<kv::RangeResponse>(operation.response);
+  const auto* request = std::get_if<kv::RangeRequest>(operation.request);
+  const bool is_linearizable =
+      request != nullptr && request->consistency == kv::ReadConsistency::linearizable;
+  return range != nullptr && is_linearizable ? std::optional(range->current_revision)
+                                             : std::nullopt;
 }
 
-std::string text_of(Revision revision) { return "revision " + std::to_string(revision.value); }
+std::string describe_revision(Revision revision) {
+  return fmt::format("revision {}", revision.value);
+}
 
-void check_answer(const std::vector<Entry>& log,
-                  const KeyModel& model,
-                  const std::vector<KeyModel::Told>& told,
-                  const AskedOfKeys& it) {
-  if (const auto* decided = std::get_if<Decided>(it.outcome)) {
-    const auto where = [&] { return "index " + std::to_string(decided->index.value); };
-    require(decided->index.value >= 1 && decided->index.value <= log.size(),
+void check_response(const std::vector<Entry>& log,
+                    const KeyModel& model,
+                    const std::vector<KeyModel::ApplyResult>& results,
+                    const CompletedOperation& operation) {
+  if (const auto* txn = std::get_if<kv::TxnResponse>(operation.response)) {
+    const auto detail = [&] { return fmt::format("index {}", txn->index.value); };
+    require(txn->index.value >= 1 && txn->index.value <= log.size(),
             "an acknowledged transaction is in the log (D1)",
-            where);
-    const auto& asked = std::get<TransactionRequest>(*it.request).transaction;
-    const std::optional<Command> there = decode_command(log[decided->index.value - 1].payload);
-    const KeyTransaction* written = there ? transaction_in(*there) : nullptr;
-    require(written != nullptr && *written == asked,
+            detail);
+    const auto& requested = std::get<kv::TxnRequest>(*operation.request).txn;
+    const std::optional<kv::Command> command =
+        kv::decode_command(log[txn->index.value - 1].payload);
+    const kv::Txn* written = command ? kv::find_txn(*command) : nullptr;
+    require(written != nullptr && *written == requested,
             "an acknowledged transaction is in the log (D1)",
-            where);
-    const KeyModel::Told& wanted = told[decided->index.value - 1];
-    require(wanted.revision == decided->revision, "a write counts once (H1)", where);
-    require(wanted.decision == decided->decision,
+            detail);
+    const KeyModel::ApplyResult& expected = results[txn->index.value - 1];
+    require(expected.revision == txn->revision, "a write counts once (H1)", detail);
+    require(expected.txn_result == txn->result,
             "a transaction is decided by the state before its entry (H2)",
-            where);
-  } else if (const auto* watched = std::get_if<Watched>(it.outcome)) {
-    const auto& watch = std::get<WatchRequest>(*it.request);
-    const Revision next = watched->told.next;
-    const Revision from = watch.from == Revision{} ? next : watch.from;
-    require(next >= from && model.events(watch, from, next) == watched->told.events,
+            detail);
+  } else if (const auto* watch_response = std::get_if<kv::WatchResponse>(operation.response)) {
+    const auto& watch = std::get<kv::WatchRequest>(*operation.request);
+    const Revision next = watch_response->batch.next_revision;
+    const Revision from = watch.start_revision == Revision{} ? next : watch.start_revision;
+    require(next >= from && model.watch_events(watch, from, next) == watch_response->batch.events,
             "a watch is told all that happened to its keys, once and in order (H6)",
-            [&] { return text_of(from) + " to " + std::to_string(next.value); });
-  } else if (const auto* listed = std::get_if<Listed>(it.outcome)) {
-    const auto& list = std::get<ListRequest>(*it.request);
+            [&] { return fmt::format("{} to {}", describe_revision(from), next.value); });
+  } else if (const auto* range = std::get_if<kv::RangeResponse>(operation.response)) {
+    const auto& request = std::get<kv::RangeRequest>(*operation.request);
     require(
-        model.list({list.keys, list.keys_max, listed->revision, list.extent}) == listed->listing,
+        model.range({request.range, request.limit, range->revision, request.mode}) == range->result,
         "what is listed was there at its revision (H3)",
-        [&] { return text_of(listed->revision); });
+        [&] { return describe_revision(range->revision); });
   }
 }
 
-struct CallOrReturn {
+struct InvokeOrReturn {
   std::uint64_t time = 0;
-  std::size_t which = 0;
-  bool returns = false;
+  std::size_t operation = 0;
+  bool is_return = false;
 };
 
 // Whoever asks after an answer has come sees at least what that one showed.
-void check_order(const std::vector<AskedOfKeys>& asked) {
-  std::vector<CallOrReturn> moments;
-  for (std::size_t i = 0; i < asked.size(); ++i) {
-    moments.push_back({asked[i].called, i, false});
-    moments.push_back({asked[i].returned, i, true});
+void check_real_time_order(const std::vector<CompletedOperation>& operations) {
+  std::vector<InvokeOrReturn> points;
+  for (std::size_t i = 0; i < operations.size(); ++i) {
+    points.push_back({operations[i].invoked_at, i, false});
+    points.push_back({operations[i].returned_at, i, true});
   }
-  std::ranges::sort(moments, {}, &CallOrReturn::time);
-  std::vector<Revision> floors(asked.size());
-  Revision shown;
-  for (const CallOrReturn& moment : moments) {
-    if (!moment.returns) {
-      floors[moment.which] = shown;
-    } else if (const std::optional<Revision> told = revision_told(asked[moment.which])) {
-      require(*told >= floors[moment.which],
+  std::ranges::sort(points, {}, &InvokeOrReturn::time);
+  std::vector<Revision> lower_bounds(operations.size());
+  Revision highest;
+  for (const InvokeOrReturn& point : points) {
+    if (!point.is_return) {
+      lower_bounds[point.operation] = highest;
+    } else if (const std::optional<Revision> revision =
+                   reported_revision(operations[point.operation])) {
+      require(*revision >= lower_bounds[point.operation],
               "no answer is older than one that came before it was asked for (H4)",
-              [&] { return text_of(*told) + " after " + text_of(floors[moment.which]); });
-      shown = std::max(shown, *told);
+              [&] {
+                return fmt::format("{} after {}",
+                                   describe_revision(*revision),
+                                   describe_revision(lower_bounds[point.operation]));
+              });
+      highest = std::max(highest, *revision);
     }
   }
 }
@@ -321,12 +351,12 @@ void check_order(const std::vector<AskedOfKeys>& asked) {
 
 void check_revisions(const std::vector<Entry>& log,
                      const KeyModel& model,
-                     const std::vector<KeyModel::Told>& told,
-                     const std::vector<AskedOfKeys>& asked) {
-  for (const AskedOfKeys& it : asked) {
-    check_answer(log, model, told, it);
+                     const std::vector<KeyModel::ApplyResult>& results,
+                     const std::vector<CompletedOperation>& operations) {
+  for (const CompletedOperation& operation : operations) {
+    check_response(log, model, results, operation);
   }
-  check_order(asked);
+  check_real_time_order(operations);
 }
 
 }  // namespace graftd::sim

@@ -16,30 +16,30 @@ namespace graftd::sim {
 // can happen to them on the way.
 class StreamChecker {
  public:
-  StreamChecker(std::uint64_t seed, EventFaults faults) : random_(seed), way_(seed, faults) {}
+  StreamChecker(std::uint64_t seed, EventFaults faults) : random_(seed), channel_(seed, faults) {}
 
   // `now_us` is simulated.
-  void take(const std::string& source, const std::string& line, std::int64_t now_us);
+  void push(const std::string& source, const std::string& line, std::int64_t now_us);
   void finish();
 
-  const viz::Checker& checker() const { return checker_; }
+  const viz::check::Checker& checker() const { return checker_; }
 
   // Whether events may have been lost.
-  bool faulty() const { return way_.faulty(); }
+  bool has_faults() const { return channel_.has_faults(); }
 
   // The first violation with its witnesses; empty when there is none.
   std::string violation() const;
 
  private:
-  void bring_some();
-  void bring(std::deque<std::string>& lines);
+  void deliver_some();
+  void deliver_next(std::deque<std::string>& lines);
 
-  viz::Checker checker_;
+  viz::check::Checker checker_;
   Random random_;
-  EventWay way_;
+  EventChannel channel_;
   std::int64_t now_us_ = 0;  // stays 0 where nothing is lost: then nobody has to give up anything
-  std::int64_t settled_us_ = 0;
-  std::map<std::string, std::deque<std::string>> waiting_;
+  std::int64_t last_tick_us_ = 0;
+  std::map<std::string, std::deque<std::string>> queued_;
 };
 
 }  // namespace graftd::sim

@@ -4,6 +4,8 @@
 #include "core/bytes.hpp"
 #include "core/kv/command.hpp"
 
+#include <fmt/core.h>
+
 #include <iterator>
 #include <string>
 
@@ -11,165 +13,169 @@ namespace graftd::sim {
 
 namespace {
 
-std::uint64_t word_of(std::int64_t number) { return static_cast<std::uint64_t>(number); }
+std::uint64_t to_word(std::int64_t number) { return static_cast<std::uint64_t>(number); }
 
-void add_voters(TraceHash& hash, const Configuration& configuration) {
+void add_members(TraceHash& hash, const Configuration& configuration) {
   for (const auto& [id, member] : configuration.members) {
     hash.add(id.text);
-    hash.add(static_cast<std::uint64_t>(member.role) * 2 + (member.promote ? 1 : 0));
-    hash.add(member.directory.value);
+    hash.add(static_cast<std::uint64_t>(member.role) * 2 + (member.auto_promote ? 1 : 0));
+    hash.add(member.storage_id.value);
   }
 }
 
 void add_position(TraceHash& hash, const Position& position) {
-  hash.add({position.index.value, position.term.value, position.chain.value});
+  hash.add({position.index.value, position.term.value, position.log_hash.value});
 }
 
-void add_fields(TraceHash& hash, const event::MessageFields& it) {
-  hash.add(it.kind);
-  hash.add({it.prev_index.value_or(Index{}).value,
-            it.prev_term.value_or(Term{}).value,
-            it.entries.value_or(0),
-            it.last.value_or(Index{}).value,
-            it.commit.value_or(Index{}).value,
-            it.match.value_or(Index{}).value,
-            it.hint.value_or(Index{}).value,
-            (it.ok.value_or(false) ? 1U : 0U) + (it.granted.value_or(false) ? 2U : 0U)});
+void add_fields(TraceHash& hash, const event::MessageFields& fields) {
+  hash.add(fields.kind);
+  hash.add({fields.prev_index.value_or(Index{}).value,
+            fields.prev_term.value_or(Term{}).value,
+            fields.entries.value_or(0),
+            fields.last.value_or(Index{}).value,
+            fields.commit.value_or(Index{}).value,
+            fields.match.value_or(Index{}).value,
+            fields.hint.value_or(Index{}).value,
+            (fields.ok.value_or(false) ? 1U : 0U) + (fields.granted.value_or(false) ? 2U : 0U)});
 }
 
 // Events that have nothing of their own worth hashing.
 template <class Body>
 void add_body(TraceHash&, const Body&) {}
 
-void add_body(TraceHash& hash, const event::NodeStart& it) {
-  hash.add(it.restored_term.value);
-  add_position(hash, it.restored_tip);
+void add_body(TraceHash& hash, const event::NodeStart& body) {
+  hash.add(body.restored_term.value);
+  add_position(hash, body.restored_last);
 }
 
-void add_body(TraceHash& hash, const event::TimerFire& it) {
-  hash.add(it.timer);
-  hash.add(word_of(it.waited_us));
+void add_body(TraceHash& hash, const event::TimerFire& body) {
+  hash.add(body.timer);
+  hash.add(to_word(body.waited_us));
 }
 
-void add_body(TraceHash& hash, const event::TermChange& it) {
-  hash.add(it.to.value);
-  hash.add(it.why);
+void add_body(TraceHash& hash, const event::TermChange& body) {
+  hash.add(body.to.value);
+  hash.add(body.reason);
 }
 
-void add_body(TraceHash& hash, const event::RoleChange& it) {
-  hash.add(it.to);
-  hash.add(it.why);
-  add_position(hash, it.tip);
-  for (const NodeId& vote : it.votes) {
+void add_body(TraceHash& hash, const event::RoleChange& body) {
+  hash.add(body.to);
+  hash.add(body.reason);
+  add_position(hash, body.last);
+  for (const NodeId& vote : body.votes) {
     hash.add(vote.text);
   }
 }
 
-void add_body(TraceHash& hash, const event::LeaderSeen& it) { hash.add(it.leader.text); }
+void add_body(TraceHash& hash, const event::LeaderSeen& body) { hash.add(body.leader.text); }
 
-void add_body(TraceHash& hash, const event::Vote& it) {
-  hash.add(it.candidate.text);
-  hash.add(it.term.value);
-  hash.add(it.why);
-  hash.add((it.granted ? 1U : 0U) + (it.pre ? 2U : 0U));
+void add_body(TraceHash& hash, const event::Vote& body) {
+  hash.add(body.candidate.text);
+  hash.add(body.term.value);
+  hash.add(body.reason);
+  hash.add((body.granted ? 1U : 0U) + (body.pre_vote ? 2U : 0U));
 }
 
-void add_body(TraceHash& hash, const event::HardStatePersist& it) {
-  hash.add(it.term.value);
-  hash.add(it.voted_for ? it.voted_for->text : "");
+void add_body(TraceHash& hash, const event::HardStatePersist& body) {
+  hash.add(body.term.value);
+  hash.add(body.voted_for ? body.voted_for->text : "");
 }
 
-void add_body(TraceHash& hash, const event::QuorumCheck& it) { hash.add(it.heard.size()); }
+void add_body(TraceHash& hash, const event::QuorumCheck& body) { hash.add(body.acks.size()); }
 
-void add_body(TraceHash& hash, const event::Transfer& it) {
-  hash.add(it.to.text);
-  hash.add(it.phase);
+void add_body(TraceHash& hash, const event::LeadershipTransfer& body) {
+  hash.add(body.to.text);
+  hash.add(body.phase);
 }
 
-void add_body(TraceHash& hash, const event::MessageSend& it) {
-  hash.add({it.id.incarnation.value, it.id.number});
-  add_fields(hash, it.fields);
+void add_body(TraceHash& hash, const event::MessageSend& body) {
+  hash.add({body.id.incarnation.value, body.id.number});
+  add_fields(hash, body.fields);
 }
 
-void add_body(TraceHash& hash, const event::MessageReceive& it) {
-  hash.add(it.from.text);
-  hash.add({it.id.incarnation.value, it.id.number});
-  hash.add(it.verdict);
-  hash.add(word_of(it.election_us));
-  add_fields(hash, it.fields);
+void add_body(TraceHash& hash, const event::MessageReceive& body) {
+  hash.add(body.from.text);
+  hash.add({body.id.incarnation.value, body.id.number});
+  hash.add(body.result);
+  hash.add(to_word(body.election_timeout_us));
+  add_fields(hash, body.fields);
 }
 
-void add_body(TraceHash& hash, const event::PeerConnection& it) {
-  hash.add(it.peer.text);
-  hash.add(it.state);
+void add_body(TraceHash& hash, const event::PeerConnection& body) {
+  hash.add(body.peer.text);
+  hash.add(body.state);
 }
 
-void add_body(TraceHash& hash, const event::LogAppend& it) {
-  hash.add(it.first.value);
-  for (const event::EntrySummary& entry : it.entries) {
-    hash.add(entry.chain.value);
+void add_body(TraceHash& hash, const event::LogAppend& body) {
+  hash.add(body.first.value);
+  for (const event::EntrySummary& entry : body.entries) {
+    hash.add(entry.log_hash.value);
   }
 }
 
-void add_body(TraceHash& hash, const event::LogTruncate& it) { add_position(hash, it.new_tip); }
-
-void add_body(TraceHash& hash, const event::LogCompact& it) {
-  hash.add(it.to.value);
-  hash.add(it.snapshot_index.value);
+void add_body(TraceHash& hash, const event::LogTruncate& body) {
+  add_position(hash, body.new_last);
 }
 
-void add_body(TraceHash& hash, const event::SnapshotBegin& it) {
-  add_position(hash, it.position);
-  hash.add(it.state.value);
+void add_body(TraceHash& hash, const event::LogCompact& body) {
+  hash.add(body.to.value);
+  hash.add(body.snapshot_index.value);
 }
 
-void add_body(TraceHash& hash, const event::SnapshotEnd& it) { add_position(hash, it.position); }
-
-void add_body(TraceHash& hash, const event::SnapshotInstall& it) {
-  add_position(hash, it.position);
-  hash.add(it.state.value);
+void add_body(TraceHash& hash, const event::SnapshotBegin& body) {
+  add_position(hash, body.position);
+  hash.add(body.state_hash.value);
 }
 
-void add_body(TraceHash& hash, const event::LogPersist& it) { add_position(hash, it.tip); }
-
-void add_body(TraceHash& hash, const event::Progress& it) {
-  hash.add(it.peer.text);
-  hash.add({it.match.value, it.next.value, it.inflight});
+void add_body(TraceHash& hash, const event::SnapshotEnd& body) {
+  add_position(hash, body.position);
 }
 
-void add_body(TraceHash& hash, const event::Commit& it) {
-  hash.add(it.to.value);
-  hash.add(it.chain.value);
-  hash.add(it.by);
+void add_body(TraceHash& hash, const event::SnapshotInstall& body) {
+  add_position(hash, body.position);
+  hash.add(body.state_hash.value);
 }
 
-void add_body(TraceHash& hash, const event::Apply& it) {
-  hash.add(it.last.value);
-  hash.add(it.state.value);
+void add_body(TraceHash& hash, const event::LogPersist& body) { add_position(hash, body.last); }
+
+void add_body(TraceHash& hash, const event::Progress& body) {
+  hash.add(body.peer.text);
+  hash.add({body.match.value, body.next.value, body.inflight});
 }
 
-void add_body(TraceHash& hash, const event::Decide& it) {
-  hash.add({it.index.value, it.revision.value, it.keys_changed});
+void add_body(TraceHash& hash, const event::Commit& body) {
+  hash.add(body.to.value);
+  hash.add(body.log_hash.value);
+  hash.add(body.source);
 }
 
-void add_body(TraceHash& hash, const event::ConfigurationChange& it) {
-  hash.add(it.index.value);
-  hash.add(it.phase);
-  add_voters(hash, it.configuration);
+void add_body(TraceHash& hash, const event::Apply& body) {
+  hash.add(body.last.value);
+  hash.add(body.state_hash.value);
 }
 
-void add_body(TraceHash& hash, const event::ClientAsk& it) {
-  hash.add(it.kind);
-  hash.add(it.key);
-  hash.add(it.value);
+void add_body(TraceHash& hash, const event::TxnApply& body) {
+  hash.add({body.index.value, body.revision.value, body.keys_changed});
 }
 
-void add_body(TraceHash& hash, const event::ReadIndex& it) { hash.add(it.index.value); }
+void add_body(TraceHash& hash, const event::ConfigurationChange& body) {
+  hash.add(body.index.value);
+  hash.add(body.phase);
+  add_members(hash, body.configuration);
+}
 
-void add_body(TraceHash& hash, const event::ClientAnswer& it) {
-  hash.add(it.op);
-  hash.add(it.status);
-  hash.add(it.value);
+void add_body(TraceHash& hash, const event::ClientRequest& body) {
+  hash.add(body.kind);
+  hash.add(body.key);
+  hash.add(body.value);
+}
+
+void add_body(TraceHash& hash, const event::ReadIndex& body) { hash.add(body.index.value); }
+
+void add_body(TraceHash& hash, const event::ClientResponse& body) {
+  hash.add(body.op);
+  hash.add(body.status);
+  hash.add(body.value);
 }
 
 }  // namespace
@@ -184,74 +190,77 @@ void TraceHash::add(std::string_view text) {
     return;
   }
   const char* const last = text.data() + text.size() - 8;
-  add({text.size(), word_at(last)});
-  for (const char* at = text.data(); at < last; at += 8) {
-    add(word_at(at));
+  add({text.size(), load_fixed64(last)});
+  for (const char* cursor = text.data(); cursor < last; cursor += 8) {
+    add(load_fixed64(cursor));
   }
 }
 
-void TraceHash::add(const Event& event) {
+void TraceHash::add(const event::Event& event) {
   add(event.node.text);
   add({event.incarnation.value,
        event.seq,
-       word_of(event.hlc.us),
+       to_word(event.hlc.us),
        event.hlc.counter,
-       word_of(event.at.mono.time_since_epoch().count()),
+       to_word(event.time.mono.time_since_epoch().count()),
        event.term.value,
        event.cause,
        event.body.index()});
   std::visit([this](const auto& body) { add_body(*this, body); }, event.body);
 }
 
-void Canon::entry(Index index, Term term, Digest chain) {
-  const auto [found, added] = entries_.try_emplace(key_of(term, index), chain.value);
-  require(added || found->second == chain.value, "log matching", [&] {
-    return "two entries " + std::to_string(index.value) + " of term " + std::to_string(term.value);
+void Ledger::record_entry(Index index, Term term, Digest log_hash) {
+  const auto [found, inserted] = log_hashes_.try_emplace(entry_key(term, index), log_hash.value);
+  require(inserted || found->second == log_hash.value, "log matching", [&] {
+    return fmt::format("two entries {} of term {}", index.value, term.value);
   });
 }
 
-void Canon::committed(Index index, Term term, Digest chain, Term known_in) {
-  if (index <= last()) {
-    require(at(index).chain == chain, "state machine safety", [&] {
-      return "entry " + std::to_string(index.value) + " was committed with term " +
-             std::to_string(at(index).term.value) + ", and now with term " +
-             std::to_string(term.value);
+void Ledger::record_commit(Index index, Term term, Digest log_hash, Term commit_term) {
+  if (index <= commit_index()) {
+    require(at(index).log_hash == log_hash, "state machine safety", [&] {
+      return fmt::format("entry {} was committed with term {}, and now with term {}",
+                         index.value,
+                         at(index).term.value,
+                         term.value);
     });
     return;
   }
-  require(index == last().next(), "commits leave no hole", [&] {
-    return "entry " + std::to_string(index.value) + " after " + std::to_string(last().value);
+  require(index == commit_index().next(), "commits leave no hole", [&] {
+    return fmt::format("entry {} after {}", index.value, commit_index().value);
   });
-  committed_.push_back({chain, term, known_in});
-  if (const auto entry = kept_.find(chain.value);
-      entry != kept_.end() && holds_configuration(entry->second.payload)) {
-    const std::optional<Command> command = decode_command(entry->second.payload);
-    configurations_[index] = std::get<ChangeConfiguration>(*command).configuration;
+  committed_.push_back({log_hash, term, commit_term});
+  if (const auto entry = stored_entries_.find(log_hash.value);
+      entry != stored_entries_.end() && is_configuration_entry(entry->second.payload)) {
+    const std::optional<kv::Command> command = kv::decode_command(entry->second.payload);
+    configurations_[index] = std::get<kv::ChangeConfiguration>(*command).configuration;
   }
 }
 
-void Canon::state(Index index, Digest digest) {
-  if (states_.size() <= index.value) {
-    states_.resize(index.value + 1);
+void Ledger::record_state_hash(Index index, Digest state_hash) {
+  if (state_hashes_.size() <= index.value) {
+    state_hashes_.resize(index.value + 1);
   }
-  std::optional<Digest>& known = states_[index.value];
-  require(!known || known == digest, "the same log gives the same state", [&] {
-    return "two states after entry " + std::to_string(index.value);
+  std::optional<Digest>& known = state_hashes_[index.value];
+  require(!known || known == state_hash, "the same log gives the same state", [&] {
+    return fmt::format("two states after entry {}", index.value);
   });
-  known = digest;
+  known = state_hash;
 }
 
-void Canon::configuration(Index at, Index index, const Configuration& configuration) {
-  const auto after = configurations_.upper_bound(at);
+void Ledger::check_configuration(Index snapshot_index,
+                                 Index index,
+                                 const Configuration& configuration) {
+  const auto after = configurations_.upper_bound(snapshot_index);
   const auto known = after == configurations_.begin() ? configurations_.end() : std::prev(after);
   require(known != configurations_.end() && known->first == index && known->second == configuration,
           "a snapshot has the members of its own index (S8)",
-          [&] { return "after entry " + std::to_string(at.value); });
+          [&] { return fmt::format("after entry {}", snapshot_index.value); });
 }
 
-Index Canon::last_before(Term term) const {
-  Index index = last();
-  while (index.value > 0 && at(index).known_in >= term) {
+Index Ledger::last_committed_before(Term term) const {
+  Index index = commit_index();
+  while (index.value > 0 && at(index).commit_term >= term) {
     index = index.prev();
   }
   return index;

@@ -36,7 +36,7 @@ class TraceHash {
   }
 
   void add(std::string_view text);
-  void add(const Event& event);
+  void add(const event::Event& event);
 
   std::uint64_t value() const { return value_; }
 
@@ -55,47 +55,47 @@ class TraceHash {
 };
 
 // Strangers make terms of any size.
-inline std::uint64_t key_of(Term term, Index index) {
+inline std::uint64_t entry_key(Term term, Index index) {
   return term.value * 0x9e3779b97f4a7c15U + index.value;
 }
 
 // What everybody must agree on: one entry per (index, term), one committed entry per index, one
 // state per index. Throws Broken when a second value comes.
-class Canon {
+class Ledger {
  public:
-  struct Committed {
-    Digest chain;
+  struct CommittedEntry {
+    Digest log_hash;
     Term term;
-    Term known_in;  // a term in which it was committed already: leaders of later ones have it
+    Term commit_term;  // a term in which it was committed already: leaders of later ones have it
   };
 
   // Log matching: with the chain, equal entries mean equal logs up to them.
-  void entry(Index index, Term term, Digest chain);
-  void committed(Index index, Term term, Digest chain, Term known_in);
-  void state(Index index, Digest digest);
+  void record_entry(Index index, Term term, Digest log_hash);
+  void record_commit(Index index, Term term, Digest log_hash, Term commit_term);
+  void record_state_hash(Index index, Digest state_hash);
 
-  Index last() const { return {committed_.size()}; }
+  Index commit_index() const { return {committed_.size()}; }
 
-  const Committed& at(Index index) const { return committed_[index.value - 1]; }
+  const CommittedEntry& at(Index index) const { return committed_[index.value - 1]; }
 
-  Position position_at(Index index) const { return {index, at(index).term, at(index).chain}; }
+  Position position_at(Index index) const { return {index, at(index).term, at(index).log_hash}; }
 
   // An entry that was written somewhere, by its chain.
-  void keep(const Entry& entry) { kept_.try_emplace(entry.chain.value, entry); }
+  void store_entry(const Entry& entry) { stored_entries_.try_emplace(entry.log_hash.value, entry); }
 
-  const Entry& kept(Digest chain) const { return kept_.at(chain.value); }
+  const Entry& stored_entry(Digest log_hash) const { return stored_entries_.at(log_hash.value); }
 
   // Of a state that somebody has: the members that the log says.
-  void configuration(Index at, Index index, const Configuration& configuration);
+  void check_configuration(Index snapshot_index, Index index, const Configuration& configuration);
 
   // The last entry that was committed in a term before this one; 0: none.
-  Index last_before(Term term) const;
+  Index last_committed_before(Term term) const;
 
  private:
-  std::unordered_map<std::uint64_t, std::uint64_t> entries_;
-  std::vector<Committed> committed_;
-  std::vector<std::optional<Digest>> states_;
-  std::unordered_map<std::uint64_t, Entry> kept_;
+  std::unordered_map<std::uint64_t, std::uint64_t> log_hashes_;
+  std::vector<CommittedEntry> committed_;
+  std::vector<std::optional<Digest>> state_hashes_;
+  std::unordered_map<std::uint64_t, Entry> stored_entries_;
   std::map<Index, Configuration> configurations_;  // committed ones
 };
 

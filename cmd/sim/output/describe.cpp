@@ -4,13 +4,15 @@
 #include "core/overloaded.hpp"
 #include "core/replica/payloads.hpp"
 
+#include <fmt/core.h>
+
 namespace graftd::sim {
 
 namespace {
 
-std::string text_of(Index index) { return std::to_string(index.value); }
+std::string format_number(Index index) { return std::to_string(index.value); }
 
-std::string join(const std::vector<NodeId>& ids) {
+std::string join_ids(const std::vector<NodeId>& ids) {
   std::string text;
   for (const NodeId& id : ids) {
     text += (text.empty() ? "" : ",") + id.text;
@@ -24,297 +26,330 @@ std::string describe_body(const Body&) {
   return "";
 }
 
-std::string describe_body(const event::NodeStart& it) {
-  return "starts in term " + std::to_string(it.restored_term.value) + " with " +
-         describe(it.restored_tip);
+std::string describe_body(const event::NodeStart& body) {
+  return fmt::format(
+      "starts in term {} with {}", body.restored_term.value, describe(body.restored_last));
 }
 
-std::string describe_body(const event::LogLine& it) {
-  std::string text = it.level + ": " + it.message;
-  for (const auto& [key, value] : it.details) {
+std::string describe_body(const event::LogLine& body) {
+  std::string text = fmt::format("{}: {}", body.level, body.message);
+  for (const auto& [key, value] : body.fields) {
     if (key != "from" && key != "kind") {  // the scenario shows the offending message itself
-      text += " " + key + "=" + value;
+      text += fmt::format(" {}={}", key, value);
     }
   }
   return text;
 }
 
-std::string describe_body(const event::TimerFire& it) {
-  return it.timer == "heartbeat" ? "" : std::string(it.timer) + " timer";
+std::string describe_body(const event::TimerFire& body) {
+  return body.timer == "heartbeat" ? "" : std::string(body.timer) + " timer";
 }
 
-std::string describe_body(const event::TermChange& it) {
-  return "term " + std::to_string(it.from.value) + " to " + std::to_string(it.to.value) + ": " +
-         std::string(it.why);
+std::string describe_body(const event::TermChange& body) {
+  return fmt::format("term {} to {}: {}", body.from.value, body.to.value, body.reason);
 }
 
-std::string describe_body(const event::RoleChange& it) {
-  return std::string(it.from) + " becomes " + std::string(it.to) + ": " + std::string(it.why) +
-         (it.votes.empty() ? "" : ", votes " + join(it.votes)) + ", last " + describe(it.tip);
+std::string describe_body(const event::RoleChange& body) {
+  return fmt::format("{} becomes {}: {}{}, last {}",
+                     body.from,
+                     body.to,
+                     body.reason,
+                     body.votes.empty() ? "" : ", votes " + join_ids(body.votes),
+                     describe(body.last));
 }
 
-std::string describe_body(const event::LeaderSeen& it) { return "leader is " + it.leader.text; }
+std::string describe_body(const event::LeaderSeen& body) { return "leader is " + body.leader.text; }
 
-std::string describe_body(const event::Vote& it) {
-  return std::string(it.granted ? "grants " : "refuses ") + it.candidate.text +
-         (it.pre ? " a pre-vote" : " a vote") + " in term " + std::to_string(it.term.value) +
-         (it.why.empty() ? "" : ": " + std::string(it.why));
+std::string describe_body(const event::Vote& body) {
+  return fmt::format("{}{}{} in term {}{}",
+                     body.granted ? "grants " : "refuses ",
+                     body.candidate.text,
+                     body.pre_vote ? " a pre-vote" : " a vote",
+                     body.term.value,
+                     body.reason.empty() ? "" : ": " + std::string(body.reason));
 }
 
-std::string describe_body(const event::HardStatePersist& it) {
-  return "persisted term " + std::to_string(it.term.value) + " vote " +
-         (it.voted_for ? it.voted_for->text : "none");
+std::string describe_body(const event::HardStatePersist& body) {
+  return fmt::format(
+      "persisted term {} vote {}", body.term.value, body.voted_for ? body.voted_for->text : "none");
 }
 
-std::string describe_body(const event::QuorumCheck& it) {
-  return it.ok ? "" : "hears no quorum, only " + join(it.heard);
+std::string describe_body(const event::QuorumCheck& body) {
+  return body.ok ? "" : "hears no quorum, only " + join_ids(body.acks);
 }
 
-std::string describe_body(const event::Transfer& it) {
-  return "transfer to " + it.to.text + " " + std::string(it.phase);
+std::string describe_body(const event::LeadershipTransfer& body) {
+  return fmt::format("transfer to {} {}", body.to.text, body.phase);
 }
 
-std::string describe_body(const event::PeerConnection& it) {
-  return "link to " + it.peer.text + " " + it.state;
+std::string describe_body(const event::PeerConnection& body) {
+  return fmt::format("link to {} {}", body.peer.text, body.state);
 }
 
-std::string describe_body(const event::LogAppend& it) {
+std::string describe_body(const event::LogAppend& body) {
   std::string text = "appends";
-  for (const event::EntrySummary& entry : it.entries) {
-    text += " " + describe(Position{entry.index, entry.term, {}}) + " " + entry.op;
+  for (const event::EntrySummary& entry : body.entries) {
+    text += fmt::format(" {} {}", describe(Position{entry.index, entry.term, {}}), entry.op);
     text += entry.key.empty() ? "" : " " + entry.key;
   }
   return text;
 }
 
-std::string describe_body(const event::LogTruncate& it) {
-  return "cuts off " + text_of(it.from) + " to " + text_of(it.old_last);
+std::string describe_body(const event::LogTruncate& body) {
+  return fmt::format("cuts off {} to {}", format_number(body.from), format_number(body.old_last));
 }
 
-std::string describe_body(const event::LogCompact& it) {
-  return "compacts its log to " + text_of(it.to);
+std::string describe_body(const event::LogCompact& body) {
+  return "compacts its log to " + format_number(body.to);
 }
 
-std::string describe_body(const event::SnapshotBegin& it) {
-  return "saves its state at " + describe(it.position);
+std::string describe_body(const event::SnapshotBegin& body) {
+  return "saves its state at " + describe(body.position);
 }
 
-std::string describe_body(const event::SnapshotEnd& it) {
-  return "has saved its state at " + describe(it.position);
+std::string describe_body(const event::SnapshotEnd& body) {
+  return "has saved its state at " + describe(body.position);
 }
 
-std::string describe_body(const event::SnapshotInstall& it) {
-  return "installs the state of " + it.from.text + " at " + describe(it.position);
+std::string describe_body(const event::SnapshotInstall& body) {
+  return fmt::format("installs the state of {} at {}", body.from.text, describe(body.position));
 }
 
-std::string describe_body(const event::Progress& it) {
-  return it.peer.text + " is at match " + text_of(it.match) + " next " + text_of(it.next) + " " +
-         std::string(it.state);
+std::string describe_body(const event::Progress& body) {
+  return fmt::format("{} is at match {} next {} {}",
+                     body.peer.text,
+                     format_number(body.match),
+                     format_number(body.next),
+                     body.state);
 }
 
-std::string describe_body(const event::Commit& it) {
-  return "commits " + text_of(it.from.next()) + " to " + text_of(it.to) + " by " +
-         std::string(it.by);
+std::string describe_body(const event::Commit& body) {
+  return fmt::format("commits {} to {} by {}",
+                     format_number(body.from.next()),
+                     format_number(body.to),
+                     body.source);
 }
 
-std::string describe_body(const event::Apply& it) {
-  return "applies " + text_of(it.first) + " to " + text_of(it.last);
+std::string describe_body(const event::Apply& body) {
+  return fmt::format("applies {} to {}", format_number(body.first), format_number(body.last));
 }
 
-std::string describe_body(const event::Decide& it) {
-  return "decides " + text_of(it.index) + ": " + (it.held ? "then" : "else") + ", " +
-         std::to_string(it.keys_changed) + " keys at revision " + std::to_string(it.revision.value);
+std::string describe_body(const event::TxnApply& body) {
+  return fmt::format("decides {}: {}, {} keys at revision {}",
+                     format_number(body.index),
+                     body.succeeded ? "then" : "else",
+                     body.keys_changed,
+                     body.revision.value);
 }
 
-std::string describe_body(const event::ConfigurationChange& it) {
-  return "members at " + text_of(it.index) + " " + std::string(it.phase) + ": " +
-         describe(it.configuration);
+std::string describe_body(const event::ConfigurationChange& body) {
+  return fmt::format(
+      "members at {} {}: {}", format_number(body.index), body.phase, describe(body.configuration));
 }
 
-std::string at(Index index, Term term) { return text_of(index) + "@" + std::to_string(term.value); }
+std::string format_position(Index index, Term term) {
+  return fmt::format("{}@{}", format_number(index), term.value);
+}
 
-std::string describe_body(const AppendRequest& it) {
-  std::string text = it.entries.empty() ? "heartbeat" : "append";
-  text += " after " + at(it.prev_index, it.prev_term);
-  for (const Entry& entry : it.entries) {
-    text += " [" + describe(entry) + "]";
+std::string describe_body(const raft::AppendRequest& request) {
+  std::string text = request.entries.empty() ? "heartbeat" : "append";
+  text += " after " + format_position(request.prev_index, request.prev_term);
+  for (const Entry& entry : request.entries) {
+    text += fmt::format(" [{}]", describe(entry));
   }
-  text += " commit " + text_of(it.commit);
-  return it.round == 0 ? text : text + " round " + std::to_string(it.round);
+  text += " commit " + format_number(request.commit);
+  return request.round == 0 ? text : fmt::format("{} round {}", text, request.round);
 }
 
-std::string describe_body(const AppendReply& it) {
-  std::string text = it.accepted ? "accepted to " : "rejected after ";
-  text += text_of(it.match);
-  if (!it.accepted) {
-    text += " hint " + at(it.hint_index, it.hint_term);
+std::string describe_body(const raft::AppendReply& reply) {
+  std::string text = reply.accepted ? "accepted to " : "rejected after ";
+  text += format_number(reply.match);
+  if (!reply.accepted) {
+    text += " hint " + format_position(reply.hint_index, reply.hint_term);
   }
-  return it.round == 0 ? text : text + " round " + std::to_string(it.round);
+  return reply.round == 0 ? text : fmt::format("{} round {}", text, reply.round);
 }
 
 // Simulated messages, even forged ones, have well-formed payloads.
 template <class Decoded>
-Decoded payload_of(const MessageBody& body) {
-  return std::get<Decoded>(decode_payload(body).value());
+Decoded decode_as(const raft::MessageBody& body) {
+  return std::get<Decoded>(replica::decode_payload(body).value());
 }
 
-std::string describe_body(const InstallRequest& it) {
-  const auto chunk = payload_of<SnapshotChunk>(it);
-  std::string text = "state at " + at(it.position.index, it.position.term) + " part " +
-                     std::to_string(it.part) + (it.done ? ", the last:" : ":");
-  const auto sessions = std::ranges::count_if(
-      chunk.records, [](const Record& record) { return !is_page_of_history(record.name); });
+std::string describe_body(const raft::InstallSnapshotRequest& request) {
+  const auto chunk = decode_as<replica::ChunkPayload>(request);
+  std::string text = fmt::format("state at {} part {}{}",
+                                 format_position(request.position.index, request.position.term),
+                                 request.chunk,
+                                 request.done ? ", the last:" : ":");
+  const auto sessions = std::ranges::count_if(chunk.records, [](const kv::StateRecord& record) {
+    return !kv::is_history_record(record.name);
+  });
   if (sessions > 0) {
-    text += " " + std::to_string(sessions) + " of sessions";
+    text += fmt::format(" {} of sessions", sessions);
   }
-  for (const Cell& cell : chunk.cells) {
-    text += " " + cell.key + "=" + cell.versioned.value;
+  for (const kv::KeyValue& kv : chunk.kvs) {
+    text += fmt::format(" {}={}", kv.key, kv.versioned.value);
   }
   return text;
 }
 
-std::string describe_body(const InstallReply& it) {
-  return it.match.value > 0 ? "has the state to " + text_of(it.match)
-                            : "wants part " + std::to_string(it.part);
+std::string describe_body(const raft::InstallSnapshotReply& reply) {
+  return reply.match.value > 0 ? "has the state to " + format_number(reply.match)
+                               : fmt::format("wants part {}", reply.next_chunk);
 }
 
-std::string describe_body(const VoteRequest& it) {
-  return std::string(it.pre ? "pre-vote?" : "vote?") + " last " + at(it.last_index, it.last_term) +
-         (it.transfer ? " transfer" : "");
+std::string describe_body(const raft::VoteRequest& request) {
+  return fmt::format("{} last {}{}",
+                     request.pre_vote ? "pre-vote?" : "vote?",
+                     format_position(request.last_index, request.last_term),
+                     request.transfer ? " transfer" : "");
 }
 
-std::string describe_body(const VoteReply& it) {
-  return std::string(it.pre ? "pre-vote " : "vote ") + (it.granted ? "granted" : "refused");
+std::string describe_body(const raft::VoteReply& reply) {
+  return std::string(reply.pre_vote ? "pre-vote " : "vote ") +
+         (reply.granted ? "granted" : "refused");
 }
 
-std::string describe_body(const WriteInProgress&) { return "write in progress"; }
+std::string describe_body(const raft::WriteInProgress&) { return "write in progress"; }
 
-std::string describe_body(const TimeoutNow&) { return "campaign now"; }
+std::string describe_body(const raft::TimeoutNow&) { return "campaign now"; }
 
-std::string in_session(const std::optional<SessionKey>& key) {
-  return key ? " as " + key->client + ":" + std::to_string(key->sequence) : "";
+std::string describe_session(const std::optional<kv::SessionKey>& key) {
+  return key ? fmt::format(" as {}:{}", key->client, key->sequence) : "";
 }
 
-std::string describe_command(const Noop&) { return "noop"; }
+std::string describe_command(const kv::Noop&) { return "noop"; }
 
-std::string describe_command(const Put& put) {
+std::string describe_command(const kv::Put& put) {
   std::string text = "put";
-  for (const KeyValue& pair : put.pairs) {
-    text += " " + pair.key + "=" + pair.value;
+  for (const kv::PutOp& pair : put.pairs) {
+    text += fmt::format(" {}={}", pair.key, pair.value);
   }
   return text;
 }
 
-std::string describe_command(const Delete& del) { return "delete " + del.key; }
+std::string describe_command(const kv::Delete& del) { return "delete " + del.key; }
 
-std::string describe_command(const ChangeConfiguration& change) {
+std::string describe_command(const kv::ChangeConfiguration& change) {
   return "members " + describe(change.configuration);
 }
 
-std::string describe_command(const CompactHistory& it) {
+std::string describe_command(const kv::CompactHistory& command) {
   return "compact to " +
-         (it.to ? "revision " + std::to_string(it.to->value) : "the current revision");
+         (command.to ? fmt::format("revision {}", command.to->value) : "the current revision");
 }
 
-std::string describe_command(const LeaseCheckpoint& it) {
-  return "checkpoint of " + std::to_string(it.deadlines.size()) + " leases";
+std::string describe_command(const kv::LeaseCheckpoint& command) {
+  return fmt::format("checkpoint of {} leases", command.deadlines.size());
 }
 
-std::string describe_command(const BumpRevision&) { return "bump the revision"; }
+std::string describe_command(const kv::BumpRevision&) { return "bump the revision"; }
 
-std::string describe_range(const KeyRange& keys) {
-  return keys == only(keys.from) ? keys.from : keys.from + ".." + keys.to.value_or("");
+std::string describe_range(const kv::KeyRange& range) {
+  return range == kv::single_key_range(range.from)
+             ? range.from
+             : fmt::format("{}..{}", range.from, range.to.value_or(""));
 }
 
-std::string text_of(LeaseId id) {
-  return id == lease_granted_here ? "it" : std::to_string(id.value);
+std::string format_number(LeaseId id) {
+  return id == kv::lease_granted_in_txn ? "it" : std::to_string(id.value);
 }
 
-std::string describe_operation(const Operation& operation) {
-  return std::visit(overloaded{
-                        [](const KeyValue& it) {
-                          return "put " + it.key + "=" + it.value +
-                                 (it.lease == LeaseId{} ? "" : " tied to " + text_of(it.lease));
-                        },
-                        [](const EraseKeys& it) { return "erase " + describe_range(it.keys); },
-                        [](const ReadKeys& it) { return "read " + describe_range(it.keys); },
-                        [](const GrantLease& it) {
-                          return "lease for " + std::to_string(it.time.count()) + " us";
-                        },
-                        [](const EndLease& it) { return "end lease " + text_of(it.id); },
-                        [](const ChangeKey& it) { return "change " + it.key; },
-                        [](const InnerTransaction&) { return std::string("a transaction"); },
-                    },
-                    operation);
+std::string describe_operation(const kv::Operation& operation) {
+  return std::visit(
+      overloaded{
+          [](const kv::PutOp& op) {
+            return fmt::format("put {}={}{}",
+                               op.key,
+                               op.value,
+                               op.lease == LeaseId{} ? "" : " tied to " + format_number(op.lease));
+          },
+          [](const kv::DeleteRangeOp& op) { return "erase " + describe_range(op.range); },
+          [](const kv::RangeOp& op) { return "read " + describe_range(op.range); },
+          [](const kv::GrantLeaseOp& op) { return fmt::format("lease for {} us", op.ttl.count()); },
+          [](const kv::RevokeLeaseOp& op) { return "end lease " + format_number(op.id); },
+          [](const kv::UpdateOp& op) { return "change " + op.key; },
+          [](const kv::NestedTxn&) { return std::string("a transaction"); },
+      },
+      operation);
 }
 
-std::string describe_command(const KeyTransaction& it) {
+std::string describe_command(const kv::Txn& command) {
   std::string text = "if";
-  for (const Comparison& comparison : it.comparisons) {
-    text += " " + describe_range(comparison.keys);
+  for (const kv::Comparison& comparison : command.comparisons) {
+    text += " " + describe_range(comparison.range);
   }
-  for (const auto& [name, operations] : {std::pair(" then", it.then), {" else", it.otherwise}}) {
+  for (const auto& [name, operations] :
+       {std::pair(" then", command.then_ops), {" else", command.else_ops}}) {
     text += name;
-    for (const Operation& operation : operations) {
-      text += " (" + describe_operation(operation) + ")";
+    for (const kv::Operation& operation : operations) {
+      text += fmt::format(" ({})", describe_operation(operation));
     }
   }
   return text;
 }
 
-std::string describe_command(const InSession& it) {
-  return std::visit([](const auto& write) { return describe_command(write); }, it.write) +
-         in_session(it.key);
+std::string describe_command(const kv::SessionWrite& command) {
+  return std::visit([](const auto& write) { return describe_command(write); }, command.write) +
+         describe_session(command.key);
 }
 
-std::string describe_body(const ForwardRequest& it) {
+std::string describe_body(const raft::ForwardRequest& request) {
   return std::visit(
       overloaded{
-          [](const GetRequest& get) { return "forward get " + get.key; },
-          [](const PutRequest& put) {
-            return "forward put " + (put.pairs.empty() ? "" : put.pairs.front().key) +
-                   in_session(put.session);
+          [](const kv::GetRequest& get) { return "forward get " + get.key; },
+          [](const kv::PutRequest& put) {
+            return fmt::format("forward put {}{}",
+                               put.pairs.empty() ? "" : put.pairs.front().key,
+                               describe_session(put.session));
           },
-          [](const DeleteRequest& del) {
-            return "forward delete " + del.key + in_session(del.session);
+          [](const kv::DeleteRequest& del) {
+            return fmt::format("forward delete {}{}", del.key, describe_session(del.session));
           },
-          [](const ListRequest& list) { return "forward list " + describe_range(list.keys); },
-          [](const TransactionRequest& asked) {
-            return "forward " + describe_command(asked.transaction);
+          [](const kv::RangeRequest& range) {
+            return "forward list " + describe_range(range.range);
           },
-          [](const JoinRequest& join) { return "forward join " + join.id.text; },
-          [](const PromoteRequest& promote) { return "forward promote " + promote.id.text; },
-          [](const RemoveRequest& remove) { return "forward remove " + remove.id.text; },
-          [](const RenewRequest& renew) { return "forward renew " + text_of(renew.lease); },
+          [](const kv::TxnRequest& txn) { return "forward " + describe_command(txn.txn); },
+          [](const kv::JoinRequest& join_ids) { return "forward join " + join_ids.id.text; },
+          [](const kv::PromoteRequest& promote) { return "forward promote " + promote.id.text; },
+          [](const kv::RemoveRequest& remove) { return "forward remove " + remove.id.text; },
+          [](const kv::KeepAliveRequest& keep_alive) {
+            return "forward renew " + format_number(keep_alive.lease);
+          },
           [](const auto&) { return std::string("forward"); },
       },
-      payload_of<GuardedRequest>(it).request);
+      decode_as<replica::GuardedRequest>(request).request);
 }
 
-std::string describe_body(const ForwardReply& it) {
-  return "forwarded: " + describe(payload_of<Outcome>(it));
+std::string describe_body(const raft::ForwardReply& reply) {
+  return "forwarded: " + describe(decode_as<kv::Response>(reply));
 }
 
 }  // namespace
 
-std::string describe(const EventBody& body) {
-  return std::visit([](const auto& it) { return describe_body(it); }, body);
+std::string describe(const event::Body& body) {
+  return std::visit([](const auto& alternative) { return describe_body(alternative); }, body);
 }
 
-std::string describe(const Event& event) {
-  const std::string what = describe(event.body);
-  return what.empty() ? "" : event.node.text + " t" + std::to_string(event.term.value) + " " + what;
+std::string describe(const event::Event& event) {
+  const std::string text = sim::describe(event.body);
+  return text.empty() ? "" : fmt::format("{} t{} {}", event.node.text, event.term.value, text);
 }
 
-std::string describe(const Position& position) { return at(position.index, position.term); }
+std::string describe(const Position& position) {
+  return format_position(position.index, position.term);
+}
 
 std::string describe(const Entry& entry) {
-  const std::optional<Command> command = decode_command(entry.payload);
-  const std::string where = describe(position_of(entry));
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+  const std::string position = describe(position_of(entry));
   if (!command) {
-    return where + " unreadable";
+    return position + " unreadable";
   }
-  return where + std::visit([](const auto& it) { return " " + describe_command(it); }, *command);
+  return position +
+         std::visit([](const auto& alternative) { return " " + describe_command(alternative); },
+                    *command);
 }
 
 std::string describe(const Configuration& configuration) {
@@ -322,38 +357,46 @@ std::string describe(const Configuration& configuration) {
   for (const auto& [id, member] : configuration.members) {
     text += (text.empty() ? "" : ",") + id.text;
     if (member.role == MemberRole::learner) {
-      text += member.promote ? "(learner, to be promoted)" : "(learner)";
+      text += member.auto_promote ? "(learner, to be promoted)" : "(learner)";
     }
   }
   return text.empty() ? "nobody" : text;
 }
 
-std::string describe(const Message& message) {
-  return message.from.text + ">" + message.to.text + " t" + std::to_string(message.term.value) +
-         " " + std::visit([](const auto& body) { return describe_body(body); }, message.body);
+std::string describe(const raft::Message& message) {
+  return fmt::format(
+      "{}>{} t{} {}",
+      message.from.text,
+      message.to.text,
+      message.term.value,
+      std::visit([](const auto& body) { return describe_body(body); }, message.body));
 }
 
-std::string describe(const Outcome& outcome) {
-  return std::visit(overloaded{
-                        [](const Applied& it) { return "applied at " + text_of(it.index); },
-                        [](const Found& it) {
-                          return "found " + it.value + " of " + std::to_string(it.revision.value);
-                        },
-                        [](const Listed& it) {
-                          return std::to_string(it.listing.cells.size()) + " keys at " +
-                                 std::to_string(it.revision.value);
-                        },
-                        [](const Decided& it) {
-                          return std::string(it.decision.held ? "then" : "else") + " at " +
-                                 text_of(it.index);
-                        },
-                        [](const Renewed& it) { return "renewed " + text_of(it.lease); },
-                        [](const Missing&) { return std::string("missing"); },
-                        [](const Refused& it) { return "refused: " + it.message; },
-                        [](const Unknown& it) { return "unknown: " + it.message; },
-                        [](const auto&) { return std::string("report"); },
-                    },
-                    outcome);
+std::string describe(const kv::Response& response) {
+  return std::visit(
+      overloaded{
+          [](const kv::AppliedResponse& applied) {
+            return "applied at " + format_number(applied.index);
+          },
+          [](const kv::GetResponse& get) {
+            return fmt::format("found {} of {}", get.value, get.mod_revision.value);
+          },
+          [](const kv::RangeResponse& range) {
+            return fmt::format("{} keys at {}", range.result.kvs.size(), range.revision.value);
+          },
+          [](const kv::TxnResponse& txn) {
+            return fmt::format(
+                "{} at {}", txn.result.succeeded ? "then" : "else", format_number(txn.index));
+          },
+          [](const kv::KeepAliveResponse& keep_alive) {
+            return "renewed " + format_number(keep_alive.lease);
+          },
+          [](const kv::NotFound&) { return std::string("missing"); },
+          [](const kv::Error& error) { return "refused: " + error.message; },
+          [](const kv::UnknownOutcome& unknown) { return "unknown: " + unknown.message; },
+          [](const auto&) { return std::string("report"); },
+      },
+      response);
 }
 
 }  // namespace graftd::sim

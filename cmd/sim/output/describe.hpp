@@ -12,11 +12,11 @@ namespace graftd::sim {
 std::string describe(const Position& position);  // "4@2": entry 4, of term 2
 std::string describe(const Entry& entry);        // "4@2 put a=1"
 std::string describe(const Configuration& configuration);
-std::string describe(const Message& message);
-std::string describe(const Outcome& outcome);
+std::string describe(const raft::Message& message);
+std::string describe(const kv::Response& response);
 // Nothing for events that only repeat a message.
-std::string describe(const EventBody& body);
+std::string describe(const event::Body& body);
 // With node, number and time.
-std::string describe(const Event& event);
+std::string describe(const event::Event& event);
 
 }  // namespace graftd::sim

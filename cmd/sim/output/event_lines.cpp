@@ -4,6 +4,8 @@
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
 
+#include <fmt/core.h>
+
 #include <chrono>
 #include <utility>
 
@@ -11,7 +13,7 @@ namespace graftd::sim {
 
 namespace {
 
-const std::string run_name = "simulated";
+const std::string cluster_name = "simulated";
 const std::string client_name = "client";
 
 struct KeyOperation {
@@ -20,146 +22,149 @@ struct KeyOperation {
   std::optional<std::string> value;
 };
 
-std::vector<KeyOperation> operations_of(const Request& request) {
+std::vector<KeyOperation> to_key_operations(const kv::Request& request) {
   std::vector<KeyOperation> operations;
-  if (const auto* put = std::get_if<PutRequest>(&request)) {
-    for (const KeyValue& pair : put->pairs) {
+  if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
+    for (const kv::PutOp& pair : put->pairs) {
       operations.push_back({"put", pair.key, pair.value});
     }
-  } else if (const auto* del = std::get_if<DeleteRequest>(&request)) {
+  } else if (const auto* del = std::get_if<kv::DeleteRequest>(&request)) {
     operations.push_back({"del", del->key, std::nullopt});
-  } else if (const auto* get = std::get_if<GetRequest>(&request);
-             get != nullptr && get->level == ReadLevel::linearizable) {
+  } else if (const auto* get = std::get_if<kv::GetRequest>(&request);
+             get != nullptr && get->consistency == kv::ReadConsistency::linearizable) {
     operations.push_back({"get", get->key, std::nullopt});
   }
   return operations;
 }
 
-std::string operation_name(std::size_t operation, std::size_t part) {
-  return std::to_string(operation) + "." + std::to_string(part);
+std::string format_op_id(std::size_t operation, std::size_t key_index) {
+  return fmt::format("{}.{}", operation, key_index);
 }
 
-ClientReturn result_of(const std::string& name, const std::optional<Outcome>& outcome) {
-  ClientReturn result{.op = name, .status = "unknown", .value = {}};
-  if (!outcome) {
+event::ClientReturn make_client_return(const std::string& op_id,
+                                       const std::optional<kv::Response>& response) {
+  event::ClientReturn result{.op = op_id, .status = "unknown", .value = {}};
+  if (!response) {
     return result;
   }
   std::visit(overloaded{
-                 [&](const Applied&) { result.status = "ok"; },
-                 [&](const Found& it) {
+                 [&](const kv::AppliedResponse&) { result.status = "ok"; },
+                 [&](const kv::GetResponse& get) {
                    result.status = "ok";
-                   result.value = it.value;
+                   result.value = get.value;
                  },
-                 [&](const Missing&) { result.status = "missing"; },
-                 [&](const Refused&) { result.status = "refused"; },
+                 [&](const kv::NotFound&) { result.status = "missing"; },
+                 [&](const kv::Error&) { result.status = "refused"; },
                  [](const auto&) {},
              },
-             *outcome);
+             *response);
   return result;
 }
 
 }  // namespace
 
-EventLines::EventLines(const Schedule& schedule, Tell tell, Duration clocks_start)
-    : schedule_(schedule), tell_(std::move(tell)), clocks_start_(clocks_start) {}
+EventEmitter::EventEmitter(const Scheduler& scheduler, LineCallback on_line, Duration wall_start)
+    : scheduler_(scheduler), on_line_(std::move(on_line)), wall_start_(wall_start) {}
 
-void EventLines::tells(const std::vector<Event>& events, const TimeOf& time_of) {
-  ToldLine line;
-  for (const Event& event : events) {
+void EventEmitter::emit(const std::vector<event::Event>& events, const ToSimTime& to_sim_time) {
+  EventLine line;
+  for (const event::Event& event : events) {
     line.text.clear();
-    append_event_line(event, run_name, line.text);
+    event::append_json_line(event, cluster_name, line.text);
     line.text.pop_back();
     line.source = event.node.text;
-    line.at = time_of(event.at.mono);
-    line.stamp = event.hlc;
-    tell_(line);
+    line.time = to_sim_time(event.time.mono);
+    line.hlc = event.hlc;
+    on_line_(line);
   }
 }
 
-void EventLines::called(std::size_t operation, const Request& request) {
-  std::size_t part = 0;
-  for (const KeyOperation& one : operations_of(request)) {
-    client_line(ClientCall{.op = operation_name(operation, part++),
-                           .kind = one.kind,
-                           .key = one.key,
-                           .value = one.value});
+void EventEmitter::emit_invoke(std::size_t operation, const kv::Request& request) {
+  std::size_t key_index = 0;
+  for (const KeyOperation& key_operation : to_key_operations(request)) {
+    emit_client_event(event::ClientInvoke{.op = format_op_id(operation, key_index++),
+                                          .kind = key_operation.kind,
+                                          .key = key_operation.key,
+                                          .value = key_operation.value});
   }
 }
 
-void EventLines::returned(std::size_t operation,
-                          const Request& request,
-                          const std::optional<Outcome>& outcome) {
-  for (std::size_t part = 0; part < operations_of(request).size(); ++part) {
-    const std::string name = operation_name(operation, part);
-    client_line(result_of(name, outcome));
+void EventEmitter::emit_return(std::size_t operation,
+                               const kv::Request& request,
+                               const std::optional<kv::Response>& response) {
+  for (std::size_t key_index = 0; key_index < to_key_operations(request).size(); ++key_index) {
+    const std::string op_id = format_op_id(operation, key_index);
+    emit_client_event(make_client_return(op_id, response));
   }
 }
 
-template <typename Said>
-void EventLines::client_line(const Said& said) {
-  const std::int64_t now_us = (clocks_start_ + schedule_.now()).count();
-  ToldLine line{.source = client_name,
-                .text = {},
-                .at = schedule_.now(),
-                .stamp = {.us = now_us, .counter = static_cast<std::uint32_t>(client_lines_ + 1)}};
-  append_client_event(line.text,
-                      {.run = run_name,
-                       .client = client_name,
-                       .number = ++client_lines_,
-                       .wall_us = now_us,
-                       .mono_us = now_us},
-                      said);
+template <typename ClientEvent>
+void EventEmitter::emit_client_event(const ClientEvent& client_event) {
+  const std::int64_t now_us = (wall_start_ + scheduler_.now()).count();
+  EventLine line{.source = client_name,
+                 .text = {},
+                 .time = scheduler_.now(),
+                 .hlc = {.us = now_us, .counter = static_cast<std::uint32_t>(client_seq_ + 1)}};
+  event::append_client_event(line.text,
+                             {.cluster_id = cluster_name,
+                              .client = client_name,
+                              .seq = ++client_seq_,
+                              .wall_us = now_us,
+                              .mono_us = now_us},
+                             client_event);
   line.text.pop_back();
-  tell_(line);
+  on_line_(line);
 }
 
-FaultLines::FaultLines(const Schedule& schedule, EventLines::Tell tell, Duration clocks_start)
-    : schedule_(schedule), tell_(std::move(tell)), clocks_start_(clocks_start) {}
+FaultEmitter::FaultEmitter(const Scheduler& scheduler,
+                           EventEmitter::LineCallback emit,
+                           Duration wall_start)
+    : scheduler_(scheduler), on_line_(std::move(emit)), wall_start_(wall_start) {}
 
-std::uint64_t FaultLines::begins(std::string_view kind,
-                                 const std::string& node,
-                                 std::string_view peer) {
-  const auto [fault, added] =
-      in_force_.emplace(++begun_, Fault{std::string(kind), node, std::string(peer)});
-  tell(true, fault->first, fault->second, schedule_.now());
+std::uint64_t FaultEmitter::emit_begin(std::string_view kind,
+                                       const std::string& node,
+                                       std::string_view peer) {
+  const auto [fault, inserted] =
+      active_.emplace(++last_fault_id_, Fault{std::string(kind), node, std::string(peer)});
+  emit(true, fault->first, fault->second, scheduler_.now());
   return fault->first;
 }
 
-void FaultLines::ends(std::uint64_t fault) {
-  if (const auto found = in_force_.extract(fault); !found.empty()) {
-    tell(false, fault, found.mapped(), schedule_.now());
+void FaultEmitter::emit_end(std::uint64_t fault_id) {
+  if (const auto found = active_.extract(fault_id); !found.empty()) {
+    emit(false, fault_id, found.mapped(), scheduler_.now());
   }
 }
 
-void FaultLines::lasts(std::string_view kind, const std::string& node, Duration until) {
+void FaultEmitter::emit_interval(std::string_view kind, const std::string& node, Duration until) {
   const Fault fault{std::string(kind), node, "*"};
-  tell(true, ++begun_, fault, schedule_.now());
-  tell(false, begun_, fault, until);
+  emit(true, ++last_fault_id_, fault, scheduler_.now());
+  emit(false, last_fault_id_, fault, until);
 }
 
 // Each line is an incarnation of its own, as those of `graftd chaos` are.
-void FaultLines::tell(bool begins, std::uint64_t number, const Fault& fault, Duration at) {
-  const Duration wall = clocks_start_ + at;
-  ToldLine line{.source = "chaos", .text = {}, .at = at, .stamp = {.us = wall.count()}};
-  append_event_head(line.text,
-                    {.run = run_name,
-                     .node = line.source,
-                     .incarnation = ++lines_,
-                     .seq = 1,
-                     .hlc = line.stamp,
-                     .wall_us = wall.count(),
-                     .type = begins ? "fault.begin" : "fault.end",
-                     .term = 0,
-                     .module = "chaos",
-                     .level = "info"});
-  line.text += R"({"id":"f)" + std::to_string(number) + R"(","kind":)";
-  append_ascii(line.text, fault.kind);
+void FaultEmitter::emit(bool is_begin, std::uint64_t fault_id, const Fault& fault, Duration time) {
+  const Duration wall = wall_start_ + time;
+  EventLine line{.source = "chaos", .text = {}, .time = time, .hlc = {.us = wall.count()}};
+  event::append_header(line.text,
+                       {.cluster_id = cluster_name,
+                        .node = line.source,
+                        .incarnation = ++line_count_,
+                        .seq = 1,
+                        .hlc = line.hlc,
+                        .wall_us = wall.count(),
+                        .type = is_begin ? "fault.begin" : "fault.end",
+                        .term = 0,
+                        .module = "chaos",
+                        .level = "info"});
+  line.text += R"({"id":"f)" + std::to_string(fault_id) + R"(","kind":)";
+  append_ascii_json_string(line.text, fault.kind);
   line.text += R"(,"params":{"node":)";
-  append_ascii(line.text, fault.node);
+  append_ascii_json_string(line.text, fault.node);
   line.text += R"(,"peer":)";
-  append_ascii(line.text, fault.peer);
+  append_ascii_json_string(line.text, fault.peer);
   line.text += "}}}";
-  tell_(line);
+  on_line_(line);
 }
 
 }  // namespace graftd::sim

@@ -16,55 +16,61 @@
 namespace graftd::sim {
 
 // Where the servers' wall clocks stand at the beginning of a run that nobody watches live, about.
-inline constexpr Duration wall_start = std::chrono::hours(480'000);
+inline constexpr Duration default_wall_start = std::chrono::hours(480'000);
 
 // One line without its end, when it came about in simulated time, and its hybrid clock.
-struct ToldLine {
+struct EventLine {
   std::string source;
   std::string text;
-  Duration at{};
-  Hlc stamp;
+  Duration time{};
+  Hlc hlc;
 };
 
 // The lines that a simulated run tells: those of its servers, as real ones write them, and those of
 // its clients.
-class EventLines {
+class EventEmitter {
  public:
-  using Tell = std::function<void(const ToldLine&)>;
-  using TimeOf = std::function<Duration(Instant)>;
+  using LineCallback = std::function<void(const EventLine&)>;
+  using ToSimTime = std::function<Duration(Instant)>;
 
-  EventLines(const Schedule& schedule, Tell tell, Duration clocks_start = wall_start);
+  EventEmitter(const Scheduler& scheduler,
+               LineCallback on_line,
+               Duration wall_start = default_wall_start);
 
   // `time_of` goes by the clock of the server whose events they are.
-  void tells(const std::vector<Event>& events, const TimeOf& time_of);
+  void emit(const std::vector<event::Event>& events, const ToSimTime& to_sim_time);
   // What a client did, one event for each key, and what became of it; reads that may be stale are
   // not told.
-  void called(std::size_t operation, const Request& request);
-  void returned(std::size_t operation,
-                const Request& request,
-                const std::optional<Outcome>& outcome);
+  void emit_invoke(std::size_t operation, const kv::Request& request);
+  void emit_return(std::size_t operation,
+                   const kv::Request& request,
+                   const std::optional<kv::Response>& response);
 
  private:
-  template <typename Said>
-  void client_line(const Said& said);
+  template <typename ClientEvent>
+  void emit_client_event(const ClientEvent& client_event);
 
-  const Schedule& schedule_;
-  Tell tell_;
-  Duration clocks_start_;
-  std::uint64_t client_lines_ = 0;
+  const Scheduler& scheduler_;
+  LineCallback on_line_;
+  Duration wall_start_;
+  std::uint64_t client_seq_ = 0;
 };
 
 // What is done to a simulated cluster, told as `graftd chaos` tells what it does, so that it is
 // seen where a run is watched.
-class FaultLines {
+class FaultEmitter {
  public:
-  FaultLines(const Schedule& schedule, EventLines::Tell tell, Duration clocks_start = wall_start);
+  FaultEmitter(const Scheduler& scheduler,
+               EventEmitter::LineCallback emit,
+               Duration wall_start = default_wall_start);
 
   // Returns by what it is ended. `peer` is whom a partition cuts off from the node; * is everybody.
-  std::uint64_t begins(std::string_view kind, const std::string& node, std::string_view peer = "*");
-  void ends(std::uint64_t fault);
+  std::uint64_t emit_begin(std::string_view kind,
+                           const std::string& node,
+                           std::string_view peer = "*");
+  void emit_end(std::uint64_t fault_id);
   // Of which it is known beforehand how long it takes.
-  void lasts(std::string_view kind, const std::string& node, Duration until);
+  void emit_interval(std::string_view kind, const std::string& node, Duration until);
 
  private:
   struct Fault {
@@ -73,14 +79,14 @@ class FaultLines {
     std::string peer;
   };
 
-  void tell(bool begins, std::uint64_t number, const Fault& fault, Duration at);
+  void emit(bool is_begin, std::uint64_t fault_id, const Fault& fault, Duration time);
 
-  const Schedule& schedule_;
-  EventLines::Tell tell_;
-  Duration clocks_start_;
-  std::map<std::uint64_t, Fault> in_force_;
-  std::uint64_t begun_ = 0;
-  std::uint64_t lines_ = 0;
+  const Scheduler& scheduler_;
+  EventEmitter::LineCallback on_line_;
+  Duration wall_start_;
+  std::map<std::uint64_t, Fault> active_;
+  std::uint64_t last_fault_id_ = 0;
+  std::uint64_t line_count_ = 0;
 };
 
 }  // namespace graftd::sim

@@ -9,13 +9,13 @@ namespace graftd::sim {
 
 void RunFile::write(std::ostream& out) {
   // A message may arrive in the microsecond in which it was sent: then the hybrid clocks tell.
-  std::stable_sort(lines_.begin(), lines_.end(), [](const ToldLine& a, const ToldLine& b) {
-    return std::tie(a.at, a.stamp) < std::tie(b.at, b.stamp);
+  std::stable_sort(lines_.begin(), lines_.end(), [](const EventLine& a, const EventLine& b) {
+    return std::tie(a.time, a.hlc) < std::tie(b.time, b.hlc);
   });
-  std::size_t number = 0;
-  for (const ToldLine& line : lines_) {
-    out << std::string_view(line.text).substr(0, line.text.size() - 1) << ",\"n\":" << number++
-        << ",\"at\":" << (wall_start + line.at).count() << "}\n";
+  std::size_t sequence = 0;
+  for (const EventLine& line : lines_) {
+    out << std::string_view(line.text).substr(0, line.text.size() - 1) << ",\"n\":" << sequence++
+        << ",\"at\":" << (default_wall_start + line.time).count() << "}\n";
   }
 }
 

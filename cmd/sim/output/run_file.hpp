@@ -13,12 +13,12 @@ namespace graftd::sim {
 // numbered.
 class RunFile {
  public:
-  void take(const ToldLine& line) { lines_.push_back(line); }
+  void add(const EventLine& line) { lines_.push_back(line); }
 
   void write(std::ostream& out);
 
  private:
-  std::vector<ToldLine> lines_;
+  std::vector<EventLine> lines_;
 };
 
 }  // namespace graftd::sim

@@ -8,12 +8,12 @@
 #include <cmath>
 #include <vector>
 
-namespace graftd {
+namespace graftd::bench {
 namespace {
 
 TEST_CASE("percentiles are those of the sorted values, at most 0.8 % too high") {
   Random random(7);
-  Latencies latencies;
+  LatencyHistogram latencies;
   std::vector<std::uint64_t> values;
   for (int i = 0; i < 20'000; ++i) {
     // Of all magnitudes: up to 2^36 microseconds.
@@ -25,17 +25,17 @@ TEST_CASE("percentiles are those of the sorted values, at most 0.8 % too high") 
     const auto rank = static_cast<std::size_t>(
         std::max(1.0, std::ceil(static_cast<double>(values.size()) * percent / 100.0)));
     const auto exact = static_cast<double>(values[rank - 1]);
-    const auto told = static_cast<double>(latencies.percentile(percent).count());
+    const auto reported = static_cast<double>(latencies.percentile(percent).count());
     CAPTURE(percent);
-    CHECK(told >= exact);
-    CHECK(told <= exact * 1.008);
+    CHECK(reported >= exact);
+    CHECK(reported <= exact * 1.008);
   }
   CHECK(latencies.count() == values.size());
   CHECK(latencies.max() == Duration(values.back()));
 }
 
 TEST_CASE("small times are exact, none are zero, and absurd ones are kept") {
-  Latencies latencies;
+  LatencyHistogram latencies;
   CHECK(latencies.percentile(99) == Duration(0));
   CHECK(latencies.mean() == Duration(0));
   for (int i = 1; i <= 100; ++i) {
@@ -52,4 +52,4 @@ TEST_CASE("small times are exact, none are zero, and absurd ones are kept") {
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::bench

@@ -3,9 +3,11 @@
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/subcommands.hpp"
 #include "test/cmd/command_line.hpp"
-#include "test/net/tls/folder.hpp"
+#include "test/net/tls/temp_cert_directory.hpp"
 
 #include <doctest/doctest.h>
+
+using namespace graftd::cert;
 
 namespace graftd::test {
 namespace {
@@ -13,73 +15,73 @@ namespace {
 namespace fs = std::filesystem;
 using doctest::Contains;
 
-struct Made {
-  Made() { folders.add({member("node0"), {"admin"}}, 365); }
+struct CertFixture {
+  CertFixture() { directories.add({member_subject("node0"), {"admin"}}, 365); }
 
-  std::string text(const std::string& name) const {
-    return read_small_file(top.path + "/" + name).value_or("");
+  std::string read_file(const std::string& name) const {
+    return tls::read_small_file(root.path + "/" + name).value_or("");
   }
 
-  Folder top;
-  CertificateFolders folders{top.path};
+  TempCertDirectory root;
+  CertificateDirectory directories{root.path};
 };
 
-TEST_CASE_FIXTURE(Made, "keys are their owner's alone, and anybody has none") {
+TEST_CASE_FIXTURE(CertFixture, "keys are their owner's alone, and anybody has none") {
   for (const char* key : {"/ca.key", "/node0/tls.key", "/admin/tls.key"}) {
-    CHECK(fs::status(top.path + key).permissions() == fs::perms{0600});
+    CHECK(fs::status(root.path + key).permissions() == fs::perms{0600});
   }
-  CHECK(text("anybody/ca.crt") == text("ca.crt"));
-  CHECK(text("anybody/tls.key").empty());
+  CHECK(read_file("anybody/ca.crt") == read_file("ca.crt"));
+  CHECK(read_file("anybody/tls.key").empty());
 }
 
-TEST_CASE_FIXTURE(Made, "who is added gets the same authority, and replaces nobody") {
-  CHECK_THROWS_WITH(folders.add({member("node1"), {"admin"}}, 9), Contains("already"));
-  CHECK(text("node1/tls.crt").empty());
-  folders.add({member("node1")}, 9);
-  CHECK(text("node1/ca.crt") == text("node0/ca.crt"));
+TEST_CASE_FIXTURE(CertFixture, "who is added gets the same authority, and replaces nobody") {
+  CHECK_THROWS_WITH(directories.add({member_subject("node1"), {"admin"}}, 9), Contains("already"));
+  CHECK(read_file("node1/tls.crt").empty());
+  directories.add({member_subject("node1")}, 9);
+  CHECK(read_file("node1/ca.crt") == read_file("node0/ca.crt"));
 }
 
-TEST_CASE_FIXTURE(Made, "a renewal says the same with another key") {
-  const std::string of_node = text("node0/tls.key");
-  const std::string of_admin = text("admin/tls.key");
-  folders.renew({"node0"}, 400);
-  CHECK(text("node0/tls.key") != of_node);
-  CHECK(text("admin/tls.key") == of_admin);
-  CHECK(folders.list().back().holder.kind == Holder::Kind::member);
-  CHECK(folders.list().back().holder.hosts == member("node0").hosts);
+TEST_CASE_FIXTURE(CertFixture, "a renewal says the same with another key") {
+  const std::string node_key = read_file("node0/tls.key");
+  const std::string admin_key = read_file("admin/tls.key");
+  directories.renew({"node0"}, 400);
+  CHECK(read_file("node0/tls.key") != node_key);
+  CHECK(read_file("admin/tls.key") == admin_key);
+  CHECK(directories.list().back().subject.kind == tls::Subject::Kind::member);
+  CHECK(directories.list().back().subject.hosts == member_subject("node0").hosts);
 }
 
-TEST_CASE_FIXTURE(Made, "the steps to a new authority keep their order") {
-  const std::string old = folders.list().front().holder.name;
-  CHECK_THROWS(folders.switch_authority(9));
-  folders.trust_next_authority();
-  folders.trust_next_authority();
-  CHECK(read_certificates(text("anybody/ca.crt"), "").size() == 2);
-  CHECK(folders.list().back().issuer == old);
-  CHECK_THROWS(folders.retire_other_authorities());
-  folders.switch_authority(9);
-  CHECK(folders.list().back().issuer != old);
-  folders.retire_other_authorities();
-  CHECK(read_certificates(text("node0/ca.crt"), "").size() == 1);
-  CHECK_NOTHROW(Certificates({.folder = top.path + "/node0", .member = "node0"}));
+TEST_CASE_FIXTURE(CertFixture, "the steps to a new authority keep their order") {
+  const std::string old_issuer = directories.list().front().subject.name;
+  CHECK_THROWS(directories.switch_ca(9));
+  directories.trust_next_ca();
+  directories.trust_next_ca();
+  CHECK(tls::parse_certificates(read_file("anybody/ca.crt"), "").size() == 2);
+  CHECK(directories.list().back().issuer == old_issuer);
+  CHECK_THROWS(directories.retire_old_cas());
+  directories.switch_ca(9);
+  CHECK(directories.list().back().issuer != old_issuer);
+  directories.retire_old_cas();
+  CHECK(tls::parse_certificates(read_file("node0/ca.crt"), "").size() == 1);
+  CHECK_NOTHROW(tls::Certificates({.directory = root.path + "/node0", .member_id = "node0"}));
 }
 
 TEST_CASE("a wrong line makes nothing") {
-  const Folder top;
-  for (const char* word : {"../up",
-                           "anybody",
-                           "ca.key",
-                           "a=10.0.0.1:80",
-                           "a=",
-                           "node0",
-                           "-days=0",
-                           "-authority=trust",
-                           "-client=a/b"}) {
-    CAPTURE(word);
-    CHECK_THROWS_AS(output_of(add_cert_command, {"cert", "new", top.path, "node0", word}),
-                    BadUsage);
+  const TempCertDirectory root;
+  for (const char* argument : {"../up",
+                               "anybody",
+                               "ca.key",
+                               "a=10.0.0.1:80",
+                               "a=",
+                               "node0",
+                               "-days=0",
+                               "-authority=trust",
+                               "-client=a/b"}) {
+    CAPTURE(argument);
+    CHECK_THROWS_AS(command_output(add_cert_command, {"cert", "new", root.path, "node0", argument}),
+                    cli::UsageError);
   }
-  CHECK(fs::is_empty(top.path));
+  CHECK(fs::is_empty(root.path));
 }
 
 }  // namespace

@@ -13,15 +13,11 @@
 
 namespace graftd::chaos {
 
-using testing::contains;
-using testing::FakeHost;
-using testing::TemporaryFolder;
-
 namespace {
 
 struct Shell {
-  TemporaryFolder temporary;
-  FakeHost host;
+  testing::TemporaryDirectory temporary;
+  testing::FakeHost host;
   std::map<std::string, std::string> variables;
   std::string out;
   std::string err;
@@ -33,8 +29,8 @@ struct Shell {
     std::ostringstream out_stream;
     std::ostringstream err_stream;
     const auto environment = [this](const std::string& name) -> std::optional<std::string> {
-      const auto found = variables.find(name);
-      return found == variables.end() ? std::nullopt : std::optional(found->second);
+      const auto it = variables.find(name);
+      return it == variables.end() ? std::nullopt : std::optional(it->second);
     };
     const int code = run_chaos(arguments, environment, host, out_stream, err_stream);
     out = out_stream.str();
@@ -42,17 +38,17 @@ struct Shell {
     return code;
   }
 
-  std::string usage(const std::vector<std::string>& arguments) {
+  std::string usage_error(const std::vector<std::string>& arguments) {
     try {
       (*this)(arguments);
-    } catch (const BadUsage& error) {
+    } catch (const cli::UsageError& error) {
       return error.what();
     }
     return "";
   }
 
   // The netem command of a rehearsal.
-  std::string netem(std::vector<std::string> arguments) {
+  std::string netem_args(std::vector<std::string> arguments) {
     arguments.insert(arguments.end(), {"-dev", "eth0", "-dry-run"});
     CHECK((*this)(arguments) == 0);
     const std::size_t begin = out.find("limit 100000 ");
@@ -66,7 +62,7 @@ struct Shell {
 TEST_CASE("the seed's test in one line") {
   Shell shell;
   CHECK(shell({"delay", "10000ms", "-dev", "eth0"}) == 0);
-  CHECK(shell.host.log[1] ==
+  CHECK(shell.host.command_log[1] ==
         "tc qdisc replace dev eth0 parent 6a10:4 handle 6a14: netem limit 100000 delay 10s");
   CHECK(shell({"clear"}) == 0);
 }
@@ -74,28 +70,29 @@ TEST_CASE("the seed's test in one line") {
 TEST_CASE("the seed's command, letter by letter") {
   Shell shell;
   CHECK(shell({"delay", "10000ms", "--seed-compatible"}) == 0);
-  CHECK(shell.host.log ==
+  CHECK(shell.host.command_log ==
         std::vector<std::string>{"tc qdisc add dev eth0 root netem delay 10000ms"});
   CHECK(shell({"clear"}) == 0);
-  CHECK(shell.host.log.back() == "tc qdisc del dev eth0 root handle 8001:");
+  CHECK(shell.host.command_log.back() == "tc qdisc del dev eth0 root handle 8001:");
 }
 
 TEST_CASE("each fault in tc's words") {
   Shell shell;
-  CHECK(shell.netem({"delay", "200ms", "20ms", "25%"}) == "delay 200ms 20ms 25%");
-  CHECK(shell.netem({"delay", "200ms", "20ms", "-distribution", "normal"}) ==
+  CHECK(shell.netem_args({"delay", "200ms", "20ms", "25%"}) == "delay 200ms 20ms 25%");
+  CHECK(shell.netem_args({"delay", "200ms", "20ms", "-distribution", "normal"}) ==
         "delay 200ms 20ms distribution normal");
-  CHECK(shell.netem({"delay", "200ms", "20ms", "-distribution", "uniform"}) == "delay 200ms 20ms");
-  CHECK(shell.netem({"loss", "5%", "25%"}) == "loss 5% 25%");
-  CHECK(shell.netem({"loss", "5", "-ecn"}) == "loss 5% ecn");
-  CHECK(shell.netem({"loss", "-state", "1,2%,3"}) == "loss state 1% 2% 3%");
-  CHECK(shell.netem({"loss", "-gemodel", "1,10,70,0.1"}) == "loss gemodel 1% 10% 70% 0.1%");
-  CHECK(shell.netem({"duplicate", "1%"}) == "duplicate 1%");
-  CHECK(shell.netem({"corrupt", "0.1%"}) == "corrupt 0.1%");
-  CHECK(shell.netem({"reorder", "25%", "50%", "-delay", "10ms", "-gap", "5"}) ==
+  CHECK(shell.netem_args({"delay", "200ms", "20ms", "-distribution", "uniform"}) ==
+        "delay 200ms 20ms");
+  CHECK(shell.netem_args({"loss", "5%", "25%"}) == "loss 5% 25%");
+  CHECK(shell.netem_args({"loss", "5", "-ecn"}) == "loss 5% ecn");
+  CHECK(shell.netem_args({"loss", "-state", "1,2%,3"}) == "loss state 1% 2% 3%");
+  CHECK(shell.netem_args({"loss", "-gemodel", "1,10,70,0.1"}) == "loss gemodel 1% 10% 70% 0.1%");
+  CHECK(shell.netem_args({"duplicate", "1%"}) == "duplicate 1%");
+  CHECK(shell.netem_args({"corrupt", "0.1%"}) == "corrupt 0.1%");
+  CHECK(shell.netem_args({"reorder", "25%", "50%", "-delay", "10ms", "-gap", "5"}) ==
         "delay 10ms reorder 25% 50% gap 5");
-  CHECK(shell.netem({"rate", "1mbit"}) == "rate 1mbit");
-  CHECK(shell.netem({"loss", "5%", "-seed", "42"}) == "loss 5% seed 42");
+  CHECK(shell.netem_args({"rate", "1mbit"}) == "rate 1mbit");
+  CHECK(shell.netem_args({"loss", "5%", "-seed", "42"}) == "loss 5% seed 42");
 }
 
 TEST_CASE("Go and GNU style are equal, before and after the words") {
@@ -104,54 +101,57 @@ TEST_CASE("Go and GNU style are equal, before and after the words") {
   const std::string first = shell.out;
   CHECK(shell({"delay", "1s", "-to=10.0.0.1", "-dev", "eth0", "-dry-run"}) == 0);
   CHECK(shell.out == first);
-  CHECK(contains(first, "match ip dst 10.0.0.1/32"));
+  CHECK(testing::contains(first, "match ip dst 10.0.0.1/32"));
 }
 
 TEST_CASE("peers are names, addresses or networks, and may be several") {
   Shell shell;
-  shell.host.names["node1"] = {{false, "10.0.0.1", 32}, {true, "fd00::1", 128}};
+  shell.host.dns_records["node1"] = {{false, "10.0.0.1", 32}, {true, "fd00::1", 128}};
   CHECK(shell({"delay", "1s", "-to", "node1,10.1.0.0/16", "-to", "10.0.0.9", "-dry-run"}) == 0);
   for (const char* peer : {"10.0.0.1/32", "10.1.0.0/16", "10.0.0.9/32", "ip6 dst fd00::1/128"}) {
-    CHECK(contains(shell.out, peer));
+    CHECK(testing::contains(shell.out, peer));
   }
   CHECK(shell({"delay", "1s", "-to", "node7"}) == 5);
-  CHECK(contains(shell.err, "cannot resolve node7"));
+  CHECK(testing::contains(shell.err, "cannot resolve node7"));
 }
 
 TEST_CASE("the device is that of the route to the peer") {
   Shell shell;
-  shell.host.answers = {
-      {.words = "route get 10.0.0.1", .outcome = {.out = R"([{"dst":"10.0.0.1","dev":"eth1"}])"}}};
+  shell.host.stubs = {
+      {.pattern = "route get 10.0.0.1", .result = {.out = R"([{"dst":"10.0.0.1","dev":"eth1"}])"}}};
   CHECK(shell({"delay", "1s", "-to", "10.0.0.1", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "tc qdisc replace dev eth1 root"));
+  CHECK(testing::contains(shell.out, "tc qdisc replace dev eth1 root"));
 }
 
 TEST_CASE("partition and isolate in nft's words") {
   Shell shell;
   CHECK(shell({"partition", "10.0.0.1", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "set from4 { type ipv4_addr; flags interval; elements = { 10.0.0.1 }"));
-  CHECK(contains(shell.out, "set to4 { type ipv4_addr; flags interval; elements = { 10.0.0.1 }"));
+  CHECK(testing::contains(shell.out,
+                          "set from4 { type ipv4_addr; flags interval; elements = { 10.0.0.1 }"));
+  CHECK(testing::contains(shell.out,
+                          "set to4 { type ipv4_addr; flags interval; elements = { 10.0.0.1 }"));
   CHECK(shell({"partition", "-from", "10.0.0.1", "-raft", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "ip saddr @from4 tcp dport 12000 counter drop"));
-  CHECK(contains(shell.out, "set to4 { type ipv4_addr; flags interval; }"));
+  CHECK(testing::contains(shell.out, "ip saddr @from4 tcp dport 12000 counter drop"));
+  CHECK(testing::contains(shell.out, "set to4 { type ipv4_addr; flags interval; }"));
   CHECK(shell({"isolate", "-direction", "in", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "    tcp dport 12000 counter drop"));
-  CHECK(contains(shell.out,
-                 "chain output {\n    type filter hook output priority -300; policy "
-                 "accept;\n  }"));
+  CHECK(testing::contains(shell.out, "    tcp dport 12000 counter drop"));
+  CHECK(testing::contains(shell.out,
+                          "chain output {\n    type filter hook output priority -300; policy "
+                          "accept;\n  }"));
   CHECK(shell({"isolate", "10.0.0.1", "-mode", "reset", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "reject with tcp reset"));
+  CHECK(testing::contains(shell.out, "reject with tcp reset"));
   CHECK(shell({"partition", "10.0.0.1", "-backend", "iptables", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "iptables -w 5 -C INPUT -j GRAFTD-CHAOS-IN || iptables -w 5 -I INPUT"));
+  CHECK(testing::contains(shell.out,
+                          "iptables -w 5 -C INPUT -j GRAFTD-CHAOS-IN || iptables -w 5 -I INPUT"));
   CHECK(shell({"partition", "10.0.0.1", "-backend", "tc", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "loss 100%"));
-  CHECK(contains(shell.out, "action drop"));
+  CHECK(testing::contains(shell.out, "loss 100%"));
+  CHECK(testing::contains(shell.out, "action drop"));
 }
 
 TEST_CASE("what cannot be meant is refused before anything is looked at") {
   struct Row {
     std::vector<std::string> arguments;
-    std::string says;
+    std::string expected;
   };
 
   const std::vector<Row> table = {
@@ -189,11 +189,11 @@ TEST_CASE("what cannot be meant is refused before anything is looked at") {
       {{"-dev", "eth0"}, "missing command"},
   };
   for (const Row& row : table) {
-    CAPTURE(row.says);
+    CAPTURE(row.expected);
     Shell shell;
-    const std::string said = shell.usage(row.arguments);
-    CHECK_MESSAGE(contains(said, row.says), said);
-    CHECK(shell.host.log.empty());
+    const std::string message = shell.usage_error(row.arguments);
+    CHECK_MESSAGE(testing::contains(message, row.expected), message);
+    CHECK(shell.host.command_log.empty());
   }
 }
 
@@ -209,16 +209,17 @@ TEST_CASE("exit codes tell scripts what went wrong") {
   shell.host.privileged = false;
   CHECK(shell({"delay", "1s"}) == 3);
   shell.host.privileged = true;
-  shell.host.answers = {{.words = "tc filter", .outcome = {.status = 2, .err = "Error: odd."}}};
+  shell.host.stubs = {{.pattern = "tc filter", .result = {.exit_status = 2, .err = "Error: odd."}}};
   CHECK(shell({"delay", "1s"}) == 7);
-  shell.host.answers.push_back(
-      {.words = "tc qdisc del", .outcome = {.status = 2, .err = "Error: odd."}});
+  shell.host.stubs.push_back(
+      {.pattern = "tc qdisc del", .result = {.exit_status = 2, .err = "Error: odd."}});
   CHECK(shell({"delay", "1s"}) == 8);
-  shell.host.answers = {{.words = "tc", .outcome = {.end = Outcome::End::missing}}};
+  shell.host.stubs = {
+      {.pattern = "tc", .result = {.termination = CommandResult::Termination::not_found}}};
   CHECK(shell({"delay", "1s", "-dev", "eth1"}) == 4);
-  CHECK(contains(shell.err, "iproute2"));
-  shell.host.answers.clear();
-  shell.host.wake = Wake::interrupted;
+  CHECK(testing::contains(shell.err, "iproute2"));
+  shell.host.stubs.clear();
+  shell.host.wake_reason = WakeReason::interrupted;
   CHECK(shell({"delay", "1s", "-dev", "eth1", "-for", "30s"}) == 130);
 }
 
@@ -232,7 +233,7 @@ TEST_CASE("a rehearsal prints the exact commands and changes nothing") {
         "tc filter add dev eth0 parent 6a10: protocol ip prio 1 matchall classid 6a10:4\n"
         "# undo:\n"
         "tc qdisc del dev eth0 root handle 6a10:\n");
-  CHECK(shell.host.log.empty());
+  CHECK(shell.host.command_log.empty());
   CHECK_FALSE(std::filesystem::exists(shell.records()));
 }
 
@@ -275,7 +276,7 @@ TEST_CASE("status tells what the kernel counted") {
   CHECK(faults[0].at("drops") == 2);
   shell.host.roots.clear();
   CHECK(shell({"status"}) == 0);
-  CHECK(contains(shell.out, "NOT found in the kernel"));
+  CHECK(testing::contains(shell.out, "NOT found in the kernel"));
 }
 
 TEST_CASE("status finds the band of a fault among several") {
@@ -283,41 +284,43 @@ TEST_CASE("status finds the band of a fault among several") {
   CHECK(shell({"delay", "1s", "-id", "a", "-to", "10.0.0.1", "-dev", "eth0"}) == 0);
   shell.host.now += 1;
   CHECK(shell({"delay", "2s", "-id", "b", "-to", "10.0.0.2", "-dev", "eth0"}) == 0);
-  shell.host.answers = {{.words = "qdisc show", .outcome = {.out = R"([
+  shell.host.stubs = {{.pattern = "qdisc show", .result = {.out = R"([
     {"kind":"prio","handle":"6a11:","dev":"eth0","root":true},
     {"kind":"netem","handle":"6a15:","dev":"eth0","parent":"6a11:4","packets":11,"drops":1},
     {"kind":"netem","handle":"6a41:","dev":"eth0","parent":"6a11:5","packets":22,"drops":0}
   ])"}}};
   CHECK(shell({"status"}) == 0);
-  CHECK(contains(shell.out, "a  delay 1s to 10.0.0.1 on eth0, until cleared, matched 11 packets"));
-  CHECK(contains(shell.out, "b  delay 2s to 10.0.0.2 on eth0, until cleared, matched 22 packets"));
+  CHECK(testing::contains(shell.out,
+                          "a  delay 1s to 10.0.0.1 on eth0, until cleared, matched 11 packets"));
+  CHECK(testing::contains(shell.out,
+                          "b  delay 2s to 10.0.0.2 on eth0, until cleared, matched 22 packets"));
 }
 
 TEST_CASE("status reads the counters of cuts") {
   Shell shell;
   CHECK(shell({"partition", "10.0.0.1", "-id", "cut"}) == 0);
-  shell.host.answers = {{.words = "nft -j list table", .outcome = {.out = R"({"nftables":[
+  shell.host.stubs = {{.pattern = "nft -j list table", .result = {.out = R"({"nftables":[
     {"metainfo":{}},
     {"rule":{"comment":"id=cut","expr":[{"counter":{"packets":4,"bytes":9}},{"drop":null}]}},
     {"rule":{"comment":"id=cut","expr":[{"counter":{"packets":1,"bytes":9}},{"drop":null}]}}]})"}}};
   CHECK(shell({"status"}) == 0);
-  CHECK(contains(shell.out, "matched 5 packets, dropped 5"));
+  CHECK(testing::contains(shell.out, "matched 5 packets, dropped 5"));
 }
 
 TEST_CASE("doctor says what is possible and what is missing") {
   Shell shell;
   CHECK(shell({"doctor"}) == 0);
-  CHECK(contains(shell.out, "ok  netem"));
-  shell.host.answers = {
-      {.words = "netem",
-       .outcome = {.status = 2, .err = "Error: Specified qdisc kind is unknown."}},
-      {.words = "qdisc add dev lo clsact\nfilter add dev lo ingress protocol ip prio 1 flower",
-       .outcome = {.status = 1, .err = "Error: TC classifier not found.\nCommand failed -:2"}}};
+  CHECK(testing::contains(shell.out, "ok  netem"));
+  shell.host.stubs = {
+      {.pattern = "netem",
+       .result = {.exit_status = 2, .err = "Error: Specified qdisc kind is unknown."}},
+      {.pattern = "qdisc add dev lo clsact\nfilter add dev lo ingress protocol ip prio 1 flower",
+       .result = {.exit_status = 1, .err = "Error: TC classifier not found.\nCommand failed -:2"}}};
   CHECK(shell({"doctor"}) == 4);
-  CHECK(contains(shell.out, "NO  netem: the host's kernel lacks sch_netem"));
-  CHECK(contains(shell.out, "NO  flower: the host's kernel lacks cls_flower"));
-  CHECK(contains(shell.out, "ok  partition, isolate: possible"));
-  CHECK(contains(shell.out, "unavailable, requires netem"));
+  CHECK(testing::contains(shell.out, "NO  netem: the host's kernel lacks sch_netem"));
+  CHECK(testing::contains(shell.out, "NO  flower: the host's kernel lacks cls_flower"));
+  CHECK(testing::contains(shell.out, "ok  partition, isolate: possible"));
+  CHECK(testing::contains(shell.out, "unavailable, requires netem"));
   shell.host.privileged = false;
   CHECK(shell({"doctor", "-json"}) == 3);
   CHECK(boost::json::parse(shell.out).at("checks").as_array().size() > 5);
@@ -325,44 +328,48 @@ TEST_CASE("doctor says what is possible and what is missing") {
 
 TEST_CASE("doctor without the right to try says so") {
   Shell shell;
-  shell.host.answers = {{.words = "lo", .outcome = {.end = Outcome::End::no_namespace}}};
+  shell.host.stubs = {
+      {.pattern = "lo", .result = {.termination = CommandResult::Termination::unshare_failed}}};
   CHECK(shell({"doctor"}) == 0);
-  CHECK(contains(shell.out, "??  netem: no permission to create a temporary network namespace"));
+  CHECK(testing::contains(shell.out,
+                          "??  netem: no permission to create a temporary network namespace"));
 }
 
 TEST_CASE("doctor names the package of a missing tool") {
   Shell shell;
-  shell.host.answers = {{.words = "nft -v", .outcome = {.end = Outcome::End::missing}}};
+  shell.host.stubs = {
+      {.pattern = "nft -v", .result = {.termination = CommandResult::Termination::not_found}}};
   CHECK(shell({"doctor"}) == 4);
-  CHECK(contains(shell.out, "NO  nft: command not found: nft; install the package nftables"));
+  CHECK(testing::contains(shell.out,
+                          "NO  nft: command not found: nft; install the package nftables"));
 }
 
 TEST_CASE("flags have twins in the environment, apart from those of a node") {
   Shell shell;
   shell.variables = {{"GRAFTD_ID", "node0"}, {"GRAFTD_CHAOS_DEV", "eth1"}};
   CHECK(shell({"delay", "1s", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "dev eth1"));
+  CHECK(testing::contains(shell.out, "dev eth1"));
   CHECK(shell({"status"}) == 0);
 }
 
 TEST_CASE("help has an example for each fault") {
   Shell shell;
   CHECK(shell({}) == 0);
-  CHECK(contains(shell.out, "graftd chaos delay 10000ms -dev eth0"));
-  for (const char* verb : {"delay",
-                           "loss",
-                           "duplicate",
-                           "corrupt",
-                           "reorder",
-                           "rate",
-                           "partition",
-                           "isolate",
-                           "clear",
-                           "status",
-                           "doctor",
-                           "gc"}) {
-    CHECK(shell({verb, "-help"}) == 0);
-    CHECK(contains(shell.out, std::string("Example:\n  graftd chaos ") + verb));
+  CHECK(testing::contains(shell.out, "graftd chaos delay 10000ms -dev eth0"));
+  for (const char* subcommand : {"delay",
+                                 "loss",
+                                 "duplicate",
+                                 "corrupt",
+                                 "reorder",
+                                 "rate",
+                                 "partition",
+                                 "isolate",
+                                 "clear",
+                                 "status",
+                                 "doctor",
+                                 "gc"}) {
+    CHECK(shell({subcommand, "-help"}) == 0);
+    CHECK(testing::contains(shell.out, std::string("Example:\n  graftd chaos ") + subcommand));
   }
   CHECK(shell({"heal"}) == 0);
 }

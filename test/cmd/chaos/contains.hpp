@@ -4,8 +4,8 @@
 
 namespace graftd::chaos::testing {
 
-inline bool contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
+inline bool contains(std::string_view text, std::string_view substring) {
+  return text.find(substring) != std::string_view::npos;
 }
 
 }  // namespace graftd::chaos::testing

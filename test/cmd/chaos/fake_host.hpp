@@ -20,83 +20,83 @@ namespace graftd::chaos::testing {
 // A machine that remembers the root qdisc of each device and writes down what it was told to run.
 class FakeHost : public Host {
  public:
-  std::vector<std::string> log;  // all commands but those that only look
-  std::vector<HttpAsk> asks;
-  HttpReply reply{.status = 200, .body = "{}"};
+  std::vector<std::string> command_log;  // all commands but those that only look
+  std::vector<HttpRequest> http_requests;
+  HttpResponse http_response{.status = 200, .body = "{}"};
   std::map<std::string, Qdisc> roots;
 
   // The first command that holds the words is answered so, once or for ever.
-  struct Answer {
-    std::string words;
-    Outcome outcome;
+  struct Stub {
+    std::string pattern;
+    CommandResult result;
     bool once = false;
   };
 
-  std::vector<Answer> answers;
+  std::vector<Stub> stubs;
   std::int64_t now = 1'000'000;
-  std::int64_t woken_at = 0;
-  Wake wake = Wake::expired;
-  bool stop_asked = false;
+  std::int64_t last_deadline_ms = 0;
+  WakeReason wake_reason = WakeReason::expired;
+  bool interrupt_pending = false;
   bool privileged = true;
-  bool contained = true;
-  std::uint64_t space = 4026531840;
-  std::vector<std::uint64_t> spaces = {4026531840};
-  std::vector<Process> living = {{100, 1}};
+  bool containerized = true;
+  std::uint64_t netns = 4026531840;
+  std::vector<std::uint64_t> existing_netns = {4026531840};
+  std::vector<Process> live_processes = {{100, 1}};
   std::vector<std::string> device_names = {"eth0", "eth1", "lo"};
-  std::map<std::string, std::vector<Address>> names;
-  int ids = 0;
+  std::map<std::string, std::vector<Address>> dns_records;
+  int last_id = 0;
 
-  Outcome run(const Command& command) override {
+  CommandResult run(const Command& command) override {
     const std::string text = to_shell(command);
-    const bool looks = text.starts_with("tc -j") || text.starts_with("ip -j") ||
-                       text.starts_with("nft -j") || text.starts_with("nft list");
-    if (!looks) {
-      log.push_back(text);
+    const bool is_query = text.starts_with("tc -j") || text.starts_with("ip -j") ||
+                          text.starts_with("nft -j") || text.starts_with("nft list");
+    if (!is_query) {
+      command_log.push_back(text);
     }
-    for (auto answer = answers.begin(); answer != answers.end(); ++answer) {
-      if (text.find(answer->words) != std::string::npos) {
-        Outcome outcome = answer->outcome;
-        if (answer->once) {
-          answers.erase(answer);
+    for (auto stub = stubs.begin(); stub != stubs.end(); ++stub) {
+      if (text.find(stub->pattern) != std::string::npos) {
+        CommandResult result = stub->result;
+        if (stub->once) {
+          stubs.erase(stub);
         }
-        return outcome;
+        return result;
       }
     }
     if (text.starts_with("tc -j -s qdisc show")) {
-      return {.out = show(text)};
+      return {.out = format_qdiscs(text)};
     }
     if (text.starts_with("nft list") || text.starts_with("nft -j") || text.starts_with("ip -j")) {
-      return {.status = 1, .err = "Error: No such file or directory"};
+      return {.exit_status = 1, .err = "Error: No such file or directory"};
     }
-    remember(command.words);
+    track_root_qdisc(command.argv);
     return {};
   }
 
-  HttpReply http(const HttpAsk& ask) override {
-    asks.push_back(ask);
-    return reply;
+  HttpResponse send_http(const HttpRequest& request) override {
+    http_requests.push_back(request);
+    return http_response;
   }
 
   std::int64_t now_ms() const override { return now; }
 
-  Wake wait_until(std::int64_t ms) override {
-    woken_at = ms;
-    now = wake == Wake::expired ? std::max(now, ms) : now;
-    return wake;
+  WakeReason wait_until(std::int64_t deadline_ms) override {
+    last_deadline_ms = deadline_ms;
+    now = wake_reason == WakeReason::expired ? std::max(now, deadline_ms) : now;
+    return wake_reason;
   }
 
-  bool interrupted() override { return std::exchange(stop_asked, false); }
+  bool interrupted() override { return std::exchange(interrupt_pending, false); }
 
-  Process self() const override { return living.front(); }
+  Process self() const override { return live_processes.front(); }
 
-  bool alive(const Process& process) const override {
-    return std::ranges::find(living, process) != living.end();
+  bool is_alive(const Process& process) const override {
+    return std::ranges::find(live_processes, process) != live_processes.end();
   }
 
   Process start_watcher(const std::function<void()>& watch) override {
     watcher = watch;
-    living.push_back({200, 2});
-    return living.back();
+    live_processes.push_back({200, 2});
+    return live_processes.back();
   }
 
   std::function<void()> watcher;
@@ -106,20 +106,20 @@ class FakeHost : public Host {
 
   std::vector<Listener> listeners(const std::string&, std::uint16_t) override { return listening; }
 
-  bool send_signal(const Process& process, int number) override {
-    signals.emplace_back(process.pid, number);
-    return alive(process);
+  bool send_signal(const Process& process, int signal_number) override {
+    signals.emplace_back(process.pid, signal_number);
+    return is_alive(process);
   }
 
-  std::uint64_t network_namespace() const override { return space; }
+  std::uint64_t network_namespace() const override { return netns; }
 
-  bool namespace_exists(std::uint64_t number) const override {
-    return std::ranges::find(spaces, number) != spaces.end();
+  bool namespace_exists(std::uint64_t inode) const override {
+    return std::ranges::find(existing_netns, inode) != existing_netns.end();
   }
 
-  bool may_change_network() const override { return privileged; }
+  bool has_net_admin() const override { return privileged; }
 
-  bool in_container() const override { return contained; }
+  bool in_container() const override { return containerized; }
 
   std::vector<std::string> devices() const override { return device_names; }
 
@@ -127,16 +127,16 @@ class FakeHost : public Host {
 
   bool module_loaded(const std::string&) const override { return false; }
 
-  std::vector<Address> resolve(const std::string& name) override { return names[name]; }
+  std::vector<Address> resolve(const std::string& name) override { return dns_records[name]; }
 
-  std::string random_id() override { return "f" + std::to_string(++ids); }
+  std::string random_id() override { return "f" + std::to_string(++last_id); }
 
  private:
-  std::string show(const std::string& text) {
+  std::string format_qdiscs(const std::string& text) {
     std::string lines;
     for (const auto& [device, root] : roots) {
-      const bool asked = text.find(" dev ") == std::string::npos || text.ends_with(" " + device);
-      if (asked) {
+      const bool selected = text.find(" dev ") == std::string::npos || text.ends_with(" " + device);
+      if (selected) {
         lines += (lines.empty() ? "" : ",") + std::string("{\"kind\":\"") + root.kind +
                  "\",\"handle\":\"" + root.handle + "\",\"dev\":\"" + device +
                  "\",\"root\":true,\"packets\":7,\"drops\":2,\"qlen\":1}";
@@ -146,35 +146,35 @@ class FakeHost : public Host {
   }
 
   // tc qdisc replace dev D root handle H: KIND; tc qdisc del dev D root handle H:
-  void remember(const std::vector<std::string>& words) {
-    if (words.size() < 6 || words[0] != "tc" || words[1] != "qdisc" || words[5] != "root") {
+  void track_root_qdisc(const std::vector<std::string>& argv) {
+    if (argv.size() < 6 || argv[0] != "tc" || argv[1] != "qdisc" || argv[5] != "root") {
       return;
     }
-    if (words[2] == "del") {
-      roots.erase(words[4]);
-    } else if (words.size() > 8 && words[6] == "handle") {
-      roots[words[4]] = {.kind = words[8], .handle = words[7]};
+    if (argv[2] == "del") {
+      roots.erase(argv[4]);
+    } else if (argv.size() > 8 && argv[6] == "handle") {
+      roots[argv[4]] = {.kind = argv[8], .handle = argv[7]};
     } else {
-      roots[words[4]] = {.kind = words[6], .handle = "8001:"};
+      roots[argv[4]] = {.kind = argv[6], .handle = "8001:"};
     }
   }
 };
 
 // A folder of its own, removed at the end.
-class TemporaryFolder {
+class TemporaryDirectory {
  public:
-  TemporaryFolder() {
+  TemporaryDirectory() {
     std::string name = (std::filesystem::temp_directory_path() / "graftd-chaos-XXXXXX").string();
     path_ = ::mkdtemp(name.data());
   }
 
-  ~TemporaryFolder() {
+  ~TemporaryDirectory() {
     std::error_code error;
     std::filesystem::remove_all(path_, error);
   }
 
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
+  TemporaryDirectory(const TemporaryDirectory&) = delete;
+  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
 
   const std::filesystem::path& path() const { return path_; }
 
@@ -184,49 +184,50 @@ class TemporaryFolder {
 
 // An injector on a scripted machine, for its tests.
 
-struct Bench {
-  TemporaryFolder temporary;
+struct InjectorFixture {
+  TemporaryDirectory temporary;
   FakeHost host;
-  RecordFolder folder{temporary.path() / "records"};
+  RecordStore store{temporary.path() / "records"};
   std::ostringstream out;
   std::ostringstream err;
 
-  Injector subject{host, folder, {.out = out, .err = err}};
+  Injector subject{host, store, {.out = out, .err = err}};
 
   Injector& injector() { return subject; }
 
-  std::vector<Record> records() { return folder.load().records; }
+  std::vector<FaultRecord> records() { return store.load().records; }
 
-  Exit apply(const ApplyWish& wish) { return injector().apply(wish); }
+  ExitCode apply(const ApplyRequest& request) { return injector().apply(request); }
 
   // The exit code and the sentence of a refusal.
-  std::pair<Exit, std::string> refusal(const ApplyWish& wish) {
+  std::pair<ExitCode, std::string> apply_error(const ApplyRequest& request) {
     try {
-      return {injector().apply(wish), ""};
-    } catch (const ChaosError& error) {
-      return {error.exit(), error.what()};
+      return {injector().apply(request), ""};
+    } catch (const Error& error) {
+      return {error.exit_code(), error.what()};
     }
   }
 };
 
-inline ApplyWish delay(const std::string& id = "7f3a", const std::string& time = "200ms") {
+inline ApplyRequest delay_request(const std::string& id = "7f3a",
+                                  const std::string& time = "200ms") {
   return {.fault = {.id = id,
                     .kind = "delay",
-                    .out = {.on = true},
-                    .body = Shaping{.device = "eth0", .netem = {"delay", time}}}};
+                    .egress = {.enabled = true},
+                    .mechanism = Shaping{.device = "eth0", .netem_args = {"delay", time}}}};
 }
 
-inline ApplyWish delay_for_30s() {
-  ApplyWish wish = delay();
-  wish.lasts = std::chrono::seconds(30);
-  return wish;
+inline ApplyRequest delay_for_30s() {
+  ApplyRequest request = delay_request();
+  request.duration = std::chrono::seconds(30);
+  return request;
 }
 
-inline ApplyWish cut(const std::string& id, const std::string& peer) {
+inline ApplyRequest partition_request(const std::string& id, const std::string& peer) {
   return {.fault = {.id = id,
                     .kind = "partition",
-                    .in = {.on = true, .peers = {*parse_address(peer)}},
-                    .body = Cut{}}};
+                    .ingress = {.enabled = true, .peers = {*parse_address(peer)}},
+                    .mechanism = FirewallBlock{}}};
 }
 
 }  // namespace graftd::chaos::testing

@@ -11,36 +11,33 @@
 
 namespace graftd::chaos {
 
-using testing::contains;
-using testing::TemporaryFolder;
-
 namespace {
 
-Record delay_record(const std::string& id = "7f3a") {
+FaultRecord delay_record(const std::string& id = "7f3a") {
   return {.fault = {.id = id,
                     .kind = "delay",
-                    .out = {.on = true, .peers = {*parse_address("192.168.0.11")}},
-                    .in = {.on = true, .peers = {}},
+                    .egress = {.enabled = true, .peers = {*parse_address("192.168.0.11")}},
+                    .ingress = {.enabled = true, .peers = {}},
                     .port = 12000,
-                    .body = Shaping{.device = "eth0",
-                                    .netem = {"delay", "200ms", "20ms"},
-                                    .packets_max = 1000,
-                                    .every_frame = false,
-                                    .ipv6 = true}},
+                    .mechanism = Shaping{.device = "eth0",
+                                         .netem_args = {"delay", "200ms", "20ms"},
+                                         .packets_max = 1000,
+                                         .all_frames = false,
+                                         .include_ipv6 = true}},
           .network_namespace = 4026531840,
-          .began_ms = 1'700'000'000'000,
+          .started_ms = 1'700'000'000'000,
           .expires_ms = 1'700'000'030'000,
-          .owner = Process{.pid = 123, .started = 456},
+          .owner = Process{.pid = 123, .start_time = 456},
           .commands = {"tc qdisc ..."},
-          .undo = {"tc qdisc del ..."},
-          .vizor = "http://vizor:8090"};
+          .undo_commands = {"tc qdisc del ..."},
+          .vizor_url = "http://vizor:8090"};
 }
 
-Record cut_record() {
-  Record record = delay_record("cut");
+FaultRecord partition_record() {
+  FaultRecord record = delay_record("cut");
   record.fault.kind = "partition";
   record.fault.port.reset();
-  record.fault.body = Cut{.firewall = Firewall::iptables, .how = Refuse::reset};
+  record.fault.mechanism = FirewallBlock{.firewall = Firewall::iptables, .mode = BlockMode::reset};
   record.expires_ms.reset();
   record.owner.reset();
   return record;
@@ -54,76 +51,76 @@ void write_file(const std::filesystem::path& path, const std::string& text) {
 
 TEST_CASE("a record comes back from its text as it was") {
   CHECK(parse_record(to_json(delay_record())) == delay_record());
-  CHECK(parse_record(to_json(cut_record())) == cut_record());
+  CHECK(parse_record(to_json(partition_record())) == partition_record());
 }
 
 TEST_CASE("what is no record is not taken for one") {
-  std::string foreign_id = to_json(delay_record("../../etc/x"));
+  std::string invalid_id_json = to_json(delay_record("../../etc/x"));
   for (const std::string& text : {std::string(),
                                   std::string("{}"),
                                   std::string("[1]"),
                                   std::string("{\"fault\":7}"),
                                   to_json(delay_record()).substr(0, 100),
-                                  foreign_id}) {
+                                  invalid_id_json}) {
     CAPTURE(text);
     CHECK_FALSE(parse_record(text));
   }
 }
 
 TEST_CASE("a folder gives back what was written, the oldest first") {
-  const TemporaryFolder temporary;
-  const RecordFolder folder(temporary.path() / "deep" / "records");
-  Record older = cut_record();
-  older.began_ms -= 1;
-  folder.write(delay_record());
-  folder.write(older);
-  const RecordFolder::Content content = folder.load();
-  REQUIRE(content.records.size() == 2);
-  CHECK(content.records[0] == older);
-  CHECK(content.records[1] == delay_record());
-  folder.remove("cut");
-  folder.remove("cut");
-  CHECK(folder.load().records.size() == 1);
+  const testing::TemporaryDirectory temporary;
+  const RecordStore store(temporary.path() / "deep" / "records");
+  FaultRecord older = partition_record();
+  older.started_ms -= 1;
+  store.write(delay_record());
+  store.write(older);
+  const RecordStore::Contents contents = store.load();
+  REQUIRE(contents.records.size() == 2);
+  CHECK(contents.records[0] == older);
+  CHECK(contents.records[1] == delay_record());
+  store.remove("cut");
+  store.remove("cut");
+  CHECK(store.load().records.size() == 1);
 }
 
 TEST_CASE("a folder stays where it is when its user goes elsewhere") {
-  const RecordFolder folder("records");
-  CHECK(folder.path_of("a") == std::filesystem::current_path() / "records" / "a.json");
+  const RecordStore store("records");
+  CHECK(store.path_of("a") == std::filesystem::current_path() / "records" / "a.json");
 }
 
 TEST_CASE("records are for their owner's eyes") {
-  const TemporaryFolder temporary;
-  const RecordFolder folder(temporary.path() / "records");
-  folder.write(delay_record());
+  const testing::TemporaryDirectory temporary;
+  const RecordStore store(temporary.path() / "records");
+  store.write(delay_record());
   using std::filesystem::perms;
   CHECK(std::filesystem::status(temporary.path() / "records").permissions() == perms::owner_all);
-  CHECK(std::filesystem::status(folder.path_of("7f3a")).permissions() ==
+  CHECK(std::filesystem::status(store.path_of("7f3a")).permissions() ==
         (perms::owner_read | perms::owner_write));
 }
 
 TEST_CASE("an unreadable record is named and left alone") {
-  const TemporaryFolder temporary;
-  const RecordFolder folder(temporary.path());
-  write_file(folder.path_of("torn"), "{\"version\":1,");
-  write_file(folder.path_of("other"), to_json(delay_record("7f3a")));
-  const RecordFolder::Content content = folder.load();
-  CHECK(content.records.empty());
-  CHECK(content.unreadable.size() == 2);
-  CHECK(std::filesystem::exists(folder.path_of("torn")));
+  const testing::TemporaryDirectory temporary;
+  const RecordStore store(temporary.path());
+  write_file(store.path_of("torn"), "{\"version\":1,");
+  write_file(store.path_of("other"), to_json(delay_record("7f3a")));
+  const RecordStore::Contents contents = store.load();
+  CHECK(contents.records.empty());
+  CHECK(contents.unreadable.size() == 2);
+  CHECK(std::filesystem::exists(store.path_of("torn")));
 }
 
 TEST_CASE("a folder that is not there holds no records") {
-  CHECK(RecordFolder("/nowhere/at/all").load().records.empty());
+  CHECK(RecordStore("/nowhere/at/all").load().records.empty());
 }
 
 TEST_CASE("a folder that cannot be made is explained") {
-  const TemporaryFolder temporary;
+  const testing::TemporaryDirectory temporary;
   write_file(temporary.path() / "file", "");
   try {
-    RecordFolder(temporary.path() / "file" / "records").write(delay_record());
+    RecordStore(temporary.path() / "file" / "records").write(delay_record());
     FAIL("it was written");
-  } catch (const ChaosError& error) {
-    CHECK(contains(error.what(), "-records"));
+  } catch (const Error& error) {
+    CHECK(testing::contains(error.what(), "-records"));
   }
 }
 

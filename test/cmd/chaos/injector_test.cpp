@@ -17,352 +17,355 @@ const std::string netem_missing = "Error: Specified qdisc kind is unknown.\n";
 }  // namespace
 
 TEST_CASE("a fault stays until it is cleared, and says how") {
-  Bench bench;
-  CHECK(bench.apply(delay()) == Exit::done);
-  CHECK(bench.host.log.size() == 3);
-  CHECK(contains(bench.out.str(), "fault 7f3a: delay 200ms to all hosts on eth0"));
-  CHECK(contains(bench.out.str(), "graftd chaos clear 7f3a"));
-  CHECK(contains(bench.out.str(), "tc qdisc del dev eth0 root handle 6a10:"));
-  REQUIRE(bench.records().size() == 1);
-  CHECK_FALSE(bench.records()[0].owner);
-  CHECK(bench.injector().clear({}) == Exit::done);
-  CHECK(bench.host.log.back() == "tc qdisc del dev eth0 root handle 6a10:");
-  CHECK(bench.records().empty());
+  InjectorFixture fixture;
+  CHECK(fixture.apply(delay_request()) == ExitCode::ok);
+  CHECK(fixture.host.command_log.size() == 3);
+  CHECK(contains(fixture.out.str(), "fault 7f3a: delay 200ms to all hosts on eth0"));
+  CHECK(contains(fixture.out.str(), "graftd chaos clear 7f3a"));
+  CHECK(contains(fixture.out.str(), "tc qdisc del dev eth0 root handle 6a10:"));
+  REQUIRE(fixture.records().size() == 1);
+  CHECK_FALSE(fixture.records()[0].owner);
+  CHECK(fixture.injector().clear({}) == ExitCode::ok);
+  CHECK(fixture.host.command_log.back() == "tc qdisc del dev eth0 root handle 6a10:");
+  CHECK(fixture.records().empty());
 }
 
 TEST_CASE("the record is on disk before the first command runs") {
-  struct Watching : FakeHost {
-    const RecordFolder* folder = nullptr;
-    std::vector<Record> before_first;
+  struct RecordSpyHost : FakeHost {
+    const RecordStore* store = nullptr;
+    std::vector<FaultRecord> records_before_first_command;
 
     // Looking comes before; the last time that nothing was run yet is the first change.
-    Outcome run(const Command& command) override {
-      if (log.empty()) {
-        before_first = folder->load().records;
+    CommandResult run(const Command& command) override {
+      if (command_log.empty()) {
+        records_before_first_command = store->load().records;
       }
       return FakeHost::run(command);
     }
   };
 
-  const TemporaryFolder temporary;
-  const RecordFolder folder(temporary.path());
-  Watching host;
-  host.folder = &folder;
+  const TemporaryDirectory temporary;
+  const RecordStore store(temporary.path());
+  RecordSpyHost host;
+  host.store = &store;
   std::ostringstream out;
-  CHECK(Injector(host, folder, {.out = out, .err = out}).apply(delay()) == Exit::done);
-  REQUIRE(host.before_first.size() == 1);
-  CHECK(host.before_first[0].owner == host.living[0]);
-  CHECK(host.before_first[0].undo ==
+  CHECK(Injector(host, store, {.out = out, .err = out}).apply(delay_request()) == ExitCode::ok);
+  REQUIRE(host.records_before_first_command.size() == 1);
+  CHECK(host.records_before_first_command[0].owner == host.live_processes[0]);
+  CHECK(host.records_before_first_command[0].undo_commands ==
         std::vector<std::string>{"tc qdisc del dev eth0 root handle 6a10:"});
 }
 
 TEST_CASE("a fault with a time ends by itself") {
-  Bench bench;
-  CHECK(bench.apply(delay_for_30s()) == Exit::done);
-  CHECK(bench.host.woken_at == 1'030'000);
-  CHECK(bench.host.log.back() == "tc qdisc del dev eth0 root handle 6a10:");
-  CHECK(bench.records().empty());
+  InjectorFixture fixture;
+  CHECK(fixture.apply(delay_for_30s()) == ExitCode::ok);
+  CHECK(fixture.host.last_deadline_ms == 1'030'000);
+  CHECK(fixture.host.command_log.back() == "tc qdisc del dev eth0 root handle 6a10:");
+  CHECK(fixture.records().empty());
 }
 
 TEST_CASE("a signal ends the fault and the exit code says so") {
-  Bench bench;
-  bench.host.wake = Wake::interrupted;
-  CHECK(bench.apply(delay_for_30s()) == Exit::interrupted);
-  CHECK(bench.host.log.back() == "tc qdisc del dev eth0 root handle 6a10:");
-  CHECK(bench.records().empty());
+  InjectorFixture fixture;
+  fixture.host.wake_reason = WakeReason::interrupted;
+  CHECK(fixture.apply(delay_for_30s()) == ExitCode::interrupted);
+  CHECK(fixture.host.command_log.back() == "tc qdisc del dev eth0 root handle 6a10:");
+  CHECK(fixture.records().empty());
 }
 
 TEST_CASE("a signal while the fault is being made undoes it") {
-  Bench bench;
-  bench.host.stop_asked = true;
-  CHECK(bench.apply(delay()) == Exit::interrupted);
-  CHECK(bench.records().empty());
-  CHECK(bench.host.roots.empty());
+  InjectorFixture fixture;
+  fixture.host.interrupt_pending = true;
+  CHECK(fixture.apply(delay_request()) == ExitCode::interrupted);
+  CHECK(fixture.records().empty());
+  CHECK(fixture.host.roots.empty());
 }
 
 TEST_CASE("with detach a watcher owns the fault and undoes it") {
-  Bench bench;
-  ApplyWish wish = delay_for_30s();
-  wish.detach = true;
-  CHECK(bench.apply(wish) == Exit::done);
-  REQUIRE(bench.records().size() == 1);
-  CHECK(bench.records()[0].owner == Process{200, 2});
-  CHECK(bench.host.roots.size() == 1);
-  bench.host.watcher();
-  CHECK(bench.records().empty());
-  CHECK(bench.host.roots.empty());
+  InjectorFixture fixture;
+  ApplyRequest request = delay_for_30s();
+  request.detach = true;
+  CHECK(fixture.apply(request) == ExitCode::ok);
+  REQUIRE(fixture.records().size() == 1);
+  CHECK(fixture.records()[0].owner == Process{200, 2});
+  CHECK(fixture.host.roots.size() == 1);
+  fixture.host.watcher();
+  CHECK(fixture.records().empty());
+  CHECK(fixture.host.roots.empty());
 }
 
 TEST_CASE("a watcher leaves a fault alone that was changed in the meantime") {
-  Bench bench;
-  ApplyWish wish = delay_for_30s();
-  wish.detach = true;
-  bench.apply(wish);
-  bench.host.now += 1;
-  CHECK(bench.apply(delay("7f3a", "50ms")) == Exit::done);
-  bench.host.watcher();
-  CHECK(bench.records().size() == 1);
-  CHECK(bench.host.roots["eth0"].handle == "6a11:");
+  InjectorFixture fixture;
+  ApplyRequest request = delay_for_30s();
+  request.detach = true;
+  fixture.apply(request);
+  fixture.host.now += 1;
+  CHECK(fixture.apply(delay_request("7f3a", "50ms")) == ExitCode::ok);
+  fixture.host.watcher();
+  CHECK(fixture.records().size() == 1);
+  CHECK(fixture.host.roots["eth0"].handle == "6a11:");
 }
 
 TEST_CASE("a kernel without netem ends with its code, and what was done is undone") {
-  Bench bench;
-  bench.host.answers = {{.words = ": netem", .outcome = {.status = 2, .err = netem_missing}}};
-  const auto [exit, sentence] = bench.refusal(delay());
-  CHECK(exit == Exit::unsupported);
-  CHECK(contains(sentence, "sch_netem"));
-  CHECK(contains(sentence, "were rolled back"));
-  CHECK(bench.host.log.back() == "tc qdisc del dev eth0 root handle 6a10:");
-  CHECK(bench.records().empty());
-  CHECK(bench.host.roots.empty());
+  InjectorFixture fixture;
+  fixture.host.stubs = {{.pattern = ": netem", .result = {.exit_status = 2, .err = netem_missing}}};
+  const auto [exit_code, message] = fixture.apply_error(delay_request());
+  CHECK(exit_code == ExitCode::unsupported);
+  CHECK(contains(message, "sch_netem"));
+  CHECK(contains(message, "were rolled back"));
+  CHECK(fixture.host.command_log.back() == "tc qdisc del dev eth0 root handle 6a10:");
+  CHECK(fixture.records().empty());
+  CHECK(fixture.host.roots.empty());
 }
 
 TEST_CASE("what fails half-way for a new reason is rolled back with code 7") {
-  Bench bench;
-  bench.host.answers = {
-      {.words = "tc filter", .outcome = {.status = 2, .err = "Error: something new."}}};
-  CHECK(bench.refusal(delay()).first == Exit::rolled_back);
-  CHECK(bench.host.roots.empty());
-  CHECK(bench.records().empty());
+  InjectorFixture fixture;
+  fixture.host.stubs = {
+      {.pattern = "tc filter", .result = {.exit_status = 2, .err = "Error: something new."}}};
+  CHECK(fixture.apply_error(delay_request()).first == ExitCode::rolled_back);
+  CHECK(fixture.host.roots.empty());
+  CHECK(fixture.records().empty());
 }
 
 TEST_CASE("when the undo fails too, the record stays and the manual commands are printed") {
-  Bench bench;
-  bench.host.answers = {
-      {.words = "tc filter", .outcome = {.status = 2, .err = "Error: something new."}},
-      {.words = "tc qdisc del", .outcome = {.status = 2, .err = "Error: something worse."}}};
-  const auto [exit, sentence] = bench.refusal(delay());
-  CHECK(exit == Exit::undo_failed);
-  CHECK(contains(sentence, "  tc qdisc del dev eth0 root handle 6a10:"));
-  CHECK(bench.records().size() == 1);
+  InjectorFixture fixture;
+  fixture.host.stubs = {
+      {.pattern = "tc filter", .result = {.exit_status = 2, .err = "Error: something new."}},
+      {.pattern = "tc qdisc del", .result = {.exit_status = 2, .err = "Error: something worse."}}};
+  const auto [exit_code, message] = fixture.apply_error(delay_request());
+  CHECK(exit_code == ExitCode::undo_failed);
+  CHECK(contains(message, "  tc qdisc del dev eth0 root handle 6a10:"));
+  CHECK(fixture.records().size() == 1);
 }
 
 TEST_CASE("nothing changed, so a failing change leaves the earlier fault in force") {
-  Bench bench;
-  bench.apply(delay());
-  bench.host.answers = {
-      {.words = "handle 6a11:", .outcome = {.status = 2, .err = "Error: something new."}}};
-  CHECK(contains(bench.refusal(delay("7f3a", "50ms")).second, "earlier fault remains active"));
-  REQUIRE(bench.records().size() == 1);
-  CHECK(describe(bench.records()[0].fault) == "delay 200ms to all hosts on eth0");
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  fixture.host.stubs = {
+      {.pattern = "handle 6a11:", .result = {.exit_status = 2, .err = "Error: something new."}}};
+  CHECK(contains(fixture.apply_error(delay_request("7f3a", "50ms")).second,
+                 "earlier fault remains active"));
+  REQUIRE(fixture.records().size() == 1);
+  CHECK(describe(fixture.records()[0].fault) == "delay 200ms to all hosts on eth0");
 }
 
 TEST_CASE("a classifier that the kernel lacks is replaced by the next") {
-  Bench bench;
-  bench.host.answers = {
-      {.words = "matchall", .outcome = {.status = 2, .err = "Error: TC classifier not found."}}};
-  CHECK(bench.apply(delay()) == Exit::done);
-  CHECK(contains(bench.host.log.back(), "u32 match u32 0 0"));
+  InjectorFixture fixture;
+  fixture.host.stubs = {{.pattern = "matchall",
+                         .result = {.exit_status = 2, .err = "Error: TC classifier not found."}}};
+  CHECK(fixture.apply(delay_request()) == ExitCode::ok);
+  CHECK(contains(fixture.host.command_log.back(), "u32 match u32 0 0"));
 }
 
 TEST_CASE("a kernel without any classifier is given up after three tries") {
-  Bench bench;
-  bench.host.answers = {
-      {.words = "tc filter", .outcome = {.status = 2, .err = "Error: TC classifier not found."}}};
-  const auto [exit, sentence] = bench.refusal(delay());
-  CHECK(exit == Exit::unsupported);
-  CHECK(bench.host.roots.empty());
-  CHECK(bench.records().empty());
+  InjectorFixture fixture;
+  fixture.host.stubs = {{.pattern = "tc filter",
+                         .result = {.exit_status = 2, .err = "Error: TC classifier not found."}}};
+  const auto [exit_code, message] = fixture.apply_error(delay_request());
+  CHECK(exit_code == ExitCode::unsupported);
+  CHECK(fixture.host.roots.empty());
+  CHECK(fixture.records().empty());
 }
 
 TEST_CASE("the same id again changes the fault in place") {
-  Bench bench;
-  bench.apply(delay());
-  CHECK(bench.apply(delay("7f3a", "50ms")) == Exit::done);
-  CHECK(bench.host.roots["eth0"].handle == "6a11:");
-  CHECK(bench.records().size() == 1);
-  CHECK(bench.apply(delay("7f3a", "50ms")) == Exit::done);
-  CHECK(bench.host.roots["eth0"].handle == "6a10:");
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  CHECK(fixture.apply(delay_request("7f3a", "50ms")) == ExitCode::ok);
+  CHECK(fixture.host.roots["eth0"].handle == "6a11:");
+  CHECK(fixture.records().size() == 1);
+  CHECK(fixture.apply(delay_request("7f3a", "50ms")) == ExitCode::ok);
+  CHECK(fixture.host.roots["eth0"].handle == "6a10:");
 }
 
 TEST_CASE("the same id on another device moves the fault") {
-  Bench bench;
-  bench.apply(delay());
-  ApplyWish moved = delay();
-  std::get<Shaping>(moved.fault.body).device = "eth1";
-  CHECK(bench.apply(moved) == Exit::done);
-  CHECK(bench.host.roots.count("eth0") == 0);
-  CHECK(bench.host.roots.count("eth1") == 1);
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  ApplyRequest moved = delay_request();
+  std::get<Shaping>(moved.fault.mechanism).device = "eth1";
+  CHECK(fixture.apply(moved) == ExitCode::ok);
+  CHECK(fixture.host.roots.count("eth0") == 0);
+  CHECK(fixture.host.roots.count("eth1") == 1);
 }
 
 TEST_CASE("a foreign root qdisc is refused and survives") {
-  Bench bench;
-  bench.host.roots["eth0"] = {.kind = "tbf", .handle = "1:"};
-  CHECK(bench.refusal(delay()).first == Exit::conflict);
-  CHECK(bench.host.log.empty());
-  CHECK(bench.records().empty());
-  ApplyWish forced = delay();
+  InjectorFixture fixture;
+  fixture.host.roots["eth0"] = {.kind = "tbf", .handle = "1:"};
+  CHECK(fixture.apply_error(delay_request()).first == ExitCode::conflict);
+  CHECK(fixture.host.command_log.empty());
+  CHECK(fixture.records().empty());
+  ApplyRequest forced = delay_request();
   forced.force = true;
-  CHECK(bench.apply(forced) == Exit::done);
+  CHECK(fixture.apply(forced) == ExitCode::ok);
 }
 
 TEST_CASE("what is checked before: device, privilege, lo, the default route outside a container") {
-  Bench bench;
-  ApplyWish elsewhere = delay();
-  std::get<Shaping>(elsewhere.fault.body).device = "eth7";
+  InjectorFixture fixture;
+  ApplyRequest other_device = delay_request();
+  std::get<Shaping>(other_device.fault.mechanism).device = "eth7";
   CHECK(
-      bench.refusal(elsewhere) ==
-      std::pair{Exit::not_found,
+      fixture.apply_error(other_device) ==
+      std::pair{ExitCode::not_found,
                 std::string(
                     "there is no device eth7 on this machine; available devices: eth0, eth1, lo")});
-  std::get<Shaping>(elsewhere.fault.body).device = "lo";
-  CHECK(bench.refusal(elsewhere).first == Exit::conflict);
-  bench.host.contained = false;
-  CHECK(contains(bench.refusal(delay()).second, "default route"));
-  bench.host.privileged = false;
-  CHECK(bench.refusal(delay()).first == Exit::no_privilege);
-  CHECK(bench.host.log.empty());
+  std::get<Shaping>(other_device.fault.mechanism).device = "lo";
+  CHECK(fixture.apply_error(other_device).first == ExitCode::conflict);
+  fixture.host.containerized = false;
+  CHECK(contains(fixture.apply_error(delay_request()).second, "default route"));
+  fixture.host.privileged = false;
+  CHECK(fixture.apply_error(delay_request()).first == ExitCode::no_privilege);
+  CHECK(fixture.host.command_log.empty());
 }
 
 TEST_CASE("a rehearsal prints the commands and their undo and changes nothing") {
-  Bench bench;
-  ApplyWish wish = delay_for_30s();
-  wish.dry_run = true;
-  CHECK(bench.apply(wish) == Exit::done);
-  CHECK(bench.host.log.empty());
-  CHECK_FALSE(std::filesystem::exists(bench.temporary.path() / "records"));
-  CHECK(contains(bench.out.str(),
+  InjectorFixture fixture;
+  ApplyRequest request = delay_for_30s();
+  request.dry_run = true;
+  CHECK(fixture.apply(request) == ExitCode::ok);
+  CHECK(fixture.host.command_log.empty());
+  CHECK_FALSE(std::filesystem::exists(fixture.temporary.path() / "records"));
+  CHECK(contains(fixture.out.str(),
                  "tc qdisc replace dev eth0 parent 6a10:4 handle 6a14: netem limit 100000 delay "
                  "200ms\n"));
-  CHECK(contains(bench.out.str(), "# undo:\ntc qdisc del dev eth0 root handle 6a10:\n"));
+  CHECK(contains(fixture.out.str(), "# undo:\ntc qdisc del dev eth0 root handle 6a10:\n"));
 }
 
 TEST_CASE("a rehearsal tells what would be in the way") {
-  Bench bench;
-  bench.host.privileged = false;
-  ApplyWish wish = delay();
-  wish.dry_run = true;
-  CHECK(bench.apply(wish) == Exit::done);
-  CHECK(contains(bench.err.str(), "check: changing this machine's network requires CAP_NET_ADMIN"));
+  InjectorFixture fixture;
+  fixture.host.privileged = false;
+  ApplyRequest request = delay_request();
+  request.dry_run = true;
+  CHECK(fixture.apply(request) == ExitCode::ok);
+  CHECK(
+      contains(fixture.err.str(), "check: changing this machine's network requires CAP_NET_ADMIN"));
 }
 
 TEST_CASE("vizor is told the beginning and the end") {
-  Bench bench;
-  ApplyWish wish = delay_for_30s();
-  wish.vizor = "http://vizor:8090";
-  CHECK(bench.apply(wish) == Exit::done);
-  REQUIRE(bench.host.asks.size() == 2);
-  CHECK(bench.host.asks[0].target == "/log");
-  CHECK(bench.host.asks[0].to == HostPort{"vizor", 8090});
-  CHECK(contains(bench.host.asks[0].body, "\"event\":\"fault.begin\",\"id\":\"7f3a\""));
-  CHECK(contains(bench.host.asks[1].body, "\"event\":\"fault.end\",\"id\":\"7f3a\""));
+  InjectorFixture fixture;
+  ApplyRequest request = delay_for_30s();
+  request.vizor_url = "http://vizor:8090";
+  CHECK(fixture.apply(request) == ExitCode::ok);
+  REQUIRE(fixture.host.http_requests.size() == 2);
+  CHECK(fixture.host.http_requests[0].target == "/log");
+  CHECK(fixture.host.http_requests[0].address == HostPort{"vizor", 8090});
+  CHECK(contains(fixture.host.http_requests[0].body, "\"event\":\"fault.begin\",\"id\":\"7f3a\""));
+  CHECK(contains(fixture.host.http_requests[1].body, "\"event\":\"fault.end\",\"id\":\"7f3a\""));
 }
 
 TEST_CASE("a vizor that does not answer is a warning") {
-  Bench bench;
-  bench.host.reply = {.status = 0, .body = "connection refused"};
-  ApplyWish wish = delay();
-  wish.vizor = "vizor";
-  CHECK(bench.apply(wish) == Exit::done);
-  CHECK(contains(bench.err.str(), "was not notified: connection refused"));
+  InjectorFixture fixture;
+  fixture.host.http_response = {.status = 0, .body = "connection refused"};
+  ApplyRequest request = delay_request();
+  request.vizor_url = "vizor";
+  CHECK(fixture.apply(request) == ExitCode::ok);
+  CHECK(contains(fixture.err.str(), "was not notified: connection refused"));
 }
 
 using namespace testing;
 
 TEST_CASE("an orphan is undone by the next call") {
-  Bench bench;
-  ApplyWish wish = delay_for_30s();
-  wish.detach = true;
-  bench.apply(wish);
-  bench.host.living.pop_back();
-  CHECK(bench.apply(cut("a", "10.0.0.1")) == Exit::done);
-  REQUIRE(bench.records().size() == 1);
-  CHECK(bench.records()[0].fault.id == "a");
-  CHECK(bench.host.roots.empty());
+  InjectorFixture fixture;
+  ApplyRequest request = delay_for_30s();
+  request.detach = true;
+  fixture.apply(request);
+  fixture.host.live_processes.pop_back();
+  CHECK(fixture.apply(partition_request("a", "10.0.0.1")) == ExitCode::ok);
+  REQUIRE(fixture.records().size() == 1);
+  CHECK(fixture.records()[0].fault.id == "a");
+  CHECK(fixture.host.roots.empty());
 }
 
 TEST_CASE("gc ends what expired and keeps what is in force") {
-  Bench bench;
-  bench.apply(cut("stays", "10.0.0.1"));
-  ApplyWish wish = delay_for_30s();
-  wish.detach = true;
-  bench.apply(wish);
-  CHECK(bench.injector().collect() == Exit::done);
-  CHECK(bench.records().size() == 2);
-  Record expired = bench.records()[0].fault.id == "7f3a" ? bench.records()[0] : bench.records()[1];
+  InjectorFixture fixture;
+  fixture.apply(partition_request("stays", "10.0.0.1"));
+  ApplyRequest request = delay_for_30s();
+  request.detach = true;
+  fixture.apply(request);
+  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  CHECK(fixture.records().size() == 2);
+  FaultRecord expired =
+      fixture.records()[0].fault.id == "7f3a" ? fixture.records()[0] : fixture.records()[1];
   expired.owner.reset();
-  expired.expires_ms = bench.host.now - 1;
-  bench.folder.write(expired);
-  CHECK(bench.injector().collect() == Exit::done);
-  REQUIRE(bench.records().size() == 1);
-  CHECK(bench.records()[0].fault.id == "stays");
+  expired.expires_ms = fixture.host.now - 1;
+  fixture.store.write(expired);
+  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  REQUIRE(fixture.records().size() == 1);
+  CHECK(fixture.records()[0].fault.id == "stays");
 }
 
 TEST_CASE("the record of a namespace that is gone goes, that of a living one stays") {
-  Bench bench;
-  bench.apply(delay());
-  bench.host.space = 7;
-  CHECK(bench.injector().collect() == Exit::done);
-  CHECK(bench.records().size() == 1);
-  bench.host.spaces = {7};
-  bench.host.log.clear();
-  CHECK(bench.injector().collect() == Exit::done);
-  CHECK(bench.records().empty());
-  CHECK(bench.host.log.empty());
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  fixture.host.netns = 7;
+  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  CHECK(fixture.records().size() == 1);
+  fixture.host.existing_netns = {7};
+  fixture.host.command_log.clear();
+  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  CHECK(fixture.records().empty());
+  CHECK(fixture.host.command_log.empty());
 }
 
 TEST_CASE("an id in use in another namespace is refused") {
-  Bench bench;
-  bench.apply(delay());
-  bench.host.space = 7;
-  bench.host.spaces.push_back(7);
-  CHECK(bench.refusal(delay()).first == Exit::conflict);
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  fixture.host.netns = 7;
+  fixture.host.existing_netns.push_back(7);
+  CHECK(fixture.apply_error(delay_request()).first == ExitCode::conflict);
 }
 
 TEST_CASE("a failing undo ends with code 8 and keeps the record") {
-  Bench bench;
-  bench.apply(delay());
-  bench.host.answers = {
-      {.words = "tc qdisc del", .outcome = {.status = 2, .err = "Error: something worse."}}};
-  CHECK(bench.injector().clear({}) == Exit::undo_failed);
-  CHECK(contains(bench.err.str(),
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  fixture.host.stubs = {
+      {.pattern = "tc qdisc del", .result = {.exit_status = 2, .err = "Error: something worse."}}};
+  CHECK(fixture.injector().clear({}) == ExitCode::undo_failed);
+  CHECK(contains(fixture.err.str(),
                  "to undo it manually, run:\n  tc qdisc del dev eth0 root handle 6a10:"));
-  CHECK(bench.records().size() == 1);
+  CHECK(fixture.records().size() == 1);
 }
 
 TEST_CASE("clearing one of two cuts keeps the other") {
-  Bench bench;
-  bench.apply(cut("a", "10.0.0.1"));
-  bench.apply(cut("b", "10.0.0.2"));
-  CHECK(bench.injector().clear({.ids = {"a"}}) == Exit::done);
-  CHECK(contains(bench.host.log.back(), "10.0.0.2"));
-  CHECK_FALSE(contains(bench.host.log.back(), "10.0.0.1"));
-  CHECK(bench.injector().clear({.ids = {"b"}}) == Exit::done);
-  CHECK(bench.host.log.back() ==
+  InjectorFixture fixture;
+  fixture.apply(partition_request("a", "10.0.0.1"));
+  fixture.apply(partition_request("b", "10.0.0.2"));
+  CHECK(fixture.injector().clear({.ids = {"a"}}) == ExitCode::ok);
+  CHECK(contains(fixture.host.command_log.back(), "10.0.0.2"));
+  CHECK_FALSE(contains(fixture.host.command_log.back(), "10.0.0.1"));
+  CHECK(fixture.injector().clear({.ids = {"b"}}) == ExitCode::ok);
+  CHECK(fixture.host.command_log.back() ==
         "nft 'add table inet graftd_chaos; delete table inet graftd_chaos'");
 }
 
 TEST_CASE("clearing an unknown id is refused and clears nothing") {
-  Bench bench;
-  bench.apply(cut("a", "10.0.0.1"));
-  CHECK_THROWS_AS(bench.injector().clear({.ids = {"a", "x"}}), ChaosError);
-  CHECK(bench.records().size() == 1);
+  InjectorFixture fixture;
+  fixture.apply(partition_request("a", "10.0.0.1"));
+  CHECK_THROWS_AS(fixture.injector().clear({.ids = {"a", "x"}}), Error);
+  CHECK(fixture.records().size() == 1);
 }
 
 TEST_CASE("clearing where there is nothing is no failure") {
-  Bench bench;
-  CHECK(bench.injector().clear({}) == Exit::done);
-  CHECK(contains(bench.out.str(), "nothing to clear"));
+  InjectorFixture fixture;
+  CHECK(fixture.injector().clear({}) == ExitCode::ok);
+  CHECK(contains(fixture.out.str(), "nothing to clear"));
 }
 
 TEST_CASE("clearing everything takes our marks without a record along, and nothing else") {
-  Bench bench;
-  bench.host.roots["eth0"] = {.kind = "prio", .handle = "6a10:"};
-  bench.host.roots["eth1"] = {.kind = "tbf", .handle = "1:"};
-  bench.host.device_names.push_back("gc-ifb0");
-  CHECK(bench.injector().clear({}) == Exit::done);
-  CHECK(bench.host.log ==
+  InjectorFixture fixture;
+  fixture.host.roots["eth0"] = {.kind = "prio", .handle = "6a10:"};
+  fixture.host.roots["eth1"] = {.kind = "tbf", .handle = "1:"};
+  fixture.host.device_names.push_back("gc-ifb0");
+  CHECK(fixture.injector().clear({}) == ExitCode::ok);
+  CHECK(fixture.host.command_log ==
         std::vector<std::string>{"tc qdisc del dev eth0 root handle 6a10:", "ip link del gc-ifb0"});
-  CHECK(bench.host.roots.count("eth1") == 1);
+  CHECK(fixture.host.roots.count("eth1") == 1);
 }
 
 TEST_CASE("a device that vanished took its fault along") {
-  Bench bench;
-  bench.apply(delay());
-  bench.host.answers = {
-      {.words = "qdisc show", .outcome = {.status = 1, .err = "Cannot find device \"eth0\""}}};
-  CHECK(bench.injector().clear({.ids = {"7f3a"}}) == Exit::done);
-  CHECK(bench.records().empty());
+  InjectorFixture fixture;
+  fixture.apply(delay_request());
+  fixture.host.stubs = {{.pattern = "qdisc show",
+                         .result = {.exit_status = 1, .err = "Cannot find device \"eth0\""}}};
+  CHECK(fixture.injector().clear({.ids = {"7f3a"}}) == ExitCode::ok);
+  CHECK(fixture.records().empty());
 }
 
 }  // namespace graftd::chaos

@@ -19,9 +19,6 @@
 
 namespace graftd::chaos {
 
-using testing::contains;
-using testing::FakeHost;
-
 namespace {
 
 // A node as far as faults go: answers each request on a connection of its own.
@@ -45,22 +42,22 @@ class FakeNode {
 
   std::string target() const { return "node:127.0.0.1:" + std::to_string(port_); }
 
-  void answer(unsigned status, const std::string& body) {
+  void set_response(unsigned status, const std::string& body) {
     const std::lock_guard lock(mutex_);
     status_ = status;
     body_ = body;
   }
 
   // From now on it is another server.
-  void drop_mark() {
+  void drop_node_header() {
     const std::lock_guard lock(mutex_);
-    mark_.clear();
+    node_header_.clear();
   }
 
   // "PUT /chaos/links/a {...}"
-  std::vector<std::string> seen() {
+  std::vector<std::string> requests() {
     const std::lock_guard lock(mutex_);
-    return seen_;
+    return requests_;
   }
 
  private:
@@ -70,36 +67,36 @@ class FakeNode {
       if (connection < 0) {
         return;
       }
-      serve_one(connection);
+      serve_connection(connection);
       ::close(connection);
     }
   }
 
-  static std::size_t length_in(const std::string& head) {
+  static std::size_t content_length(const std::string& headers) {
     const std::string key = "Content-Length: ";
-    const std::size_t at = head.find(key);
-    return at == std::string::npos ? 0 : std::stoul(head.substr(at + key.size()));
+    const std::size_t at = headers.find(key);
+    return at == std::string::npos ? 0 : std::stoul(headers.substr(at + key.size()));
   }
 
-  void serve_one(int connection) {
+  void serve_connection(int connection) {
     std::string text;
     std::array<char, 4096> buffer{};
-    std::size_t head_end = std::string::npos;
-    while (head_end == std::string::npos ||
-           text.size() < head_end + 4 + length_in(text.substr(0, head_end))) {
+    std::size_t headers_end = std::string::npos;
+    while (headers_end == std::string::npos ||
+           text.size() < headers_end + 4 + content_length(text.substr(0, headers_end))) {
       const ssize_t n = ::recv(connection, buffer.data(), buffer.size(), 0);
       if (n <= 0) {
         return;
       }
       text.append(buffer.data(), static_cast<std::size_t>(n));
-      head_end = text.find("\r\n\r\n");
+      headers_end = text.find("\r\n\r\n");
     }
     const std::lock_guard lock(mutex_);
-    seen_.push_back(text.substr(0, text.find(" HTTP/")) + " " + text.substr(head_end + 4));
-    const std::string answer = "HTTP/1.1 " + std::to_string(status_) +
-                               " Whatever\r\nContent-Length: " + std::to_string(body_.size()) +
-                               "\r\nConnection: close\r\n" + mark_ + "\r\n" + body_;
-    ::send(connection, answer.data(), answer.size(), MSG_NOSIGNAL);
+    requests_.push_back(text.substr(0, text.find(" HTTP/")) + " " + text.substr(headers_end + 4));
+    const std::string response = "HTTP/1.1 " + std::to_string(status_) +
+                                 " Whatever\r\nContent-Length: " + std::to_string(body_.size()) +
+                                 "\r\nConnection: close\r\n" + node_header_ + "\r\n" + body_;
+    ::send(connection, response.data(), response.size(), MSG_NOSIGNAL);
   }
 
   int listener_ = -1;
@@ -108,13 +105,13 @@ class FakeNode {
   std::mutex mutex_;
   unsigned status_ = 200;
   std::string body_ = "{}";
-  std::string mark_ = "X-Graftd-Served-By: node0\r\n";
-  std::vector<std::string> seen_;
+  std::string node_header_ = "X-Graftd-Served-By: node0\r\n";
+  std::vector<std::string> requests_;
 };
 
 struct NodeShell {
-  struct Host : FakeHost {
-    HttpReply http(const HttpAsk& ask) override { return call_http(ask); }
+  struct Host : testing::FakeHost {
+    HttpResponse send_http(const HttpRequest& request) override { return call_http(request); }
   } host;
 
   FakeNode node;
@@ -132,23 +129,23 @@ struct NodeShell {
     return code;
   }
 
-  std::string usage(const std::vector<std::string>& arguments) {
+  std::string usage_error(const std::vector<std::string>& arguments) {
     try {
       (*this)(arguments);
-    } catch (const BadUsage& error) {
+    } catch (const cli::UsageError& error) {
       return error.what();
     }
     return "";
   }
 
   // What the node was asked last.
-  std::string request() {
-    const std::vector<std::string> seen = node.seen();
-    return seen.empty() ? "" : seen.back().substr(0, seen.back().find(" {"));
+  std::string last_request() {
+    const std::vector<std::string> requests = node.requests();
+    return requests.empty() ? "" : requests.back().substr(0, requests.back().find(" {"));
   }
 
-  boost::json::object body() {
-    const std::string last = node.seen().back();
+  boost::json::object last_body() {
+    const std::string last = node.requests().back();
     return boost::json::parse(last.substr(last.find(" {") + 1)).as_object();
   }
 };
@@ -158,86 +155,86 @@ struct NodeShell {
 TEST_CASE("a delay towards a peer is put into the node") {
   NodeShell shell;
   CHECK(shell({"delay", "200ms", "20ms", "-to", "node1", "-id", "a", "-rpc", "append"}) == 0);
-  CHECK(shell.request() == "PUT /chaos/links/a");
-  CHECK(shell.body() == boost::json::object{{"peer", "node1"},
-                                            {"direction", "out"},
-                                            {"rpc", "append"},
-                                            {"delay_ns", 200'000'000},
-                                            {"jitter_ns", 20'000'000}});
-  CHECK(contains(shell.out, "graftd chaos clear a -on node:127.0.0.1:"));
-  CHECK(shell.host.log.empty());
+  CHECK(shell.last_request() == "PUT /chaos/links/a");
+  CHECK(shell.last_body() == boost::json::object{{"peer", "node1"},
+                                                 {"direction", "out"},
+                                                 {"rpc", "append"},
+                                                 {"delay_ns", 200'000'000},
+                                                 {"jitter_ns", 20'000'000}});
+  CHECK(testing::contains(shell.out, "graftd chaos clear a -on node:127.0.0.1:"));
+  CHECK(shell.host.command_log.empty());
 }
 
 TEST_CASE("another server that says yes has made no fault") {
   NodeShell shell;
-  shell.node.drop_mark();
-  CHECK(shell({"delay", "200ms"}) == static_cast<int>(Exit::not_found));
-  CHECK(contains(shell.err, "the server at 127.0.0.1:"));
-  CHECK(contains(shell.err, "is not a graftd node"));
+  shell.node.drop_node_header();
+  CHECK(shell({"delay", "200ms"}) == static_cast<int>(ExitCode::not_found));
+  CHECK(testing::contains(shell.err, "the server at 127.0.0.1:"));
+  CHECK(testing::contains(shell.err, "is not a graftd node"));
 }
 
 TEST_CASE("loss, duplicate, reorder and partition in a node") {
   NodeShell shell;
   CHECK(shell({"loss", "30%", "-from", "node1", "-seed", "7"}) == 0);
-  CHECK(shell.body().at("drop") == 0.3);
-  CHECK(shell.body().at("direction") == "in");
-  CHECK(shell.body().at("seed") == 7);
+  CHECK(shell.last_body().at("drop") == 0.3);
+  CHECK(shell.last_body().at("direction") == "in");
+  CHECK(shell.last_body().at("seed") == 7);
   CHECK(shell({"duplicate", "1%"}) == 0);
-  CHECK(shell.body().at("duplicate") == 0.01);
-  CHECK(shell.body().at("peer") == "*");
+  CHECK(shell.last_body().at("duplicate") == 0.01);
+  CHECK(shell.last_body().at("peer") == "*");
   CHECK(shell({"reorder", "25%", "-delay", "10ms"}) == 0);
-  CHECK(shell.body().at("reorder") == 0.25);
+  CHECK(shell.last_body().at("reorder") == 0.25);
   CHECK(shell({"partition", "node1"}) == 0);
-  CHECK(shell.body().at("drop") == 1.0);
-  CHECK(shell.body().at("mode") == "drop");
-  CHECK(shell.body().at("direction") == "both");
+  CHECK(shell.last_body().at("drop") == 1.0);
+  CHECK(shell.last_body().at("mode") == "drop");
+  CHECK(shell.last_body().at("direction") == "both");
   CHECK(shell({"partition", "-to", "node1"}) == 0);
-  CHECK(shell.body().at("direction") == "out");
+  CHECK(shell.last_body().at("direction") == "out");
   CHECK(shell({"isolate", "-direction", "in"}) == 0);
-  CHECK(shell.body().at("peer") == "*");
-  CHECK(shell.body().at("direction") == "in");
+  CHECK(shell.last_body().at("peer") == "*");
+  CHECK(shell.last_body().at("direction") == "in");
 }
 
 TEST_CASE("a fault with a time has a ttl in the node and is taken away at its end") {
   NodeShell shell;
   CHECK(shell({"delay", "1s", "-id", "a", "-for", "30s"}) == 0);
-  REQUIRE(shell.node.seen().size() == 2);
-  CHECK(contains(shell.node.seen()[0], "\"ttl_ns\":30000000000"));
-  CHECK(shell.request() == "DELETE /chaos/links/a ");
-  shell.host.wake = Wake::interrupted;
+  REQUIRE(shell.node.requests().size() == 2);
+  CHECK(testing::contains(shell.node.requests()[0], "\"ttl_ns\":30000000000"));
+  CHECK(shell.last_request() == "DELETE /chaos/links/a ");
+  shell.host.wake_reason = WakeReason::interrupted;
   CHECK(shell({"delay", "1s", "-id", "a", "-for", "30s"}) == 130);
   CHECK(shell({"delay", "1s", "-id", "b", "-for", "30s", "-detach"}) == 0);
-  CHECK(shell.request() == "PUT /chaos/links/b");
+  CHECK(shell.last_request() == "PUT /chaos/links/b");
 }
 
 TEST_CASE("vizor is told of the end of a fault though the command has returned") {
   NodeShell shell;
   const std::string vizor = "http://" + shell.node.target().substr(5);
   CHECK(shell({"delay", "1s", "-for", "30s", "-detach", "-vizor", vizor}) == 0);
-  CHECK(contains(shell.node.seen().back(), "fault.begin"));
+  CHECK(testing::contains(shell.node.requests().back(), "fault.begin"));
   REQUIRE(shell.host.watcher);
   shell.host.watcher();
-  CHECK(contains(shell.node.seen().back(), "fault.end"));
+  CHECK(testing::contains(shell.node.requests().back(), "fault.end"));
 }
 
 TEST_CASE("faults in a node are listed and cleared") {
   NodeShell shell;
-  shell.node.answer(200, "{\"faults\":[]}");
+  shell.node.set_response(200, "{\"faults\":[]}");
   CHECK(shell({"status"}) == 0);
-  CHECK(shell.request() == "GET /chaos ");
+  CHECK(shell.last_request() == "GET /chaos ");
   CHECK(shell.out == "{\"faults\":[]}\n");
   CHECK(shell({"clear"}) == 0);
-  CHECK(shell.request() == "DELETE /chaos ");
+  CHECK(shell.last_request() == "DELETE /chaos ");
   CHECK(shell({"clear", "a"}) == 0);
-  CHECK(shell.request() == "DELETE /chaos/links/a ");
+  CHECK(shell.last_request() == "DELETE /chaos/links/a ");
 }
 
 TEST_CASE("a node without -chaos is explained") {
   NodeShell shell;
   for (const unsigned status : {403U, 404U}) {
-    shell.node.answer(status, "{}");
+    shell.node.set_response(status, "{}");
     CHECK(shell({"delay", "1s"}) == 3);
-    CHECK(contains(shell.err, "start the node with -chaos"));
+    CHECK(testing::contains(shell.err, "start the node with -chaos"));
     CHECK(shell({"status"}) == 3);
     CHECK(shell({"clear", "a"}) == 3);
   }
@@ -245,17 +242,17 @@ TEST_CASE("a node without -chaos is explained") {
 
 TEST_CASE("what a node refuses is passed on") {
   NodeShell shell;
-  shell.node.answer(400, R"({"error":{"code":"bad_request","message":"no such peer"}})");
+  shell.node.set_response(400, R"({"error":{"code":"bad_request","message":"no such peer"}})");
   CHECK(shell({"delay", "1s"}) == 2);
-  CHECK(contains(shell.err, "no such peer"));
-  shell.node.answer(429, R"({"error":{"code":"busy","message":"256 faults already"}})");
+  CHECK(testing::contains(shell.err, "no such peer"));
+  shell.node.set_response(429, R"({"error":{"code":"busy","message":"256 faults already"}})");
   CHECK(shell({"delay", "1s"}) == 6);
-  CHECK(contains(shell.err, "256 faults already"));
+  CHECK(testing::contains(shell.err, "256 faults already"));
 }
 
 TEST_CASE("a node that does not answer is explained") {
-  FakeHost host;
-  host.reply = {.status = 0, .body = "connection refused"};
+  testing::FakeHost host;
+  host.http_response = {.status = 0, .body = "connection refused"};
   std::ostringstream out;
   std::ostringstream err;
   CHECK(run_chaos(
@@ -264,28 +261,29 @@ TEST_CASE("a node that does not answer is explained") {
             host,
             out,
             err) == 5);
-  CHECK(contains(err.str(), "cannot reach a node at localhost:11000: connection refused"));
+  CHECK(testing::contains(err.str(), "cannot reach a node at localhost:11000: connection refused"));
 }
 
 TEST_CASE("what a node cannot do is refused") {
   NodeShell shell;
-  CHECK(contains(shell.usage({"corrupt", "1%"}), "is a kernel-only fault"));
-  CHECK(contains(shell.usage({"rate", "1mbit"}), "is a kernel-only fault"));
-  CHECK(contains(shell.usage({"delay", "1s", "-dev", "eth0"}), "cannot be combined with -dev"));
-  CHECK(contains(shell.usage({"delay", "1s", "-to", "a,b"}), "one peer"));
-  CHECK(contains(shell.usage({"partition"}), "missing peer"));
-  CHECK(contains(shell.usage({"partition", "a", "-mode", "reset"}),
-                 "can only drop messages silently"));
-  CHECK(contains(shell.usage({"delay", "100"}), "needs a unit"));
-  CHECK(shell.node.seen().empty());
+  CHECK(testing::contains(shell.usage_error({"corrupt", "1%"}), "is a kernel-only fault"));
+  CHECK(testing::contains(shell.usage_error({"rate", "1mbit"}), "is a kernel-only fault"));
+  CHECK(testing::contains(shell.usage_error({"delay", "1s", "-dev", "eth0"}),
+                          "cannot be combined with -dev"));
+  CHECK(testing::contains(shell.usage_error({"delay", "1s", "-to", "a,b"}), "one peer"));
+  CHECK(testing::contains(shell.usage_error({"partition"}), "missing peer"));
+  CHECK(testing::contains(shell.usage_error({"partition", "a", "-mode", "reset"}),
+                          "can only drop messages silently"));
+  CHECK(testing::contains(shell.usage_error({"delay", "100"}), "needs a unit"));
+  CHECK(shell.node.requests().empty());
 }
 
 TEST_CASE("a rehearsal for a node prints the request and sends none") {
   NodeShell shell;
   CHECK(shell({"loss", "30%", "-to", "node1", "-id", "a", "-dry-run"}) == 0);
-  CHECK(contains(shell.out, "curl -X PUT http://127.0.0.1:"));
-  CHECK(contains(shell.out, "# undo:\ncurl -X DELETE http://127.0.0.1:"));
-  CHECK(shell.node.seen().empty());
+  CHECK(testing::contains(shell.out, "curl -X PUT http://127.0.0.1:"));
+  CHECK(testing::contains(shell.out, "# undo:\ncurl -X DELETE http://127.0.0.1:"));
+  CHECK(shell.node.requests().empty());
 }
 
 }  // namespace graftd::chaos

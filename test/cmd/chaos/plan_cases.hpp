@@ -18,83 +18,89 @@ inline const std::string second_prio_tree =
     "tc qdisc replace dev eth0 root handle 6a11: prio bands 4 priomap 1 2 2 2 1 2 0 0 1 1 1 1 1 1 "
     "1 1";
 
-inline Reach towards(const std::vector<std::string>& peers) {
-  Reach reach{.on = true};
+inline PacketSelector select_peers(const std::vector<std::string>& peers) {
+  PacketSelector selector{.enabled = true};
   for (const std::string& peer : peers) {
-    reach.peers.push_back(parse_address(peer).value());
+    selector.peers.push_back(parse_address(peer).value());
   }
-  return reach;
+  return selector;
 }
 
-inline Fault delayed(const std::string& time = "200ms") {
+inline Fault delay_fault(const std::string& time = "200ms") {
   return {.id = "7f3a",
           .kind = "delay",
-          .out = {.on = true},
-          .body = Shaping{.device = "eth0", .netem = {"delay", time}}};
+          .egress = {.enabled = true},
+          .mechanism = Shaping{.device = "eth0", .netem_args = {"delay", time}}};
 }
 
 inline Fault delay_to(const std::vector<std::string>& peers, const std::string& id = "7f3a") {
-  Fault fault = delayed();
+  Fault fault = delay_fault();
   fault.id = id;
-  fault.out = towards(peers);
+  fault.egress = select_peers(peers);
   return fault;
 }
 
 inline Fault delay_from(const std::vector<std::string>& peers) {
-  Fault fault = delayed("150ms");
-  fault.out = {};
-  fault.in = towards(peers);
+  Fault fault = delay_fault("150ms");
+  fault.egress = {};
+  fault.ingress = select_peers(peers);
   return fault;
 }
 
-inline Shaping& shaping(Fault& fault) { return std::get<Shaping>(fault.body); }
+inline Shaping& shaping(Fault& fault) { return std::get<Shaping>(fault.mechanism); }
 
-inline Fault cut(Reach in, Reach out = {}, Firewall firewall = Firewall::nft) {
+inline Fault partition_fault(PacketSelector ingress,
+                             PacketSelector egress = {},
+                             Firewall firewall = Firewall::nft) {
   return {.id = "7f3a",
           .kind = "partition",
-          .out = std::move(out),
-          .in = std::move(in),
-          .body = Cut{.firewall = firewall}};
+          .egress = std::move(egress),
+          .ingress = std::move(ingress),
+          .mechanism = FirewallBlock{.firewall = firewall}};
 }
 
-inline Observed with_root(const std::string& kind, const std::string& handle) {
+inline ObservedState with_root(const std::string& kind, const std::string& handle) {
   return {.root = {.kind = kind, .handle = handle}};
 }
 
-inline std::vector<std::string> lines(const std::vector<Step>& steps) {
+inline std::vector<std::string> step_lines(const std::vector<Step>& steps) {
   std::vector<std::string> text;
   for (const Step& step : steps) {
-    const char* mark = step.kind == Step::Kind::probe       ? "? "
-                       : step.kind == Step::Kind::if_absent ? "else "
-                                                            : "";
-    text.push_back(mark + to_shell(step.command));
+    const char* prefix = step.kind == Step::Kind::probe       ? "? "
+                         : step.kind == Step::Kind::if_absent ? "else "
+                                                              : "";
+    text.push_back(prefix + to_shell(step.command));
   }
   return text;
 }
 
-inline Plan planned(const Fault& fault, const Observed& observed = {}, const Policy& policy = {}) {
+inline Plan expect_plan(const Fault& fault,
+                        const ObservedState& observed = {},
+                        const PlanPolicy& policy = {}) {
   const auto plan = plan_apply(fault, observed, policy);
   REQUIRE(std::holds_alternative<Plan>(plan));
   return std::get<Plan>(plan);
 }
 
-inline Refusal refused(const Fault& fault, const Observed& observed, const Policy& policy = {}) {
+inline PlanError expect_plan_error(const Fault& fault,
+                                   const ObservedState& observed,
+                                   const PlanPolicy& policy = {}) {
   const auto plan = plan_apply(fault, observed, policy);
-  REQUIRE(std::holds_alternative<Refusal>(plan));
-  return std::get<Refusal>(plan);
+  REQUIRE(std::holds_alternative<PlanError>(plan));
+  return std::get<PlanError>(plan);
 }
 
 using Lines = std::vector<std::string>;
 
 inline void check_plan(const Plan& plan, const Lines& steps, const Lines& undo) {
-  CHECK(lines(plan.steps) == steps);
-  CHECK(lines(plan.undo) == undo);
+  CHECK(step_lines(plan.steps) == steps);
+  CHECK(step_lines(plan.undo) == undo);
 }
 
-inline std::string input_of(const Fault& fault, const Observed& observed = {}) {
-  const Plan plan = planned(fault, observed);
+inline std::string planned_nft_script(const Fault& fault, const ObservedState& observed = {}) {
+  const Plan plan = expect_plan(fault, observed);
   REQUIRE(plan.steps.size() == 1);
-  CHECK(plan.steps[0].command.words == Lines{"nft", "-f", "-"});
+  CHECK(plan.steps[0].command.argv == Lines{"nft", "-f", "-"});
   return plan.steps[0].command.input;
 }
 

@@ -20,12 +20,9 @@
 
 namespace graftd::chaos {
 
-using testing::contains;
-using testing::TemporaryFolder;
-
 namespace {
 
-HttpReply no_http(const HttpAsk&) { return {}; }
+HttpResponse no_http(const HttpRequest&) { return {}; }
 
 std::string read_file(const std::filesystem::path& path) {
   std::ifstream file(path);
@@ -36,9 +33,9 @@ std::string read_file(const std::filesystem::path& path) {
 
 // Polls, since another process does it.
 template <class F>
-bool soon(F holds) {
+bool eventually(F condition) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (!holds()) {
+  while (!condition()) {
     if (std::chrono::steady_clock::now() > deadline) {
       return false;
     }
@@ -50,8 +47,8 @@ bool soon(F holds) {
 // Tools that write down their arguments, first in PATH.
 class FakeTools {
  public:
-  FakeTools() : path_before_(std::getenv("PATH")) {
-    const std::filesystem::path tools = folder_.path() / "tools";
+  FakeTools() : original_path_(std::getenv("PATH")) {
+    const std::filesystem::path tools = directory_.path() / "tools";
     std::filesystem::create_directory(tools);
     for (const char* tool : {"tc", "ip", "nft"}) {
       const std::filesystem::path path = tools / tool;
@@ -64,23 +61,23 @@ class FakeTools {
                           << tool << " $*\" >>'" << log_path().string() << "' ;;\nesac\n";
       std::filesystem::permissions(path, std::filesystem::perms::owner_all);
     }
-    ::setenv("PATH", (tools.string() + ":" + path_before_).c_str(), 1);
+    ::setenv("PATH", (tools.string() + ":" + original_path_).c_str(), 1);
   }
 
-  ~FakeTools() { ::setenv("PATH", path_before_.c_str(), 1); }
+  ~FakeTools() { ::setenv("PATH", original_path_.c_str(), 1); }
 
   FakeTools(const FakeTools&) = delete;
   FakeTools& operator=(const FakeTools&) = delete;
 
-  std::filesystem::path log_path() const { return folder_.path() / "log"; }
+  std::filesystem::path log_path() const { return directory_.path() / "log"; }
 
   std::string log() const { return read_file(log_path()); }
 
-  RecordFolder records() const { return RecordFolder(folder_.path() / "records"); }
+  RecordStore records() const { return RecordStore(directory_.path() / "records"); }
 
   // A process that runs `graftd chaos` with these arguments.
   pid_t start(std::vector<std::string> arguments) const {
-    arguments.insert(arguments.end(), {"-records", (folder_.path() / "records").string()});
+    arguments.insert(arguments.end(), {"-records", (directory_.path() / "records").string()});
     const pid_t pid = ::fork();
     if (pid == 0) {
       std::ostringstream out;
@@ -92,29 +89,29 @@ class FakeTools {
             arguments, [](const std::string&) { return std::nullopt; }, host, out, err);
       }
       if (!err.str().empty()) {
-        std::ofstream(folder_.path() / "err") << err.str();
+        std::ofstream(directory_.path() / "err") << err.str();
       }
       ::_exit(code);
     }
     return pid;
   }
 
-  std::string err() const { return read_file(folder_.path() / "err"); }
+  std::string err() const { return read_file(directory_.path() / "err"); }
 
  private:
-  TemporaryFolder folder_;
-  std::string path_before_;
+  testing::TemporaryDirectory directory_;
+  std::string original_path_;
 };
 
-int exit_code_of(pid_t pid) {
+int wait_for_exit_code(pid_t pid) {
   int status = 0;
   ::waitpid(pid, &status, 0);
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-bool may_act() {
+bool require_net_admin() {
   SystemHost host(no_http);
-  if (!host.may_change_network()) {
+  if (!host.has_net_admin()) {
     test::skip("requires CAP_NET_ADMIN");
     return false;
   }
@@ -123,9 +120,9 @@ bool may_act() {
 
 const std::vector<std::string> delay_on_lo = {"delay", "1s", "-dev", "lo", "-force", "-id", "a"};
 
-std::vector<std::string> delay_and(const std::vector<std::string>& more) {
+std::vector<std::string> delay_with(const std::vector<std::string>& extra) {
   std::vector<std::string> arguments = delay_on_lo;
-  arguments.insert(arguments.end(), more.begin(), more.end());
+  arguments.insert(arguments.end(), extra.begin(), extra.end());
   return arguments;
 }
 
@@ -134,47 +131,49 @@ const std::string undo_on_lo = "tc qdisc del dev lo root handle 6a10:";
 }  // namespace
 
 TEST_CASE("a program is run with its arguments as they are, in English, without a shell") {
-  const Outcome outcome = run_command(
-      {.words = {"sh", "-c", "echo \"$1:$LC_ALL\"; cat", "x", "a b; $HOME"}, .input = "given"});
-  CHECK(outcome.end == Outcome::End::exited);
-  CHECK(outcome.status == 0);
-  CHECK(outcome.out == "a b; $HOME:C\ngiven");
+  const CommandResult result = run_subprocess(
+      {.argv = {"sh", "-c", "echo \"$1:$LC_ALL\"; cat", "x", "a b; $HOME"}, .input = "given"});
+  CHECK(result.termination == CommandResult::Termination::exited);
+  CHECK(result.exit_status == 0);
+  CHECK(result.out == "a b; $HOME:C\ngiven");
 }
 
 TEST_CASE("status and error text of a program are told apart from its output") {
-  const Outcome outcome = run_command({.words = {"sh", "-c", "echo out; echo err >&2; exit 2"}});
-  CHECK(outcome.status == 2);
-  CHECK(outcome.out == "out\n");
-  CHECK(outcome.err == "err\n");
+  const CommandResult result =
+      run_subprocess({.argv = {"sh", "-c", "echo out; echo err >&2; exit 2"}});
+  CHECK(result.exit_status == 2);
+  CHECK(result.out == "out\n");
+  CHECK(result.err == "err\n");
 }
 
 TEST_CASE("a program that is not there is missing, not failed") {
-  CHECK(run_command({.words = {"graftd-no-such-tool"}}).end == Outcome::End::missing);
+  CHECK(run_subprocess({.argv = {"graftd-no-such-tool"}}).termination ==
+        CommandResult::Termination::not_found);
 }
 
 TEST_CASE("a program that hangs is stopped") {
   const auto begin = std::chrono::steady_clock::now();
-  const Outcome outcome =
-      run_command({.words = {"sleep", "60"}}, {.time_max = std::chrono::milliseconds(50)});
-  CHECK(outcome.end == Outcome::End::timed_out);
+  const CommandResult result =
+      run_subprocess({.argv = {"sleep", "60"}}, {.timeout = std::chrono::milliseconds(50)});
+  CHECK(result.termination == CommandResult::Termination::timed_out);
   CHECK(std::chrono::steady_clock::now() - begin < std::chrono::seconds(30));
 }
 
 TEST_CASE("output beyond the limit is read and forgotten") {
-  const Outcome outcome = run_command({.words = {"sh", "-c", "yes | head -c 200000; exit 3"}},
-                                      {.output_bytes_max = 1000});
-  CHECK(outcome.out.size() == 1000);
-  CHECK(outcome.status == 3);
+  const CommandResult result = run_subprocess(
+      {.argv = {"sh", "-c", "yes | head -c 200000; exit 3"}}, {.output_bytes_max = 1000});
+  CHECK(result.out.size() == 1000);
+  CHECK(result.exit_status == 3);
 }
 
 TEST_CASE("a process lives under its number and its start") {
   const SystemHost host(no_http);
   const Process self = host.self();
   CHECK(self.pid == ::getpid());
-  CHECK(self.started > 0);
-  CHECK(host.alive(self));
-  CHECK_FALSE(host.alive({.pid = self.pid, .started = self.started + 1}));
-  CHECK_FALSE(host.alive({.pid = 1 << 30, .started = 1}));
+  CHECK(self.start_time > 0);
+  CHECK(host.is_alive(self));
+  CHECK_FALSE(host.is_alive({.pid = self.pid, .start_time = self.start_time + 1}));
+  CHECK_FALSE(host.is_alive({.pid = 1 << 30, .start_time = 1}));
 }
 
 TEST_CASE("this machine has lo and a network namespace that exists") {
@@ -193,59 +192,59 @@ TEST_CASE("a signal waits until it is asked for") {
   ::raise(SIGTERM);
   CHECK(host.interrupted());
   CHECK_FALSE(host.interrupted());
-  CHECK(host.wait_until(host.now_ms() - 1) == Wake::expired);
-  CHECK(host.wait_until(host.now_ms() + 5) == Wake::expired);
+  CHECK(host.wait_until(host.now_ms() - 1) == WakeReason::expired);
+  CHECK(host.wait_until(host.now_ms() + 5) == WakeReason::expired);
   ::raise(SIGINT);
-  CHECK(host.wait_until(host.now_ms() + 60'000) == Wake::interrupted);
+  CHECK(host.wait_until(host.now_ms() + 60'000) == WakeReason::interrupted);
 }
 
 TEST_CASE("Ctrl-C, a stop and a hang-up undo the fault in a real process") {
-  if (!may_act()) {
+  if (!require_net_admin()) {
     return;
   }
-  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
-    CAPTURE(number);
+  for (const int signal_number : {SIGINT, SIGTERM, SIGHUP}) {
+    CAPTURE(signal_number);
     const FakeTools tools;
-    const pid_t pid = tools.start(delay_and({"-for", "60s"}));
-    CHECK(soon([&] { return contains(tools.log(), "filter add dev lo"); }));
-    ::kill(pid, number);
-    CHECK(exit_code_of(pid) == 130);
-    CHECK(contains(tools.log(), undo_on_lo));
+    const pid_t pid = tools.start(delay_with({"-for", "60s"}));
+    CHECK(eventually([&] { return testing::contains(tools.log(), "filter add dev lo"); }));
+    ::kill(pid, signal_number);
+    CHECK(wait_for_exit_code(pid) == 130);
+    CHECK(testing::contains(tools.log(), undo_on_lo));
     CHECK(tools.records().load().records.empty());
   }
 }
 
 TEST_CASE("an injector that was killed leaves an orphan, and gc undoes it") {
-  if (!may_act()) {
+  if (!require_net_admin()) {
     return;
   }
   const FakeTools tools;
-  const pid_t pid = tools.start(delay_and({"-for", "60s"}));
-  CHECK(soon([&] { return contains(tools.log(), "filter add dev lo"); }));
+  const pid_t pid = tools.start(delay_with({"-for", "60s"}));
+  CHECK(eventually([&] { return testing::contains(tools.log(), "filter add dev lo"); }));
   ::kill(pid, SIGKILL);
-  exit_code_of(pid);
+  wait_for_exit_code(pid);
   CHECK(tools.records().load().records.size() == 1);
-  CHECK_FALSE(contains(tools.log(), undo_on_lo));
-  CHECK(exit_code_of(tools.start({"gc"})) == 0);
-  CHECK(contains(tools.log(), undo_on_lo));
+  CHECK_FALSE(testing::contains(tools.log(), undo_on_lo));
+  CHECK(wait_for_exit_code(tools.start({"gc"})) == 0);
+  CHECK(testing::contains(tools.log(), undo_on_lo));
   CHECK(tools.records().load().records.empty());
 }
 
 TEST_CASE("a watcher undoes the fault after its time, and the command returns at once") {
-  if (!may_act()) {
+  if (!require_net_admin()) {
     return;
   }
   const FakeTools tools;
-  CHECK(exit_code_of(tools.start(delay_and({"-for", "150ms", "-detach"}))) == 0);
-  CHECK(soon([&] { return tools.records().load().records.empty(); }));
-  CHECK(contains(tools.log(), "qdisc replace dev lo parent 6a10:4 handle 6a14: netem"));
-  CHECK(contains(tools.log(), undo_on_lo));
+  CHECK(wait_for_exit_code(tools.start(delay_with({"-for", "150ms", "-detach"}))) == 0);
+  CHECK(eventually([&] { return tools.records().load().records.empty(); }));
+  CHECK(testing::contains(tools.log(), "qdisc replace dev lo parent 6a10:4 handle 6a14: netem"));
+  CHECK(testing::contains(tools.log(), undo_on_lo));
   CHECK(tools.err().empty());
 }
 
 TEST_CASE("a rehearsal with real tools on PATH runs none of them") {
   const FakeTools tools;
-  CHECK(exit_code_of(tools.start(delay_and({"-dry-run"}))) == 0);
+  CHECK(wait_for_exit_code(tools.start(delay_with({"-dry-run"}))) == 0);
   CHECK(tools.log().empty());
   CHECK(tools.records().load().records.empty());
 }

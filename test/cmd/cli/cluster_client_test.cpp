@@ -4,154 +4,173 @@
 
 #include <deque>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 using namespace std::chrono_literals;
 
 // Answers from a list, each after its time; the last one for ever.
-struct Script {
+struct ScriptedCluster {
   struct Step {
     HttpResult result;
-    Duration takes = 1ms;
+    Duration latency = 1ms;
   };
 
   std::deque<Step> steps;
-  std::vector<std::string> asked;  // "host target"
-  std::vector<std::string> keys;
-  std::vector<Duration> shares;
+  std::vector<std::string> requests;  // "host target"
+  std::vector<std::string> idempotency_keys;
+  std::vector<Duration> timeouts;
   Instant now;
 
-  ClientWorld world() {
+  ClientEnv env() {
     return {.call =
-                [this](const HostPort& endpoint, const HttpRequest& request, Duration timeout) {
-                  asked.push_back(endpoint.host + " " + request.method + " " + request.path);
-                  shares.push_back(timeout);
+                [this](const HostPort& endpoint, const http::Request& request, Duration timeout) {
+                  requests.push_back(endpoint.host + " " + request.method + " " + request.path);
+                  timeouts.push_back(timeout);
                   const std::string* key = request.header("idempotency-key");
-                  keys.push_back(key == nullptr ? "" : *key);
+                  idempotency_keys.push_back(key == nullptr ? "" : *key);
                   const Step step = steps.front();
                   if (steps.size() > 1) {
                     steps.pop_front();
                   }
-                  now += step.takes;
+                  now += step.latency;
                   return step.result;
                 },
             .now = [this] { return now; },
-            .pause = [this](Duration duration) { now += duration; }};
+            .sleep = [this](Duration duration) { now += duration; }};
   }
 };
 
 // Of a proxy, or of another server.
-HttpResult stranger(unsigned code, const std::string& body = "") {
-  HttpResponse response;
+HttpResult proxy_response(unsigned code, const std::string& body = "") {
+  http::Response response;
   response.status = code;
   response.body = body;
   return response;
 }
 
-HttpResult status(unsigned code, const std::string& body = "") {
-  HttpResult result = stranger(code, body);
+HttpResult node_response(unsigned code, const std::string& body = "") {
+  HttpResult result = proxy_response(code, body);
   result->headers.emplace_back("x-graftd-served-by", "node0");
   return result;
 }
 
-HttpResult failure(bool maybe_handled) {
-  return HttpFailure{.maybe_handled = maybe_handled, .message = "gone"};
+HttpResult transport_error(bool maybe_handled) {
+  return http::ClientError{.maybe_handled = maybe_handled, .message = "gone"};
 }
 
-const std::vector<HostPort> three = {{"a", 1}, {"b", 2}, {"c", 3}};
+const std::vector<HostPort> three_endpoints = {{"a", 1}, {"b", 2}, {"c", 3}};
 
-CallAnswer ask(Script& script, Effect effect) {
-  Caller caller(three, 3s, script.world(), "me");
-  return caller.ask("PUT", "/x", "", "", effect);
+CallResult send_request(ScriptedCluster& script, RequestKind effect) {
+  ClusterClient client(three_endpoints, 3s, script.env(), "me");
+  return client.call("PUT", "/x", "", "", effect);
 }
 
 TEST_CASE("what was surely not applied goes on to the next endpoint") {
-  Script script{.steps = {{failure(false)}, {status(503)}, {status(200)}}};
-  CHECK(std::get<HttpResponse>(ask(script, Effect::write)).status == 200);
-  CHECK(script.asked == std::vector<std::string>{"a PUT /x", "b PUT /x", "c PUT /x"});
+  ScriptedCluster script{
+      .steps = {{transport_error(false)}, {node_response(503)}, {node_response(200)}}};
+  CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == 200);
+  CHECK(script.requests == std::vector<std::string>{"a PUT /x", "b PUT /x", "c PUT /x"});
 }
 
 TEST_CASE("a write that may have been applied is not sent again, a read is") {
-  for (const HttpResult& unclear :
-       {failure(true), status(500), status(504), stranger(200), stranger(502)}) {
-    Script script{.steps = {{unclear}, {status(200)}}};
-    CHECK(std::holds_alternative<OutcomeUnknown>(ask(script, Effect::write)));
-    CHECK(script.asked.size() == 1);
-    Script again{.steps = {{unclear}, {status(200)}}};
-    CHECK(std::holds_alternative<HttpResponse>(ask(again, Effect::read)));
+  for (const HttpResult& ambiguous : {transport_error(true),
+                                      node_response(500),
+                                      node_response(504),
+                                      proxy_response(200),
+                                      proxy_response(502)}) {
+    ScriptedCluster script{.steps = {{ambiguous}, {node_response(200)}}};
+    CHECK(std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::write)));
+    CHECK(script.requests.size() == 1);
+    ScriptedCluster read_script{.steps = {{ambiguous}, {node_response(200)}}};
+    CHECK(std::holds_alternative<http::Response>(send_request(read_script, RequestKind::read)));
   }
 }
 
 TEST_CASE("K1: a write in a session whose outcome is unknown is asked for again, under its name") {
-  for (const HttpResult& unclear :
-       {failure(true), status(500), status(504), stranger(200), stranger(502)}) {
-    Script script{.steps = {{unclear}, {failure(false)}, {status(503)}, {unclear}, {status(200)}}};
-    CHECK(std::get<HttpResponse>(ask(script, Effect::write_once)).status == 200);
-    CHECK(script.keys == std::vector<std::string>(5, "me:1"));
+  for (const HttpResult& ambiguous : {transport_error(true),
+                                      node_response(500),
+                                      node_response(504),
+                                      proxy_response(200),
+                                      proxy_response(502)}) {
+    ScriptedCluster script{.steps = {{ambiguous},
+                                     {transport_error(false)},
+                                     {node_response(503)},
+                                     {ambiguous},
+                                     {node_response(200)}}};
+    CHECK(std::get<http::Response>(send_request(script, RequestKind::idempotent_write)).status ==
+          200);
+    CHECK(script.idempotency_keys == std::vector<std::string>(5, "me:1"));
   }
 }
 
 TEST_CASE("only when the time is up is the outcome of a write in a session unknown") {
-  Script script{.steps = {{failure(true)}, {failure(false)}}};
-  const CallAnswer answer = ask(script, Effect::write_once);
-  CHECK(std::get<OutcomeUnknown>(answer).message == "a:1: gone");
+  ScriptedCluster script{.steps = {{transport_error(true)}, {transport_error(false)}}};
+  const CallResult result = send_request(script, RequestKind::idempotent_write);
+  CHECK(std::get<OutcomeUnknown>(result).message == "a:1: gone");
   CHECK(script.now.time_since_epoch() >= 3s);
   CHECK(script.now.time_since_epoch() < 3100ms);
 }
 
 TEST_CASE("K3: a refusal after an attempt of unknown outcome does not make it surely not applied") {
-  Script script{.steps = {{failure(true)}, {status(409)}}};
-  CHECK(std::holds_alternative<OutcomeUnknown>(ask(script, Effect::write_once)));
-  Script at_once{.steps = {{status(503)}, {status(409)}}};
-  CHECK(std::get<HttpResponse>(ask(at_once, Effect::write_once)).status == 409);
+  ScriptedCluster script{.steps = {{transport_error(true)}, {node_response(409)}}};
+  CHECK(
+      std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::idempotent_write)));
+  ScriptedCluster first_attempt{.steps = {{node_response(503)}, {node_response(409)}}};
+  CHECK(
+      std::get<http::Response>(send_request(first_attempt, RequestKind::idempotent_write)).status ==
+      409);
 }
 
 TEST_CASE("each write has a number of its own, and only writes in the session have one") {
-  Script script{.steps = {{status(200)}}};
-  Caller caller(three, 3s, script.world(), "me");
-  caller.ask("PUT", "/x", "", "", Effect::write_once);
-  caller.ask("GET", "/x", "", "", Effect::read);
-  caller.ask("POST", "/x", "", "", Effect::write);
-  caller.ask("PUT", "/x", "", "", Effect::write_once);
-  CHECK(script.keys == std::vector<std::string>{"me:1", "", "", "me:2"});
+  ScriptedCluster script{.steps = {{node_response(200)}}};
+  ClusterClient client(three_endpoints, 3s, script.env(), "me");
+  client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
+  client.call("GET", "/x", "", "", RequestKind::read);
+  client.call("POST", "/x", "", "", RequestKind::write);
+  client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
+  CHECK(script.idempotency_keys == std::vector<std::string>{"me:1", "", "", "me:2"});
 }
 
 TEST_CASE("a negative answer is an answer") {
   for (const unsigned code : {400U, 404U, 409U}) {
-    Script script{.steps = {{status(code)}}};
-    CHECK(std::get<HttpResponse>(ask(script, Effect::write)).status == code);
+    ScriptedCluster script{.steps = {{node_response(code)}}};
+    CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == code);
   }
 }
 
 TEST_CASE("when all refuse for now they are asked again until the time is up") {
-  Script script{.steps = {{status(429)}}};
-  CHECK(std::holds_alternative<NoAnswer>(ask(script, Effect::write)));
+  ScriptedCluster script{.steps = {{node_response(429)}}};
+  CHECK(std::holds_alternative<Unavailable>(send_request(script, RequestKind::write)));
   CHECK(script.now.time_since_epoch() >= 3s);
   CHECK(script.now.time_since_epoch() < 3100ms);
-  CHECK(script.asked.size() > 30);
+  CHECK(script.requests.size() > 30);
 }
 
 TEST_CASE("a node that is started only now gets its time") {
-  Script script{.steps = std::deque<Script::Step>(60, {failure(false)})};
-  script.steps.push_back({status(200)});
-  CHECK(std::get<HttpResponse>(ask(script, Effect::write)).status == 200);
+  ScriptedCluster script{.steps = std::deque<ScriptedCluster::Step>(60, {transport_error(false)})};
+  script.steps.push_back({node_response(200)});
+  CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == 200);
 }
 
 TEST_CASE("when nobody answers, each is named with what it said") {
-  Script script{.steps = {{failure(false)}}};
-  CHECK(std::get<NoAnswer>(ask(script, Effect::write)).message ==
+  ScriptedCluster script{.steps = {{transport_error(false)}}};
+  CHECK(std::get<Unavailable>(send_request(script, RequestKind::write)).message ==
         "\n  a:1: gone\n  b:2: gone\n  c:3: gone");
   CHECK(script.now.time_since_epoch() >= 3s);
-  Script slow{.steps = {{failure(false), 3s}}};
-  CHECK(std::get<NoAnswer>(ask(slow, Effect::write)).message ==
+  ScriptedCluster slow{.steps = {{transport_error(false), 3s}}};
+  CHECK(std::get<Unavailable>(send_request(slow, RequestKind::write)).message ==
         "\n  a:1: gone\n  b:2: not tried before the timeout"
         "\n  c:3: not tried before the timeout");
 }
 
 TEST_CASE("what a slow proxy has said is told, also when the time is up while it is asked again") {
-  Script script{.steps = {{stranger(502)}, {stranger(502)}, {stranger(502)}, {failure(true), 3s}}};
-  const std::string message = std::get<NoAnswer>(ask(script, Effect::read)).message;
+  ScriptedCluster script{.steps = {{proxy_response(502)},
+                                   {proxy_response(502)},
+                                   {proxy_response(502)},
+                                   {transport_error(true), 3s}}};
+  const std::string message =
+      std::get<Unavailable>(send_request(script, RequestKind::read)).message;
   CHECK(message.starts_with(
       "\n  a:1: not a graftd node, or a proxy that cannot reach one: HTTP 502"));
 }
@@ -159,37 +178,41 @@ TEST_CASE("what a slow proxy has said is told, also when the time is up while it
 TEST_CASE("only a node's answer counts, whatever else answers") {
   for (const unsigned code : {200U, 204U, 301U, 401U, 404U, 429U, 500U, 502U, 503U}) {
     CAPTURE(code);
-    Script read{.steps = {{stranger(code)}, {status(404)}}};
-    CHECK(std::get<HttpResponse>(ask(read, Effect::read)).status == 404);
-    CHECK(read.asked.size() == 2);
-    Script alone{.steps = {{stranger(code, "<html>")}}};
-    CHECK(std::holds_alternative<NoAnswer>(ask(alone, Effect::read)));
+    ScriptedCluster read_script{.steps = {{proxy_response(code)}, {node_response(404)}}};
+    CHECK(std::get<http::Response>(send_request(read_script, RequestKind::read)).status == 404);
+    CHECK(read_script.requests.size() == 2);
+    ScriptedCluster proxy_only{.steps = {{proxy_response(code, "<html>")}}};
+    CHECK(std::holds_alternative<Unavailable>(send_request(proxy_only, RequestKind::read)));
   }
   // A proxy that refuses has passed nothing on; any other answer may hide what a node did.
-  for (const auto& answer : {std::pair(200U, true),
-                             std::pair(302U, false),
-                             std::pair(413U, false),
-                             std::pair(503U, true)}) {
-    const unsigned code = answer.first;
-    const bool passed = answer.second;
+  for (const auto& row : {std::pair(200U, true),
+                          std::pair(302U, false),
+                          std::pair(413U, false),
+                          std::pair(503U, true)}) {
+    const unsigned code = row.first;
+    const bool forwarded = row.second;
     CAPTURE(code);
-    Script script{.steps = {{stranger(code)}}};
-    CHECK(std::holds_alternative<OutcomeUnknown>(ask(script, Effect::write)) == passed);
+    ScriptedCluster script{.steps = {{proxy_response(code)}}};
+    CHECK(std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::write)) ==
+          forwarded);
   }
 }
 
 TEST_CASE("each endpoint gets a fair share of the time that is left") {
-  Script script{.steps = {{failure(false), 1s}, {failure(false), 200ms}, {status(200)}}};
-  ask(script, Effect::read);
-  CHECK(script.shares == std::vector<Duration>{1s, 1s, 1800ms});
+  ScriptedCluster script{.steps = {{transport_error(false), 1s},
+                                   {transport_error(false), 200ms},
+                                   {node_response(200)}}};
+  send_request(script, RequestKind::read);
+  CHECK(script.timeouts == std::vector<Duration>{1s, 1s, 1800ms});
 }
 
 TEST_CASE("the message of an error is the server's, or the status") {
-  CHECK(error_message(*status(503, R"({"error":{"code":"busy","message":"wait"}})")) == "wait");
+  CHECK(error_message(*node_response(503, R"({"error":{"code":"busy","message":"wait"}})")) ==
+        "wait");
   for (const char* body : {"", "{", "[]", R"({"error":1})", R"({"error":{"message":1}})"}) {
-    CHECK(error_message(*status(503, body)) == "HTTP status 503 Service Unavailable");
+    CHECK(error_message(*node_response(503, body)) == "HTTP status 503 Service Unavailable");
   }
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::cli

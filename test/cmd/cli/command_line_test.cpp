@@ -4,14 +4,14 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 TEST_CASE("Go style and GNU style flags are equal, before and after operands") {
   struct Row {
-    Words arguments;
+    Args arguments;
     std::string id;
-    Words operands;
+    Args operands;
   };
 
   const std::vector<Row> rows = {
@@ -37,10 +37,10 @@ TEST_CASE("Go style and GNU style flags are equal, before and after operands") {
       {{"-id", "a", "check"}, "a", {"check"}},
   };
   for (const Row& row : rows) {
-    Words words = row.arguments;
-    words.insert(words.begin(), "node");
-    CAPTURE(CLI::detail::join(words, " "));
-    const Sample sample = parse_sample(words);
+    Args args = row.arguments;
+    args.insert(args.begin(), "node");
+    CAPTURE(CLI::detail::join(args, " "));
+    const Sample sample = parse_sample(args);
     CHECK(sample.command == "graftd node");
     CHECK(sample.id == row.id);
     CHECK(sample.operands == row.operands);
@@ -52,7 +52,7 @@ TEST_CASE("flags can be boolean, repeatable, or have an optional value") {
   CHECK(parse_sample({"node", "-chaos=true"}).chaos);
   CHECK_FALSE(parse_sample({"node", "-chaos=false"}).chaos);
   CHECK(parse_sample({"node", "-host", "[a,b]", "--host=c", "-host", "-7", "dir"}).hosts ==
-        Words{"[a,b]", "c", "-7"});
+        Args{"[a,b]", "c", "-7"});
   CHECK(parse_sample({"client", "-w", "get", "k"}).watch == "auto");
   CHECK(parse_sample({"client", "get", "-w=1s", "k"}).watch == "1s");
 }
@@ -82,7 +82,7 @@ TEST_CASE("a wrong flag is rejected with a message that says what to do") {
 TEST_CASE("-o json means -json where that is the flag") {
   CHECK(parse_sample({"node", "check", "-o", "json"}).json);
   CHECK(parse_sample({"node", "check", "-o=json", "x"}).json);
-  CHECK(parse_sample({"node", "check", "-o", "text", "x"}).operands == Words{"x"});
+  CHECK(parse_sample({"node", "check", "-o", "text", "x"}).operands == Args{"x"});
   CHECK(usage_error({"node", "check", "-o", "xml"}) != "");
   CHECK(usage_error({"node", "check", "-o"}) != "");
   CHECK(usage_error({"node", "-o", "json"}) != "");
@@ -99,20 +99,21 @@ TEST_CASE("a list that the shell has split is rejected") {
 
 TEST_CASE("help is recognized in each of its spellings, also among flags") {
   Sample sample;
-  const auto declare = [&](CliCommand& graftd) { declare_sample(graftd, sample); };
-  for (const char* word : {"-h", "--help", "-help", "--h"}) {
-    CHECK(output_of(declare, {"node", "-id", "a", word}).starts_with("graftd node: run\n"));
+  const auto declare = [&](Command& graftd) { declare_sample(graftd, sample); };
+  for (const char* argument : {"-h", "--help", "-help", "--h"}) {
+    CHECK(
+        command_output(declare, {"node", "-id", "a", argument}).starts_with("graftd node: run\n"));
   }
   CHECK(sample.command.empty());
-  CHECK(parse_sample({"node", "--", "-h"}).operands == Words{"-h"});
+  CHECK(parse_sample({"node", "--", "-h"}).operands == Args{"-h"});
 }
 
 TEST_CASE("the last argument of put is the value if a value is due") {
   for (const std::string value : {"-h", "--help", "-x=y", "-local", "-endpoints", "--", "-"}) {
-    CHECK(parse_sample({"client", "set", "k", value}).operands == Words{"k", value});
+    CHECK(parse_sample({"client", "set", "k", value}).operands == Args{"k", value});
     CHECK(
         parse_sample({"client", "-endpoints", "a", "put", "-w", "a", "-5", "b", value}).operands ==
-        Words{"a", "-5", "b", value});
+        Args{"a", "-5", "b", value});
   }
   CHECK(parse_sample({"client", "put", "k", "-endpoints=a"}).join == "a");
   CHECK(parse_sample({"client", "put", "k", "-endpoints", "-h"}).join == "-h");
@@ -122,7 +123,7 @@ TEST_CASE("the last argument of put is the value if a value is due") {
 }
 
 TEST_CASE("every flag has an environment variable, and the flag takes precedence") {
-  CHECK(variable_for_flag("election-timeout") == "GRAFTD_ELECTION_TIMEOUT");
+  CHECK(env_var_for_flag("election-timeout") == "GRAFTD_ELECTION_TIMEOUT");
   const Variables variables = {{"GRAFTD_ID", "env"}, {"GRAFTD_CHAOS", "1"}};
   CHECK(parse_sample({"node", "check"}, variables).id == "env");
   CHECK(parse_sample({"node"}, variables).chaos);
@@ -150,4 +151,4 @@ TEST_CASE("an error about a value from the environment names the variable") {
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -11,17 +11,18 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::cli;
 using namespace graftd;
 
 namespace {
 
-std::vector<Setting> read(const std::string& text) {
+std::vector<Setting> parse_text(const std::string& text) {
   std::istringstream in(text);
   return read_settings(in, "x.conf");
 }
 
-struct File {
-  explicit File(const std::string& text) {
+struct TempConfigFile {
+  explicit TempConfigFile(const std::string& text) {
     std::string pattern = std::filesystem::temp_directory_path() / "graftd-settings-XXXXXX";
     REQUIRE(::mkdtemp(pattern.data()) != nullptr);
     directory = pattern;
@@ -29,25 +30,27 @@ struct File {
     std::ofstream(path) << text;
   }
 
-  ~File() { std::filesystem::remove_all(directory); }
+  ~TempConfigFile() { std::filesystem::remove_all(directory); }
 
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
+  TempConfigFile(const TempConfigFile&) = delete;
+  TempConfigFile& operator=(const TempConfigFile&) = delete;
 
   std::string directory;
   std::string path;
 };
 
-Sample with_file(const std::string& text, Words words = {"node"}, const Variables& variables = {}) {
-  const File file(text);
-  words.push_back("-config=" + file.path);
-  return parse_sample(words, variables);
+Sample parse_with_config(const std::string& text,
+                         Args args = {"node"},
+                         const Variables& variables = {}) {
+  const TempConfigFile file(text);
+  args.push_back("-config=" + file.path);
+  return parse_sample(args, variables);
 }
 
-std::string refusal_of_file(const std::string& text) {
+std::string config_error(const std::string& text) {
   try {
-    with_file(text);
-  } catch (const BadUsage& error) {
+    parse_with_config(text);
+  } catch (const UsageError& error) {
     return error.what();
   }
   return "";
@@ -57,77 +60,77 @@ std::string refusal_of_file(const std::string& text) {
 
 TEST_CASE("a setting a line, with comments, spaces and quotes") {
   const auto settings =
-      read("# first\n\n  id=node0 \r\n-join = a:1,b:2\n host = \" x \"\nvizor =\n");
+      parse_text("# first\n\n  id=node0 \r\n-join = a:1,b:2\n host = \" x \"\nvizor =\n");
   REQUIRE(settings.size() == 4);
   CHECK(settings[0].name == "id");
   CHECK(settings[0].value == "node0");
-  CHECK(settings[0].where == "line 3 of x.conf");
+  CHECK(settings[0].location == "line 3 of x.conf");
   CHECK(settings[1].name == "join");
   CHECK(settings[1].value == "a:1,b:2");
   CHECK(settings[2].value == " x ");
   CHECK(settings[3].value.empty());
   CHECK_THROWS_WITH_AS(
-      read("id: node0\n"),
+      parse_text("id: node0\n"),
       "line 1 of x.conf: \"id: node0\" is not a setting; write name = value, as in "
       "haddr = 0.0.0.0:11000",
-      BadUsage);
+      UsageError);
 }
 
 TEST_CASE("a comment may stand behind a value, and a value may hold a #") {
-  const auto value_in = [](const std::string& line) { return read(line).front().value; };
-  CHECK(value_in("events = /tmp/ev.ndjson  # the events") == "/tmp/ev.ndjson");
-  CHECK(value_in("vizor = http://kv1:8090\t#the page") == "http://kv1:8090");
-  CHECK(value_in("events = /tmp/a#b") == "/tmp/a#b");
-  CHECK(value_in("events = \"/tmp/a #b\" # c") == "/tmp/a #b");
-  CHECK(value_in("events = # none") == "");
+  const auto parse_value = [](const std::string& line) { return parse_text(line).front().value; };
+  CHECK(parse_value("events = /tmp/ev.ndjson  # the events") == "/tmp/ev.ndjson");
+  CHECK(parse_value("vizor = http://kv1:8090\t#the page") == "http://kv1:8090");
+  CHECK(parse_value("events = /tmp/a#b") == "/tmp/a#b");
+  CHECK(parse_value("events = \"/tmp/a #b\" # c") == "/tmp/a #b");
+  CHECK(parse_value("events = # none") == "");
 }
 
 TEST_CASE("the file gives what neither the command line nor the environment says") {
   const std::string text = "heartbeat = 1s\nhost = a.b\nhost = c.d\nchaos = on\n";
-  Sample sample = with_file(text);
+  Sample sample = parse_with_config(text);
   CHECK(sample.heartbeat == std::chrono::seconds(1));
-  CHECK(sample.hosts == Words{"a.b", "c.d"});
+  CHECK(sample.hosts == Args{"a.b", "c.d"});
   CHECK(sample.chaos);
-  sample = with_file(text, {"node", "-heartbeat=2s", "-chaos=off", "-host=e.f"});
+  sample = parse_with_config(text, {"node", "-heartbeat=2s", "-chaos=off", "-host=e.f"});
   CHECK(sample.heartbeat == std::chrono::seconds(2));
-  CHECK(sample.hosts == Words{"e.f"});
+  CHECK(sample.hosts == Args{"e.f"});
   CHECK_FALSE(sample.chaos);
-  sample = with_file(text, {"node"}, {{"GRAFTD_HEARTBEAT", "3s"}, {"GRAFTD_CHAOS", "0"}});
+  sample = parse_with_config(text, {"node"}, {{"GRAFTD_HEARTBEAT", "3s"}, {"GRAFTD_CHAOS", "0"}});
   CHECK(sample.heartbeat == std::chrono::seconds(3));
   CHECK_FALSE(sample.chaos);
 }
 
 TEST_CASE("a variable can name the file, and the file can set a flag of a subcommand") {
-  const File file("id = a\njson = true\n");
+  const TempConfigFile file("id = a\njson = true\n");
   const Sample sample = parse_sample({"node", "check"}, {{"GRAFTD_CONFIG", file.path}});
   CHECK(sample.id == "a");
   CHECK(sample.json);
 }
 
 TEST_CASE("a doubled setting is a mistake even where the command line decides") {
-  CHECK_THROWS_AS(with_file("heartbeat=1s\nheartbeat=2s", {"node", "-heartbeat=3s"}), BadUsage);
-  CHECK(with_file("host=a\nheartbeat=1s\nhost=b", {"node", "-heartbeat=3s"}).hosts ==
-        Words{"a", "b"});
+  CHECK_THROWS_AS(parse_with_config("heartbeat=1s\nheartbeat=2s", {"node", "-heartbeat=3s"}),
+                  UsageError);
+  CHECK(parse_with_config("host=a\nheartbeat=1s\nhost=b", {"node", "-heartbeat=3s"}).hosts ==
+        Args{"a", "b"});
 }
 
 TEST_CASE("what is wrong in a file is told with its line") {
-  CHECK(refusal_of_file("\nheartbaet = 1s\n").find("line 2 of /") == 0);
-  CHECK(refusal_of_file("heartbaet = 1s").ends_with("\"heartbaet\"; did you mean heartbeat?"));
-  CHECK(
-      refusal_of_file("colour = red").find("unknown setting \"colour\"; settings are the flags") !=
-      std::string::npos);
-  CHECK(refusal_of_file("heartbeat=1s\nheartbeat=2s").find("is given twice; line 1 of") !=
+  CHECK(config_error("\nheartbaet = 1s\n").find("line 2 of /") == 0);
+  CHECK(config_error("heartbaet = 1s").ends_with("\"heartbaet\"; did you mean heartbeat?"));
+  CHECK(config_error("colour = red").find("unknown setting \"colour\"; settings are the flags") !=
         std::string::npos);
-  CHECK(refusal_of_file("config = x").ends_with("put all settings in this file"));
-  CHECK(refusal_of_file("chaos = perhaps").find("neither true nor false") != std::string::npos);
+  CHECK(config_error("heartbeat=1s\nheartbeat=2s").find("is given twice; line 1 of") !=
+        std::string::npos);
+  CHECK(config_error("config = x").ends_with("put all settings in this file"));
+  CHECK(config_error("chaos = perhaps").find("neither true nor false") != std::string::npos);
   CHECK_THROWS_WITH_AS(read_settings("/nowhere/x.conf"),
                        "-config: cannot read /nowhere/x.conf: No such file or directory",
-                       BadUsage);
-  CHECK_THROWS_AS(read_settings("/tmp"), BadUsage);
+                       UsageError);
+  CHECK_THROWS_AS(read_settings("/tmp"), UsageError);
   CHECK(usage_error({"node", "-config", "/nowhere/x.conf"}).ends_with("No such file or directory"));
   CHECK(usage_error({"node", "-config", "/tmp"}).starts_with("-config: cannot read /tmp"));
   CHECK(usage_error({"node", "-config="}).starts_with("-config: cannot read"));
-  CHECK(refusal_of_file("chaos =").find("neither true nor false") != std::string::npos);
-  CHECK(refusal_of_file("\nheartbeat = 1").find(" (set in line 2 of /") != std::string::npos);
-  CHECK(refusal_of_file("haddr = bad").find(" (set in line 1 of /") != std::string::npos);
+  CHECK(config_error("chaos =").find("neither true nor false") != std::string::npos);
+  CHECK(config_error("\nheartbeat = 1").find(" (set in line 2 of /") != std::string::npos);
+  CHECK(config_error("haddr = bad").find(" (set in line 1 of /") != std::string::npos);
 }

@@ -4,20 +4,20 @@
 #include "cmd/cli/flag_values.hpp"
 #include "test/cmd/command_line.hpp"
 
-namespace graftd {
+namespace graftd::cli {
 
-using Words = std::vector<std::string>;
+using Args = std::vector<std::string>;
 
 // What a command of the sample tree has received.
 struct Sample {
   std::string command;
-  Words operands;
+  Args operands;
   std::string id = "unset";
   std::string haddr;
   std::string join;
   std::string watch;
   Duration heartbeat{};
-  Words hosts;
+  Args hosts;
   int count = 0;
   int port = 0;
   bool chaos = false;
@@ -26,29 +26,29 @@ struct Sample {
 };
 
 // Adds small versions of `node` and `client`, which store their arguments in `sample`.
-inline void declare_sample(CliCommand& graftd, Sample& sample) {
-  const auto keep = [&sample](const Invocation& call) {
-    sample.command = call.command.full_name();
-    sample.operands = call.operands;
+inline void declare_sample(Command& graftd, Sample& sample) {
+  const auto save_invocation = [&sample](const Invocation& invocation) {
+    sample.command = invocation.command.full_name();
+    sample.operands = invocation.operands;
     if (sample.haddr == "bad") {
-      throw BadUsage("-haddr: not an address; see -id");
+      throw UsageError("-haddr: not an address; see -id");
     }
     return 0;
   };
-  CliCommand& node =
-      graftd.add_command({.name = "node", .summary = "run", .has_own_operands = true}, keep);
+  Command& node = graftd.add_command({.name = "node", .summary = "run", .has_own_operands = true},
+                                     save_invocation);
   node.config_option("");
   node.option("id", sample.id, "");
   node.option("haddr", sample.haddr, "");
   node.option("join", sample.join, "")->type_name("HOST:PORT,...");
-  node.option("heartbeat", sample.heartbeat, "", parse_duration);
+  node.option("heartbeat", sample.heartbeat, "", parse_duration_flag);
   node.option("host", sample.hosts, "");
   node.option("count", sample.count, "", 1, 9);
   node.option("port", sample.port, "");
   node.flag("chaos", sample.chaos, "");
   node.add_command({.name = "check", .summary = "check"}).json_flag(sample.json, "");
 
-  CliCommand& client = graftd.add_command({.name = "client", .summary = "ask"}, keep);
+  Command& client = graftd.add_command({.name = "client", .summary = "ask"}, save_invocation);
   client.require_subcommand(1);
   client.option("endpoints", sample.join, "");
   make_value_optional(client.option("w", sample.watch, ""));
@@ -63,21 +63,22 @@ inline void declare_sample(CliCommand& graftd, Sample& sample) {
                       .commands = {{.name = "remove", .summary = "remove"}}});
 }
 
-inline Sample parse_sample(const Words& words, const Variables& variables = {}) {
+inline Sample parse_sample(const Args& args, const Variables& variables = {}) {
   Sample sample;
   std::ostringstream out;
-  run_words([&](CliCommand& graftd) { declare_sample(graftd, sample); }, words, {}, out, variables);
+  run_command_line(
+      [&](Command& graftd) { declare_sample(graftd, sample); }, args, {}, out, variables);
   return sample;
 }
 
 // Returns the error for the command line, or an empty string.
-inline std::string usage_error(const Words& words, const Variables& variables = {}) {
+inline std::string usage_error(const Args& args, const Variables& variables = {}) {
   try {
-    parse_sample(words, variables);
-  } catch (const BadUsage& error) {
+    parse_sample(args, variables);
+  } catch (const UsageError& error) {
     return error.what();
   }
   return "";
 }
 
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -6,13 +6,13 @@
 
 #include <vector>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
-std::string refusal(const std::string& text) {
+std::string duration_error(const std::string& text) {
   try {
-    parse_duration("-x", text);
-  } catch (const BadUsage& error) {
+    parse_duration_flag("-x", text);
+  } catch (const UsageError& error) {
     return error.what();
   }
   return "";
@@ -22,7 +22,7 @@ TEST_CASE("durations are numbers with units, and can be put together") {
   struct Row {
     const char* text;
     std::int64_t us;
-    const char* shortest;
+    const char* canonical;
   };
 
   const std::vector<Row> rows = {
@@ -45,18 +45,18 @@ TEST_CASE("durations are numbers with units, and can be put together") {
   };
   for (const Row& row : rows) {
     CAPTURE(row.text);
-    const Duration duration = parse_duration("-x", row.text);
+    const Duration duration = parse_duration_flag("-x", row.text);
     CHECK(duration.count() == row.us);
-    CHECK(to_string(duration) == row.shortest);
-    CHECK(parse_duration("-x", to_string(duration)) == duration);
+    CHECK(format_duration(duration) == row.canonical);
+    CHECK(parse_duration_flag("-x", format_duration(duration)) == duration);
   }
 }
 
 TEST_CASE("a bare number is refused, and nobody guesses what it meant") {
-  CHECK(refusal("150") ==
+  CHECK(duration_error("150") ==
         "-x: \"150\" has no unit; write 150ms for milliseconds, or 150s for seconds");
-  CHECK(refusal("2") == "-x: \"2\" has no unit; write 2s for seconds");
-  CHECK(refusal("1.5") == "-x: \"1.5\" has no unit; write 1.5s for seconds");
+  CHECK(duration_error("2") == "-x: \"2\" has no unit; write 2s for seconds");
+  CHECK(duration_error("1.5") == "-x: \"1.5\" has no unit; write 1.5s for seconds");
 }
 
 TEST_CASE("anything else is refused") {
@@ -83,34 +83,34 @@ TEST_CASE("anything else is refused") {
   };
   for (const auto& row : rows) {
     const std::string text = row.first;
-    const std::string why = row.second;
+    const std::string expected_error = row.second;
     CAPTURE(text);
-    CHECK(refusal(text).find(why) != std::string::npos);
+    CHECK(duration_error(text).find(expected_error) != std::string::npos);
   }
 }
 
-std::string refused_address(const std::string& text) {
+std::string address_error(const std::string& text) {
   try {
     parse_endpoints("-x", text, 11000);
-  } catch (const BadUsage& error) {
+  } catch (const UsageError& error) {
     return error.what();
   }
   return "";
 }
 
 TEST_CASE("an address may be a port, or come from a browser") {
-  CHECK(parse_host_port("-x", "11001", 11000) == HostPort{"127.0.0.1", 11001});
-  CHECK(parse_host_port("-x", ":11001", 11000, "::") == HostPort{"::", 11001});
-  CHECK(parse_host_port("-x", "http://a:1/", 11000) == HostPort{"a", 1});
-  CHECK(parse_host_port("-x", "http://a", 11000) == HostPort{"a", 11000});
-  CHECK(refused_address("99999") == "-x: \"99999\" is not a port from 1 to 65535");
-  CHECK(refused_address(":0") == "-x: \":0\" is not a port from 1 to 65535");
-  CHECK(refused_address("ftp://a").find("URL") != std::string::npos);
-  CHECK(refused_address(":").find("has no host") != std::string::npos);
+  CHECK(parse_address_flag("-x", "11001", 11000) == HostPort{"127.0.0.1", 11001});
+  CHECK(parse_address_flag("-x", ":11001", 11000, "::") == HostPort{"::", 11001});
+  CHECK(parse_address_flag("-x", "http://a:1/", 11000) == HostPort{"a", 1});
+  CHECK(parse_address_flag("-x", "http://a", 11000) == HostPort{"a", 11000});
+  CHECK(address_error("99999") == "-x: \"99999\" is not a port from 1 to 65535");
+  CHECK(address_error(":0") == "-x: \":0\" is not a port from 1 to 65535");
+  CHECK(address_error("ftp://a").find("URL") != std::string::npos);
+  CHECK(address_error(":").find("has no host") != std::string::npos);
 }
 
 TEST_CASE("a list of addresses is read as people write it") {
-  const std::vector<HostPort> two = {{"a", 1}, {"b", 11000}};
+  const std::vector<HostPort> expected = {{"a", 1}, {"b", 11000}};
   for (const char* text : {"a:1,b",
                            "a:1, b",
                            " a:1 ,b ",
@@ -120,27 +120,27 @@ TEST_CASE("a list of addresses is read as people write it") {
                            "a:1,b,",
                            "http://a:1,http://b/"}) {
     CAPTURE(text);
-    CHECK(parse_endpoints("-x", text, 11000) == two);
+    CHECK(parse_endpoints("-x", text, 11000) == expected);
   }
   // Somebody may be missing there: "$A,$B".
   for (const char* text : {"", " ", ",", ",a", "a,,b", "a,;b"}) {
     CAPTURE(text);
-    CHECK(refused_address(text).find("has an empty address") != std::string::npos);
+    CHECK(address_error(text).find("has an empty address") != std::string::npos);
   }
 }
 
 TEST_CASE("an address is refused with the name of its flag") {
-  CHECK(parse_host_port("-haddr", "node0", 11000) == HostPort{"node0", 11000});
-  std::string sentence;
+  CHECK(parse_address_flag("-haddr", "node0", 11000) == HostPort{"node0", 11000});
+  std::string message;
   try {
-    parse_host_port("-haddr", "node0", 0);
-  } catch (const BadUsage& error) {
-    sentence = error.what();
+    parse_address_flag("-haddr", "node0", 0);
+  } catch (const UsageError& error) {
+    message = error.what();
   }
-  CHECK(sentence ==
+  CHECK(message ==
         "-haddr: \"node0\" has no port; addresses look like node0:11000, 10.0.0.1:11000 or "
         "[::1]:11000");
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::cli

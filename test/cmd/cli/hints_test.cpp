@@ -5,16 +5,16 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
 TEST_CASE("a typo is one letter, or two in a long word") {
   CHECK(nearest_name("stauts", {"put", "status"}) == "status");
   CHECK(nearest_name("gte", {"put", "get"}) == "get");
   CHECK(nearest_name("enpoint", {"endpoints"}) == "endpoints");
-  for (const char* word : {"xyz", "x", "2s", "user", "lease", "leave", "port"}) {
-    CAPTURE(word);
-    CHECK(nearest_name(word, {"put", "get", "set", "o", "ls", "leader", "host"}).empty());
+  for (const char* typo : {"xyz", "x", "2s", "user", "lease", "leave", "port"}) {
+    CAPTURE(typo);
+    CHECK(nearest_name(typo, {"put", "get", "set", "o", "ls", "leader", "host"}).empty());
   }
 }
 
@@ -42,15 +42,15 @@ TEST_CASE("an unknown flag gets an alias or the nearest name, but no dangerous g
 }
 
 // Returns the error for these variables, or an empty string.
-std::string variable_error(const Words& words, const Words& variables) {
-  CliCommand graftd({.name = "graftd"});
+std::string variable_error(const Args& args, const Args& variables) {
+  Command graftd({.name = "graftd"});
   Sample sample;
   declare_sample(graftd, sample);
   CommandLine line(graftd, empty_environment);
-  line.parse(words);
+  line.parse(args);
   try {
     reject_misspelled_variables(line.command(), variables);
-  } catch (const BadUsage& error) {
+  } catch (const UsageError& error) {
     return error.what();
   }
   return "";
@@ -70,4 +70,4 @@ TEST_CASE("a variable that belongs to another program or would change nothing is
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::cli

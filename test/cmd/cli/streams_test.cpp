@@ -6,36 +6,38 @@
 
 #include <sstream>
 
-namespace graftd {
+namespace graftd::cli {
 namespace {
 
-struct Shown {
+struct CapturedStreams {
   std::istringstream in;
   std::ostringstream out;
   std::ostringstream err;
 
-  Streams streams(bool person) {
-    return {.in = in, .out = out, .err = err, .err_is_terminal = person, .colours = person};
+  Streams streams(bool is_terminal) {
+    return {
+        .in = in, .out = out, .err = err, .err_is_terminal = is_terminal, .use_color = is_terminal};
   }
 };
 
 TEST_CASE("progress is one line that goes away, and nothing where nobody looks") {
-  Shown shown;
-  ProgressLine(shown.streams(true)).tell("half");
-  CHECK(shown.err.str() == "\r\x1b[Khalf\r\x1b[K");
-  shown.err.str("");
-  ProgressLine(shown.streams(false)).tell("half");
-  { const ProgressLine silent(shown.streams(true)); }
-  CHECK(shown.err.str().empty());
+  CapturedStreams captured;
+  ProgressLine(captured.streams(true)).update("half");
+  CHECK(captured.err.str() == "\r\x1b[Khalf\r\x1b[K");
+  captured.err.str("");
+  ProgressLine(captured.streams(false)).update("half");
+  { const ProgressLine silent(captured.streams(true)); }
+  CHECK(captured.err.str().empty());
 }
 
 TEST_CASE("rows have colours, and columns are as wide as without") {
-  Shown shown;
+  CapturedStreams captured;
   const std::vector<Row> rows = {{"ID", "ROLE"}, {"a", ""}};
-  CHECK(table(shown.streams(false), rows, {Colour::grey, std::nullopt}) == "ID  ROLE\na\n");
-  CHECK(table(shown.streams(true), rows, {std::nullopt, Colour::red}) ==
+  CHECK(format_table(captured.streams(false), rows, {Color::gray, std::nullopt}) ==
+        "ID  ROLE\na\n");
+  CHECK(format_table(captured.streams(true), rows, {std::nullopt, Color::red}) ==
         "ID  ROLE\n\x1b[31ma\x1b[0m\n");
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::cli

@@ -7,25 +7,27 @@
 #include <ctime>
 #include <string>
 
+using namespace graftd::client;
 using namespace graftd;
 
 namespace {
 
-std::string line_of(const std::string& story, const std::string& node = "node0") {
-  const auto line = read_incident(boost::json::parse(story), node);
+std::string incident_text(const std::string& timeline, const std::string& node = "node0") {
+  const auto line = parse_latest_incident(boost::json::parse(timeline), node);
   return line ? line->text : "nothing";
 }
 
 }  // namespace
 
 TEST_CASE("the newest incident is told in vizor's words") {
-  const std::string story = R"({"members":["node0","node1"],"incidents":[
+  const std::string timeline = R"({"members":["node0","node1"],"incidents":[
       {"from":1700000000000000,"title":[{"t":"node0","ids":["node0/1/5"]}," stopped. ",
        {"t":"node1"}," took over after 36\u00a0ms."]},
       {"from":1600000000000000,"title":["node0 founded the cluster."]}]})";
-  CHECK(line_of(story) == "node0 stopped. node1 took over after 36\u00a0ms.");
-  CHECK(read_incident(boost::json::parse(story), "node1")->at_us == 1'700'000'000'000'000);
-  CHECK(line_of(story, "node7") == "nothing");
+  CHECK(incident_text(timeline) == "node0 stopped. node1 took over after 36\u00a0ms.");
+  CHECK(parse_latest_incident(boost::json::parse(timeline), "node1")->at_us ==
+        1'700'000'000'000'000);
+  CHECK(incident_text(timeline, "node7") == "nothing");
 }
 
 TEST_CASE("what is no story tells nothing, and no terminal is commanded") {
@@ -38,15 +40,16 @@ TEST_CASE("what is no story tells nothing, and no terminal is commanded") {
                            R"({"members":["node0"],"incidents":[{"title":[7,[],{}]}]})",
                            R"({"members":7,"incidents":[{"title":["It stopped."]}]})"}) {
     CAPTURE(text);
-    CHECK(line_of(text) == "nothing");
+    CHECK(incident_text(text) == "nothing");
   }
-  CHECK(line_of(R"({"members":["node0"],"incidents":[{"title":["a\u001b[2Jb\n"]}]})") == "a [2Jb ");
+  CHECK(incident_text(R"({"members":["node0"],"incidents":[{"title":["a\u001b[2Jb\n"]}]})") ==
+        "a [2Jb ");
 }
 
 TEST_CASE("the day is told when it is not today") {
   ::setenv("TZ", "UTC", 1);
   ::tzset();
-  const IncidentLine line{.at_us = 1'700'000'000'000'000, .text = "It stopped."};
+  const IncidentSummary line{.at_us = 1'700'000'000'000'000, .text = "It stopped."};
   CHECK(to_text(line, line.at_us + 1'000'000) == "22:13:20 It stopped.");
   CHECK(to_text(line, line.at_us + 86'400'000'000) == "2023-11-14 22:13:20 It stopped.");
 }

@@ -4,62 +4,62 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::client {
 namespace {
 
 using namespace std::chrono_literals;
-using Words = std::vector<std::string>;
+using Args = std::vector<std::string>;
 
-ClientOptions parse_client_options(const Words& arguments) {
-  return parsed_options<ClientOptions>(declare_client, "client", arguments);
+Options parse_client_options(const Args& arguments) {
+  return parse_options_for<Options>(declare_command, "client", arguments);
 }
 
-std::string client_help(Words words) {
-  words.insert(words.begin(), {"client", "-h"});
-  return output_of([](CliCommand& graftd) { declare_client(graftd, {}); }, words);
+std::string client_help(Args args) {
+  args.insert(args.begin(), {"client", "-h"});
+  return command_output([](cli::Command& graftd) { declare_command(graftd, {}); }, args);
 }
 
-std::string refusal(const Words& arguments) {
+std::string usage_error(const Args& arguments) {
   try {
     parse_client_options(arguments);
-  } catch (const BadUsage& error) {
+  } catch (const cli::UsageError& error) {
     return error.what();
   }
   return "";
 }
 
 TEST_CASE("one node on this machine is asked unless others are named") {
-  const ClientOptions options = parse_client_options({"get", "user"});
+  const Options options = parse_client_options({"get", "user"});
   CHECK(options.endpoints == std::vector<HostPort>{{"127.0.0.1", 11000}});
   CHECK(options.timeout == 5s);
-  CHECK(options.output == Output::text);
-  CHECK(options.words == Words{"get", "user"});
-  CHECK_FALSE(options.endpoints_told);
-  CHECK(parse_client_options({"get", "user", "-endpoints=a"}).endpoints_told);
+  CHECK(options.output == OutputFormat::text);
+  CHECK(options.arguments == Args{"get", "user"});
+  CHECK_FALSE(options.has_explicit_endpoints);
+  CHECK(parse_client_options({"get", "user", "-endpoints=a"}).has_explicit_endpoints);
 }
 
 TEST_CASE("endpoints are a list, with or without http:// and port") {
-  const ClientOptions options =
+  const Options options =
       parse_client_options({"get", "-endpoints", "a:1,http://b:2,c", "-o=json", "-local"});
   CHECK(options.endpoints == std::vector<HostPort>{{"a", 1}, {"b", 2}, {"c", 11000}});
-  CHECK(options.output == Output::json);
+  CHECK(options.output == OutputFormat::json);
   CHECK(options.local);
 }
 
 TEST_CASE("wrong flags are refused with a sentence") {
-  CHECK(refusal({"get", "-endpoints", "a,,b"})
+  CHECK(usage_error({"get", "-endpoints", "a,,b"})
             .starts_with("-endpoints: \"a,,b\" has an empty address"));
-  CHECK(refusal({"get", "-timeout", "5"}).starts_with("-timeout: \"5\" has no unit"));
-  CHECK(refusal({"get", "-timeout", "1ms"}) == "-timeout: 1ms is not between 10ms and 1h");
-  CHECK(refusal({"get", "-o", "xml"}) == "-o: \"xml\" is not one of text, json, raw");
+  CHECK(usage_error({"get", "-timeout", "5"}).starts_with("-timeout: \"5\" has no unit"));
+  CHECK(usage_error({"get", "-timeout", "1ms"}) == "-timeout: 1ms is not between 10ms and 1h");
+  CHECK(usage_error({"get", "-o", "xml"}) == "-o: \"xml\" is not one of text, json, raw");
 }
 
 TEST_CASE("a flag that does not apply to a verb is a mistake, and its help has only its own") {
-  CHECK(refusal({"put", "a", "-local"}) == "");  // the value
-  CHECK(refusal({"-local", "put", "a", "b"}) == "-local does not apply to put");
-  CHECK(refusal({"rm", "a", "-cluster"}) == "-cluster does not apply to del");
-  CHECK(refusal({"members", "-vizor=http://a:1"}) == "-vizor does not apply to members");
-  CHECK(refusal({"get", "a", "-local", "-vizor=http://a:1", "-w"}) == "");
+  CHECK(usage_error({"put", "a", "-local"}) == "");  // the value
+  CHECK(usage_error({"-local", "put", "a", "b"}) == "-local does not apply to put");
+  CHECK(usage_error({"rm", "a", "-cluster"}) == "-cluster does not apply to del");
+  CHECK(usage_error({"members", "-vizor=http://a:1"}) == "-vizor does not apply to members");
+  CHECK(usage_error({"get", "a", "-local", "-vizor=http://a:1", "-w"}) == "");
   const std::string put = client_help({"put"});
   for (const char* flag : {"\n  -local", "\n  -cluster", "\n  -w", "\n  -keys"}) {
     CHECK(put.find(flag) == std::string::npos);
@@ -71,9 +71,9 @@ TEST_CASE("a flag that does not apply to a verb is a mistake, and its help has o
 }
 
 TEST_CASE("a flag that others mean otherwise is told of alone") {
-  CHECK(refusal({"get", "a", "-w", "json"}).starts_with("-w repeats the command"));
-  CHECK(refusal({"-h", "a", "-p", "1", "get", "a"}).starts_with("-h requests help"));
+  CHECK(usage_error({"get", "a", "-w", "json"}).starts_with("-w repeats the command"));
+  CHECK(usage_error({"-h", "a", "-p", "1", "get", "a"}).starts_with("-h requests help"));
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::client

@@ -4,22 +4,24 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::help {
 namespace {
 
 TEST_CASE("a page has the sections that readers expect, and no request by accident") {
-  const CommandSpec put{.name = "put",
-                        .aliases = {"set"},
-                        .operands = "KEY",
-                        .summary = "write a key",
-                        .text = ".5 is a value, and so is `a\\b`.",
-                        .examples = "graftd client put 'a'\n'b'"};
-  CliCommand graftd({.name = "graftd"});
-  CliCommand& client = graftd.add_command(
-      {.name = "client", .summary = "ask", .notes = {{"Exit codes", "0 done"}}, .commands = {put}});
+  const cli::CommandSpec put{.name = "put",
+                             .aliases = {"set"},
+                             .operands = "KEY",
+                             .summary = "write a key",
+                             .description = ".5 is a value, and so is `a\\b`.",
+                             .examples = "graftd client put 'a'\n'b'"};
+  cli::Command graftd({.name = "graftd"});
+  cli::Command& client = graftd.add_command({.name = "client",
+                                             .summary = "ask",
+                                             .sections = {{"Exit codes", "0 done"}},
+                                             .commands = {put}});
   std::string format;
   client.option("o", format, "how")->type_name("text|json");
-  const std::string page = man_page(graftd, client, "2026-01-31");
+  const std::string page = render_man_page(graftd, client, "2026-01-31");
   for (const char* text : {".TH \"GRAFTD-CLIENT\" 1 \"2026-01-31\"",
                            ".SH NAME\ngraftd\\-client \\- ask\n",
                            ".SH SYNOPSIS\n\\fBgraftd client [flags]\\fR\n",
@@ -36,4 +38,4 @@ TEST_CASE("a page has the sections that readers expect, and no request by accide
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::help

@@ -7,82 +7,83 @@
 #include <optional>
 #include <string>
 
-namespace graftd::sim {
+namespace graftd::lessons {
 
 namespace {
 
 // A vizor that takes what it is given, at a clock of its own.
-struct World {
+struct ServerFixture {
   boost::asio::io_context loop;
   std::int64_t now_us = 1'800'000'000'000'000;
-  std::string taken;
-  bool has_room = true;
-  std::size_t refused = 0;
-  LessonRoom room{loop,
-                  {.deliver =
-                       [this](std::string documents, const std::function<void()>& done) {
-                         if (!has_room) {
-                           ++refused;
-                           return false;
-                         }
-                         taken += documents;
-                         boost::asio::post(loop, done);
-                         return true;
-                       },
-                   .say = [](const graftd::viz::LogNotice&) {},
-                   .now_us = [this] { return now_us; }}};
+  std::string delivered;
+  bool has_capacity = true;
+  std::size_t rejected_deliveries = 0;
+  LessonServer server{loop,
+                      {.deliver =
+                           [this](std::string documents, const std::function<void()>& done) {
+                             if (!has_capacity) {
+                               ++rejected_deliveries;
+                               return false;
+                             }
+                             delivered += documents;
+                             boost::asio::post(loop, done);
+                             return true;
+                           },
+                       .logger = [](const viz::LogNotice&) {},
+                       .now_us = [this] { return now_us; }}};
 
-  void pass(Duration time) {
+  void advance(Duration time) {
     for (const std::int64_t end = now_us + time.count(); now_us < end; now_us += 250'000) {
       loop.run_for(std::chrono::milliseconds(30));
     }
   }
 
-  std::optional<HttpResponse> command(const std::string& body) {
-    std::optional<HttpResponse> answer;
-    room.command(body, [&](HttpResponse told) { answer = std::move(told); });
-    return answer;
+  std::optional<http::Response> command(const std::string& body) {
+    std::optional<http::Response> response;
+    server.handle_command(body, [&](http::Response received) { response = std::move(received); });
+    return response;
   }
 };
 
-bool has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
+bool contains(const std::string& text, const std::string& substring) {
+  return text.find(substring) != std::string::npos;
 }
 
 }  // namespace
 
 TEST_CASE("the room begins with a leader, and tells of it") {
-  World world;
-  CHECK(has(world.taken, R"("to":"leader")"));
-  CHECK(has(world.room.lessons(), R"("id":"election")"));
-  CHECK_FALSE(has(world.room.lessons(), R"("seen":true)"));
+  ServerFixture fixture;
+  CHECK(contains(fixture.delivered, R"("to":"leader")"));
+  CHECK(contains(fixture.server.lessons_json(), R"("id":"election")"));
+  CHECK_FALSE(contains(fixture.server.lessons_json(), R"("seen":true)"));
 }
 
 TEST_CASE("a lesson is begun by a command") {
-  World world;
-  CHECK(world.command(R"({"action":"lesson","lesson":"write"})")->status == 200);
-  CHECK(has(world.room.lessons(), R"("running":"write")"));
-  world.pass(std::chrono::seconds(3));
-  CHECK(has(world.room.lessons(), R"("seen":true)"));
-  CHECK(has(world.taken, "color"));
+  ServerFixture fixture;
+  CHECK(fixture.command(R"({"action":"lesson","lesson":"write"})")->status == 200);
+  CHECK(contains(fixture.server.lessons_json(), R"("running":"write")"));
+  fixture.advance(std::chrono::seconds(3));
+  CHECK(contains(fixture.server.lessons_json(), R"("seen":true)"));
+  CHECK(contains(fixture.delivered, "color"));
 }
 
 TEST_CASE("what pages command real nodes is done to the cluster") {
-  World world;
-  const std::optional<HttpResponse> killed = world.command(R"({"action":"kill","node":"node0"})");
+  ServerFixture fixture;
+  const std::optional<http::Response> killed =
+      fixture.command(R"({"action":"kill","node":"node0"})");
   CHECK(killed->status == 200);
   CHECK(killed->body == R"({"command":"kill node0","exit":0,"output":"node0 is down\n"})"
                         "\n");
-  CHECK(world.command(R"({"action":"clear","node":"node0"})")->status == 200);
-  CHECK(world.command(R"({"action":"cut","node":"node0","peer":"node1"})")->status == 200);
-  CHECK(world.command(R"({"action":"add"})")->status == 200);
-  world.pass(std::chrono::milliseconds(500));
-  CHECK(has(world.taken, R"("kind":"kill")"));
-  CHECK(has(world.taken, R"("node":"node3")"));
+  CHECK(fixture.command(R"({"action":"clear","node":"node0"})")->status == 200);
+  CHECK(fixture.command(R"({"action":"cut","node":"node0","peer":"node1"})")->status == 200);
+  CHECK(fixture.command(R"({"action":"add"})")->status == 200);
+  fixture.advance(std::chrono::milliseconds(500));
+  CHECK(contains(fixture.delivered, R"("kind":"kill")"));
+  CHECK(contains(fixture.delivered, R"("node":"node3")"));
 }
 
 TEST_CASE("commands that make no sense are refused, with what would") {
-  World world;
+  ServerFixture fixture;
   for (const char* body : {"",
                            "[]",
                            "{",
@@ -93,46 +94,46 @@ TEST_CASE("commands that make no sense are refused, with what would") {
                            R"({"action":"lesson","lesson":"cooking"})",
                            R"({"action":"put"})"}) {
     CAPTURE(body);
-    CHECK(world.command(body)->status == 400);
+    CHECK(fixture.command(body)->status == 400);
   }
-  const std::string long_value(LessonRoom::text_bytes_max + 1, 'x');
-  CHECK(world.command(R"({"action":"put","key":"k","value":")" + long_value + "\"}")->status ==
+  const std::string long_value(LessonServer::text_bytes_max + 1, 'x');
+  CHECK(fixture.command(R"({"action":"put","key":"k","value":")" + long_value + "\"}")->status ==
         400);
 }
 
 TEST_CASE("a write is answered when it is confirmed") {
-  World world;
-  std::optional<HttpResponse> answer;
-  world.room.command(R"({"action":"put","key":"colour","value":"green"})",
-                     [&](HttpResponse told) { answer = std::move(told); });
-  CHECK_FALSE(answer);
-  world.pass(std::chrono::seconds(2));
-  REQUIRE(answer);
-  CHECK(has(answer->body, "committed"));
+  ServerFixture fixture;
+  std::optional<http::Response> response;
+  fixture.server.handle_command(R"({"action":"put","key":"colour","value":"green"})",
+                                [&](http::Response received) { response = std::move(received); });
+  CHECK_FALSE(response);
+  fixture.advance(std::chrono::seconds(2));
+  REQUIRE(response);
+  CHECK(contains(response->body, "committed"));
 }
 
 TEST_CASE("while vizor has no room the cluster stands still, and nothing is lost") {
-  World world;
-  world.pass(std::chrono::seconds(1));
-  world.has_room = false;
-  world.pass(std::chrono::seconds(3));
-  CHECK(world.refused > 1);
-  const std::size_t before = world.taken.size();
-  world.has_room = true;
-  world.pass(std::chrono::seconds(5));
-  CHECK(world.taken.size() > before);
+  ServerFixture fixture;
+  fixture.advance(std::chrono::seconds(1));
+  fixture.has_capacity = false;
+  fixture.advance(std::chrono::seconds(3));
+  CHECK(fixture.rejected_deliveries > 1);
+  const std::size_t before = fixture.delivered.size();
+  fixture.has_capacity = true;
+  fixture.advance(std::chrono::seconds(5));
+  CHECK(fixture.delivered.size() > before);
   // Every event of a node has the next number.
-  CHECK(has(world.taken.substr(before), R"("node.stat")"));
+  CHECK(contains(fixture.delivered.substr(before), R"("node.stat")"));
 }
 
 TEST_CASE("the life of the cluster has an end, and it says so") {
-  World world;
-  for (std::size_t i = 0; i < LessonRoom::commands_max; ++i) {
-    REQUIRE(world.command(R"({"action":"resume","node":"node0"})")->status == 200);
+  ServerFixture fixture;
+  for (std::size_t i = 0; i < LessonServer::commands_max; ++i) {
+    REQUIRE(fixture.command(R"({"action":"resume","node":"node0"})")->status == 200);
   }
-  const HttpResponse refused = world.command(R"({"action":"resume","node":"node0"})").value();
-  CHECK(refused.status == 409);
-  CHECK(has(refused.body, "start it again"));
+  const http::Response rejected = fixture.command(R"({"action":"resume","node":"node0"})").value();
+  CHECK(rejected.status == 409);
+  CHECK(contains(rejected.body, "start it again"));
 }
 
-}  // namespace graftd::sim
+}  // namespace graftd::lessons

@@ -7,46 +7,46 @@
 #include <malloc.h>
 #include <string>
 
-namespace graftd::sim {
+namespace graftd::lessons {
 
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-struct Class {
+struct LessonFixture {
   SmallCluster cluster{std::chrono::hours(480'000),
-                       [this](const ToldLine& line) { told += line.text.size(); }};
-  Course course{cluster};
-  std::size_t told = 0;
+                       [this](const sim::EventLine& line) { emitted_bytes += line.text.size(); }};
+  LessonRunner runner{cluster};
+  std::size_t emitted_bytes = 0;
 
-  Class() { cluster.run_until(SmallCluster::founding); }
+  LessonFixture() { cluster.run_until(SmallCluster::bootstrap_time); }
 
-  void wait(Duration time) {
+  void advance(Duration time) {
     for (const Duration end = cluster.now() + time; cluster.now() < end;) {
       cluster.run_until(cluster.now() + milliseconds(25));
-      course.look();
+      runner.poll();
     }
   }
 
   // How long it took.
-  Duration go_through(const Lesson& lesson) {
-    const Duration begun = cluster.now();
-    course.begin(lesson);
-    while (!course.passed(lesson) && cluster.now() < begun + std::chrono::minutes(2)) {
-      wait(milliseconds(25));
+  Duration run_lesson(const Lesson& lesson) {
+    const Duration started = cluster.now();
+    runner.begin(lesson);
+    while (!runner.is_complete(lesson) && cluster.now() < started + std::chrono::minutes(2)) {
+      advance(milliseconds(25));
     }
-    return cluster.now() - begun;
+    return cluster.now() - started;
   }
 };
 
-Scene scene_of(SmallCluster& cluster) {
+LessonContext make_context(SmallCluster& cluster) {
   const std::size_t leader = cluster.leader().value();
-  const StatusReport status = cluster.status(leader).value();
+  const kv::StatusResponse status = cluster.status(leader).value();
   return {.cluster = cluster,
           .leader = leader,
           .term = status.term,
-          .before = {status.last, status.last_term, status.chain}};
+          .initial_last = {status.last_index, status.last_term, status.log_hash}};
 }
 
 std::size_t bytes_in_use() { return mallinfo2().uordblks; }
@@ -54,31 +54,31 @@ std::size_t bytes_in_use() { return mallinfo2().uordblks; }
 }  // namespace
 
 TEST_CASE("lessons begin with a cluster that is well") {
-  const Class room;
-  CHECK(room.cluster.is_well());
-  CHECK(room.told > 0);
+  const LessonFixture fixture;
+  CHECK(fixture.cluster.is_healthy());
+  CHECK(fixture.emitted_bytes > 0);
 }
 
 TEST_CASE("what a lesson has to show follows from its deed, and from nothing else") {
   for (const Lesson& lesson : all_lessons()) {
     CAPTURE(lesson.id);
-    Class room;
-    const Scene scene = scene_of(room.cluster);
+    LessonFixture fixture;
+    const LessonContext context = make_context(fixture.cluster);
     for (int i = 0; i < 100; ++i) {
-      room.wait(milliseconds(300));
-      for (const Step& step : lesson.steps) {
+      fixture.advance(milliseconds(300));
+      for (const LessonStep& step : lesson.steps) {
         CAPTURE(step.text);
-        CHECK_FALSE(step.seen(scene));
+        CHECK_FALSE(step.is_done(context));
       }
     }
-    CHECK(room.course.seen(lesson) == 0);
-    CHECK(room.go_through(lesson) < seconds(20));
-    CHECK(room.course.passed(lesson));
+    CHECK(fixture.runner.completed_steps(lesson) == 0);
+    CHECK(fixture.run_lesson(lesson) < seconds(20));
+    CHECK(fixture.runner.is_complete(lesson));
   }
 }
 
 TEST_CASE("lessons can be gone through in any order and again") {
-  Class room;
+  LessonFixture fixture;
   for (const char* id : {"member",
                          "election",
                          "lost",
@@ -92,44 +92,45 @@ TEST_CASE("lessons can be gone through in any order and again") {
                          "write",
                          "member"}) {
     CAPTURE(id);
-    CHECK(room.go_through(*find_lesson(id)) < seconds(40));
-    CHECK(room.course.passed(*find_lesson(id)));
+    CHECK(fixture.run_lesson(*find_lesson(id)) < seconds(40));
+    CHECK(fixture.runner.is_complete(*find_lesson(id)));
   }
 }
 
 TEST_CASE("a lesson gets over what the learner does besides") {
-  Class room;
+  LessonFixture fixture;
   const Lesson& lesson = *find_lesson("election");
-  room.course.begin(lesson);
-  room.wait(milliseconds(100));
-  room.cluster.mend_all();
-  room.cluster.cut_off(0);
-  room.cluster.pause(1);
-  room.wait(seconds(20));
-  CHECK(room.go_through(lesson) < seconds(40));
+  fixture.runner.begin(lesson);
+  fixture.advance(milliseconds(100));
+  fixture.cluster.restore_all();
+  fixture.cluster.partition(0);
+  fixture.cluster.pause(1);
+  fixture.advance(seconds(20));
+  CHECK(fixture.run_lesson(lesson) < seconds(40));
 }
 
 TEST_CASE("who wrote what is thrown away is told that the outcome is not known") {
-  Class room;
-  const std::size_t leader = room.cluster.leader().value();
-  std::optional<Outcome> outcome;
-  room.cluster.cut_off(leader);
-  room.cluster.write(leader, {"colour", "red"}, [&](const auto& told) { outcome = told; });
-  room.wait(seconds(10));
-  REQUIRE(outcome);
-  CHECK(std::holds_alternative<Unknown>(*outcome));
+  LessonFixture fixture;
+  const std::size_t leader = fixture.cluster.leader().value();
+  std::optional<kv::Response> response;
+  fixture.cluster.partition(leader);
+  fixture.cluster.write(
+      leader, {"colour", "red"}, [&](const auto& received) { response = received; });
+  fixture.advance(seconds(10));
+  REQUIRE(response);
+  CHECK(std::holds_alternative<kv::UnknownOutcome>(*response));
 }
 
 TEST_CASE("each question has one right answer, and a reason for every one") {
   for (const Lesson& lesson : all_lessons()) {
     CAPTURE(lesson.id);
-    CHECK(lesson.replies.size() >= 2);
-    CHECK(lesson.replies.size() <= 3);
-    CHECK(std::count_if(lesson.replies.begin(), lesson.replies.end(), [](const Reply& it) {
-            return it.right;
+    CHECK(lesson.answers.size() >= 2);
+    CHECK(lesson.answers.size() <= 3);
+    CHECK(std::count_if(lesson.answers.begin(), lesson.answers.end(), [](const QuizAnswer& answer) {
+            return answer.is_correct;
           }) == 1);
-    for (const Reply& reply : lesson.replies) {
-      CHECK(reply.why.size() > 20);
+    for (const QuizAnswer& answer : lesson.answers) {
+      CHECK(answer.explanation.size() > 20);
     }
     CHECK(std::count(lesson.text.begin(), lesson.text.end(), '.') +
               std::count(lesson.text.begin(), lesson.text.end(), '?') <=
@@ -138,20 +139,20 @@ TEST_CASE("each question has one right answer, and a reason for every one") {
 }
 
 TEST_CASE("the cluster needs no more memory after hours, also with a node cut off or down") {
-  Class room;
+  LessonFixture fixture;
   for (const Lesson& lesson : all_lessons()) {
-    room.go_through(lesson);
+    fixture.run_lesson(lesson);
   }
-  room.cluster.cut_off(0);
-  room.cluster.stop(1);
-  room.wait(std::chrono::minutes(10));
+  fixture.cluster.partition(0);
+  fixture.cluster.stop(1);
+  fixture.advance(std::chrono::minutes(10));
   const std::size_t before = bytes_in_use();
   if (before == 0) {
     test::skip("this allocator does not report the bytes in use");
     return;
   }
-  room.cluster.run_until(room.cluster.now() + std::chrono::hours(6));
+  fixture.cluster.run_until(fixture.cluster.now() + std::chrono::hours(6));
   CHECK(bytes_in_use() < before + 64 * 1024);
 }
 
-}  // namespace graftd::sim
+}  // namespace graftd::lessons

@@ -9,22 +9,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+using namespace graftd::logging;
 using namespace graftd;
 
 namespace {
 
-std::string sample_line(LogShape shape) {
-  const LogMessage message{"peer lost",
-                           {{"term", std::uint64_t{7}},
-                            {"peer", "node1"},
-                            {"empty", ""},
-                            {"error", "a \"word\"\nand more"}}};
-  const std::string body = format_message(message, shape.format);
-  return log_line(shape,
-                  {.level = LogLevel::warn,
-                   .at = std::chrono::system_clock::time_point(std::chrono::milliseconds(1007)),
-                   .node = "node0",
-                   .body = body});
+std::string sample_line(Layout style) {
+  const Message message{"peer lost",
+                        {{"term", std::uint64_t{7}},
+                         {"peer", "node1"},
+                         {"empty", ""},
+                         {"error", "a \"word\"\nand more"}}};
+  const std::string body = format_message(message, style.format);
+  return format_line(
+      style,
+      {.level = Level::warn,
+       .time = std::chrono::system_clock::time_point(std::chrono::milliseconds(1007)),
+       .node = "node0",
+       .body = body});
 }
 
 }  // namespace
@@ -38,23 +40,23 @@ TEST_CASE("a line is a message plus fields, as text, as JSON and for the journal
       R"({"time":"1970-01-01T00:00:01.007Z","level":"warning","node":"node0",)"
       R"("msg":"peer lost","term":7,"peer":"node1","error":"a \"word\"\nand more"})"
       "\n";
-  CHECK(sample_line({.format = LogFormat::json}) == json);
-  CHECK(sample_line({.format = LogFormat::json, .journal = true}) == "<4>" + json);
+  CHECK(sample_line({.format = Format::json}) == json);
+  CHECK(sample_line({.format = Format::json, .journal = true}) == "<4>" + json);
 }
 
 TEST_CASE("the journal is told from a file that only looks like it") {
   std::array<int, 2> pipe_ends{};
   REQUIRE(::pipe(pipe_ends.data()) == 0);
 
-  struct stat facts {};
+  struct stat info {};
 
-  REQUIRE(::fstat(pipe_ends[1], &facts) == 0);
-  const std::string stream = std::to_string(facts.st_dev) + ":" + std::to_string(facts.st_ino);
-  CHECK(leads_to_journal(pipe_ends[1], stream));
-  CHECK_FALSE(leads_to_journal(pipe_ends[1], stream + "1"));
-  CHECK_FALSE(leads_to_journal(pipe_ends[1], std::nullopt));
-  CHECK_FALSE(leads_to_journal(pipe_ends[1], ""));
+  REQUIRE(::fstat(pipe_ends[1], &info) == 0);
+  const std::string stream = std::to_string(info.st_dev) + ":" + std::to_string(info.st_ino);
+  CHECK(is_journal_stream(pipe_ends[1], stream));
+  CHECK_FALSE(is_journal_stream(pipe_ends[1], stream + "1"));
+  CHECK_FALSE(is_journal_stream(pipe_ends[1], std::nullopt));
+  CHECK_FALSE(is_journal_stream(pipe_ends[1], ""));
   ::close(pipe_ends[0]);
   ::close(pipe_ends[1]);
-  CHECK_FALSE(leads_to_journal(pipe_ends[1], stream));
+  CHECK_FALSE(is_journal_stream(pipe_ends[1], stream));
 }

@@ -5,27 +5,28 @@
 #include <chrono>
 #include <string>
 
+using namespace graftd::logging;
 using namespace graftd;
 
 TEST_CASE("faults that last and take turns are told once in ten minutes") {
-  Repetition repetition;
-  const Repetition::Clock::time_point start{};
-  CHECK(repetition.is_new("a", start));
-  CHECK(repetition.is_new("b", start));
+  Deduplicator filter;
+  const Deduplicator::Clock::time_point start{};
+  CHECK(filter.is_new("a", start));
+  CHECK(filter.is_new("b", start));
   for (int minute = 1; minute < 10; ++minute) {
-    CHECK_FALSE(repetition.is_new("a", start + std::chrono::minutes(minute)));
-    CHECK_FALSE(repetition.is_new("b", start + std::chrono::minutes(minute)));
+    CHECK_FALSE(filter.is_new("a", start + std::chrono::minutes(minute)));
+    CHECK_FALSE(filter.is_new("b", start + std::chrono::minutes(minute)));
   }
-  CHECK(repetition.is_new("a", start + std::chrono::minutes(10)));
-  CHECK_FALSE(repetition.is_new("a", start + std::chrono::minutes(11)));
+  CHECK(filter.is_new("a", start + std::chrono::minutes(10)));
+  CHECK_FALSE(filter.is_new("a", start + std::chrono::minutes(11)));
 }
 
 TEST_CASE("what was said longest ago is forgotten first") {
-  Repetition repetition;
-  const Repetition::Clock::time_point start{};
-  for (std::size_t i = 0; i <= Repetition::sentences_max; ++i) {
-    CHECK(repetition.is_new(std::to_string(i), start + std::chrono::milliseconds(i)));
+  Deduplicator filter;
+  const Deduplicator::Clock::time_point start{};
+  for (std::size_t i = 0; i <= Deduplicator::messages_max; ++i) {
+    CHECK(filter.is_new(std::to_string(i), start + std::chrono::milliseconds(i)));
   }
-  CHECK_FALSE(repetition.is_new("1", start + std::chrono::seconds(1)));
-  CHECK(repetition.is_new("0", start + std::chrono::seconds(1)));
+  CHECK_FALSE(filter.is_new("1", start + std::chrono::seconds(1)));
+  CHECK(filter.is_new("0", start + std::chrono::seconds(1)));
 }

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+using namespace graftd::migrate;
 using namespace graftd;
 
 TEST_CASE("behind a key and the next there is room for no other, whatever bytes it has") {

@@ -15,8 +15,8 @@ using std::chrono::milliseconds;
 const std::string a2 = "key:'k/a' create_revision:2 mod_revision:2 version:1 value:'1'";
 const std::string b4 = "key:'k/b' create_revision:4 mod_revision:4 version:1 value:'2'";
 const std::string a4 = "key:'k/a' create_revision:2 mod_revision:4 version:2 value:'3'";
-const std::string whole_prefix = "key:'k/' range_end:'k0' ";
-const std::string from_start = whole_prefix + "start_revision:2 ";
+const std::string full_prefix = "key:'k/' range_end:'k0' ";
+const std::string from_start = full_prefix + "start_revision:2 ";
 
 std::string put_event(const std::string& kv, const std::string& previous = "") {
   return "events { kv {" + kv + "} " + (previous.empty() ? "" : "prev_kv {" + previous + "}") + "}";
@@ -90,9 +90,9 @@ struct Example {
   }
 
   // Returns the names of the violated rules.
-  std::string rules() const {
+  std::string violated_rules() const {
     std::string names;
-    for (const auto& [rule, found] : check_history(history).violations) {
+    for (const auto& [rule, violations] : check_history(history).violations) {
       names += (names.empty() ? "" : " ") + rule;
     }
     return names;
@@ -102,24 +102,25 @@ struct Example {
   Duration now{};
 };
 
-std::string rules_of_watch(const std::string& request, const std::vector<std::string>& responses) {
+std::string watch_violations(const std::string& request,
+                             const std::vector<std::string>& responses) {
   Example example;
   example.watch(request, responses);
-  return example.rules();
+  return example.violated_rules();
 }
 
 TEST_CASE_FIXTURE(Example, "a correct but short history is inconclusive") {
   read_a("", a4, 5);
   read_a("revision:3", a2, 5);
   read_a("serializable:true", a2, 3);
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
   CHECK(check_history(history).verdict() == Verdict::inconclusive);
   CHECK(check_history(history).checked.at("watch events") == 4);
 }
 
 TEST_CASE_FIXTURE(Example, "a header that is ahead of the data is reported with both revisions") {
   read_a("serializable:true", a2, 4);
-  CHECK(rules() == "header-revision");
+  CHECK(violated_rules() == "header-revision");
   const std::string text = to_text(check_history(history));
   CHECK(text.find("header revision 4 and the data of revision 3") != std::string::npos);
   CHECK(text.ends_with("fail: header-revision (1)\n"));
@@ -130,31 +131,31 @@ TEST_CASE_FIXTURE(Example, "responses must match the model") {
   SUBCASE("a write") {
     history.kv_calls[2].response.mutable_response_delete_range()->set_deleted(2);
   }
-  CHECK(rules() == "response");
+  CHECK(violated_rules() == "response");
 }
 
 TEST_CASE_FIXTURE(Example, "a linearizable read may be old only if it overlaps the write") {
   KvCall& read = read_a("", a4, 4);
-  CHECK(rules() == "stale-revision");
+  CHECK(violated_rules() == "stale-revision");
   read.sent = history.kv_calls[2].sent;
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
 }
 
 TEST_CASE_FIXTURE(Example, "the header of a read at a past revision must be current") {
   read_a("revision:2", a2, 2);
-  CHECK(rules() == "stale-revision");
+  CHECK(violated_rules() == "stale-revision");
 }
 
 TEST_CASE_FIXTURE(Example, "a header must not name a revision that a later write creates") {
   read_a("", a4, 6);
   call("request_delete_range { key:'k/a' }", "response_delete_range { deleted:1 }", 6);
   deliver(delete_event("k/a", 6));
-  CHECK(rules() == "future-revision");
+  CHECK(violated_rules() == "future-revision");
 }
 
 TEST_CASE_FIXTURE(Example, "two writes must not share a revision") {
   call("request_put { key:'k/c' value:'4' }", "response_put {}", 5);
-  CHECK(rules() == "write-revision");
+  CHECK(violated_rules() == "write-revision");
 }
 
 TEST_CASE_FIXTURE(Example, "a write with an unknown outcome takes effect at most once") {
@@ -162,37 +163,37 @@ TEST_CASE_FIXTURE(Example, "a write with an unknown outcome takes effect at most
   KvCall& write = call("request_put { key:'k/a' value:'4' }", "", 0);
   write.result = Result::unknown;
   read_a("", a4, 5);
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
   deliver(put_event(a6));
   read_a("", a6, 6);
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
   SUBCASE("rejected") { write.result = Result::lease_not_found; }
   SUBCASE("twice") {
     deliver(put_event("key:'k/a' create_revision:2 mod_revision:7 version:4 value:'4'"));
   }
-  CHECK(rules() == "unexplained-write");
+  CHECK(violated_rules() == "unexplained-write");
 }
 
 TEST_CASE_FIXTURE(Example, "a delete needs a cause") {
   KvCall& write = call("request_delete_range { key:'k/c' }", "", 0);
   write.result = Result::unknown;
   deliver(delete_event("k/a", 6));
-  CHECK(rules() == "unexplained-write");
+  CHECK(violated_rules() == "unexplained-write");
   write.request.mutable_request_delete_range()->set_key("k/a");
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
 }
 
 TEST_CASE_FIXTURE(Example, "reads beyond what the watches delivered are not compared") {
   read_a("", a2, 9);
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
 }
 
 TEST_CASE_FIXTURE(Example, "a read below a compaction must fail") {
   compact(4);
   read_a("revision:4", a4, 5);
-  CHECK(rules() == "");
+  CHECK(violated_rules() == "");
   read_a("revision:3", a2, 5);
-  CHECK(rules() == "compacted-read");
+  CHECK(violated_rules() == "compacted-read");
 }
 
 TEST_CASE_FIXTURE(Example, "a lease ends by revocation or after its TTL") {
@@ -213,55 +214,57 @@ TEST_CASE_FIXTURE(Example, "a lease ends by revocation or after its TTL") {
     expected = "lease-revoke";
   }
   deliver(delete_event("k/c", 7));
-  CHECK(rules() == expected);
+  CHECK(violated_rules() == expected);
 }
 
 TEST_CASE("a watch delivers each matching event once, in order, and by whole revisions") {
-  CHECK(rules_of_watch(from_start, {events2}) == "");
-  CHECK(rules_of_watch(from_start + "filters:NOPUT", {events5}) == "");
-  CHECK(rules_of_watch("key:'k/b'", {put_event(b4), events5}) == "");
-  CHECK(rules_of_watch(from_start, {events2, events5}) == "watch-complete");
-  CHECK(rules_of_watch(from_start, {events2, put_event(b4), events5}) == "watch-complete");
-  CHECK(rules_of_watch(from_start, {events2, events4, events2}) == "watch-unique");
-  CHECK(rules_of_watch(from_start, {events2, events2}) == "watch-unique");
-  CHECK(rules_of_watch(whole_prefix + "start_revision:5", {events4}) == "watch-order");
-  CHECK(rules_of_watch(from_start, {events2, put_event(b4), put_event(a4)}) == "watch-atomic");
-  CHECK(rules_of_watch(from_start, {events2, put_event(a4) + put_event(b4)}) == "watch-txn-order");
-  CHECK(rules_of_watch("key:'k/b'", {events2}) == "watch-event");
+  CHECK(watch_violations(from_start, {events2}) == "");
+  CHECK(watch_violations(from_start + "filters:NOPUT", {events5}) == "");
+  CHECK(watch_violations("key:'k/b'", {put_event(b4), events5}) == "");
+  CHECK(watch_violations(from_start, {events2, events5}) == "watch-complete");
+  CHECK(watch_violations(from_start, {events2, put_event(b4), events5}) == "watch-complete");
+  CHECK(watch_violations(from_start, {events2, events4, events2}) == "watch-unique");
+  CHECK(watch_violations(from_start, {events2, events2}) == "watch-unique");
+  CHECK(watch_violations(full_prefix + "start_revision:5", {events4}) == "watch-order");
+  CHECK(watch_violations(from_start, {events2, put_event(b4), put_event(a4)}) == "watch-atomic");
+  CHECK(watch_violations(from_start, {events2, put_event(a4) + put_event(b4)}) ==
+        "watch-txn-order");
+  CHECK(watch_violations("key:'k/b'", {events2}) == "watch-event");
 }
 
 TEST_CASE_FIXTURE(Example, "a watch that stops delivering is incomplete") {
   watch(from_start, {events2, events4}).overdue_revision = 5;
-  CHECK(rules() == "watch-complete");
+  CHECK(violated_rules() == "watch-complete");
 }
 
 TEST_CASE("prev_kv is correct, and is missing only after a compaction") {
   const std::string request = "key:'k/a' start_revision:4 prev_kv:true";
-  CHECK(rules_of_watch(request, {put_event(a4, a2)}) == "");
-  CHECK(rules_of_watch(request, {put_event(a4, a4)}) == "watch-prev-kv");
-  CHECK(rules_of_watch(request, {put_event(a4)}) == "watch-prev-kv-missing");
+  CHECK(watch_violations(request, {put_event(a4, a2)}) == "");
+  CHECK(watch_violations(request, {put_event(a4, a4)}) == "watch-prev-kv");
+  CHECK(watch_violations(request, {put_event(a4)}) == "watch-prev-kv-missing");
   Example example;
   example.compact(4);
   example.watch(request, {put_event(a4)});
-  CHECK(example.rules() == "");
+  CHECK(example.violated_rules() == "");
 }
 
 TEST_CASE("a progress notification lies between delivered and undelivered events") {
-  CHECK(rules_of_watch(from_start, {events2, progress_at(3), events4, progress_at(4)}) == "");
-  CHECK(rules_of_watch(from_start, {events2, progress_at(4), events4}) == "watch-progress-ahead");
-  CHECK(rules_of_watch(from_start, {events2, events4, progress_at(3)}) == "watch-progress-behind");
+  CHECK(watch_violations(from_start, {events2, progress_at(3), events4, progress_at(4)}) == "");
+  CHECK(watch_violations(from_start, {events2, progress_at(4), events4}) == "watch-progress-ahead");
+  CHECK(watch_violations(from_start, {events2, events4, progress_at(3)}) ==
+        "watch-progress-behind");
 }
 
 TEST_CASE_FIXTURE(Example, "a watch that starts at the compacted revision receives deletes") {
   compact(5);
-  watch(whole_prefix + "start_revision:5", {progress_at(5)});
-  CHECK(rules() == "watch-compacted-delete");
+  watch(full_prefix + "start_revision:5", {progress_at(5)});
+  CHECK(violated_rules() == "watch-compacted-delete");
 }
 
 TEST_CASE("a watch is canceled only if it needs a revision below the compaction") {
   const std::string canceled = "canceled:true compact_revision:4";
-  CHECK(rules_of_watch(whole_prefix + "start_revision:3", {canceled}) == "");
-  CHECK(rules_of_watch(whole_prefix + "start_revision:4", {canceled}) == "watch-compact-revision");
+  CHECK(watch_violations(full_prefix + "start_revision:3", {canceled}) == "");
+  CHECK(watch_violations(full_prefix + "start_revision:4", {canceled}) == "watch-compact-revision");
 }
 
 TEST_CASE_FIXTURE(Example, "a compaction cancels an idle watch only if its member may lag") {
@@ -278,7 +281,7 @@ TEST_CASE_FIXTURE(Example, "a compaction cancels an idle watch only if its membe
   SUBCASE("the member did not acknowledge the compaction") { compaction.result = Result::unknown; }
   SUBCASE("the member may have fallen behind since") { now += milliseconds(2000); }
   receive(stream, "canceled:true compact_revision:4");
-  CHECK(rules() == expected);
+  CHECK(violated_rules() == expected);
 }
 
 }  // namespace

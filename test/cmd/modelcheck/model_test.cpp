@@ -61,15 +61,15 @@ TEST_CASE("a compare holds for all keys of its range, and never for the value of
 }
 
 TEST_CASE("reads in a transaction see its writes, but nested compares do not") {
-  const Execution done = on_three_keys(R"(request_txn {
+  const Execution execution = on_three_keys(R"(request_txn {
     success { request_delete_range { key:'c' } }
     success { request_txn { compare { key:'c' target:VERSION result:EQUAL version:1 }
                             success { request_put { key:'a' value:'new' } } } }
     success { request_range { key:'a' range_end:'d' count_only:true } } })");
-  CHECK(done.response.response_txn().responses(2).response_range().count() == 2);
-  REQUIRE(done.events.size() == 2);
-  CHECK(done.events[0].kv().ShortDebugString() == R"(key: "c" mod_revision: 7)");
-  CHECK(done.events[1].kv().ShortDebugString() ==
+  CHECK(execution.response.response_txn().responses(2).response_range().count() == 2);
+  REQUIRE(execution.events.size() == 2);
+  CHECK(execution.events[0].kv().ShortDebugString() == R"(key: "c" mod_revision: 7)");
+  CHECK(execution.events[1].kv().ShortDebugString() ==
         R"(key: "a" create_revision: 2 mod_revision: 7 version: 3 value: "new")");
 }
 

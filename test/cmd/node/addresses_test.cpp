@@ -2,21 +2,23 @@
 
 #include <doctest/doctest.h>
 
+using namespace graftd::node;
 using namespace graftd;
 
 TEST_CASE("a member that others reach over a network does not withdraw to loopback") {
-  NodeOptions options;
+  Options options;
   options.id = {"a"};
   Configuration members;
   members.members[{"a"}].raft_address = "10.0.0.1:12000";
-  CHECK(out_of_reach_sentence(members, options).empty());
+  CHECK(loopback_conflict_message(members, options).empty());
   members.members[{"b"}].raft_address = "127.0.0.1:12001";
-  CHECK(out_of_reach_sentence(members, options).starts_with("the other members reach a at 10."));
+  CHECK(
+      loopback_conflict_message(members, options).starts_with("the other members reach a at 10."));
   options.loopback_only = false;
-  CHECK(out_of_reach_sentence(members, options).empty());
+  CHECK(loopback_conflict_message(members, options).empty());
   options.loopback_only = true;
   options.id = {"b"};
-  CHECK(out_of_reach_sentence(members, options).empty());
+  CHECK(loopback_conflict_message(members, options).empty());
 }
 
 TEST_CASE("a member of another machine that tells an address of this one is named") {
@@ -24,9 +26,9 @@ TEST_CASE("a member of another machine that tells an address of this one is name
   members.members[NodeId{"node0"}] = {.raft_address = "127.0.0.1:12000"};
   members.members[NodeId{"node1"}] = {.raft_address = "127.0.0.1:12001"};
   members.members[NodeId{"node2"}] = {.raft_address = "203.0.113.7:12000"};
-  const auto sentences = addresses_that_lead_here(members, NodeId{"node1"}, {"203.0.113.1", 11000});
-  REQUIRE(sentences.size() == 1);
-  CHECK(sentences[0].starts_with("node0 advertises the peer address 127.0.0.1:12000, "));
-  CHECK(sentences[0].find("start node0 with -raddr") != std::string::npos);
-  CHECK(addresses_that_lead_here(members, NodeId{"node1"}, {"127.0.0.1", 11000}).empty());
+  const auto warnings = find_address_conflicts(members, NodeId{"node1"}, {"203.0.113.1", 11000});
+  REQUIRE(warnings.size() == 1);
+  CHECK(warnings[0].starts_with("node0 advertises the peer address 127.0.0.1:12000, "));
+  CHECK(warnings[0].find("start node0 with -raddr") != std::string::npos);
+  CHECK(find_address_conflicts(members, NodeId{"node1"}, {"127.0.0.1", 11000}).empty());
 }

@@ -4,6 +4,8 @@
 
 #include <string>
 
+using namespace graftd::node;
+
 namespace graftd::bootstrap_machine_test {
 
 using State = BootstrapMachine::State;
@@ -31,8 +33,8 @@ View uncommitted(std::size_t count) {
 
 // Returns the error message for a request, or an empty string if it is accepted.
 std::string rejection(BootstrapMachine& machine, Access access, const View& view) {
-  const std::optional<Refused> error = machine.on_request(access, view);
-  CHECK((!error || error->code == ErrorCode::no_quorum));
+  const std::optional<kv::Error> error = machine.on_request(access, view);
+  CHECK((!error || error->code == kv::ErrorCode::no_quorum));
   return error ? error->message : "";
 }
 

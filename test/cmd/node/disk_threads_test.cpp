@@ -7,13 +7,13 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::node {
 
 namespace {
 
-Write some_write() {
-  Write write;
-  write.hard_state = HardState{{7}, std::nullopt};
+raft::LogWrite sample_write() {
+  raft::LogWrite write;
+  write.hard_state = raft::HardState{{7}, std::nullopt};
   return write;
 }
 
@@ -21,31 +21,33 @@ Write some_write() {
 
 TEST_CASE("D8: a write that finds no space is tried again, and is done once there is some") {
   std::atomic<int> attempts = 0;
-  std::string looks;
+  std::string space_checks;
   std::promise<void> done;
   {
-    DiskThread disk({.write = [&](const Write&) { return ++attempts == 3; },
-                     .look = [&](bool refused) { looks += refused ? "full " : "ok "; }});
-    disk.submit(some_write(), [&](Duration) { done.set_value(); });
+    LogWriterThread disk(
+        {.try_write = [&](const raft::LogWrite&) { return ++attempts == 3; },
+         .check_space =
+             [&](bool write_failed) { space_checks += write_failed ? "full " : "ok "; }});
+    disk.submit(sample_write(), [&](Duration) { done.set_value(); });
     done.get_future().wait();
   }
   CHECK(attempts == 3);
-  CHECK(looks.find("full full ok ") != std::string::npos);
+  CHECK(space_checks.find("full full ok ") != std::string::npos);
 }
 
 TEST_CASE("D8: a node that ends does not wait for space") {
-  std::promise<void> tried;
+  std::promise<void> attempted;
   bool done = false;
   {
     bool first = true;
-    DiskThread disk({.write = [&](const Write&) {
+    LogWriterThread disk({.try_write = [&](const raft::LogWrite&) {
       if (std::exchange(first, false)) {
-        tried.set_value();
+        attempted.set_value();
       }
       return false;
     }});
-    disk.submit(some_write(), [&](Duration) { done = true; });
-    tried.get_future().wait();
+    disk.submit(sample_write(), [&](Duration) { done = true; });
+    attempted.get_future().wait();
   }
   CHECK_FALSE(done);
 }
@@ -54,49 +56,49 @@ TEST_CASE("what can wait is done after the report, and before the next write") {
   std::string order;
   std::promise<void> done;
   {
-    DiskThread disk({.write =
-                         [&](const Write&) {
-                           order += "write ";
-                           return true;
-                         },
-                     .tidy = [&] { order += "tidy "; }});
-    disk.submit(some_write(), [&](Duration) {
+    LogWriterThread disk({.try_write =
+                              [&](const raft::LogWrite&) {
+                                order += "write ";
+                                return true;
+                              },
+                          .run_maintenance = [&] { order += "tidy "; }});
+    disk.submit(sample_write(), [&](Duration) {
       order += "report ";
       done.set_value();
     });
     done.get_future().wait();
-    std::promise<void> again;
-    disk.submit(some_write(), [&](Duration) { again.set_value(); });
-    again.get_future().wait();
+    std::promise<void> second_done;
+    disk.submit(sample_write(), [&](Duration) { second_done.set_value(); });
+    second_done.get_future().wait();
   }
   CHECK(order == "write report tidy write tidy ");
 }
 
 TEST_CASE("the space is low below the reserve, and enough again at twice of it") {
-  constexpr std::uint64_t plenty = std::uint64_t{1} << 60;
-  SpaceWatch small("/", 0);
-  CHECK_FALSE(small.look(false).has_value());
-  CHECK(small.look(true)->space == DiskSpace::none);
-  CHECK_FALSE(small.look(true).has_value());
-  CHECK(small.look(false)->space == DiskSpace::enough);
+  constexpr std::uint64_t huge_reserve = std::uint64_t{1} << 60;
+  DiskSpaceMonitor small("/", 0);
+  CHECK_FALSE(small.check(false).has_value());
+  CHECK(small.check(true)->space == DiskSpace::none);
+  CHECK_FALSE(small.check(true).has_value());
+  CHECK(small.check(false)->space == DiskSpace::enough);
 
-  SpaceWatch large("/", plenty);
-  const std::optional<SpaceLeft> low = large.look(false);
+  DiskSpaceMonitor large("/", huge_reserve);
+  const std::optional<replica::DiskSpaceChange> low = large.check(false);
   REQUIRE(low.has_value());
   CHECK(low->space == DiskSpace::low);
   CHECK(low->free_bytes > 0);
-  CHECK(low->free_bytes < plenty);
-  CHECK(large.look(true)->space == DiskSpace::none);
-  CHECK(large.look(false)->space == DiskSpace::low);
+  CHECK(low->free_bytes < huge_reserve);
+  CHECK(large.check(true)->space == DiskSpace::none);
+  CHECK(large.check(false)->space == DiskSpace::low);
 
   // Between one and two reserves: low only for who was there.
-  SpaceWatch between("/", low->free_bytes / 4 * 3);
-  CHECK_FALSE(between.look(false).has_value());
-  CHECK(between.look(true)->space == DiskSpace::none);
-  CHECK(between.look(false)->space == DiskSpace::low);
+  DiskSpaceMonitor between("/", low->free_bytes / 4 * 3);
+  CHECK_FALSE(between.check(false).has_value());
+  CHECK(between.check(true)->space == DiskSpace::none);
+  CHECK(between.check(false)->space == DiskSpace::low);
 
-  SpaceWatch unknown("/no such place", plenty);
-  CHECK_FALSE(unknown.look(false).has_value());
+  DiskSpaceMonitor unknown("/no such place", huge_reserve);
+  CHECK_FALSE(unknown.check(false).has_value());
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

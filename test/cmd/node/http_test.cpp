@@ -6,16 +6,18 @@
 
 #include <string>
 
+using namespace graftd::node;
+
 namespace graftd::test {
 
 TEST_CASE("a page of another site gets nothing from any path of a node") {
-  NodeOptions options;
-  options.hosts = {"kv.example"};
-  const ServerThread server(http_options_of(options));
+  Options options;
+  options.allowed_hosts = {"kv.example"};
+  const ServerThread server(make_http_options(options));
   const auto status_for = [&](const std::string& method_and_path, const std::string& headers) {
     RawClient client(server.port());
     client.send(method_and_path + " HTTP/1.1\r\nContent-Length: 0\r\n" + headers + "\r\n");
-    return status_of(client.answer());
+    return status_of(client.read_response());
   };
   for (const char* request : {"POST /key",
                               "GET /key/a",

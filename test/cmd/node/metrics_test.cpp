@@ -12,51 +12,55 @@
 #include <set>
 #include <string>
 
+using namespace graftd::node;
+
 namespace graftd::test {
 
 namespace {
 
 // What a leader says that has one follower and has seen some trouble.
-std::string metrics_of_leader() {
-  const NodeOptions options;
+std::string leader_metrics() {
+  const Options options;
   const std::map<std::string, std::uint64_t> dropped = {{"down", 4}};
-  RequestTimes requests;
-  requests.add(RequestKind::write, Applied{{1}}, std::chrono::milliseconds(3));
-  requests.add(RequestKind::write, Refused{ErrorCode::no_quorum, ""}, std::chrono::seconds(5));
-  requests.add(RequestKind::read, Unknown{}, std::chrono::seconds(5));
-  const Histogram syncs;
-  HttpTimes times(api_route_names().size());
-  times.add(1, 200, std::chrono::milliseconds(4));
-  const NodeFigures figures{
+  RequestStats requests;
+  requests.record(RequestKind::write, kv::AppliedResponse{{1}}, std::chrono::milliseconds(3));
+  requests.record(
+      RequestKind::write, kv::Error{kv::ErrorCode::no_quorum, ""}, std::chrono::seconds(5));
+  requests.record(RequestKind::read, kv::UnknownOutcome{}, std::chrono::seconds(5));
+  const net::Histogram syncs;
+  http::LatencyMetrics latencies(api::list_routes().size());
+  latencies.observe(1, 200, std::chrono::milliseconds(4));
+  const MetricsInput stats{
       .options = options,
-      .status = {.id = {"node0"}, .role = RoleName::leader, .refused_messages = 5},
+      .status = {.id = {"node0"}, .role = RaftRole::leader, .rejected_messages = 5},
       .members = {{{.id = {"node0"}, .member = {.role = MemberRole::voter}},
                    {.id = {"node1"}, .member = {.role = MemberRole::learner}, .lag = 7}}},
-      .peers = {.traffic = {{{"node1"}, {.received_bytes = 8, .sent_bytes = 9}}}, .turned_away = 6},
+      .peers = {.traffic = {{{"node1"}, {.received_bytes = 8, .sent_bytes = 9}}},
+                .rejected_connections = 6},
       .dropped_messages = dropped,
-      .http = {.times = times.read()},
+      .http = {.latencies = latencies.snapshot()},
       .requests = requests,
-      .syncs = syncs,
+      .log_write_latencies = syncs,
       .events = {}};
-  MetricsText text;
-  add_metrics(text, figures);
-  ProcessMetrics().add_to(text);
-  return std::move(text).answer().body;
+  metrics::TextWriter text;
+  add_metrics(text, stats);
+  metrics::ProcessMetrics().add_to(text);
+  return std::move(text).to_response().body;
 }
 
 std::set<std::string> all_matches(const std::string& text, const char* pattern) {
-  const std::regex wanted(pattern);
-  std::set<std::string> found;
-  for (std::sregex_iterator at(text.begin(), text.end(), wanted), end; at != end; ++at) {
-    found.insert((*at)[1]);
+  const std::regex regex(pattern);
+  std::set<std::string> matches;
+  for (std::sregex_iterator it(text.begin(), text.end(), regex), end; it != end; ++it) {
+    matches.insert((*it)[1]);
   }
-  return found;
+  return matches;
 }
 
 }  // namespace
 
 TEST_CASE("the metrics of a node say what its figures are") {
-  const std::string text = metrics_of_leader();
+  const std::string text = leader_metrics();
   for (const char* line : {
            "graftd_role{role=\"leader\"} 1",
            "graftd_role{role=\"follower\"} 0",
@@ -82,16 +86,16 @@ TEST_CASE("the metrics of a node say what its figures are") {
 }
 
 TEST_CASE("the page on monitoring has all metrics of a node, and no others") {
-  std::ifstream file(test::source_folder() / "docs/operations/monitoring.md");
-  const std::string page(std::istreambuf_iterator<char>(file), {});
-  const auto shown = all_matches(page, R"(\| `((?:graftd_(?!vizor_)|process_)[a-z_]+)`)");
-  const auto told = all_matches(metrics_of_leader(), "# TYPE ([a-z_]+) ");
-  CHECK(shown.size() > 40);
-  for (const std::string& name : told) {
-    CHECK_MESSAGE(shown.contains(name), name << " is missing there");
+  std::ifstream file(source_directory() / "docs/operations/monitoring.md");
+  const std::string document(std::istreambuf_iterator<char>(file), {});
+  const auto documented = all_matches(document, R"(\| `((?:graftd_(?!vizor_)|process_)[a-z_]+)`)");
+  const auto exported = all_matches(leader_metrics(), "# TYPE ([a-z_]+) ");
+  CHECK(documented.size() > 40);
+  for (const std::string& name : exported) {
+    CHECK_MESSAGE(documented.contains(name), name << " is missing there");
   }
-  for (const std::string& name : shown) {
-    CHECK_MESSAGE(told.contains(name), name << " is no metric of a node");
+  for (const std::string& name : documented) {
+    CHECK_MESSAGE(exported.contains(name), name << " is no metric of a node");
   }
 }
 

@@ -4,30 +4,30 @@
 
 #include <unistd.h>
 
-namespace graftd {
+namespace graftd::node {
 
 TEST_CASE("events go where they were asked for, and nowhere else") {
-  NodeOptions options;
-  CHECK(stream_options_of(options).descriptor == -1);
-  CHECK(stream_options_of(options).file.empty());
+  Options options;
+  CHECK(make_event_stream_options(options).descriptor == -1);
+  CHECK(make_event_stream_options(options).file.empty());
   options.events_file = "-";
-  CHECK(stream_options_of(options).descriptor == STDOUT_FILENO);
-  CHECK(stream_options_of(options).file.empty());
+  CHECK(make_event_stream_options(options).descriptor == STDOUT_FILENO);
+  CHECK(make_event_stream_options(options).file.empty());
   options.events_file = "events.ndjson";
   options.vizor_url = "http://127.0.0.1:8090";
-  const EventStreamOptions stream = stream_options_of(options);
+  const sinks::Options stream = make_event_stream_options(options);
   CHECK(stream.descriptor == -1);
   CHECK(stream.file == "events.ndjson");
   CHECK(stream.vizor == "http://127.0.0.1:8090");
 }
 
 TEST_CASE("events gather longer where no page waits for them") {
-  NodeOptions options;
-  const auto alone = stream_options_of(options).gathering;
+  Options options;
+  const auto without_vizor = make_event_stream_options(options).batch_delay;
   options.vizor_url = "http://127.0.0.1:8090";
-  const auto watched = stream_options_of(options).gathering;
-  CHECK(watched == EventStreamOptions{}.gathering);
-  CHECK(alone >= 4 * watched);
+  const auto with_vizor = make_event_stream_options(options).batch_delay;
+  CHECK(with_vizor == sinks::Options{}.batch_delay);
+  CHECK(without_vizor >= 4 * with_vizor);
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -4,19 +4,19 @@
 
 #include <chrono>
 
-namespace graftd {
+namespace graftd::node {
 
 TEST_CASE("a clock that is centuries off uses no starts up") {
   using std::chrono::system_clock;
-  const auto at = [](std::chrono::hours since_1970) {
-    return start_at(system_clock::time_point(since_1970));
+  const auto incarnation_for = [](std::chrono::hours since_1970) {
+    return incarnation_at(system_clock::time_point(since_1970));
   };
   constexpr std::chrono::hours year(8766);
-  CHECK(at(50 * year) < at(51 * year));
-  const Incarnation latest = at(290 * year);
-  CHECK(latest == at(291 * year));
-  CHECK(latest.value + 1'000'000 < start_max.value);
-  CHECK(at(-year) == Incarnation{0});
+  CHECK(incarnation_for(50 * year) < incarnation_for(51 * year));
+  const Incarnation latest = incarnation_for(290 * year);
+  CHECK(latest == incarnation_for(291 * year));
+  CHECK(latest.value + 1'000'000 < incarnation_max.value);
+  CHECK(incarnation_for(-year) == Incarnation{0});
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

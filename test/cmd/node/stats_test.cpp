@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace graftd {
+namespace graftd::node {
 
 TEST_CASE("a stall is reported once, and only when a tick is long overdue") {
   using std::chrono::milliseconds;
@@ -19,4 +19,4 @@ TEST_CASE("a stall is reported once, and only when a tick is long overdue") {
   CHECK(detector.last_activity() == at(20000));
 }
 
-}  // namespace graftd
+}  // namespace graftd::node

@@ -6,19 +6,21 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::nodelog;
 using namespace graftd;
 
 namespace {
 
 using Lines = std::vector<std::string>;
 
-struct Told {
+struct LimiterFixture {
   Lines lines;
-  Pace pace{
-      [this](LogLevel, const LogMessage& message) { lines.push_back(format_message(message)); }};
+  RateLimiter limiter{[this](logging::Level, const logging::Message& message) {
+    lines.push_back(logging::format_message(message));
+  }};
 
-  void tell(const std::string& topic, const std::string& sentence, int second) {
-    pace.tell(topic, LogLevel::info, LogMessage{sentence}, at(second));
+  void log(const std::string& topic, const std::string& message, int second) {
+    limiter.submit(topic, logging::Level::info, logging::Message{message}, at(second));
   }
 
   static Instant at(int second) { return Instant(std::chrono::seconds(1000 + second)); }
@@ -27,50 +29,50 @@ struct Told {
 }  // namespace
 
 TEST_CASE("the same is said once a minute, and a last time when it is still so") {
-  Told told;
+  LimiterFixture fixture;
   for (int second = 0; second < 59; ++second) {
-    told.tell("a", "it burns", second);
-    told.pace.look(Told::at(second));
+    fixture.log("a", "it burns", second);
+    fixture.limiter.on_tick(LimiterFixture::at(second));
   }
-  CHECK(told.lines == Lines{"it burns"});
-  told.pace.look(Told::at(60));
-  CHECK(told.lines == Lines{"it burns", "it burns suppressed=57"});
-  told.pace.look(Told::at(300));
-  CHECK(told.lines.size() == 2);
+  CHECK(fixture.lines == Lines{"it burns"});
+  fixture.limiter.on_tick(LimiterFixture::at(60));
+  CHECK(fixture.lines == Lines{"it burns", "it burns suppressed=57"});
+  fixture.limiter.on_tick(LimiterFixture::at(300));
+  CHECK(fixture.lines.size() == 2);
 }
 
 TEST_CASE("of what changes all the time a few changes are told at once, and how it ended") {
-  Told told;
+  LimiterFixture fixture;
   for (int i = 0; i < 16; ++i) {
-    told.tell("a", std::to_string(i), i);
+    fixture.log("a", std::to_string(i), i);
   }
-  told.tell("b", "another topic", 16);
-  CHECK(told.lines.size() == Pace::sentences_max + 1);
-  CHECK(told.lines.back() == "another topic");
-  told.pace.look(Told::at(59));
-  CHECK(told.lines.size() == Pace::sentences_max + 1);
-  told.pace.look(Told::at(60));
-  CHECK(told.lines.back() == "15 delayed=45s suppressed=5");
+  fixture.log("b", "another topic", 16);
+  CHECK(fixture.lines.size() == RateLimiter::messages_max + 1);
+  CHECK(fixture.lines.back() == "another topic");
+  fixture.limiter.on_tick(LimiterFixture::at(59));
+  CHECK(fixture.lines.size() == RateLimiter::messages_max + 1);
+  fixture.limiter.on_tick(LimiterFixture::at(60));
+  CHECK(fixture.lines.back() == "15 delayed=45s suppressed=5");
 }
 
 TEST_CASE("at the end nothing is held back") {
-  Told told;
+  LimiterFixture fixture;
   for (int i = 0; i < 12; ++i) {
-    told.tell("a", std::to_string(i), 0);
+    fixture.log("a", std::to_string(i), 0);
   }
-  told.pace.finish();
-  CHECK(told.lines.size() == Pace::sentences_max + 1);
-  CHECK(told.lines.back() == "11 suppressed=1");
+  fixture.limiter.flush();
+  CHECK(fixture.lines.size() == RateLimiter::messages_max + 1);
+  CHECK(fixture.lines.back() == "11 suppressed=1");
 }
 
 TEST_CASE("what was spoken of longest ago is forgotten first") {
-  Told told;
-  for (std::size_t i = 0; i <= Pace::topics_max; ++i) {
-    told.tell(std::to_string(i), "x", static_cast<int>(i) / 10);
+  LimiterFixture fixture;
+  for (std::size_t i = 0; i <= RateLimiter::topics_max; ++i) {
+    fixture.log(std::to_string(i), "x", static_cast<int>(i) / 10);
   }
-  told.lines.clear();
-  told.tell("1", "x", 30);
-  CHECK(told.lines.empty());
-  told.tell("0", "x", 30);
-  CHECK(told.lines == Lines{"x"});
+  fixture.lines.clear();
+  fixture.log("1", "x", 30);
+  CHECK(fixture.lines.empty());
+  fixture.log("0", "x", 30);
+  CHECK(fixture.lines == Lines{"x"});
 }

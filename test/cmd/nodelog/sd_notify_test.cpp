@@ -13,20 +13,22 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+using namespace graftd::nodelog;
 using namespace graftd;
 
 namespace {
 
-ServiceManager::Variables variables(const std::map<std::string, std::string>& values) {
+SystemdNotifier::EnvironmentLookup make_environment(
+    const std::map<std::string, std::string>& values) {
   return [values](const std::string& name) {
-    const auto found = values.find(name);
-    return found == values.end() ? std::nullopt : std::optional(found->second);
+    const auto it = values.find(name);
+    return it == values.end() ? std::nullopt : std::optional(it->second);
   };
 }
 
 // systemd's end.
-struct Manager {
-  explicit Manager(const std::string& name) : socket(::socket(AF_UNIX, SOCK_DGRAM, 0)) {
+struct FakeSystemd {
+  explicit FakeSystemd(const std::string& name) : socket(::socket(AF_UNIX, SOCK_DGRAM, 0)) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     std::memcpy(address.sun_path, name.data(), name.size());
@@ -35,12 +37,12 @@ struct Manager {
     REQUIRE(::bind(socket, reinterpret_cast<const sockaddr*>(&address), size) == 0);
   }
 
-  ~Manager() { ::close(socket); }
+  ~FakeSystemd() { ::close(socket); }
 
-  Manager(const Manager&) = delete;
-  Manager& operator=(const Manager&) = delete;
+  FakeSystemd(const FakeSystemd&) = delete;
+  FakeSystemd& operator=(const FakeSystemd&) = delete;
 
-  std::string heard() const {
+  std::string receive() const {
     std::array<char, 256> text{};
     const ssize_t size = ::recv(socket, text.data(), text.size(), MSG_DONTWAIT);
     return size < 0 ? "nothing" : std::string(text.data(), static_cast<std::size_t>(size));
@@ -49,25 +51,25 @@ struct Manager {
   int socket;
 };
 
-StatusReport following(const char* leader) {
-  StatusReport status;
+kv::StatusResponse follower_status(const char* leader) {
+  kv::StatusResponse status;
   status.leader = NodeId{leader};
-  status.voter = true;
+  status.is_voter = true;
   status.term = {5};
   return status;
 }
 
-void check_talk(const std::string& name) {
-  const Manager manager(name);
-  ServiceManager service(variables({{"NOTIFY_SOCKET", name}}));
-  service.tell_ready();
-  CHECK(manager.heard() == "READY=1");
-  service.look(following("node1"));
-  CHECK(manager.heard() == "STATUS=following node1 in term 5");
-  service.look(following("node1"));
-  CHECK(manager.heard() == "nothing");
-  service.tell_stopping();
-  CHECK(manager.heard() == "STOPPING=1\nSTATUS=shutting down");
+void check_notifications(const std::string& name) {
+  const FakeSystemd systemd(name);
+  SystemdNotifier notifier(make_environment({{"NOTIFY_SOCKET", name}}));
+  notifier.notify_ready();
+  CHECK(systemd.receive() == "READY=1");
+  notifier.on_tick(follower_status("node1"));
+  CHECK(systemd.receive() == "STATUS=following node1 in term 5");
+  notifier.on_tick(follower_status("node1"));
+  CHECK(systemd.receive() == "nothing");
+  notifier.notify_stopping();
+  CHECK(systemd.receive() == "STOPPING=1\nSTATUS=shutting down");
 }
 
 }  // namespace
@@ -75,33 +77,33 @@ void check_talk(const std::string& name) {
 TEST_CASE("systemd is told at a path and at an abstract name") {
   std::string directory = std::filesystem::temp_directory_path() / "graftd-notify-XXXXXX";
   REQUIRE(::mkdtemp(directory.data()) != nullptr);
-  check_talk(directory + "/socket");
+  check_notifications(directory + "/socket");
   std::filesystem::remove_all(directory);
-  check_talk("@graftd-notify-" + std::to_string(::getpid()));
+  check_notifications("@graftd-notify-" + std::to_string(::getpid()));
 }
 
 TEST_CASE("the watchdog is fed when this process is the one that is watched") {
   const std::string name = "@graftd-watchdog-" + std::to_string(::getpid());
-  const Manager manager(name);
+  const FakeSystemd systemd(name);
   const std::string pid = std::to_string(::getpid());
-  ServiceManager watched(
-      variables({{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}, {"WATCHDOG_PID", pid}}));
-  watched.look(following("node1"));
-  CHECK(manager.heard() == "WATCHDOG=1\nSTATUS=following node1 in term 5");
-  watched.look(following("node1"));
-  CHECK(manager.heard() == "WATCHDOG=1");
-  ServiceManager child(
-      variables({{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}, {"WATCHDOG_PID", "1"}}));
-  child.look(following("node1"));
-  CHECK(manager.heard() == "STATUS=following node1 in term 5");
+  SystemdNotifier watched(make_environment(
+      {{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}, {"WATCHDOG_PID", pid}}));
+  watched.on_tick(follower_status("node1"));
+  CHECK(systemd.receive() == "WATCHDOG=1\nSTATUS=following node1 in term 5");
+  watched.on_tick(follower_status("node1"));
+  CHECK(systemd.receive() == "WATCHDOG=1");
+  SystemdNotifier child(make_environment(
+      {{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}, {"WATCHDOG_PID", "1"}}));
+  child.on_tick(follower_status("node1"));
+  CHECK(systemd.receive() == "STATUS=following node1 in term 5");
 }
 
 TEST_CASE("nobody who listens is no trouble") {
   for (const char* name : {"", "x", "/nowhere/socket", "@nobody-listens-here"}) {
-    ServiceManager service(variables({{"NOTIFY_SOCKET", name}}));
-    service.tell_ready();
-    service.look(following("node1"));
-    service.tell_stopping();
+    SystemdNotifier notifier(make_environment({{"NOTIFY_SOCKET", name}}));
+    notifier.notify_ready();
+    notifier.on_tick(follower_status("node1"));
+    notifier.notify_stopping();
   }
-  CHECK(status_text(StatusReport{}) == "no leader in term 0");
+  CHECK(format_status(kv::StatusResponse{}) == "no leader in term 0");
 }

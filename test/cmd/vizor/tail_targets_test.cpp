@@ -10,16 +10,16 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::vizor;
 using namespace graftd;
-using viz::TailTarget;
 
 namespace {
 
-std::string refusal_of(const std::vector<std::string>& words) {
+std::string tail_error(const std::vector<std::string>& values) {
   try {
-    parse_tail_targets(words);
-  } catch (const BadUsage& refusal) {
-    return refusal.what();
+    parse_tail_targets(values);
+  } catch (const cli::UsageError& error) {
+    return error.what();
   }
   return {};
 }
@@ -29,31 +29,31 @@ std::string refusal_of(const std::vector<std::string>& words) {
 TEST_CASE("a followed file is of the node it is named after, or of the one that is named") {
   const auto targets =
       parse_tail_targets({"logs/node0.log", "n1=/var/log/consul.log", "/a=b/node2.jsonl", "-"});
-  CHECK(targets == std::vector<TailTarget>{{"logs/node0.log", "node0"},
-                                           {"/var/log/consul.log", "n1"},
-                                           {"/a=b/node2.jsonl", "node2"},
-                                           {"-", "stdin"}});
-  CHECK(parse_tail_targets({"n1=-"}) == std::vector<TailTarget>{{"-", "n1"}});
+  CHECK(targets == std::vector<viz::sources::TailTarget>{{"logs/node0.log", "node0"},
+                                                         {"/var/log/consul.log", "n1"},
+                                                         {"/a=b/node2.jsonl", "node2"},
+                                                         {"-", "stdin"}});
+  CHECK(parse_tail_targets({"n1=-"}) == std::vector<viz::sources::TailTarget>{{"-", "n1"}});
 }
 
 TEST_CASE("two files that would be one node are refused, and how to name them is told") {
-  CHECK(refusal_of({"/a/consul.log", "/b/consul.log"}) ==
+  CHECK(tail_error({"/a/consul.log", "/b/consul.log"}) ==
         "-tail: /a/consul.log and /b/consul.log would both be node \"consul\"; name them: -tail "
         "n1=/a/consul.log -tail n2=/b/consul.log");
-  CHECK(refusal_of({"a=-", "b=-"}) == "-tail: - is given twice");
-  CHECK(refusal_of({"n1="}) == "-tail: \"n1=\" is incomplete; use NODE=FILE or FILE");
-  CHECK(refusal_of({""}) == "-tail: specify a file, or - for standard input");
-  CHECK(refusal_of(std::vector<std::string>(65, "x")) ==
+  CHECK(tail_error({"a=-", "b=-"}) == "-tail: - is given twice");
+  CHECK(tail_error({"n1="}) == "-tail: \"n1=\" is incomplete; use NODE=FILE or FILE");
+  CHECK(tail_error({""}) == "-tail: specify a file, or - for standard input");
+  CHECK(tail_error(std::vector<std::string>(65, "x")) ==
         "-tail: vizor can follow at most 64 files");
 }
 
 TEST_CASE("-tail is given to serve, as often as there are files") {
-  const auto parsed = [](const std::vector<std::string>& arguments) {
-    return parsed_options<VizorCommand>(declare_vizor, "vizor", arguments);
+  const auto parse = [](const std::vector<std::string>& arguments) {
+    return parse_options_for<ServeConfig>(declare_vizor, "vizor", arguments);
   };
-  CHECK(parsed({"serve", "-tail", "a.log", "-tail=b.log"}).options.tails.size() == 2);
-  CHECK(parsed({"-tail", "-"}).options.tails.at(0).path == "-");
-  CHECK_THROWS_WITH_AS(parsed({"replay", "run.ndjson", "-tail", "a.log"}),
+  CHECK(parse({"serve", "-tail", "a.log", "-tail=b.log"}).server.tails.size() == 2);
+  CHECK(parse({"-tail", "-"}).server.tails.at(0).path == "-");
+  CHECK_THROWS_WITH_AS(parse({"replay", "run.ndjson", "-tail", "a.log"}),
                        "-tail: cannot be used with replay; follow files with vizor serve",
-                       BadUsage);
+                       cli::UsageError);
 }

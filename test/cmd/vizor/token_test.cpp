@@ -13,43 +13,44 @@
 #include <fstream>
 #include <sstream>
 
-namespace graftd {
+namespace graftd::vizor {
 namespace {
 
 TEST_CASE("with certificates vizor is closed, whatever else is said") {
-  const auto read = [](const std::vector<std::string>& words) {
-    return parsed_options<VizorCommand>(declare_vizor, "vizor", words).options;
+  const auto parse = [](const std::vector<std::string>& arguments) {
+    return parse_options_for<ServeConfig>(declare_vizor, "vizor", arguments).server;
   };
-  CHECK(read({}).token_file.empty());
-  CHECK(read({"-certs", "c"}).token_file == "c/vizor-tokens");
-  CHECK(read({"-certs", "c", "-insecure"}).token_file == "c/vizor-tokens");
-  CHECK(read({"replay", "run", "-certs", "c", "-tokens", "t"}).token_file == "t");
-  CHECK(read({"-certs", "c", "-allow-chaos"}).carry_out);
-  CHECK_THROWS_AS(read({"-tokens", "t", "-beats"}), BadUsage);
+  CHECK(parse({}).token_file.empty());
+  CHECK(parse({"-certs", "c"}).token_file == "c/vizor-tokens");
+  CHECK(parse({"-certs", "c", "-insecure"}).token_file == "c/vizor-tokens");
+  CHECK(parse({"replay", "run", "-certs", "c", "-tokens", "t"}).token_file == "t");
+  CHECK(parse({"-certs", "c", "-allow-chaos"}).run_command);
+  CHECK_THROWS_AS(parse({"-tokens", "t", "-beats"}), cli::UsageError);
 }
 
 TEST_CASE("a token is made, replaced and revoked, and the rest of its file stays") {
-  const std::string path = std::filesystem::temp_directory_path() / ("graftd-" + random_secret());
-  const auto hash_of_new = [&](const std::string& name, const std::string& right) {
+  const std::string path =
+      std::filesystem::temp_directory_path() / ("graftd-" + net::random_secret());
+  const auto new_token_hash = [&](const std::string& name, const std::string& permission) {
     std::ostringstream out;
-    run_words(add_vizor_command, {"vizor", "token"}, {path, name, right}, out);
-    return sha256(out.str().substr(0, 32));
+    run_command_line(add_vizor_command, {"vizor", "token"}, {path, name, permission}, out);
+    return net::sha256(out.str().substr(0, 32));
   };
   std::ofstream(path) << "something else\n";
-  CHECK_THROWS(hash_of_new("ada", "view"));
+  CHECK_THROWS(new_token_hash("ada", "view"));
   std::ofstream(path) << "# people\n";
   std::filesystem::permissions(path, std::filesystem::perms{0640});
-  hash_of_new("ada", "view");
-  hash_of_new("adam", "ingest");
-  const std::string hash = hash_of_new("ada", "command");
-  hash_of_new("adam", "revoke");
-  CHECK_THROWS(hash_of_new("adam", "revoke"));
-  CHECK_THROWS_AS(hash_of_new("a b", "view"), BadUsage);
-  CHECK_THROWS_AS(hash_of_new("ada", "none"), BadUsage);
-  CHECK(viz::read_token_file(path) == "# people\nada command " + hash + "\n");
+  new_token_hash("ada", "view");
+  new_token_hash("adam", "ingest");
+  const std::string hash = new_token_hash("ada", "command");
+  new_token_hash("adam", "revoke");
+  CHECK_THROWS(new_token_hash("adam", "revoke"));
+  CHECK_THROWS_AS(new_token_hash("a b", "view"), cli::UsageError);
+  CHECK_THROWS_AS(new_token_hash("ada", "none"), cli::UsageError);
+  CHECK(viz::server::read_token_file(path) == "# people\nada command " + hash + "\n");
   CHECK(std::filesystem::status(path).permissions() == std::filesystem::perms{0640});
   std::filesystem::remove(path);
 }
 
 }  // namespace
-}  // namespace graftd
+}  // namespace graftd::vizor

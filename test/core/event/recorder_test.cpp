@@ -4,21 +4,23 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::event {
 
 namespace {
 
-Moment at(std::int64_t us) { return {Instant(Duration(us)), WallInstant(Duration(us))}; }
+Timestamps timestamps_at(std::int64_t us) {
+  return {Instant(Duration(us)), WallInstant(Duration(us))};
+}
 
 }  // namespace
 
 TEST_CASE("events are numbered without holes, whatever the level leaves out") {
-  EventRecorder recorder({"n0"}, {3}, Trace::core);
-  RaftEffects out;
-  RaftTurn turn{at(10), out};
-  recorder.record(turn, event::LeaderSeen{});
-  recorder.record(turn, event::MessageSend{});
-  recorder.record(turn, event::LeaderSeen{});
+  Recorder recorder({"n0"}, {3}, TraceLevel::core);
+  raft::Effects out;
+  raft::StepContext ctx{timestamps_at(10), out};
+  recorder.record(ctx, LeaderSeen{});
+  recorder.record(ctx, MessageSend{});
+  recorder.record(ctx, LeaderSeen{});
   REQUIRE(out.events.size() == 2);
   CHECK(out.events[0].seq == 1);
   CHECK(out.events[1].seq == 2);
@@ -26,50 +28,50 @@ TEST_CASE("events are numbered without holes, whatever the level leaves out") {
 }
 
 TEST_CASE("nothing is told at level off") {
-  EventRecorder recorder({"n0"}, {1}, Trace::off);
-  RaftEffects out;
-  RaftTurn turn{at(10), out};
-  recorder.record(turn, event::LeaderSeen{});
+  Recorder recorder({"n0"}, {1}, TraceLevel::off);
+  raft::Effects out;
+  raft::StepContext ctx{timestamps_at(10), out};
+  recorder.record(ctx, LeaderSeen{});
   CHECK(out.events.empty());
 }
 
 TEST_CASE("what follows in a turn is caused by what began it") {
-  EventRecorder recorder({"n0"}, {1}, Trace::full);
-  RaftEffects out;
-  RaftTurn turn{at(10), out};
-  recorder.begin_turn();
-  recorder.record_cause(turn, event::MessageReceive{});
-  recorder.record(turn, event::LeaderSeen{});
-  recorder.begin_turn();
-  recorder.record(turn, event::LeaderSeen{});
+  Recorder recorder({"n0"}, {1}, TraceLevel::full);
+  raft::Effects out;
+  raft::StepContext ctx{timestamps_at(10), out};
+  recorder.begin_step();
+  recorder.record_as_cause(ctx, MessageReceive{});
+  recorder.record(ctx, LeaderSeen{});
+  recorder.begin_step();
+  recorder.record(ctx, LeaderSeen{});
   CHECK(out.events[0].cause == 0);
   CHECK(out.events[1].cause == 1);
   CHECK(out.events[2].cause == 0);
 }
 
 TEST_CASE("the place of an event is the same wherever the program was built") {
-  EventRecorder recorder({"n0"}, {1}, Trace::core);
-  RaftEffects out;
-  RaftTurn turn{at(10), out};
-  recorder.record(turn, event::LeaderSeen{});
+  Recorder recorder({"n0"}, {1}, TraceLevel::core);
+  raft::Effects out;
+  raft::StepContext ctx{timestamps_at(10), out};
+  recorder.record(ctx, LeaderSeen{});
   CHECK(out.events.at(0).file == "test/core/event/recorder_test.cpp");
 }
 
 TEST_CASE("the hybrid clock only goes forward, also when the wall clock goes back") {
-  EventRecorder recorder({"n0"}, {1}, Trace::off);
+  Recorder recorder({"n0"}, {1}, TraceLevel::off);
   Hlc last;
   for (const std::int64_t us : {100, 100, 90, 50, 101, 10}) {
-    const Hlc now = recorder.tick(at(us).wall);
+    const Hlc now = recorder.advance_clock(timestamps_at(us).wall);
     CHECK(now > last);
     last = now;
   }
 }
 
 TEST_CASE("after a message everything is later than it") {
-  EventRecorder recorder({"n0"}, {1}, Trace::off);
-  recorder.merge({5000, 7}, at(100).wall);
-  CHECK(recorder.tick(at(101).wall) > Hlc{5000, 7});
-  CHECK(recorder.tick(at(6000).wall) == Hlc{6000, 0});
+  Recorder recorder({"n0"}, {1}, TraceLevel::off);
+  recorder.merge_clock({5000, 7}, timestamps_at(100).wall);
+  CHECK(recorder.advance_clock(timestamps_at(101).wall) > Hlc{5000, 7});
+  CHECK(recorder.advance_clock(timestamps_at(6000).wall) == Hlc{6000, 0});
 }
 
-}  // namespace graftd
+}  // namespace graftd::event

@@ -5,71 +5,73 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::kv;
 using namespace graftd;
 
 namespace {
 
-const BackupHead head{{"C"}, {9}, 1'000'000, {{{4}, std::chrono::seconds(30)}}};
-const std::vector<Cell> some{{"a", {"x", {3}, {{2}, 2}}}, {"b", {"", {9}, {{9}, 1, {4}}}}};
-const std::vector<Cell> more{{"c", {std::string(3000, 'y'), {5}, {{5}, 1}}}};
+const BackupHeader sample_header{{"C"}, {9}, 1'000'000, {{{4}, std::chrono::seconds(30)}}};
+const std::vector<KeyValue> first_kvs{{"a", {"x", {3}, {{2}, 2}}}, {"b", {"", {9}, {{9}, 1, {4}}}}};
+const std::vector<KeyValue> second_kvs{{"c", {std::string(3000, 'y'), {5}, {{5}, 1}}}};
 
-std::string file() {
+std::string sample_backup() {
   BackupWriter writer;
-  std::string bytes = writer.begin(head);
-  bytes += writer.add(some);
-  bytes += writer.add(more);
+  std::string bytes = writer.begin(sample_header);
+  bytes += writer.add(first_kvs);
+  bytes += writer.add(second_kvs);
   return bytes + writer.end();
 }
 
 // In pieces of this size; the parts, or the flaw.
-std::string read(const std::string& bytes,
-                 std::size_t piece,
-                 std::vector<BackupPart>* parts = nullptr) {
+std::string read_backup(const std::string& bytes,
+                        std::size_t feed_bytes,
+                        std::vector<BackupChunk>* chunks = nullptr) {
   BackupReader reader;
-  BackupFlaw flaw;
-  for (std::size_t at = 0; at < bytes.size() && !flaw; at += piece) {
-    flaw = reader.read(std::string_view(bytes).substr(at, piece), [&](BackupPart&& part) {
-      if (parts != nullptr) {
-        parts->push_back(std::move(part));
-      }
-    });
+  BackupError error;
+  for (std::size_t offset = 0; offset < bytes.size() && !error; offset += feed_bytes) {
+    error =
+        reader.feed(std::string_view(bytes).substr(offset, feed_bytes), [&](BackupChunk&& chunk) {
+          if (chunks != nullptr) {
+            chunks->push_back(std::move(chunk));
+          }
+        });
   }
-  flaw = flaw ? flaw : reader.finish();
-  return flaw.value_or("");
+  error = error ? error : reader.finish();
+  return error.value_or("");
 }
 
 }  // namespace
 
 TEST_CASE("a backup is read as it was written, however it comes") {
-  for (const std::size_t piece : {std::size_t{1}, std::size_t{7}, std::size_t{100'000}}) {
-    std::vector<BackupPart> parts;
-    CHECK(read(file(), piece, &parts).empty());
-    REQUIRE(parts.size() == 4);
-    CHECK(std::get<BackupHead>(parts[0]).revision == Revision{9});
-    CHECK(std::get<BackupHead>(parts[0]).leases == head.leases);
-    CHECK(std::get<std::vector<Cell>>(parts[1]) == some);
-    CHECK(std::get<std::vector<Cell>>(parts[2]) == more);
-    CHECK(std::get<BackupEnd>(parts[3]).keys == 3);
+  for (const std::size_t feed_bytes : {std::size_t{1}, std::size_t{7}, std::size_t{100'000}}) {
+    std::vector<BackupChunk> chunks;
+    CHECK(read_backup(sample_backup(), feed_bytes, &chunks).empty());
+    REQUIRE(chunks.size() == 4);
+    CHECK(std::get<BackupHeader>(chunks[0]).revision == Revision{9});
+    CHECK(std::get<BackupHeader>(chunks[0]).leases == sample_header.leases);
+    CHECK(std::get<std::vector<KeyValue>>(chunks[1]) == first_kvs);
+    CHECK(std::get<std::vector<KeyValue>>(chunks[2]) == second_kvs);
+    CHECK(std::get<BackupTrailer>(chunks[3]).key_count == 3);
   }
 }
 
 TEST_CASE("no byte of a backup can change, and none can be missing, without being noticed") {
-  const std::string whole = file();
-  for (std::size_t at = 0; at < whole.size(); at += at < 200 ? 1 : 97) {
-    std::string damaged = whole;
-    damaged[at] = static_cast<char>(damaged[at] ^ 0x10);
-    CHECK(!read(damaged, 512).empty());
-    CHECK(!read(whole.substr(0, at), 512).empty());
+  const std::string intact = sample_backup();
+  for (std::size_t offset = 0; offset < intact.size(); offset += offset < 200 ? 1 : 97) {
+    std::string corrupted = intact;
+    corrupted[offset] = static_cast<char>(corrupted[offset] ^ 0x10);
+    CHECK(!read_backup(corrupted, 512).empty());
+    CHECK(!read_backup(intact.substr(0, offset), 512).empty());
   }
-  CHECK(read(whole + "x", 512) == "unexpected data after the end of the backup");
-  CHECK(read(whole + std::string(300, '\0'), 512).empty());
-  CHECK(read("PK\x03\x04", 512) == "not a graftd backup");
+  CHECK(read_backup(intact + "x", 512) == "unexpected data after the end of the backup");
+  CHECK(read_backup(intact + std::string(300, '\0'), 512).empty());
+  CHECK(read_backup("PK\x03\x04", 512) == "not a graftd backup");
 }
 
 TEST_CASE("a part that is missing in the middle is noticed") {
   BackupWriter writer;
-  std::string bytes = writer.begin(head);
-  writer.add(some);  // lost
-  bytes += writer.add(more) + writer.end();
-  CHECK(read(bytes, 512) == "a chunk does not match its checksum");
+  std::string bytes = writer.begin(sample_header);
+  writer.add(first_kvs);  // lost
+  bytes += writer.add(second_kvs) + writer.end();
+  CHECK(read_backup(bytes, 512) == "a chunk does not match its checksum");
 }

@@ -9,49 +9,49 @@
 #include <set>
 #include <string>
 
-namespace graftd {
+namespace graftd::kv {
 
 namespace {
 
-constexpr std::int64_t a_second = 1'000'000;
+constexpr std::int64_t one_second_us = 1'000'000;
 
 }  // namespace
 
 TEST_CASE("names are forgotten only when a million others came, and some time has passed") {
-  NameFilter filter;
+  ExpiredSessionFilter filter;
   const Digest name = digest_of("first");
-  filter.add(name, 0, a_second);
-  for (std::uint64_t i = 1; i < 2 * NameFilter::names_max; ++i) {
-    filter.add(digest_of("name", {i}), 0, a_second);
+  filter.add(name, 0, one_second_us);
+  for (std::uint64_t i = 1; i < 2 * ExpiredSessionFilter::generation_capacity; ++i) {
+    filter.add(digest_of("name", {i}), 0, one_second_us);
   }
-  CHECK(filter.may_hold(name));
-  filter.add(digest_of("later"), a_second + 1, a_second);
-  CHECK(filter.may_hold(name));
-  CHECK(filter.may_hold(digest_of("later")));
-  for (std::uint64_t i = 1; i < NameFilter::names_max; ++i) {
-    filter.add(digest_of("newer", {i}), a_second + 1, a_second);
+  CHECK(filter.may_contain(name));
+  filter.add(digest_of("later"), one_second_us + 1, one_second_us);
+  CHECK(filter.may_contain(name));
+  CHECK(filter.may_contain(digest_of("later")));
+  for (std::uint64_t i = 1; i < ExpiredSessionFilter::generation_capacity; ++i) {
+    filter.add(digest_of("newer", {i}), one_second_us + 1, one_second_us);
   }
-  filter.take_changes();
-  filter.add(digest_of("last"), 3 * a_second, a_second);
-  CHECK(!filter.may_hold(digest_of("surely not")));
-  CHECK(filter.may_hold(digest_of("later")));
+  filter.drain_changes();
+  filter.add(digest_of("last"), 3 * one_second_us, one_second_us);
+  CHECK(!filter.may_contain(digest_of("surely not")));
+  CHECK(filter.may_contain(digest_of("later")));
   // What was dropped is a change: all pages of one generation, and one that was begun.
   std::uint64_t dropped = 0;
-  const std::set<NameFilter::PageKey> changed = filter.take_changes();
-  for (const NameFilter::PageKey& page : changed) {
-    dropped += filter.page(page).has_value() ? 0U : 1U;
+  const std::set<ExpiredSessionFilter::PageKey> changed = filter.drain_changes();
+  for (const ExpiredSessionFilter::PageKey& page : changed) {
+    dropped += filter.encode_page(page).has_value() ? 0U : 1U;
   }
   CHECK(dropped == changed.size() - 1);
   CHECK(dropped + 1 == filter.pages().size());
 }
 
 TEST_CASE("K4: a filter goes through a change of generations page by page") {
-  NameFilter filter;
-  NameFilter saved;
-  std::map<NameFilter::PageKey, std::string> pages;
+  ExpiredSessionFilter filter;
+  ExpiredSessionFilter saved;
+  std::map<ExpiredSessionFilter::PageKey, std::string> pages;
   const auto save_all = [&] {
-    for (const NameFilter::PageKey& page : filter.take_changes()) {
-      if (const std::optional<std::string> bytes = filter.page(page)) {
+    for (const ExpiredSessionFilter::PageKey& page : filter.drain_changes()) {
+      if (const std::optional<std::string> bytes = filter.encode_page(page)) {
         pages[page] = *bytes;
       } else {
         pages.erase(page);
@@ -63,9 +63,9 @@ TEST_CASE("K4: a filter goes through a change of generations page by page") {
     }
     saved.load(filter.counters());
   };
-  for (std::uint64_t i = 0; i < 3 * NameFilter::names_max + 10; ++i) {
-    filter.add(digest_of("name", {i}), static_cast<std::int64_t>(i) * a_second, a_second);
-    if (i % (NameFilter::names_max / 2) == 5) {
+  for (std::uint64_t i = 0; i < 3 * ExpiredSessionFilter::generation_capacity + 10; ++i) {
+    filter.add(digest_of("name", {i}), static_cast<std::int64_t>(i) * one_second_us, one_second_us);
+    if (i % (ExpiredSessionFilter::generation_capacity / 2) == 5) {
       save_all();
       REQUIRE(saved == filter);
       REQUIRE(saved.digest() == filter.digest());
@@ -74,4 +74,4 @@ TEST_CASE("K4: a filter goes through a change of generations page by page") {
   CHECK(filter.counters().generation == 3);
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -11,93 +11,100 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::kv;
+
 namespace graftd::test {
 namespace {
 
 // A store, and all that it ever was.
-struct Life {
+struct RandomWorkload {
   StateMachine store;
-  std::map<std::uint64_t, Listing> then;
+  std::map<std::uint64_t, RangeResult> ranges_by_revision;
   std::uint64_t index = 0;
   Random random;
 
-  explicit Life(std::uint64_t seed) : random(seed) {}
+  explicit RandomWorkload(std::uint64_t seed) : random(seed) {}
 
   std::string key() { return "k" + std::to_string(random.below(12)); }
 
   void write() {
-    KeyTransaction it;
-    it.then.push_back(KeyValue{key(), std::to_string(index)});
+    Txn txn;
+    txn.then_ops.push_back(PutOp{key(), std::to_string(index)});
     if (random.below(3) == 0) {
-      it.then.push_back(EraseKeys{{key(), key()}});
+      txn.then_ops.push_back(DeleteRangeOp{{key(), key()}});
     }
-    const bool alone = index > 5 && random.below(3) == 0;
-    store.apply({++index}, encode_command(alone ? Command(Delete{key()}) : Command(it)));
-    then[store.revisions().revision.value] = store.read({all});
+    const bool is_plain_delete = index > 5 && random.below(3) == 0;
+    store.apply({++index}, encode_command(is_plain_delete ? Command(Delete{key()}) : Command(txn)));
+    ranges_by_revision[store.revisions().current.value] = store.range({all_keys});
   }
 
   void compact() {
-    const Revisions now = store.revisions();
-    const std::uint64_t kept = random.below(now.revision.value - now.compacted.value + 1);
-    store.apply({++index}, encode_command(CompactHistory{Revision{now.revision.value - kept}}));
+    const Revisions revisions = store.revisions();
+    const std::uint64_t kept =
+        random.below(revisions.current.value - revisions.compacted.value + 1);
+    store.apply({++index},
+                encode_command(CompactHistory{Revision{revisions.current.value - kept}}));
     store.history().discard_compacted(keep_from);
   }
 
-  KeyRange all = beginning_with("");
+  KeyRange all_keys = prefix_range("");
   Revision keep_from{json_safe_limit};
 };
 
 // What is told of one key is what is told of all, and only that.
 void check_events(const StateMachine& store, Revision from) {
-  std::map<std::string, std::vector<KeyEvent>> by_key;
-  for (const KeyEvent& event : store.events_of(beginning_with(""), from, true).events) {
+  std::map<std::string, std::vector<WatchEvent>> by_key;
+  for (const WatchEvent& event : store.watch_events(prefix_range(""), from, true).events) {
     by_key[event.key].push_back(event);
   }
   for (int number = 0; number < 12; ++number) {
     const std::string key = "k" + std::to_string(number);
-    CHECK(store.events_of(only(key), from, true).events == by_key[key]);
+    CHECK(store.watch_events(single_key_range(key), from, true).events == by_key[key]);
   }
 }
 
-void check_past(const StateMachine& store, const std::map<std::uint64_t, Listing>& then) {
-  const Revisions now = store.revisions();
-  for (auto at = then.lower_bound(now.compacted.value); at != then.end(); ++at) {
-    if (at->first <= now.revision.value) {
-      CHECK(store.read({beginning_with(""), 0, {at->first}}) == at->second);
+void check_history(const StateMachine& store,
+                   const std::map<std::uint64_t, RangeResult>& ranges_by_revision) {
+  const Revisions revisions = store.revisions();
+  for (auto it = ranges_by_revision.lower_bound(revisions.compacted.value);
+       it != ranges_by_revision.end();
+       ++it) {
+    if (it->first <= revisions.current.value) {
+      CHECK(store.range({prefix_range(""), 0, {it->first}}) == it->second);
     }
   }
-  check_events(store, std::max(now.compacted, Revision{1}));
-  check_events(store, {(now.compacted.value + now.revision.value) / 2 + 1});
+  check_events(store, std::max(revisions.compacted, Revision{1}));
+  check_events(store, {(revisions.compacted.value + revisions.current.value) / 2 + 1});
 }
 
 // What is stored or sent of a store makes the same one.
-StateMachine again(const StateMachine& store, History pages) {
+StateMachine reload(const StateMachine& store, History pages) {
   StateMachine loaded;
-  for (const Cell& cell : store.read({beginning_with("")}).cells) {
-    loaded.load(cell.key, cell.versioned);
+  for (const KeyValue& kv : store.range({prefix_range("")}).kvs) {
+    loaded.load(kv.key, kv.versioned);
   }
-  CHECK(loaded.continue_history(store.revisions(), std::move(pages), {}));
+  CHECK(loaded.finish_loading(store.revisions(), std::move(pages), {}));
   CHECK(loaded.digest() == store.digest());
   CHECK(loaded.history() == store.history());
   return loaded;
 }
 
 // Returns the store as a follower has it after a snapshot transfer.
-StateMachine sent(const StateMachine& store) {
-  History::Reader reader = store.history().read_from_here(store.revisions().revision);
+StateMachine transfer_snapshot(const StateMachine& store) {
+  History::Reader reader = store.history().open_reader(store.revisions().current);
   History pages;
-  while (std::optional<History::Page> page = store.history().read(reader)) {
-    CHECK(pages.load(page->number, page->bytes));
+  while (std::optional<History::Page> page = store.history().read_page(reader)) {
+    CHECK(pages.load_page(page->number, page->bytes));
   }
-  return again(store, std::move(pages));
+  return reload(store, std::move(pages));
 }
 
 // "key=value@revision " for a put, "key@revision " for a delete.
-std::string describe(const KeyEvents& batch) {
+std::string format_events(const WatchBatch& batch) {
   std::string text;
-  for (const KeyEvent& event : batch.events) {
-    text += event.key + (event.now ? "=" + event.now->value : "") + "@" +
-            std::to_string(event.at.value) + " ";
+  for (const WatchEvent& event : batch.events) {
+    text += event.key + (event.current ? "=" + event.current->value : "") + "@" +
+            std::to_string(event.revision.value) + " ";
   }
   return text;
 }
@@ -106,46 +113,46 @@ std::string describe(const KeyEvents& batch) {
 
 TEST_CASE("H3: each revision that is not compacted can be read as it was") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    Life life(seed);
+    RandomWorkload workload(seed);
     for (int i = 0; i < 300; ++i) {
-      life.write();
-      if (life.random.below(40) == 0) {
-        life.compact();
+      workload.write();
+      if (workload.random.below(40) == 0) {
+        workload.compact();
       }
     }
-    check_past(life.store, life.then);
+    check_history(workload.store, workload.ranges_by_revision);
   }
 }
 
 TEST_CASE("H5: a history that was stored is the same one, whenever it was stored and compacted") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    Life life(seed);
+    RandomWorkload workload(seed);
     std::map<std::string, std::string> disk;
     for (int save = 0; save < 30; ++save) {
-      for (std::uint64_t writes = life.random.below(20); writes > 0; --writes) {
-        life.write();
+      for (std::uint64_t writes = workload.random.below(20); writes > 0; --writes) {
+        workload.write();
       }
-      if (life.random.below(3) == 0) {
-        life.compact();
+      if (workload.random.below(3) == 0) {
+        workload.compact();
       }
       Sessions sessions;
-      for (auto& [name, bytes] : take_record_changes(life.store, sessions)) {
+      for (auto& [name, bytes] : drain_record_changes(workload.store, sessions)) {
         if (bytes) {
           disk.insert_or_assign(name, *bytes);
         } else {
           disk.erase(name);
         }
       }
-      Sessions none;
+      Sessions empty_sessions;
       Leases leases;
       History pages;
       for (const auto& [name, bytes] : disk) {
-        CHECK(load_record({none, pages, leases}, name, bytes));
+        CHECK(load_record({empty_sessions, pages, leases}, name, bytes));
       }
-      StateMachine loaded = again(life.store, std::move(pages));
-      check_past(loaded, life.then);
-      if (life.random.below(4) == 0) {
-        life.store = std::move(loaded);  // a restart
+      StateMachine loaded = reload(workload.store, std::move(pages));
+      check_history(loaded, workload.ranges_by_revision);
+      if (workload.random.below(4) == 0) {
+        workload.store = std::move(loaded);  // a restart
       }
     }
     CHECK(disk.size() < 31);
@@ -155,77 +162,79 @@ TEST_CASE("H5: a history that was stored is the same one, whenever it was stored
 TEST_CASE(
     "H5: a history that is compacted while it is sent arrives as it was when the transfer began") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    Life life(seed);
+    RandomWorkload workload(seed);
     for (int i = 0; i < 2000; ++i) {
-      life.write();
+      workload.write();
     }
-    const StateMachine::Unsaved unsaved = life.store.take_unsaved();
-    const Listing keys = life.store.read({life.all});
-    life.compact();
-    const Revisions sent = life.store.revisions();
-    History::Reader reader = life.store.history().read_from_here(sent.revision);
+    const StateMachine::Unsaved unsaved = workload.store.drain_unsaved();
+    const RangeResult keys = workload.store.range({workload.all_keys});
+    workload.compact();
+    const Revisions sent_revisions = workload.store.revisions();
+    History::Reader reader = workload.store.history().open_reader(sent_revisions.current);
     History pages;
-    while (std::optional<History::Page> page = life.store.history().read(reader)) {
-      CHECK(pages.load(page->number, page->bytes));
-      life.write();
-      life.keep_from = life.store.history().needed_by(reader).value();
-      life.compact();
+    while (std::optional<History::Page> page = workload.store.history().read_page(reader)) {
+      CHECK(pages.load_page(page->number, page->bytes));
+      workload.write();
+      workload.keep_from = workload.store.history().revision_needed_by(reader).value();
+      workload.compact();
     }
-    StateMachine taken;
-    for (const Cell& cell : keys.cells) {
-      taken.load(cell.key, cell.versioned);
+    StateMachine received;
+    for (const KeyValue& kv : keys.kvs) {
+      received.load(kv.key, kv.versioned);
     }
-    CHECK(taken.continue_history(sent, std::move(pages), {}));
-    check_past(taken, life.then);
+    CHECK(received.finish_loading(sent_revisions, std::move(pages), {}));
+    check_history(received, workload.ranges_by_revision);
   }
 }
 
 TEST_CASE("a history with a gap is told from a whole one") {
-  Life life(1);
+  RandomWorkload workload(1);
   for (int i = 0; i < 8000; ++i) {
-    life.write();
+    workload.write();
   }
-  const Revisions now = life.store.revisions();
-  History::Reader reader = life.store.history().read_from_here(now.revision);
+  const Revisions revisions = workload.store.revisions();
+  History::Reader reader = workload.store.history().open_reader(revisions.current);
   std::vector<History::Page> pages;
-  while (std::optional<History::Page> page = life.store.history().read(reader)) {
+  while (std::optional<History::Page> page = workload.store.history().read_page(reader)) {
     pages.push_back(*std::move(page));
   }
   REQUIRE(pages.size() > 3);
   for (std::size_t missing = 0; missing < pages.size(); ++missing) {
     History history;
     for (std::size_t i = 0; i < pages.size(); ++i) {
-      CHECK((i == missing || history.load(pages[i].number, pages[i].bytes)));
+      CHECK((i == missing || history.load_page(pages[i].number, pages[i].bytes)));
     }
-    CHECK(!history.complete(now.compacted, now.revision));
+    CHECK(!history.finish_loading(revisions.compacted, revisions.current));
   }
-  CHECK(!History().load(1, pages.front().bytes.substr(1)));
+  CHECK(!History().load_page(1, pages.front().bytes.substr(1)));
 }
 
 TEST_CASE("a new store is at revision 1 and has history from its first write") {
   StateMachine store;
-  CHECK(store.revisions() == Revisions{.revision = {1}, .compacted = {0}});
+  CHECK(store.revisions() == Revisions{.current = {1}, .compacted = {0}});
   CHECK(store.apply({3}, encode_command(Put{{{"a", "1"}}})).revision == Revision{2});
   CHECK(store.apply({4}, encode_command(Delete{"missing"})).revision == Revision{2});
   CHECK(store.apply({5}, encode_command(Delete{"a"})).revision == Revision{3});
-  CHECK(describe(store.events_of(only("a"), {1}, false)) == "a=1@2 a@3 ");
-  CHECK(store.read({only("a"), 0, {1}}).cells.empty());
+  CHECK(format_events(store.watch_events(single_key_range("a"), {1}, false)) == "a=1@2 a@3 ");
+  CHECK(store.range({single_key_range("a"), 0, {1}}).kvs.empty());
 }
 
 TEST_CASE("the events of a transaction are in the order of its operations, also after a restart") {
   StateMachine store;
   store.apply({1}, encode_command(Put{{{"z", "0"}}}));
-  const InnerTransaction put_n{{{.then = {KeyValue{"n", "3"}}}}};
-  const InnerTransaction delete_n{{{.then = {EraseKeys{only("n")}}}}};
-  store.apply(
-      {2},
-      encode_command(KeyTransaction{
-          .then = {
-              EraseKeys{only("z")}, KeyValue{"u", "1"}, put_n, KeyValue{"a", "2"}, delete_n}}));
+  const NestedTxn put_n{{{.then_ops = {PutOp{"n", "3"}}}}};
+  const NestedTxn delete_n{{{.then_ops = {DeleteRangeOp{single_key_range("n")}}}}};
+  store.apply({2},
+              encode_command(Txn{.then_ops = {DeleteRangeOp{single_key_range("z")},
+                                              PutOp{"u", "1"},
+                                              put_n,
+                                              PutOp{"a", "2"},
+                                              delete_n}}));
   const std::string expected = "z@3 u=1@3 n=3@3 a=2@3 n@3 ";
-  CHECK(describe(store.events_of(beginning_with(""), {3}, false)) == expected);
-  CHECK(describe(store.events_of(only("n"), {3}, false)) == "n=3@3 n@3 ");
-  CHECK(describe(sent(store).events_of(beginning_with(""), {3}, false)) == expected);
+  CHECK(format_events(store.watch_events(prefix_range(""), {3}, false)) == expected);
+  CHECK(format_events(store.watch_events(single_key_range("n"), {3}, false)) == "n=3@3 n@3 ");
+  CHECK(format_events(transfer_snapshot(store).watch_events(prefix_range(""), {3}, false)) ==
+        expected);
 }
 
 TEST_CASE("a watch that starts at the compacted revision receives its deletes") {
@@ -234,27 +243,30 @@ TEST_CASE("a watch that starts at the compacted revision receives its deletes") 
   store.apply({2}, encode_command(Delete{"a"}));
   store.apply({3}, encode_command(CompactHistory{Revision{3}}));
   CHECK(store.history().discard_compacted());
-  CHECK(describe(store.events_of(only("a"), {3}, false)) == "a@3 ");
-  CHECK(describe(sent(store).events_of(beginning_with(""), {3}, false)) == "a@3 ");
+  CHECK(format_events(store.watch_events(single_key_range("a"), {3}, false)) == "a@3 ");
+  CHECK(format_events(transfer_snapshot(store).watch_events(prefix_range(""), {3}, false)) ==
+        "a@3 ");
 }
 
 TEST_CASE("a compaction is checked against the state in which it is applied") {
   StateMachine store;
   store.apply({1}, encode_command(Put{{{"a", "1"}}}));
-  CHECK(store.apply({2}, encode_command(CompactHistory{Revision{3}})).flaw == Flaw::not_yet);
-  CHECK(store.apply({3}, encode_command(CompactHistory{Revision{2}})).flaw == Flaw::none);
-  CHECK(store.apply({4}, encode_command(CompactHistory{Revision{2}})).flaw == Flaw::compacted);
-  CHECK(store.apply({5}, encode_command(CompactHistory{})).flaw == Flaw::none);
+  CHECK(store.apply({2}, encode_command(CompactHistory{Revision{3}})).error ==
+        TxnError::future_revision);
+  CHECK(store.apply({3}, encode_command(CompactHistory{Revision{2}})).error == TxnError::none);
+  CHECK(store.apply({4}, encode_command(CompactHistory{Revision{2}})).error == TxnError::compacted);
+  CHECK(store.apply({5}, encode_command(CompactHistory{})).error == TxnError::none);
 }
 
 TEST_CASE("a bumped revision compacts everything before it, and the store goes on from there") {
   StateMachine store;
   store.apply({1}, encode_command(Put{{{"a", "1"}}}));
-  store.apply({2}, encode_command(BumpRevision{.by = 1000}));
+  store.apply({2}, encode_command(BumpRevision{.amount = 1000}));
   CHECK(store.revisions() == Revisions{{1002}, {1002}});
-  CHECK(sent(store).read({only("a"), 0, {1002}}).cells.size() == 1);
+  CHECK(transfer_snapshot(store).range({single_key_range("a"), 0, {1002}}).kvs.size() == 1);
   store.apply({3}, encode_command(Put{{{"a", "2"}}}));
-  CHECK(describe(sent(store).events_of(only("a"), {1002}, false)) == "a=2@1003 ");
+  CHECK(format_events(transfer_snapshot(store).watch_events(
+            single_key_range("a"), {1002}, false)) == "a=2@1003 ");
 }
 
 TEST_CASE("a bump by the clock grows with the clock and stays exact in JSON") {
@@ -267,7 +279,7 @@ TEST_CASE("a bump by the clock grows with the clock and stays exact in JSON") {
           first.value + 1'000'000);
   }
   CHECK(bumped_revision({7}, {.wall_us = -1}).value > 1'000'000'000);
-  CHECK(bumped_revision({7}, {.by = ~std::uint64_t{0}}).value < json_safe_limit);
+  CHECK(bumped_revision({7}, {.amount = ~std::uint64_t{0}}).value < json_safe_limit);
 }
 
 }  // namespace graftd::test

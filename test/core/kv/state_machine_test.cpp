@@ -7,23 +7,23 @@
 
 #include <string>
 
-namespace graftd {
+namespace graftd::kv {
 
 TEST_CASE("a put sets all its pairs at one revision") {
-  StateMachine values;
-  values.apply({3}, encode_command(Put{{{"a", "1"}, {"b", "2"}}}));
-  REQUIRE(values.find("a") != nullptr);
-  CHECK(values.find("a")->value == "1");
-  CHECK(values.find("b")->revision == Revision{2});
-  CHECK(values.size() == 2);
+  StateMachine state;
+  state.apply({3}, encode_command(Put{{{"a", "1"}, {"b", "2"}}}));
+  REQUIRE(state.find("a") != nullptr);
+  CHECK(state.find("a")->value == "1");
+  CHECK(state.find("b")->mod_revision == Revision{2});
+  CHECK(state.size() == 2);
 }
 
 TEST_CASE("deleting a key that is not there changes nothing") {
-  StateMachine values;
-  values.apply({1}, encode_command(Put{{{"a", "1"}}}));
-  const Digest before = values.digest();
-  values.apply({2}, encode_command(Delete{"b"}));
-  CHECK(values.digest() == before);
+  StateMachine state;
+  state.apply({1}, encode_command(Put{{{"a", "1"}}}));
+  const Digest before = state.digest();
+  state.apply({2}, encode_command(Delete{"b"}));
+  CHECK(state.digest() == before);
 }
 
 TEST_CASE("the digest is of the state, not of the way to it") {
@@ -33,73 +33,73 @@ TEST_CASE("the digest is of the state, not of the way to it") {
   }
   direct.apply({3}, encode_command(Delete{"b"}));
   direct.apply({5}, encode_command(Put{{{"a", "1"}}}));
-  StateMachine around;
-  around.apply({2}, encode_command(Put{{{"b", "x"}}}));
-  around.apply({3}, encode_command(Put{{{"c", "0"}}}));
-  around.apply({4}, encode_command(KeyTransaction{.then = {EraseKeys{}}}));
-  around.apply({5}, encode_command(Put{{{"a", "1"}}}));
-  CHECK(direct.digest() == around.digest());
+  StateMachine indirect;
+  indirect.apply({2}, encode_command(Put{{{"b", "x"}}}));
+  indirect.apply({3}, encode_command(Put{{{"c", "0"}}}));
+  indirect.apply({4}, encode_command(Txn{.then_ops = {DeleteRangeOp{}}}));
+  indirect.apply({5}, encode_command(Put{{{"a", "1"}}}));
+  CHECK(direct.digest() == indirect.digest());
 }
 
 TEST_CASE("updates lead from one state to a later one") {
-  StateMachine values;
-  values.load("a", {"old", {5}});
-  values.load("b", {"old", {5}});
-  values.update({.key = "a", .value = "new", .revision = {6}});
-  values.update({.key = "b", .value = {}, .revision = {6}});
-  values.update({.key = "c", .value = {}, .revision = {6}});
+  StateMachine state;
+  state.load("a", {"old", {5}});
+  state.load("b", {"old", {5}});
+  state.update({.key = "a", .value = "new", .revision = {6}});
+  state.update({.key = "b", .value = {}, .revision = {6}});
+  state.update({.key = "c", .value = {}, .revision = {6}});
   StateMachine direct;
   direct.load("a", {"new", {6}});
-  CHECK(values.digest() == direct.digest());
-  CHECK(values.size() == 1);
+  CHECK(state.digest() == direct.digest());
+  CHECK(state.size() == 1);
 }
 
 TEST_CASE("the digest tells value, key and revision apart") {
-  const auto digest_of_one = [](Revision revision, const KeyValue& pair) {
-    StateMachine values;
-    values.load(pair.key, {pair.value, revision});
-    return values.digest();
+  const auto single_key_digest = [](Revision revision, const PutOp& pair) {
+    StateMachine state;
+    state.load(pair.key, {pair.value, revision});
+    return state.digest();
   };
-  const Digest digest = digest_of_one({1}, {"a", "1"});
-  CHECK(digest != digest_of_one({1}, {"a", "2"}));
-  CHECK(digest != digest_of_one({1}, {"b", "1"}));
-  CHECK(digest != digest_of_one({2}, {"a", "1"}));
+  const Digest digest = single_key_digest({1}, {"a", "1"});
+  CHECK(digest != single_key_digest({1}, {"a", "2"}));
+  CHECK(digest != single_key_digest({1}, {"b", "1"}));
+  CHECK(digest != single_key_digest({2}, {"a", "1"}));
   CHECK(digest != Digest{});
 }
 
 namespace {
 
-const NodeId reader{"n1"};
+const NodeId view_owner{"n1"};
 
-void put(StateMachine& values,
-         std::uint64_t index,
-         const std::string& key,
-         const std::string& value) {
-  values.apply({index}, encode_command(Put{{{key, value}}}));
+void apply_put(StateMachine& state,
+               std::uint64_t index,
+               const std::string& key,
+               const std::string& value) {
+  state.apply({index}, encode_command(Put{{{key, value}}}));
 }
 
-std::string text_of(const Changes& part) {
+std::string format_chunk(const KeyValueMap& chunk) {
   std::string text;
-  for (const auto& [key, version] : part) {
-    text += key + "=" + (version ? version->value : "erased") + " ";
+  for (const auto& [key, versioned] : chunk) {
+    text += key + "=" + (versioned ? versioned->value : "erased") + " ";
   }
   return text;
 }
 
 // The part of the digest that a copy of the keys alone has too.
-std::uint64_t digest_of_keys(const StateMachine& values) {
-  return values.digest().value - StateMachine::digest_of(values.revisions()).value;
+std::uint64_t digest_of_keys(const StateMachine& state) {
+  return state.digest().value - StateMachine::digest_of(state.revisions()).value;
 }
 
 // Reads to the end; each part must come before the next one.
-StateMachine read_all(StateMachine& values, std::uint64_t bytes_max) {
+StateMachine copy_from_view(StateMachine& state, std::uint64_t bytes_max) {
   StateMachine copy;
   std::string last;
-  while (!values.view_is_read(reader)) {
-    for (auto& [key, version] : values.read_view(reader, bytes_max)) {
+  while (!state.is_view_finished(view_owner)) {
+    for (auto& [key, versioned] : state.read_view(view_owner, bytes_max)) {
       CHECK((last.empty() || last < key));
       last = key;
-      copy.load(key, *version);
+      copy.load(key, *versioned);
     }
   }
   return copy;
@@ -108,78 +108,78 @@ StateMachine read_all(StateMachine& values, std::uint64_t bytes_max) {
 }  // namespace
 
 TEST_CASE("a view shows the keys as they were when it was opened") {
-  StateMachine values;
-  put(values, 1, "a", "1");
-  put(values, 2, "c", "1");
-  put(values, 3, "e", "1");
-  values.open_view(reader);
-  CHECK(text_of(values.read_view(reader, 1)) == "a=1 ");
-  put(values, 4, "a", "2");                        // passed already
-  put(values, 5, "b", "new");                      // was not there
-  values.apply({6}, encode_command(Delete{"c"}));  // erased
-  put(values, 7, "c", "back");                     // and there again
-  put(values, 8, "e", "2");
-  put(values, 9, "f", "new");
-  CHECK(text_of(values.read_view(reader, 1)).empty());  // "b" is passed
-  CHECK(text_of(values.read_view(reader, 1)) == "c=1 ");
-  CHECK(!values.view_is_read(reader));
-  CHECK(text_of(values.read_view(reader, 1000)) == "e=1 ");
-  CHECK(values.view_is_read(reader));
+  StateMachine state;
+  apply_put(state, 1, "a", "1");
+  apply_put(state, 2, "c", "1");
+  apply_put(state, 3, "e", "1");
+  state.open_view(view_owner);
+  CHECK(format_chunk(state.read_view(view_owner, 1)) == "a=1 ");
+  apply_put(state, 4, "a", "2");                  // passed already
+  apply_put(state, 5, "b", "new");                // was not there
+  state.apply({6}, encode_command(Delete{"c"}));  // erased
+  apply_put(state, 7, "c", "back");               // and there again
+  apply_put(state, 8, "e", "2");
+  apply_put(state, 9, "f", "new");
+  CHECK(format_chunk(state.read_view(view_owner, 1)).empty());  // "b" is passed
+  CHECK(format_chunk(state.read_view(view_owner, 1)) == "c=1 ");
+  CHECK(!state.is_view_finished(view_owner));
+  CHECK(format_chunk(state.read_view(view_owner, 1000)) == "e=1 ");
+  CHECK(state.is_view_finished(view_owner));
 }
 
 TEST_CASE("a view of nothing is read at once") {
-  StateMachine values;
-  values.open_view(reader);
-  CHECK(values.read_view(reader, 100).empty());
-  CHECK(values.view_is_read(reader));
+  StateMachine state;
+  state.open_view(view_owner);
+  CHECK(state.read_view(view_owner, 100).empty());
+  CHECK(state.is_view_finished(view_owner));
 }
 
 TEST_CASE(
     "S4: whatever is written while a view is read, it adds up to the state of its beginning") {
   Random random(7);
   for (int round = 0; round < 300; ++round) {
-    StateMachine values;
+    StateMachine state;
     std::uint64_t index = 0;
-    const auto write_some = [&] {
+    const auto write_randomly = [&] {
       for (std::uint64_t i = random.next() % 6; i > 0; --i) {
         const std::string key = "k" + std::to_string(random.next() % 20);
         ++index;
         if (random.next() % 3 == 0) {
-          values.apply({index}, encode_command(Delete{key}));
+          state.apply({index}, encode_command(Delete{key}));
         } else {
-          put(values, index, key, std::to_string(index));
+          apply_put(state, index, key, std::to_string(index));
         }
       }
     };
     for (int i = 0; i < 10; ++i) {
-      write_some();
+      write_randomly();
     }
-    values.open_view(reader);
-    const std::uint64_t wanted = digest_of_keys(values);
+    state.open_view(view_owner);
+    const std::uint64_t expected = digest_of_keys(state);
     StateMachine copy;
-    while (!values.view_is_read(reader)) {
-      for (auto& [key, version] : values.read_view(reader, random.next() % 300)) {
-        copy.load(key, *version);
+    while (!state.is_view_finished(view_owner)) {
+      for (auto& [key, versioned] : state.read_view(view_owner, random.next() % 300)) {
+        copy.load(key, *versioned);
       }
-      write_some();
+      write_randomly();
     }
-    CHECK(digest_of_keys(copy) == wanted);
+    CHECK(digest_of_keys(copy) == expected);
   }
 }
 
 TEST_CASE("a state that is loaded has the digest of the one it was read from") {
-  StateMachine values;
+  StateMachine state;
   for (std::uint64_t i = 1; i < 200; ++i) {
-    put(values, i, "key" + std::to_string(i), std::to_string(i));
+    apply_put(state, i, "key" + std::to_string(i), std::to_string(i));
   }
-  values.open_view(reader);
-  StateMachine copy = read_all(values, 500);
-  CHECK(digest_of_keys(copy) == digest_of_keys(values));
-  CHECK(copy.size() == values.size());
-  values.close_view(reader);
-  CHECK_FALSE(values.has_view(reader));
-  CHECK_FALSE(copy.discard_some(100));
-  CHECK(copy.discard_some(200));
+  state.open_view(view_owner);
+  StateMachine copy = copy_from_view(state, 500);
+  CHECK(digest_of_keys(copy) == digest_of_keys(state));
+  CHECK(copy.size() == state.size());
+  state.close_view(view_owner);
+  CHECK_FALSE(state.has_view(view_owner));
+  CHECK_FALSE(copy.discard_batch(100));
+  CHECK(copy.discard_batch(200));
 }
 
-}  // namespace graftd
+}  // namespace graftd::kv

@@ -8,37 +8,41 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::kv;
+
 namespace graftd::test {
 namespace {
 
 // A transaction, and what came of it the first time.
-struct First {
-  KeyTransaction transaction;
-  Decision decision;
-  FirstDecision kept;
+struct ExecutedTxn {
+  Txn txn;
+  TxnResult result;
+  CachedResult cached;
 };
 
-class RepeatingStore {
+class ReplayStore {
  public:
-  First decide(const KeyTransaction& transaction) {
-    const Revision before = state.revisions().revision;
-    const StateMachine::Done done = state.apply({++index_}, encode_command(transaction));
-    const bool changed = done.revision > before;
-    return {transaction,
-            *done.decision,
-            {.revision = done.revision, .held = done.decision->held, .changed = changed}};
+  ExecutedTxn execute(const Txn& txn) {
+    const Revision before = state.revisions().current;
+    const StateMachine::ApplyResult applied = state.apply({++index_}, encode_command(txn));
+    const bool changed = applied.revision > before;
+    return {txn,
+            *applied.txn_result,
+            {.revision = applied.revision,
+             .succeeded = applied.txn_result->succeeded,
+             .changed = changed}};
   }
 
-  void put(const std::string& key, const std::string& value) {
-    state.apply({++index_}, encode_command(Put{{{key, value}}}));
+  void put(const std::string& random_key, const std::string& value) {
+    state.apply({++index_}, encode_command(Put{{{random_key, value}}}));
   }
 
-  void forget_all() {
-    state.apply({++index_}, encode_command(CompactHistory{state.revisions().revision}));
+  void compact_all() {
+    state.apply({++index_}, encode_command(CompactHistory{state.revisions().current}));
   }
 
-  std::optional<Decision> again(const First& first) const {
-    return state.decide_again(first.transaction, first.kept);
+  std::optional<TxnResult> replay(const ExecutedTxn& original) const {
+    return state.replay_txn(original.txn, original.cached);
   }
 
   StateMachine state;
@@ -47,68 +51,73 @@ class RepeatingStore {
   std::uint64_t index_ = 0;
 };
 
-KeyTransaction doing(std::vector<Operation> operations) {
-  return {.comparisons = {}, .then = std::move(operations), .otherwise = {}};
+Txn make_txn(std::vector<Operation> operations) {
+  return {.comparisons = {}, .then_ops = std::move(operations), .else_ops = {}};
 }
 
 }  // namespace
 
 TEST_CASE("K7: what a transaction read is read again as it was, before or behind its writes") {
-  RepeatingStore store;
+  ReplayStore store;
   store.put("a", "1");
-  const First before = store.decide(doing({ReadKeys{only("a")}, KeyValue{"a", "2"}}));
-  const First behind = store.decide(doing({KeyValue{"a", "3"}, ReadKeys{only("a")}}));
-  const First between =
-      store.decide(doing({KeyValue{"a", "4"}, ReadKeys{only("a")}, KeyValue{"a", "5"}}));
-  const First erased = store.decide(doing({EraseKeys{beginning_with("a")}}));
+  const ExecutedTxn before =
+      store.execute(make_txn({RangeOp{single_key_range("a")}, PutOp{"a", "2"}}));
+  const ExecutedTxn after =
+      store.execute(make_txn({PutOp{"a", "3"}, RangeOp{single_key_range("a")}}));
+  const ExecutedTxn between =
+      store.execute(make_txn({PutOp{"a", "4"}, RangeOp{single_key_range("a")}, PutOp{"a", "5"}}));
+  const ExecutedTxn deleted = store.execute(make_txn({DeleteRangeOp{prefix_range("a")}}));
   store.put("a", "6");
-  CHECK(store.again(before) == before.decision);
-  CHECK(store.again(behind) == behind.decision);
-  CHECK(store.again(erased) == erased.decision);
-  CHECK(store.again(between) == std::nullopt);
+  CHECK(store.replay(before) == before.result);
+  CHECK(store.replay(after) == after.result);
+  CHECK(store.replay(deleted) == deleted.result);
+  CHECK(store.replay(between) == std::nullopt);
 }
 
 TEST_CASE("K7: what is compacted is not made up, and a put needs no past") {
-  RepeatingStore store;
-  const First put = store.decide(doing({KeyValue{"a", "1"}}));
-  const First read = store.decide(doing({ReadKeys{only("a")}, KeyValue{"b", "1"}}));
+  ReplayStore store;
+  const ExecutedTxn put = store.execute(make_txn({PutOp{"a", "1"}}));
+  const ExecutedTxn read =
+      store.execute(make_txn({RangeOp{single_key_range("a")}, PutOp{"b", "1"}}));
   store.put("a", "2");
-  store.forget_all();
-  CHECK(store.again(put) == put.decision);
-  CHECK(store.again(read) == std::nullopt);
+  store.compact_all();
+  CHECK(store.replay(put) == put.result);
+  CHECK(store.replay(read) == std::nullopt);
 }
 
 TEST_CASE("K7: no transaction is told anything else than the first time") {
   Random random(11);
-  RepeatingStore store;
-  std::vector<First> all;
-  const auto key = [&] { return std::string(1, static_cast<char>('a' + random.below(5))); };
-  const auto draw = [&]() -> Operation {
-    const KeyRange keys = random.below(2) == 0 ? only(key()) : KeyRange{key(), {}};
+  ReplayStore store;
+  std::vector<ExecutedTxn> executed;
+  const auto random_key = [&] { return std::string(1, static_cast<char>('a' + random.below(5))); };
+  const auto random_op = [&]() -> Operation {
+    const KeyRange keys =
+        random.below(2) == 0 ? single_key_range(random_key()) : KeyRange{random_key(), {}};
     switch (random.below(3)) {
       case 0:
-        return KeyValue{key(), std::to_string(random.below(100))};
+        return PutOp{random_key(), std::to_string(random.below(100))};
       case 1:
-        return ReadKeys{keys, random.below(3)};
+        return RangeOp{keys, random.below(3)};
       default:
-        return EraseKeys{keys, random.below(3)};
+        return DeleteRangeOp{keys, random.below(3)};
     }
   };
   for (int i = 0; i < 2000; ++i) {
-    KeyTransaction it;
-    it.comparisons.push_back({.keys = only(key()), .field = KeyField::version, .value = {}});
-    for (std::uint64_t left = random.below(4); left > 0; --left) {
-      it.then.push_back(draw());
-      it.otherwise.push_back(draw());
+    Txn txn;
+    txn.comparisons.push_back(
+        {.range = single_key_range(random_key()), .target = CompareTarget::version, .value = {}});
+    for (std::uint64_t remaining = random.below(4); remaining > 0; --remaining) {
+      txn.then_ops.push_back(random_op());
+      txn.else_ops.push_back(random_op());
     }
-    all.push_back(store.decide(it));
+    executed.push_back(store.execute(txn));
   }
-  const auto told = std::ranges::count_if(all, [&](const First& first) {
-    const std::optional<Decision> again = store.again(first);
-    CHECK((!again || *again == first.decision));
-    return again.has_value();
+  const auto replayable = std::ranges::count_if(executed, [&](const ExecutedTxn& original) {
+    const std::optional<TxnResult> replayed = store.replay(original);
+    CHECK((!replayed || *replayed == original.result));
+    return replayed.has_value();
   });
-  CHECK(told > 1000);
+  CHECK(replayable > 1000);
 }
 
 }  // namespace graftd::test

@@ -4,11 +4,11 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::raft {
 
 namespace {
 
-std::vector<MessageBody> one_of_each() {
+std::vector<MessageBody> sample_bodies() {
   const Entry entry{{7}, {3}, {0x0123456789abcdefU}, std::string("pay\0load", 8)};
   const Position position{{9}, {2}, {77}};
   return {
@@ -16,10 +16,10 @@ std::vector<MessageBody> one_of_each() {
       AppendRequest{},
       AppendReply{true, {7}, {0}, {0}, 41},
       AppendReply{false, {6}, {4}, {2}, 41},
-      InstallRequest{3, 0, position, false, 2, std::string("chu\0nk", 6)},
-      InstallRequest{3, 1, position, true, 0, ""},
-      InstallReply{3, 1, {0}},
-      InstallReply{3, 0, {9}},
+      InstallSnapshotRequest{3, 0, position, false, 2, std::string("chu\0nk", 6)},
+      InstallSnapshotRequest{3, 1, position, true, 0, ""},
+      InstallSnapshotReply{3, 1, {0}},
+      InstallSnapshotReply{3, 0, {9}},
       VoteRequest{true, false, {7}, {3}},
       VoteRequest{false, true, {7}, {3}},
       VoteReply{true, true, {7}, {3}},
@@ -32,11 +32,11 @@ std::vector<MessageBody> one_of_each() {
   };
 }
 
-Message with(MessageBody body) {
+Message make_message(MessageBody body) {
   return {{"n0"}, {"n1"}, {{4}, 1234567}, {1795416968394013, 3}, {12}, std::move(body)};
 }
 
-std::string encoded(const Message& message) {
+std::string to_bytes(const Message& message) {
   std::string bytes;
   encode_message(message, bytes);
   return bytes;
@@ -45,37 +45,37 @@ std::string encoded(const Message& message) {
 }  // namespace
 
 TEST_CASE("every message comes back as it was") {
-  for (const MessageBody& body : one_of_each()) {
-    CAPTURE(kind_of(body));
-    const std::string bytes = encoded(with(body));
-    const std::optional<Message> back = decode_message(bytes, {"n0"}, {"n1"});
-    REQUIRE(back.has_value());
-    CHECK(back->id == MessageId{{4}, 1234567});
-    CHECK(back->hlc == Hlc{1795416968394013, 3});
-    CHECK(back->term == Term{12});
-    CHECK(back->body.index() == body.index());
-    CHECK(encoded(*back) == bytes);
+  for (const MessageBody& body : sample_bodies()) {
+    CAPTURE(kind_name(body));
+    const std::string bytes = to_bytes(make_message(body));
+    const std::optional<Message> decoded = decode_message(bytes, {"n0"}, {"n1"});
+    REQUIRE(decoded.has_value());
+    CHECK(decoded->id == MessageId{{4}, 1234567});
+    CHECK(decoded->hlc == Hlc{1795416968394013, 3});
+    CHECK(decoded->term == Term{12});
+    CHECK(decoded->body.index() == body.index());
+    CHECK(to_bytes(*decoded) == bytes);
   }
 }
 
 TEST_CASE("an entry keeps its bytes and gets its index from its place") {
-  const std::string bytes = encoded(with(one_of_each().front()));
-  const std::optional<Message> back = decode_message(bytes, {"n0"}, {"n1"});
-  REQUIRE(back.has_value());
-  const auto& request = std::get<AppendRequest>(back->body);
+  const std::string bytes = to_bytes(make_message(sample_bodies().front()));
+  const std::optional<Message> decoded = decode_message(bytes, {"n0"}, {"n1"});
+  REQUIRE(decoded.has_value());
+  const auto& request = std::get<AppendRequest>(decoded->body);
   REQUIRE(request.entries.size() == 1);
   CHECK(request.entries[0].index == Index{7});
   CHECK(request.entries[0].payload == std::string("pay\0load", 8));
 }
 
 TEST_CASE("a heartbeat stays small") {
-  CHECK(encoded(with(AppendRequest{{6}, {2}, {5}, 41, {}})).size() < 32);
+  CHECK(to_bytes(make_message(AppendRequest{{6}, {2}, {5}, 41, {}})).size() < 32);
 }
 
 TEST_CASE("a message that is cut anywhere, or goes on, is none") {
-  for (const MessageBody& body : one_of_each()) {
-    CAPTURE(kind_of(body));
-    const std::string bytes = encoded(with(body));
+  for (const MessageBody& body : sample_bodies()) {
+    CAPTURE(kind_name(body));
+    const std::string bytes = to_bytes(make_message(body));
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       CHECK(!decode_message(bytes.substr(0, size), {"n0"}, {"n1"}).has_value());
     }
@@ -85,9 +85,9 @@ TEST_CASE("a message that is cut anywhere, or goes on, is none") {
 
 TEST_CASE("damaged bytes are refused or are another message, never a crash or a huge list") {
   Random random(1);
-  const std::vector<MessageBody> bodies = one_of_each();
+  const std::vector<MessageBody> bodies = sample_bodies();
   for (int round = 0; round < 20000; ++round) {
-    std::string bytes = encoded(with(bodies[random.below(bodies.size())]));
+    std::string bytes = to_bytes(make_message(bodies[random.below(bodies.size())]));
     for (std::uint64_t flips = 1 + random.below(4); flips > 0; --flips) {
       bytes[random.below(bytes.size())] = static_cast<char>(random.below(256));
     }
@@ -101,7 +101,7 @@ TEST_CASE("damaged bytes are refused or are another message, never a crash or a 
 
 TEST_CASE("the hash that is stored and sent is the same in every build") {
   CHECK(digest_of("graftd").value == 181027124065927337U);
-  CHECK(chain_after({}, {1}, "graftd").value == 8087404543451357542U);
+  CHECK(next_log_hash({}, {1}, "graftd").value == 8087404543451357542U);
 }
 
-}  // namespace graftd
+}  // namespace graftd::raft

@@ -5,16 +5,17 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 struct AppliedStateFixture : MemberFixture {
-  AppliedState::Result apply(const Command& command, const std::optional<AuthGuard>& guard = {}) {
-    return state.apply({state.index().next(), {1}, {}, encode_command(command, guard)});
+  AppliedState::Result apply(const kv::Command& command,
+                             const std::optional<kv::AuthGuard>& guard = {}) {
+    return state.apply({state.index().next(), {1}, {}, kv::encode_command(command, guard)});
   }
 
-  const InSession write{{"client", 1}, {1, 1'000'000, 10}, Put{{{"k", "v"}}}};
+  const kv::SessionWrite write{{"client", 1}, {1, 1'000'000, 10}, kv::Put{{{"k", "v"}}}};
 };
 
 }  // namespace
@@ -22,25 +23,25 @@ struct AppliedStateFixture : MemberFixture {
 TEST_CASE_FIXTURE(AppliedStateFixture,
                   "K1: a duplicate in a session returns the first outcome and changes no key") {
   apply(write);
-  CHECK(std::get<Applied>(apply(write).outcome).index == Index{1});
+  CHECK(std::get<kv::AppliedResponse>(apply(write).response).index == Index{1});
   CHECK(state.index() == Index{2});
-  CHECK(state.store().revisions().revision == Revision{2});
+  CHECK(state.store().revisions().current == Revision{2});
 }
 
 TEST_CASE_FIXTURE(AppliedStateFixture,
                   "a write with a stale auth guard does not use up its sequence number") {
-  apply(Put{{{std::string(roster_key), "users"}}});
-  CHECK(error_code(apply(write, AuthGuard{}).outcome) == ErrorCode::auth_changed);
-  CHECK(std::get<Applied>(apply(write, AuthGuard{{2}}).outcome).index == Index{3});
+  apply(kv::Put{{{std::string(kv::auth_state_key), "users"}}});
+  CHECK(error_code(apply(write, kv::AuthGuard{}).response) == kv::ErrorCode::auth_changed);
+  CHECK(std::get<kv::AppliedResponse>(apply(write, kv::AuthGuard{{2}}).response).index == Index{3});
 }
 
 TEST_CASE_FIXTURE(AppliedStateFixture, "restoring a snapshot replaces the store and the sessions") {
-  const Digest empty = state.digest();
+  const Digest empty = state.state_hash();
   apply(write);
-  const StateMachine replaced = state.restore({9}, {}, {}, start.mono);
+  const kv::StateMachine replaced = state.restore({9}, {}, {}, start_time.mono);
   CHECK(replaced.size() == 1);
   CHECK(state.index() == Index{9});
-  CHECK(state.digest() == empty);
+  CHECK(state.state_hash() == empty);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

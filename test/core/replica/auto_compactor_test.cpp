@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -12,16 +12,16 @@ struct AutoCompactorFixture : MemberFixture {
   AutoCompactorFixture() {
     elect();
     for (int i = 0; i < 10; ++i) {
-      execute(Put{{{"k", "v"}}});
+      execute(kv::Put{{{"k", "v"}}});
     }
   }
 
   void run(Revision keep_from = {json_safe_limit}) {
-    compactor.advance(turn, keep_from);
+    compactor.advance(ctx, keep_from);
     commit();
   }
 
-  const History& history = state.store().history();
+  const kv::History& history = state.store().history();
   AutoCompactor compactor{options, raft, state};
 };
 
@@ -32,7 +32,7 @@ TEST_CASE_FIXTURE(AutoCompactorFixture,
   options.history_bytes_max = history.bytes() / 2;
   run();
   CHECK(history.compacted() == Revision{});
-  wait(options.history_min);
+  wait(options.history_retention);
   run();
   CHECK(history.compacted() > Revision{});
 }
@@ -50,4 +50,4 @@ TEST_CASE_FIXTURE(
   CHECK(history.size() < 10);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 TEST_CASE("a forwarded request is taken once") {
   ForwardDeduplicator deduplicator;
@@ -21,7 +21,7 @@ TEST_CASE("a restarted peer numbers anew, and its former life is over") {
 
 TEST_CASE("what is too old to be remembered counts as taken") {
   ForwardDeduplicator deduplicator;
-  for (std::uint64_t number = 2; number < ForwardDeduplicator::remembered_max + 10; ++number) {
+  for (std::uint64_t number = 2; number < ForwardDeduplicator::window_size + 10; ++number) {
     CHECK(deduplicator.accept({"n1"}, {5}, {{1}, number}));
   }
   CHECK(!deduplicator.accept({"n1"}, {5}, {{1}, 1}));
@@ -48,12 +48,12 @@ TEST_CASE("of too many senders the one that was silent the longest is forgotten"
   CHECK(deduplicator.accept({"n1"}, {1}, {{1}, 1}));
   CHECK(deduplicator.accept({"n1"}, {2}, {{1}, 1}));
   CHECK(deduplicator.accept({"n1"}, {1}, {{1}, 2}));
-  for (std::uint64_t directory = 3; directory <= ForwardDeduplicator::senders_max + 1;
-       ++directory) {
-    CHECK(deduplicator.accept({"n1"}, {directory}, {{1}, 1}));
+  for (std::uint64_t storage_id = 3; storage_id <= ForwardDeduplicator::senders_max + 1;
+       ++storage_id) {
+    CHECK(deduplicator.accept({"n1"}, {storage_id}, {{1}, 1}));
   }
   CHECK(!deduplicator.accept({"n1"}, {1}, {{1}, 2}));
   CHECK(deduplicator.accept({"n1"}, {2}, {{1}, 1}));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,23 +4,23 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 struct ForwarderFixture : MemberFixture {
-  ForwarderFixture() : MemberFixture(two_members()) { receive({2}, AppendRequest{}); }
+  ForwarderFixture() : MemberFixture(two_members()) { receive({2}, raft::AppendRequest{}); }
 
-  Ticket forward(Request request) {
-    const Ticket ticket = add(std::move(request));
-    forwarder.forward(turn, ticket, {"n1"});
-    return ticket;
+  PendingId forward(kv::Request request) {
+    const PendingId pending_id = add(std::move(request));
+    forwarder.forward(ctx, pending_id, {"n1"});
+    return pending_id;
   }
 
   // Delivers the leader's reply to the request that was forwarded last.
-  std::optional<Ticket> reply(Outcome outcome, Index applied) {
-    const ForwardReply body{out.early.back().id, applied};
-    return forwarder.on_reply(turn, receive({2}, body), body, std::move(outcome));
+  std::optional<PendingId> reply(kv::Response response, Index applied) {
+    const raft::ForwardReply body{out.messages.back().id, applied};
+    return forwarder.on_reply(ctx, receive({2}, body), body, std::move(response));
   }
 
   Forwarder forwarder{identity.node, raft, state, pending, responder};
@@ -30,39 +30,39 @@ struct ForwarderFixture : MemberFixture {
 
 TEST_CASE_FIXTURE(ForwarderFixture,
                   "a reply is held until the follower has applied it or stops keeping up") {
-  forward(DeleteRequest{"k"});
-  CHECK_FALSE(reply(Applied{{7}}, {7}));
-  forwarder.release_responses(turn, true);
-  CHECK(out.answers.empty());
-  forwarder.release_responses(turn, false);
-  CHECK(std::get<Applied>(response()).index == Index{7});
+  forward(kv::DeleteRequest{"k"});
+  CHECK_FALSE(reply(kv::AppliedResponse{{7}}, {7}));
+  forwarder.release_responses(ctx, true);
+  CHECK(out.responses.empty());
+  forwarder.release_responses(ctx, false);
+  CHECK(std::get<kv::AppliedResponse>(response()).index == Index{7});
 }
 
 TEST_CASE_FIXTURE(ForwarderFixture, "a request that the known leader rejects waits in the queue") {
-  const Ticket ticket = forward(DeleteRequest{"k"});
-  CHECK_FALSE(reply(Refused{ErrorCode::not_leader, ""}, {}));
-  CHECK(pending.in_phase<phase::Queued>() == std::vector{ticket});
-  CHECK_FALSE(pending.at(ticket).maybe_applied);
+  const PendingId pending_id = forward(kv::DeleteRequest{"k"});
+  CHECK_FALSE(reply(kv::Error{kv::ErrorCode::not_leader, ""}, {}));
+  CHECK(pending.in_phase<phase::Queued>() == std::vector{pending_id});
+  CHECK_FALSE(pending.at(pending_id).maybe_applied);
 }
 
 TEST_CASE_FIXTURE(
     ForwarderFixture,
     "K2: after a disconnect a read is retried, but a write without a session is not") {
-  const Ticket read = forward(GetRequest{"k"});
-  forward(DeleteRequest{"k"});
-  forwarder.on_disconnected(turn, {"n1"});
+  const PendingId read = forward(kv::GetRequest{"k"});
+  forward(kv::DeleteRequest{"k"});
+  forwarder.on_disconnected(ctx, {"n1"});
   CHECK(pending.in_phase<phase::Queued>() == std::vector{read});
-  CHECK(std::holds_alternative<Unknown>(response()));
+  CHECK(std::holds_alternative<kv::UnknownOutcome>(response()));
 }
 
 TEST_CASE_FIXTURE(ForwarderFixture,
                   "K1: duplicates and requests from a term before the restart are not accepted") {
-  const Message message = receive({2}, ForwardRequest{});
+  const raft::Message message = receive({2}, raft::ForwardRequest{});
   CHECK(forwarder.accept(message, {42}));
   CHECK_FALSE(forwarder.accept(message, {42}));
-  CHECK_FALSE(forwarder.accept(receive({1}, ForwardRequest{}), {42}));
+  CHECK_FALSE(forwarder.accept(receive({1}, raft::ForwardRequest{}), {42}));
   forwarder.on_state_lost();
-  CHECK_FALSE(forwarder.accept(receive({2}, ForwardRequest{}), {42}));
+  CHECK_FALSE(forwarder.accept(receive({2}, raft::ForwardRequest{}), {42}));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,31 +4,31 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 TEST_CASE_FIXTURE(MemberFixture, "an election changes the view once") {
-  LeaderTracker tracker(options, raft, turn.now.mono);
+  LeaderTracker tracker(options, raft, ctx.now.mono);
   elect();
   CHECK(tracker.current_view().is_leader);
-  CHECK_FALSE(tracker.update_view(turn.now.mono).value().is_leader);
-  CHECK_FALSE(tracker.update_view(turn.now.mono));
+  CHECK_FALSE(tracker.update_view(ctx.now.mono).value().is_leader);
+  CHECK_FALSE(tracker.update_view(ctx.now.mono));
   CHECK(tracker.leader_changes() == 1);
-  CHECK(tracker.leader_since() == turn.now.mono);
+  CHECK(tracker.leader_since() == ctx.now.mono);
 }
 
 TEST_CASE_FIXTURE(
     MemberFixture,
     "the leader counts as lost after three election timeouts, until there is one again") {
-  LeaderTracker tracker(options, raft, turn.now.mono);
-  const Instant due = turn.now.mono + 3 * options.election_timeout;
+  LeaderTracker tracker(options, raft, ctx.now.mono);
+  const Instant due = ctx.now.mono + 3 * options.election_timeout;
   CHECK(tracker.next_deadline() == due);
   CHECK_FALSE(tracker.update_contact(due - 1us));
   CHECK(tracker.update_contact(due));
   CHECK_FALSE(tracker.update_contact(due));
   CHECK(tracker.is_lost());
   elect();
-  tracker.update_contact(turn.now.mono);
+  tracker.update_contact(ctx.now.mono);
   CHECK(tracker.contact() == LeaderContact::present);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

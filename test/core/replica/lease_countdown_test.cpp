@@ -2,14 +2,14 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 namespace {
 
 using namespace std::chrono_literals;
 
 // One lease of 6 s under a series of leaders, whose entries are committed at once.
-struct LeaseUnderLeaders {
-  LeaseUnderLeaders() {
+struct LeaseCountdownFixture {
+  LeaseCountdownFixture() {
     countdown.start(leases, now);
     leases.grant(id, 6s, applied);
     countdown.grant(id, 6s);
@@ -20,29 +20,29 @@ struct LeaseUnderLeaders {
     countdown.advance(now, true);
   }
 
-  void commit(const std::optional<LeaseCheckpoint>& checkpoint) {
+  void commit(const std::optional<kv::LeaseCheckpoint>& checkpoint) {
     if (checkpoint) {
       leases.apply(*checkpoint);
       applied = applied.next();
     }
   }
 
-  void run(Duration time, bool has_quorum = true) {
-    for (const Instant end = now + time; now < end && !has_expired;) {
+  void run(Duration duration, bool has_quorum = true) {
+    for (const Instant end = now + duration; now < end && !has_expired;) {
       now = std::min({now + 50ms, end, countdown.next_deadline().value_or(end)});
       countdown.advance(now, has_quorum);
       countdown.resume(leases, applied);
-      has_expired = !countdown.take_expired(1).empty();
-      commit(countdown.take_checkpoint(applied, applied.next()));
+      has_expired = !countdown.drain_expired(1).empty();
+      commit(countdown.poll_checkpoint(applied, applied.next()));
     }
   }
 
   void renew() { commit(countdown.renew(id, *leases.find(id), applied)); }
 
   const LeaseId id{9};
-  ReplicaOptions options;
+  Options options;
   LeaseCountdown countdown{options};
-  Leases leases;
+  kv::Leases leases;
   Instant now{};
   Index applied{1};
   bool has_expired = false;
@@ -50,22 +50,23 @@ struct LeaseUnderLeaders {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "L2: a silent lease expires although leaders keep changing") {
-  Duration term = 300ms;
+TEST_CASE_FIXTURE(LeaseCountdownFixture,
+                  "L2: a silent lease expires although leaders keep changing") {
+  Duration term_duration = 300ms;
   SUBCASE("three times a second") {}
-  SUBCASE("twenty times a second") { term = 50ms; }
-  SUBCASE("every second") { term = 1s; }
-  SUBCASE("every three seconds") { term = 3s; }
-  SUBCASE("just before it would expire") { term = 5900ms; }
+  SUBCASE("twenty times a second") { term_duration = 50ms; }
+  SUBCASE("every second") { term_duration = 1s; }
+  SUBCASE("every three seconds") { term_duration = 3s; }
+  SUBCASE("just before it would expire") { term_duration = 5900ms; }
   while (!has_expired && now < Instant(1min)) {
-    run(term);
+    run(term_duration);
     elect();
   }
   CHECK(now >= Instant(6s));
   CHECK(now <= Instant(12s));
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders,
+TEST_CASE_FIXTURE(LeaseCountdownFixture,
                   "L1: a keep-alive after a checkpoint holds under the next leader") {
   run(5s);
   REQUIRE(leases.find(id)->deadline != Duration{});
@@ -77,18 +78,18 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders,
   CHECK(has_expired);
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders,
+TEST_CASE_FIXTURE(LeaseCountdownFixture,
                   "L1: a keep-alive also clears a checkpoint that is not applied yet") {
-  std::optional<LeaseCheckpoint> proposed;
+  std::optional<kv::LeaseCheckpoint> proposed;
   while (!proposed) {
     countdown.advance(now += 50ms, true);
-    proposed = countdown.take_checkpoint(applied, applied.next());
+    proposed = countdown.poll_checkpoint(applied, applied.next());
   }
   CHECK(countdown.renew(id, *leases.find(id), applied).has_value());
   CHECK(countdown.renew(id, *leases.find(id), applied).has_value());
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders,
+TEST_CASE_FIXTURE(LeaseCountdownFixture,
                   "L1: time without a quorum and pauses of the leader do not count") {
   run(1min, false);
   now += 1min;
@@ -96,9 +97,11 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders,
   CHECK_FALSE(has_expired);
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: the TTL starts when a slow keep-alive is acknowledged") {
+TEST_CASE_FIXTURE(LeaseCountdownFixture,
+                  "L1: the TTL starts when a slow keep-alive is acknowledged") {
   run(5s);
-  const std::optional<LeaseCheckpoint> clearing = countdown.renew(id, *leases.find(id), applied);
+  const std::optional<kv::LeaseCheckpoint> clearing =
+      countdown.renew(id, *leases.find(id), applied);
   REQUIRE(clearing);
   countdown.suspend(id, applied.next());
   run(10s);
@@ -109,14 +112,14 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: the TTL starts when a slow keep-alive 
   CHECK(has_expired);
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "L1: a holder has time to find the new leader") {
+TEST_CASE_FIXTURE(LeaseCountdownFixture, "L1: a holder has time to find the new leader") {
   run(5900ms);
   elect();
   run(900ms);
   CHECK_FALSE(has_expired);
 }
 
-TEST_CASE_FIXTURE(LeaseUnderLeaders, "a holder that renews on time causes no log writes") {
+TEST_CASE_FIXTURE(LeaseCountdownFixture, "a holder that renews on time causes no log writes") {
   for (int i = 0; i < 30; ++i) {
     run(2s);
     renew();
@@ -125,10 +128,10 @@ TEST_CASE_FIXTURE(LeaseUnderLeaders, "a holder that renews on time causes no log
 }
 
 TEST_CASE("a checkpoint leaves a lease alone that was granted again under the same ID") {
-  Leases leases;
+  kv::Leases leases;
   leases.grant({9}, 6s, {20});
   leases.apply({.clock = 1s, .as_of = {19}, .deadlines = {{{9}, 2s}}});
   CHECK(leases.find({9})->deadline == Duration{});
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,24 +4,24 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 struct LessorFixture : MemberFixture {
   LessorFixture() {
     elect();
-    lessor.advance(turn);
-    KeyTransaction grant;
-    grant.then.push_back(GrantLease{id, 4s});
+    lessor.advance(ctx);
+    kv::Txn grant;
+    grant.then_ops.push_back(kv::GrantLeaseOp{id, 4s});
     lessor.on_applied(execute(grant));
   }
 
-  void run(Duration time) {
-    for (; time > 0s; time -= 100ms) {
+  void run(Duration duration) {
+    for (; duration > 0s; duration -= 100ms) {
       wait(100ms);
-      lessor.advance_clock(turn.now.mono);
-      lessor.advance(turn);
+      lessor.advance_clock(ctx.now.mono);
+      lessor.advance(ctx);
       lessor.on_applied(commit());
     }
   }
@@ -34,24 +34,25 @@ struct LessorFixture : MemberFixture {
 
 TEST_CASE_FIXTURE(LessorFixture, "the lessor revokes a lease when its TTL has passed") {
   run(3900ms);
-  CHECK(std::get<LeasesReport>(lessor.report(id)).leases.at(0).left == 100ms);
+  CHECK(std::get<kv::LeasesResponse>(lessor.lease_status(id)).leases.at(0).remaining == 100ms);
   run(100ms);
   CHECK(state.store().leases().find(id) == nullptr);
-  CHECK(std::holds_alternative<Missing>(std::get<Outcome>(lessor.renew(id))));
+  CHECK(std::holds_alternative<kv::NotFound>(std::get<kv::Response>(lessor.renew(id))));
 }
 
 TEST_CASE_FIXTURE(LessorFixture, "a timely keep-alive needs no log entry") {
   run(1s);
-  CHECK(std::get<Renewed>(std::get<Outcome>(lessor.renew(id))).time == 4s);
+  CHECK(std::get<kv::KeepAliveResponse>(std::get<kv::Response>(lessor.renew(id))).ttl == 4s);
 }
 
 TEST_CASE_FIXTURE(LessorFixture,
                   "a keep-alive after a checkpoint succeeds once its own checkpoint is applied") {
   run(3500ms);
-  const auto checkpoint = std::get<LeaseCheckpoint>(lessor.renew(id));
-  CHECK(std::holds_alternative<Missing>(renewal_outcome(state.store().leases(), id)));
+  const auto checkpoint = std::get<kv::LeaseCheckpoint>(lessor.renew(id));
+  CHECK(std::holds_alternative<kv::NotFound>(keep_alive_response(state.store().leases(), id)));
   execute(checkpoint);
-  CHECK(std::holds_alternative<Renewed>(renewal_outcome(state.store().leases(), id)));
+  CHECK(std::holds_alternative<kv::KeepAliveResponse>(
+      keep_alive_response(state.store().leases(), id)));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -10,59 +10,59 @@
 #include <utility>
 #include <variant>
 
-namespace graftd {
+namespace graftd::replica {
 
 using namespace std::chrono_literals;
 
 // Returns the error code of a Refused outcome, or nullopt for any other outcome.
-inline std::optional<ErrorCode> error_code(const Outcome& outcome) {
-  const auto* refused = std::get_if<Refused>(&outcome);
-  return refused != nullptr ? std::optional(refused->code) : std::nullopt;
+inline std::optional<kv::ErrorCode> error_code(const kv::Response& response) {
+  const auto* error = std::get_if<kv::Error>(&response);
+  return error != nullptr ? std::optional(error->code) : std::nullopt;
 }
 
 // Member n0 without a coordinator: Raft and the components that most others depend on. A test adds
 // the component under test and calls it directly. Effects accumulate in `out`.
 struct MemberFixture {
   // By default n0 is the only member.
-  explicit MemberFixture(Recovered recovered = bootstrap({"n0"}, voter_at("h:1")),
+  explicit MemberFixture(RecoveredState recovered = bootstrap({"n0"}, voter_at("h:1")),
                          const std::string& name = "n0")
-      : identity(identity_of(name)),
-        state(recovered.snapshot, start.mono),
+      : identity(make_identity(name)),
+        state(recovered.snapshot, start_time.mono),
         raft(identity,
              options,
-             {.is_readable = is_readable, .summarize = summary_of},
-             std::move(static_cast<RecoveredLog&>(recovered)),
-             metadata_of(recovered.snapshot.head),
-             start,
+             {.is_decodable = kv::is_decodable, .summarize = summarize_entry},
+             std::move(static_cast<raft::RecoveredLog&>(recovered)),
+             to_raft_metadata(recovered.snapshot.metadata),
+             start_time,
              recorder) {}
 
   // Returns a log whose configuration has the voter n0 and the member n1.
-  static Recovered two_members(MemberRole second = MemberRole::voter) {
+  static RecoveredState two_members(MemberRole second_role = MemberRole::voter) {
     Configuration configuration;
     configuration.members[{"n0"}] = voter_at("h:1");
     configuration.members[{"n1"}] = voter_at("h:2");
-    configuration.members[{"n1"}].role = second;
-    Recovered recovered = bootstrap({"n0"}, voter_at("h:1"));
+    configuration.members[{"n1"}].role = second_role;
+    RecoveredState recovered = bootstrap({"n0"}, voter_at("h:1"));
     Entry& first = recovered.entries.front();
-    first.payload = encode_command(ChangeConfiguration{configuration});
-    first.chain = chain_after({}, first.term, first.payload);
+    first.payload = kv::encode_command(kv::ChangeConfiguration{configuration});
+    first.log_hash = next_log_hash({}, first.term, first.payload);
     return recovered;
   }
 
-  void wait(Duration time) { turn.now = {turn.now.mono + time, turn.now.wall + time}; }
+  void wait(Duration duration) { ctx.now = {ctx.now.mono + duration, ctx.now.wall + duration}; }
 
   // Completes log writes until Raft is idle, and applies the committed entries. Returns the result
   // of the last one.
   AppliedState::Result commit() {
-    while (raft.awaits_batch_end() || !out.write.empty()) {
-      raft.end_batch(turn);
-      raft.persisted(turn, persisted_by(std::exchange(out.write, {})));
+    while (raft.needs_batch_end() || !out.write.empty()) {
+      raft.end_batch(ctx);
+      raft.on_persisted(ctx, raft::to_persisted(std::exchange(out.write, {})));
     }
-    AppliedState::Result result{Missing{}};
-    while (state.index() < raft.commit()) {
+    AppliedState::Result result{kv::NotFound{}};
+    while (state.index() < raft.commit_index()) {
       const Entry& entry = raft.log().at(state.index().next());
       result = state.apply(entry);
-      proposer.on_applied(turn, entry, result.outcome);
+      proposer.on_applied(ctx, entry, result.response);
     }
     return result;
   }
@@ -70,44 +70,45 @@ struct MemberFixture {
   // Makes a sole voter the leader.
   void elect() {
     wait(2s);
-    raft.tick(turn);
+    raft.tick(ctx);
     commit();
   }
 
   // Proposes and applies a command on a sole voter.
-  AppliedState::Result execute(const Command& command) {
-    raft.propose(turn, encode_command(command), "");
+  AppliedState::Result execute(const kv::Command& command) {
+    raft.propose(ctx, kv::encode_command(command), "");
     return commit();
   }
 
   // Passes a message from n1 to Raft, and returns it.
-  Message receive(Term term, MessageBody body) {
-    Message message{{"n1"}, identity.node, {{1}, ++messages_received}, {}, term, std::move(body)};
-    raft.receive(turn, Received{message, {42}});
+  raft::Message receive(Term term, raft::MessageBody body) {
+    raft::Message message{
+        {"n1"}, identity.node, {{1}, ++messages_received}, {}, term, std::move(body)};
+    raft.receive(ctx, raft::ReceivedMessage{message, {42}});
     return message;
   }
 
-  Ticket add(Request request) {
+  PendingId add(kv::Request request) {
     return pending.add({.request = std::move(request),
-                        .received_at = turn.now.mono,
-                        .deadline = turn.now.mono + 5s});
+                        .received_at = ctx.now.mono,
+                        .deadline = ctx.now.mono + 5s});
   }
 
   // Returns the outcome of the latest response. Throws if there is none.
-  const Outcome& response() const { return out.answers.at(out.answers.size() - 1).outcome; }
+  const kv::Response& response() const { return out.responses.at(out.responses.size() - 1).body; }
 
-  Identity identity;
-  ReplicaOptions options;
-  EventRecorder recorder{identity.node, identity.incarnation, Trace::core};
+  raft::Identity identity;
+  Options options;
+  event::Recorder recorder{identity.node, identity.incarnation, event::TraceLevel::core};
   AppliedState state;
-  Raft raft;
+  raft::Raft raft;
   PendingRequests pending;
   RequestTracer tracer{recorder};
   Responder responder{identity.cluster, raft, state, pending, tracer};
   Proposer proposer{options, raft, state, pending, responder};
   Effects out;
-  Turn turn{start, out};
+  StepContext ctx{start_time, out};
   std::uint64_t messages_received = 0;
 };
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -7,135 +7,140 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
-MessageBody carrying(const Request& request, const std::optional<AuthGuard>& guard = {}) {
-  return ForwardRequest{.data = encode_request(request, guard)};
+raft::MessageBody make_body(const kv::Request& request,
+                            const std::optional<kv::AuthGuard>& guard = {}) {
+  return raft::ForwardRequest{.data = encode_request(request, guard)};
 }
 
-MessageBody carrying(const Outcome& outcome) {
-  return ForwardReply{.request = {}, .data = encode_outcome(outcome)};
+raft::MessageBody make_body(const kv::Response& response) {
+  return raft::ForwardReply{.request_id = {}, .data = encode_response(response)};
 }
 
-MessageBody carrying(const SnapshotChunk& chunk) {
-  InstallRequest request;
+raft::MessageBody make_body(const ChunkPayload& chunk) {
+  raft::InstallSnapshotRequest request;
   set_chunk(request, chunk);
   return request;
 }
 
-std::string& data_in(MessageBody& body) {
-  if (auto* forward = std::get_if<ForwardRequest>(&body)) {
+std::string& payload_data(raft::MessageBody& body) {
+  if (auto* forward = std::get_if<raft::ForwardRequest>(&body)) {
     return forward->data;
   }
-  auto* reply = std::get_if<ForwardReply>(&body);
-  return reply != nullptr ? reply->data : std::get<InstallRequest>(body).data;
+  auto* reply = std::get_if<raft::ForwardReply>(&body);
+  return reply != nullptr ? reply->data : std::get<raft::InstallSnapshotRequest>(body).data;
 }
 
-std::vector<MessageBody> sample_payloads() {
+std::vector<raft::MessageBody> sample_payloads() {
   const Member member{MemberRole::voter, "10.0.0.1:12000", "10.0.0.1:11000", {99}, true};
   const Position position{{9}, {2}, {77}};
-  SnapshotHead head{.position = position,
-                    .configuration_index = {4},
-                    .configuration = {},
-                    .digest = {0xfedcba9876543210U},
-                    .revisions = {}};
-  head.configuration.members[{"n1"}] = member;
-  SnapshotHead counted = head;
-  counted.revisions = {.revision = {900}, .compacted = {300}};
-  const Cell cell{"k", {"v", {7}, {{5}, 2}}};
-  KeyTransaction transaction;
-  transaction.comparisons = {{only("k"), KeyField::value, Relation::less, "v", 0},
-                             {beginning_with("\xff"), KeyField::created, Relation::equal, "", 300}};
-  transaction.then = {KeyValue{"k", "v"}, EraseKeys{beginning_with("k")}};
-  transaction.otherwise = {ReadKeys{only("k"), 7}};
+  kv::SnapshotMetadata metadata{.position = position,
+                                .configuration_index = {4},
+                                .configuration = {},
+                                .state_hash = {0xfedcba9876543210U},
+                                .revisions = {}};
+  metadata.configuration.members[{"n1"}] = member;
+  kv::SnapshotMetadata with_revisions = metadata;
+  with_revisions.revisions = {.current = {900}, .compacted = {300}};
+  const kv::KeyValue kv{"k", {"v", {7}, {{5}, 2}}};
+  kv::Txn txn;
+  txn.comparisons = {
+      {kv::single_key_range("k"), kv::CompareTarget::value, kv::Relation::less, "v", 0},
+      {kv::prefix_range("\xff"), kv::CompareTarget::create_revision, kv::Relation::equal, "", 300}};
+  txn.then_ops = {kv::PutOp{"k", "v"}, kv::DeleteRangeOp{kv::prefix_range("k")}};
+  txn.else_ops = {kv::RangeOp{kv::single_key_range("k"), 7}};
   return {
-      carrying(SnapshotChunk{{}, {{"a", {"1", {4}}}, {"b", {"", {5}}}}, std::nullopt}),
-      carrying(SnapshotChunk{{{"s1", std::string("\0x", 2)}, {"c", ""}}, {}, head}),
-      carrying(SnapshotChunk{{{"h1", "x"}}, {cell}, std::nullopt}),
-      carrying(SnapshotChunk{{}, {cell}, counted}),
-      carrying(SnapshotChunk{{}, {}, counted}),
-      carrying(TransactionRequest{transaction}),
-      carrying(ListRequest{only("k"), 7, {300}}),
-      carrying(RenewRequest{{4}}, AuthGuard{{7}, {{only("a"), beginning_with("")}}}),
-      carrying(GetRequest{"key", ReadLevel::linearizable}),
-      carrying(PutRequest{{{"a", "1"}, {"b", std::string("\xff\0", 2)}}}),
-      carrying(DeleteRequest{"gone"}),
-      carrying(PutRequest{{{"a", "1"}}, SessionKey{"shop", 7}}),
-      carrying(DeleteRequest{"gone", SessionKey{"shop", 8}}),
-      carrying(JoinRequest{{"n9"}, "h:1", "h:2", {12}}),
-      carrying(JoinRequest{{"n9"}, "h:1", "", {0}, true, true}),
-      carrying(RemoveRequest{{"n9"}}),
-      carrying(PromoteRequest{{"n9"}}),
-      carrying(TransferRequest{NodeId{"n1"}}),
-      carrying(TransferRequest{}),
-      carrying(MembersRequest{}),
-      carrying(Decided{{9}, {8}, {true, {{}, KeysErased{300}, Listing{{cell}, true}}}}),
-      carrying(Listed{{{cell}, false}, {300}}),
-      carrying(Applied{{9}, {8}}),
-      carrying(Applied{{7}}),
-      carrying(Found{"value", {3}}),
-      carrying(Missing{}),
-      carrying(MembersReport{{{{"n1"}, member, true, true, {7}, 3, -1}}}),
-      carrying(Refused{ErrorCode::busy, "later"}),
-      carrying(Unknown{"who knows"}),
+      make_body(ChunkPayload{{}, {{"a", {"1", {4}}}, {"b", {"", {5}}}}, std::nullopt}),
+      make_body(ChunkPayload{{{"s1", std::string("\0x", 2)}, {"c", ""}}, {}, metadata}),
+      make_body(ChunkPayload{{{"h1", "x"}}, {kv}, std::nullopt}),
+      make_body(ChunkPayload{{}, {kv}, with_revisions}),
+      make_body(ChunkPayload{{}, {}, with_revisions}),
+      make_body(kv::TxnRequest{txn}),
+      make_body(kv::RangeRequest{kv::single_key_range("k"), 7, {300}}),
+      make_body(kv::KeepAliveRequest{{4}},
+                kv::AuthGuard{{7}, {{kv::single_key_range("a"), kv::prefix_range("")}}}),
+      make_body(kv::GetRequest{"key", kv::ReadConsistency::linearizable}),
+      make_body(kv::PutRequest{{{"a", "1"}, {"b", std::string("\xff\0", 2)}}}),
+      make_body(kv::DeleteRequest{"gone"}),
+      make_body(kv::PutRequest{{{"a", "1"}}, kv::SessionKey{"shop", 7}}),
+      make_body(kv::DeleteRequest{"gone", kv::SessionKey{"shop", 8}}),
+      make_body(kv::JoinRequest{{"n9"}, "h:1", "h:2", {12}}),
+      make_body(kv::JoinRequest{{"n9"}, "h:1", "", {0}, true, true}),
+      make_body(kv::RemoveRequest{{"n9"}}),
+      make_body(kv::PromoteRequest{{"n9"}}),
+      make_body(kv::TransferRequest{NodeId{"n1"}}),
+      make_body(kv::TransferRequest{}),
+      make_body(kv::MembersRequest{}),
+      make_body(kv::TxnResponse{
+          {9}, {8}, {true, {{}, kv::DeleteResult{300}, kv::RangeResult{{kv}, true}}}}),
+      make_body(kv::RangeResponse{{{kv}, false}, {300}}),
+      make_body(kv::AppliedResponse{{9}, {8}}),
+      make_body(kv::AppliedResponse{{7}}),
+      make_body(kv::GetResponse{"value", {3}}),
+      make_body(kv::NotFound{}),
+      make_body(kv::MembersResponse{{{{"n1"}, member, true, true, {7}, 3, -1}}}),
+      make_body(kv::Error{kv::ErrorCode::busy, "later"}),
+      make_body(kv::UnknownOutcome{"who knows"}),
   };
 }
 
-MessageBody reencoded(const MessagePayload& payload) {
-  return std::visit(overloaded{
-                        [](std::monostate) { return MessageBody(); },
-                        [](const GuardedRequest& it) { return carrying(it.request, it.guard); },
-                        [](const Outcome& it) { return carrying(it); },
-                        [](const SnapshotChunk& it) { return carrying(it); },
-                    },
-                    payload);
+raft::MessageBody reencode(const MessagePayload& payload) {
+  return std::visit(
+      overloaded{
+          [](std::monostate) { return raft::MessageBody(); },
+          [](const GuardedRequest& guarded) { return make_body(guarded.request, guarded.guard); },
+          [](const kv::Response& response) { return make_body(response); },
+          [](const ChunkPayload& chunk) { return make_body(chunk); },
+      },
+      payload);
 }
 
 }  // namespace
 
 TEST_CASE("every payload survives encoding and decoding") {
-  for (MessageBody& body : sample_payloads()) {
-    CAPTURE(kind_of(body));
+  for (raft::MessageBody& body : sample_payloads()) {
+    CAPTURE(raft::kind_name(body));
     const std::optional<MessagePayload> payload = decode_payload(body);
     REQUIRE(payload.has_value());
-    MessageBody again = reencoded(*payload);
-    REQUIRE(again.index() == body.index());
-    CHECK(data_in(again) == data_in(body));
+    raft::MessageBody round_tripped = reencode(*payload);
+    REQUIRE(round_tripped.index() == body.index());
+    CHECK(payload_data(round_tripped) == payload_data(body));
   }
 }
 
 TEST_CASE("a payload that is truncated or has trailing bytes is rejected") {
-  for (MessageBody& body : sample_payloads()) {
-    CAPTURE(kind_of(body));
-    const std::string data = data_in(body);
+  for (raft::MessageBody& body : sample_payloads()) {
+    CAPTURE(raft::kind_name(body));
+    const std::string data = payload_data(body);
     for (std::size_t size = 0; size < data.size(); ++size) {
-      data_in(body) = data.substr(0, size);
+      payload_data(body) = data.substr(0, size);
       CHECK(!decode_payload(body).has_value());
     }
-    data_in(body) = data + '\0';
+    payload_data(body) = data + '\0';
     CHECK(!decode_payload(body).has_value());
   }
 }
 
 TEST_CASE("a corrupted payload is rejected or decodes to a valid one") {
   Random random(1);
-  const std::vector<MessageBody> bodies = sample_payloads();
+  const std::vector<raft::MessageBody> bodies = sample_payloads();
   for (int round = 0; round < 20000; ++round) {
-    MessageBody body = bodies[random.below(bodies.size())];
-    std::string& data = data_in(body);
+    raft::MessageBody body = bodies[random.below(bodies.size())];
+    std::string& data = payload_data(body);
     for (std::uint64_t flips = 1 + random.below(4); flips > 0; --flips) {
       data[random.below(data.size())] = static_cast<char>(random.below(256));
     }
     if (const std::optional<MessagePayload> payload = decode_payload(body)) {
-      CHECK(decode_payload(reencoded(*payload)).has_value());
+      CHECK(decode_payload(reencode(*payload)).has_value());
     }
   }
 }
 
 TEST_CASE("a snapshot chunk that contradicts the fields of its message is rejected") {
-  InstallRequest request;
+  raft::InstallSnapshotRequest request;
   set_chunk(request, {});
   CHECK(decode_payload(request).has_value());
   SUBCASE("done") { request.done = true; }
@@ -144,16 +149,17 @@ TEST_CASE("a snapshot chunk that contradicts the fields of its message is reject
 }
 
 TEST_CASE("a chunk or a command with millions of empty items is rejected") {
-  const auto is_read = [](std::size_t records, std::size_t cells) {
-    SnapshotChunk chunk;
+  const auto is_decoded = [](std::size_t records, std::size_t kvs) {
+    ChunkPayload chunk;
     chunk.records.resize(records);
-    chunk.cells.resize(cells);
-    return decode_payload(carrying(chunk)).has_value();
+    chunk.kvs.resize(kvs);
+    return decode_payload(make_body(chunk)).has_value();
   };
   constexpr std::size_t half = ByteReader::items_max / 2;
-  CHECK(is_read(half, half));
-  CHECK_FALSE(is_read(half, half + 1));
-  CHECK_FALSE(decode_command(encode_command(Put{std::vector<KeyValue>(2 * half + 1, {"k", ""})})));
+  CHECK(is_decoded(half, half));
+  CHECK_FALSE(is_decoded(half, half + 1));
+  CHECK_FALSE(kv::decode_command(
+      kv::encode_command(kv::Put{std::vector<kv::PutOp>(2 * half + 1, {"k", ""})})));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

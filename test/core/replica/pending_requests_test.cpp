@@ -2,19 +2,19 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
-Instant at(std::int64_t us) { return Instant(Duration(us)); }
+Instant instant_at(std::int64_t us) { return Instant(Duration(us)); }
 
-PendingRequest request_until(std::int64_t deadline_us) {
+PendingRequest request_with_deadline(std::int64_t deadline_us) {
   return {.id = {1},
           .origin = std::nullopt,
-          .request = PutRequest{{{"key", "value"}}},
-          .received_at = at(0),
-          .deadline = at(deadline_us),
-          .trace_id = "",
+          .request = kv::PutRequest{{{"key", "value"}}},
+          .received_at = instant_at(0),
+          .deadline = instant_at(deadline_us),
+          .op_id = "",
           .phase = phase::Queued{}};
 }
 
@@ -22,75 +22,75 @@ PendingRequest request_until(std::int64_t deadline_us) {
 
 TEST_CASE("a waiting request is found by what its phase is about, and only by that") {
   PendingRequests pending;
-  const Ticket ticket = pending.add(request_until(10));
-  pending.set_phase(ticket, phase::Forwarded{{"n1"}, {{1}, 5}});
-  CHECK(pending.find_forwarded({{1}, 5}) == ticket);
-  pending.set_phase(ticket, phase::Reading{8});
+  const PendingId pending_id = pending.add(request_with_deadline(10));
+  pending.set_phase(pending_id, phase::Forwarded{{"n1"}, {{1}, 5}});
+  CHECK(pending.find_forwarded({{1}, 5}) == pending_id);
+  pending.set_phase(pending_id, phase::Reading{8});
   CHECK(!pending.find_forwarded({{1}, 5}).has_value());
-  CHECK(pending.find_read(8) == ticket);
-  pending.set_phase(ticket, phase::Proposed{{4}, {2}});
+  CHECK(pending.find_read(8) == pending_id);
+  pending.set_phase(pending_id, phase::Proposed{{4}, {2}});
   CHECK(!pending.find_read(8).has_value());
-  CHECK(pending.find_proposed({4}) == ticket);
+  CHECK(pending.find_proposed({4}) == pending_id);
   CHECK(pending.reads().empty());
   CHECK(!pending.any_in_phase<phase::Queued>());
-  pending.remove(ticket);
+  pending.remove(pending_id);
   CHECK(!pending.find_proposed({4}).has_value());
 }
 
 TEST_CASE("two requests may wait for the same index, and are found in the order they came") {
   PendingRequests pending;
-  const Ticket old = pending.add(request_until(10));
-  const Ticket young = pending.add(request_until(10));
-  pending.set_phase(old, phase::Proposed{{4}, {2}});
-  pending.set_phase(young, phase::Proposed{{4}, {5}});
-  CHECK(pending.find_proposed({4}) == old);
-  pending.remove(old);
-  CHECK(pending.find_proposed({4}) == young);
+  const PendingId older = pending.add(request_with_deadline(10));
+  const PendingId newer = pending.add(request_with_deadline(10));
+  pending.set_phase(older, phase::Proposed{{4}, {2}});
+  pending.set_phase(newer, phase::Proposed{{4}, {5}});
+  CHECK(pending.find_proposed({4}) == older);
+  pending.remove(older);
+  CHECK(pending.find_proposed({4}) == newer);
 }
 
 TEST_CASE("what is overdue is told oldest first, and the next deadline is known") {
   PendingRequests pending;
-  const Ticket late = pending.add(request_until(30));
-  const Ticket early = pending.add(request_until(10));
-  CHECK(pending.next_deadline() == at(10));
-  CHECK(pending.expired(at(9)).empty());
-  CHECK(pending.expired(at(10)) == std::vector{early});
-  CHECK(pending.expired(at(40)) == std::vector{early, late});
+  const PendingId late = pending.add(request_with_deadline(30));
+  const PendingId early = pending.add(request_with_deadline(10));
+  CHECK(pending.next_deadline() == instant_at(10));
+  CHECK(pending.expired(instant_at(9)).empty());
+  CHECK(pending.expired(instant_at(10)) == std::vector{early});
+  CHECK(pending.expired(instant_at(40)) == std::vector{early, late});
 }
 
 TEST_CASE("a write is handed out once, or as often as asked for if it is in a session") {
-  const Put put{{{"key", "value"}}};
+  const kv::Put put{{{"key", "value"}}};
   PendingRequests pending;
-  const Ticket once = pending.add(request_until(10));
-  CHECK(std::get<Put>(pending.take_write(once)) == put);
-  CHECK(std::get<Put>(pending.take_write(once)).pairs.empty());
-  PendingRequest request = request_until(10);
-  request.request = PutRequest{put.pairs, SessionKey{"client", 1}};
-  const Ticket again = pending.add(std::move(request));
-  CHECK(std::get<Put>(pending.take_write(again)) == put);
-  CHECK(std::get<Put>(pending.take_write(again)) == put);
-  pending.remove(once);
-  pending.remove(again);
+  const PendingId plain = pending.add(request_with_deadline(10));
+  CHECK(std::get<kv::Put>(pending.extract_write(plain)) == put);
+  CHECK(std::get<kv::Put>(pending.extract_write(plain)).pairs.empty());
+  PendingRequest request = request_with_deadline(10);
+  request.request = kv::PutRequest{put.pairs, kv::SessionKey{"client", 1}};
+  const PendingId in_session = pending.add(std::move(request));
+  CHECK(std::get<kv::Put>(pending.extract_write(in_session)) == put);
+  CHECK(std::get<kv::Put>(pending.extract_write(in_session)) == put);
+  pending.remove(plain);
+  pending.remove(in_session);
   CHECK(pending.bytes() == 0);
 }
 
 TEST_CASE("the bytes that wait are counted, and given back") {
   PendingRequests pending;
-  const Ticket ticket = pending.add(request_until(10));
-  CHECK(pending.bytes() == weight_of(request_until(10).request));
-  pending.remove(ticket);
+  const PendingId pending_id = pending.add(request_with_deadline(10));
+  CHECK(pending.bytes() == kv::approximate_bytes(request_with_deadline(10).request));
+  pending.remove(pending_id);
   CHECK(pending.bytes() == 0);
   CHECK(pending.size() == 0);
 }
 
 TEST_CASE("a retry marks a write as maybe applied, but not a read") {
   PendingRequests pending;
-  const Ticket write = pending.add(request_until(10));
-  const Ticket read = pending.add({.request = GetRequest{"key"}});
+  const PendingId write = pending.add(request_with_deadline(10));
+  const PendingId read = pending.add({.request = kv::GetRequest{"key"}});
   pending.retry(write);
   pending.retry(read);
   CHECK(pending.at(write).maybe_applied);
   CHECK_FALSE(pending.at(read).maybe_applied);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -19,31 +19,31 @@ struct ReadServiceFixture : MemberFixture {
 TEST_CASE_FIXTURE(ReadServiceFixture,
                   "a linearizable read is served once the leader is confirmed") {
   elect();
-  execute(Put{{{"k", "v"}}});
-  reads.start_linearizable(turn, add(GetRequest{"k"}));
+  execute(kv::Put{{{"k", "v"}}});
+  reads.start_linearizable(ctx, add(kv::GetRequest{"k"}));
   commit();
-  reads.serve_confirmed(turn);
-  CHECK(std::get<Found>(response()).value == "v");
+  reads.serve_confirmed(ctx);
+  CHECK(std::get<kv::GetResponse>(response()).value == "v");
 }
 
 TEST_CASE_FIXTURE(ReadServiceFixture, "a list fails at a compacted or a future revision") {
   elect();
-  execute(Put{{{"k", "v"}}});
-  execute(CompactHistory{});
-  reads.serve(turn, add(ListRequest{.keys = only("k"), .at = {1}}));
-  CHECK(error_code(response()) == ErrorCode::compacted);
-  reads.serve(turn, add(ListRequest{.keys = only("k"), .at = {3}}));
-  CHECK(error_code(response()) == ErrorCode::not_yet);
-  reads.serve(turn, add(ListRequest{.keys = only("k"), .at = {2}}));
-  CHECK(std::get<Listed>(response()).listing.cells.size() == 1);
+  execute(kv::Put{{{"k", "v"}}});
+  execute(kv::CompactHistory{});
+  reads.serve(ctx, add(kv::RangeRequest{.range = kv::single_key_range("k"), .revision = {1}}));
+  CHECK(error_code(response()) == kv::ErrorCode::compacted);
+  reads.serve(ctx, add(kv::RangeRequest{.range = kv::single_key_range("k"), .revision = {3}}));
+  CHECK(error_code(response()) == kv::ErrorCode::future_revision);
+  reads.serve(ctx, add(kv::RangeRequest{.range = kv::single_key_range("k"), .revision = {2}}));
+  CHECK(std::get<kv::RangeResponse>(response()).result.kvs.size() == 1);
 }
 
 TEST_CASE_FIXTURE(ReadServiceFixture,
                   "a read fails if users or roles have changed since it was authorized") {
   elect();
-  execute(Put{{{std::string(roster_key), "users"}}});
-  reads.serve(turn, pending.add({.request = GetRequest{"k"}, .guard = AuthGuard{}}));
-  CHECK(error_code(response()) == ErrorCode::auth_changed);
+  execute(kv::Put{{{std::string(kv::auth_state_key), "users"}}});
+  reads.serve(ctx, pending.add({.request = kv::GetRequest{"k"}, .guard = kv::AuthGuard{}}));
+  CHECK(error_code(response()) == kv::ErrorCode::auth_changed);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

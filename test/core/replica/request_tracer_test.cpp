@@ -5,28 +5,29 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 TEST_CASE("requests are traced only at the full level, with truncated values") {
-  std::vector<Event> events;
-  Occasion turn{start, events};
-  const PendingRequest request{.request = PutRequest{{{"k", std::string(1000, 'v')}}}};
-  EventRecorder core({"n0"}, {1}, Trace::core);
-  RequestTracer(core).trace_request(turn, request);
+  std::vector<event::Event> events;
+  event::Context ctx{start_time, events};
+  const PendingRequest request{.request = kv::PutRequest{{{"k", std::string(1000, 'v')}}}};
+  event::Recorder core({"n0"}, {1}, event::TraceLevel::core);
+  RequestTracer(core).trace_request(ctx, request);
   CHECK(events.empty());
-  EventRecorder full({"n0"}, {1}, Trace::full);
-  RequestTracer(full).trace_request(turn, request);
-  CHECK(std::get<event::ClientAsk>(events.at(0).body).value.size() == 128);
-  CHECK(std::get<event::ClientAsk>(events.at(0).body).value_bytes == 1000);
+  event::Recorder full({"n0"}, {1}, event::TraceLevel::full);
+  RequestTracer(full).trace_request(ctx, request);
+  CHECK(std::get<event::ClientRequest>(events.at(0).body).value.size() == 128);
+  CHECK(std::get<event::ClientRequest>(events.at(0).body).value_bytes == 1000);
 }
 
 TEST_CASE("the value that stores users and roles is never traced") {
-  std::vector<Event> events;
-  Occasion turn{start, events};
-  EventRecorder full({"n0"}, {1}, Trace::full);
-  RequestTracer(full).trace_response(
-      turn, {.request = GetRequest{std::string(roster_key)}}, Found{"secret", {2}});
-  CHECK(std::get<event::ClientAnswer>(events.at(0).body).value.empty());
+  std::vector<event::Event> events;
+  event::Context ctx{start_time, events};
+  event::Recorder full({"n0"}, {1}, event::TraceLevel::full);
+  RequestTracer(full).trace_response(ctx,
+                                     {.request = kv::GetRequest{std::string(kv::auth_state_key)}},
+                                     kv::GetResponse{"secret", {2}});
+  CHECK(std::get<event::ClientResponse>(events.at(0).body).value.empty());
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,34 +4,34 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 TEST_CASE_FIXTURE(MemberFixture, "the response to a forwarded request goes to its follower") {
-  const Ticket ticket =
-      pending.add({.origin = Origin{{"n1"}, {{1}, 7}}, .request = GetRequest{"k"}});
-  responder.respond(turn, ticket, Missing{});
-  CHECK(out.answers.empty());
-  CHECK(out.early.at(0).to == NodeId{"n1"});
-  CHECK(std::get<ForwardReply>(out.early.at(0).body).request.number == 7);
+  const PendingId pending_id =
+      pending.add({.origin = Origin{{"n1"}, {{1}, 7}}, .request = kv::GetRequest{"k"}});
+  responder.respond(ctx, pending_id, kv::NotFound{});
+  CHECK(out.responses.empty());
+  CHECK(out.messages.at(0).to == NodeId{"n1"});
+  CHECK(std::get<raft::ForwardReply>(out.messages.at(0).body).request_id.number == 7);
   CHECK(pending.size() == 0);
 }
 
 TEST_CASE_FIXTURE(MemberFixture,
                   "K3: an error after an attempt that may have been applied becomes Unknown") {
-  const Ticket ticket = add(DeleteRequest{"k"});
-  pending.retry(ticket);
-  responder.respond(turn, ticket, Refused{ErrorCode::busy, "busy"});
-  CHECK(std::holds_alternative<Unknown>(response()));
+  const PendingId pending_id = add(kv::DeleteRequest{"k"});
+  pending.retry(pending_id);
+  responder.respond(ctx, pending_id, kv::Error{kv::ErrorCode::busy, "busy"});
+  CHECK(std::holds_alternative<kv::UnknownOutcome>(response()));
 }
 
 TEST_CASE_FIXTURE(MemberFixture,
                   "K3: a timeout is Unknown for a proposed write and an error for a queued one") {
-  responder.respond_timed_out(turn, add(DeleteRequest{"k"}), false);
-  CHECK(error_code(response()) == ErrorCode::no_quorum);
-  const Ticket proposed = add(DeleteRequest{"k"});
+  responder.respond_timed_out(ctx, add(kv::DeleteRequest{"k"}), false);
+  CHECK(error_code(response()) == kv::ErrorCode::no_quorum);
+  const PendingId proposed = add(kv::DeleteRequest{"k"});
   pending.set_phase(proposed, phase::Proposed{{5}, {2}});
-  responder.respond_timed_out(turn, proposed, true);
-  CHECK(std::holds_alternative<Unknown>(response()));
+  responder.respond_timed_out(ctx, proposed, true);
+  CHECK(std::holds_alternative<kv::UnknownOutcome>(response()));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

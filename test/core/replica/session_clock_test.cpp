@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -18,57 +18,61 @@ class ServerWithClocks {
   ServerWithClocks()
       : replica_({{"c"}, {"n0"}, {42}, {1}}, {}, bootstrap({"n0"}, member()), now()) {
     time_ += seconds(2);
-    take(Tick{});
+    step(Tick{});
   }
 
   // The outcome of a write in a session, a second after the one before.
-  Outcome put(const std::string& client, std::uint64_t sequence) {
+  kv::Response put(const std::string& client, std::uint64_t sequence) {
     time_ += seconds(1);
-    const PutRequest write{{{"k", std::to_string(sequence)}}, SessionKey{client, sequence}};
-    return take(ClientRequest{{++asked_}, write, now().mono + seconds(5), ""}).at(0).outcome;
+    const kv::PutRequest write{{{"k", std::to_string(sequence)}}, kv::SessionKey{client, sequence}};
+    return step(ClientRequest{{++last_request_id_}, write, now().mono + seconds(5), ""}).at(0).body;
   }
 
-  void set_clock(Duration by) { ahead_ += by; }
+  void shift_wall_clock(Duration offset) { wall_offset_ += offset; }
 
  private:
   static Member member() { return {MemberRole::voter, "h:1", "h:2", {42}, false}; }
 
-  Moment now() const { return {Instant(time_), WallInstant(hours(480'000) + time_ + ahead_)}; }
+  Timestamps now() const {
+    return {Instant(time_), WallInstant(hours(480'000) + time_ + wall_offset_)};
+  }
 
-  std::vector<Answer> take(Input input) {
-    std::vector<Answer> answers;
+  std::vector<ClientResponse> step(Input input) {
+    std::vector<ClientResponse> responses;
     Effects out;
     replica_.step(now(), std::move(input), out);
-    while (!out.empty() || replica_.awaits_batch_end()) {
+    while (!out.empty() || replica_.needs_batch_end()) {
       replica_.step(now(), BatchEnd{}, out);
-      const Effects done = std::exchange(out, {});
-      answers.insert(answers.end(), done.answers.begin(), done.answers.end());
-      if (!done.write.empty()) {
-        replica_.step(now(), persisted_by(done.write), out);
+      const Effects effects = std::exchange(out, {});
+      responses.insert(responses.end(), effects.responses.begin(), effects.responses.end());
+      if (!effects.write.empty()) {
+        replica_.step(now(), raft::to_persisted(effects.write), out);
       }
     }
-    return answers;
+    return responses;
   }
 
   Duration time_{};
-  Duration ahead_{};
-  std::uint64_t asked_ = 0;
+  Duration wall_offset_{};
+  std::uint64_t last_request_id_ = 0;
   Replica replica_;
 };
 
-bool applied(const Outcome& outcome) { return std::holds_alternative<Applied>(outcome); }
+bool is_applied(const kv::Response& response) {
+  return std::holds_alternative<kv::AppliedResponse>(response);
+}
 
 }  // namespace
 
 TEST_CASE("K6: sessions that were used a second ago outlive a leader's clock that is set forward") {
   ServerWithClocks server;
-  REQUIRE(applied(server.put("c1", 1)));
-  REQUIRE(applied(server.put("c2", 1)));
-  server.set_clock(hours(1));
-  CHECK(applied(server.put("c1", 2)));
-  server.set_clock(-hours(1));  // somebody has noticed
-  CHECK(applied(server.put("c1", 3)));
-  CHECK(applied(server.put("c2", 2)));
+  REQUIRE(is_applied(server.put("c1", 1)));
+  REQUIRE(is_applied(server.put("c2", 1)));
+  server.shift_wall_clock(hours(1));
+  CHECK(is_applied(server.put("c1", 2)));
+  server.shift_wall_clock(-hours(1));  // somebody has noticed
+  CHECK(is_applied(server.put("c1", 3)));
+  CHECK(is_applied(server.put("c2", 2)));
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,31 +4,32 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
 struct SnapshotManagerFixture : MemberFixture {
   // Delivers a snapshot at index 9 that has one key, as the only chunk of a transfer from n1.
-  void receive_snapshot(std::uint64_t part, bool corrupt = false) {
-    const Cell cell{"k", {"v", {1}}};
-    StateMachine store;
-    store.load(cell.key, cell.versioned);
-    const SnapshotHead head{{{9}, {2}, {5}},
-                            {1},
-                            raft.configuration(),
-                            corrupt ? Digest{} : state_digest(store, {}),
-                            store.revisions()};
-    const InstallRequest request{.transfer = 1, .part = part, .position = head.position};
-    snapshots.on_install_request(
-        turn, receive({2}, request), request, {.cells = {cell}, .head = head});
+  void receive_snapshot(std::uint64_t chunk, bool corrupt = false) {
+    const kv::KeyValue kv{"k", {"v", {1}}};
+    kv::StateMachine store;
+    store.load(kv.key, kv.versioned);
+    const kv::SnapshotMetadata metadata{{{9}, {2}, {5}},
+                                        {1},
+                                        raft.configuration(),
+                                        corrupt ? Digest{} : kv::compute_state_hash(store, {}),
+                                        store.revisions()};
+    const raft::InstallSnapshotRequest request{
+        .transfer_id = 1, .chunk = chunk, .position = metadata.position};
+    snapshots.on_snapshot_request(
+        ctx, receive({2}, request), request, {.kvs = {kv}, .metadata = metadata});
   }
 
   void finish_write() {
-    snapshots.on_state_written(turn, {}, [&] { restored = true; });
+    snapshots.on_snapshot_written(ctx, {}, [&] { restored = true; });
   }
 
-  SnapshotManager snapshots{identity.node, options, raft, state, recorder, start};
+  SnapshotManager snapshots{identity.node, options, raft, state, recorder, start_time};
   bool restored = false;
 };
 
@@ -38,30 +39,31 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
                   "S11: one save runs at a time, and Raft learns of it when it is durable") {
   elect();
   options.snapshot_bytes_max = 1;
-  snapshots.advance(turn, std::nullopt);
-  CHECK_FALSE(out.state);
+  snapshots.advance(ctx, std::nullopt);
+  CHECK_FALSE(out.snapshot_write);
   snapshots.on_applied(raft.log().at({2}));
-  snapshots.advance(turn, std::nullopt);
-  CHECK(std::exchange(out.state, std::nullopt).has_value());
+  snapshots.advance(ctx, std::nullopt);
+  CHECK(std::exchange(out.snapshot_write, std::nullopt).has_value());
   snapshots.on_applied(raft.log().at({2}));
-  snapshots.advance(turn, std::nullopt);
-  CHECK_FALSE(out.state);
-  CHECK(raft.snapshot().index == Index{});
+  snapshots.advance(ctx, std::nullopt);
+  CHECK_FALSE(out.snapshot_write);
+  CHECK(raft.snapshot_position().index == Index{});
   finish_write();
-  CHECK(raft.snapshot().index == Index{2});
+  CHECK(raft.snapshot_position().index == Index{2});
 }
 
 TEST_CASE_FIXTURE(SnapshotManagerFixture,
                   "S9: a received snapshot is installed and acknowledged only when it is durable") {
   receive_snapshot(0);
-  REQUIRE(out.state);
-  CHECK(out.speak.empty());
+  REQUIRE(out.snapshot_write);
+  CHECK(out.messages_after_persist.empty());
   CHECK(state.index() == Index{});
   finish_write();
   CHECK(restored);
   CHECK(state.index() == Index{9});
   CHECK(state.store().find("k") != nullptr);
-  CHECK(std::get<InstallReply>(out.speak.at(0).body).match == Index{9});
+  CHECK(std::get<raft::InstallSnapshotReply>(out.messages_after_persist.at(0).body).match ==
+        Index{9});
 }
 
 TEST_CASE_FIXTURE(SnapshotManagerFixture,
@@ -69,8 +71,9 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   SUBCASE("not the first chunk") { receive_snapshot(3); }
   SUBCASE("wrong digest") { receive_snapshot(0, true); }
   CHECK_FALSE(snapshots.is_receiving());
-  CHECK_FALSE(out.state);
-  CHECK(std::get<InstallReply>(out.speak.at(0).body).part == 0);
+  CHECK_FALSE(out.snapshot_write);
+  CHECK(std::get<raft::InstallSnapshotReply>(out.messages_after_persist.at(0).body).next_chunk ==
+        0);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::replica {
 
 namespace {
 
@@ -12,22 +12,22 @@ struct SnapshotSenderFixture : MemberFixture {
   // The leader has compacted its log, and the learner n1 has an empty one.
   SnapshotSenderFixture() : MemberFixture(two_members(MemberRole::learner)) {
     options.trailing_logs = 0;
-    options.snapshot_part_bytes_max = 1;
+    options.snapshot_chunk_bytes_max = 1;
     elect();
-    execute(Put{{{"a", "1"}, {"b", "2"}}});
-    raft.snapshot_written(raft.log().last_position());
-    raft.compact(turn, std::nullopt);
-    receive(raft.term(), AppendReply{.accepted = false, .match = {1}});
-    out.early.clear();
-    sender.advance(turn);
+    execute(kv::Put{{{"a", "1"}, {"b", "2"}}});
+    raft.on_snapshot_written(raft.log().last_position());
+    raft.compact(ctx, std::nullopt);
+    receive(raft.term(), raft::AppendReply{.accepted = false, .match = {1}});
+    out.messages.clear();
+    sender.advance(ctx);
   }
 
-  InstallRequest last_chunk() const {
-    return std::get<InstallRequest>(out.early.at(out.early.size() - 1).body);
+  raft::InstallSnapshotRequest last_chunk() const {
+    return std::get<raft::InstallSnapshotRequest>(out.messages.at(out.messages.size() - 1).body);
   }
 
-  void reply(const InstallReply& body) {
-    sender.on_install_reply(turn, receive(raft.term(), body), body);
+  void reply(const raft::InstallSnapshotReply& body) {
+    sender.on_snapshot_reply(ctx, receive(raft.term(), body), body);
   }
 
   SnapshotSender sender{options, raft, state};
@@ -37,33 +37,33 @@ struct SnapshotSenderFixture : MemberFixture {
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "a transfer sends a chunk per acknowledgment, and pins the log") {
-  CHECK(sender.log_needed_after(turn.now.mono) == Index{3});
-  for (std::uint64_t part = 1; part < 10 && !last_chunk().done; ++part) {
-    CHECK(out.early.size() == part);
-    reply({.transfer = 1, .part = part});
+  CHECK(sender.log_needed_after(ctx.now.mono) == Index{3});
+  for (std::uint64_t chunk = 1; chunk < 10 && !last_chunk().done; ++chunk) {
+    CHECK(out.messages.size() == chunk);
+    reply({.transfer_id = 1, .next_chunk = chunk});
   }
   CHECK(last_chunk().done);
-  reply({.transfer = 1, .match = {3}});
+  reply({.transfer_id = 1, .match = {3}});
   CHECK_FALSE(state.store().has_view({"n1"}));
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "an unacknowledged chunk is resent after an election timeout") {
-  sender.advance(turn);
-  CHECK(out.early.size() == 1);
+  sender.advance(ctx);
+  CHECK(out.messages.size() == 1);
   wait(options.election_timeout);
-  sender.advance(turn);
-  CHECK(out.early.size() == 2);
-  CHECK(last_chunk().part == 0);
+  sender.advance(ctx);
+  CHECK(out.messages.size() == 2);
+  CHECK(last_chunk().chunk == 0);
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "S10: a transfer starts over when the follower has lost its chunks") {
-  reply({.transfer = 1, .part = 1});
-  reply({.transfer = 1, .part = 0});
-  sender.advance(turn);
-  CHECK(last_chunk().transfer == 2);
-  CHECK(last_chunk().part == 0);
+  reply({.transfer_id = 1, .next_chunk = 1});
+  reply({.transfer_id = 1, .next_chunk = 0});
+  sender.advance(ctx);
+  CHECK(last_chunk().transfer_id == 2);
+  CHECK(last_chunk().chunk == 0);
 }
 
-}  // namespace graftd
+}  // namespace graftd::replica

@@ -186,10 +186,11 @@ class PermissionMatrix(unittest.TestCase):
     def methods(self):
         """Returns {gRPC method name: (JSON gateway path, required permission, request message)}."""
         source = (ROOT / "net/etcd/methods.cpp").read_text()
-        rows = re.findall(r'Need::(\w+),\s+"(/[\w.]+/(\w+))"(?:,\s+"([^"]+)")?', source)
-        self.assertEqual(len(rows), source.count("Need::"))
+        rows = re.findall(r'RequiredPermission::(\w+),\s+"(/[\w.]+/(\w+))"(?:,\s+"([^"]+)")?', source)
+        self.assertEqual(len(rows), source.count("RequiredPermission::"))
         methods = {}
         for permission, name, short, path in sorted(rows, key=lambda row: row[2] == "AuthDisable"):
+            permission = {"none": "nothing", "authenticated": "user"}.get(permission, permission)
             self.assertEqual(permission, documented_permission(name.split(".")[-1]), name)
             access, message = MESSAGES[short] if permission == "keys" else MESSAGES.get(short, ("", {}))
             methods[name] = (path, access or permission, message)

@@ -7,30 +7,30 @@
 #include <chrono>
 #include <string>
 
-namespace graftd {
+namespace graftd::api {
 namespace {
 
 using namespace std::chrono_literals;
 
 constexpr Instant start{};
 
-struct Api {
-  HttpResponse call(const std::string& method, const std::string& path, std::string body = "") {
-    HttpRequest request;
+struct ChaosFixture {
+  http::Response call(const std::string& method, const std::string& path, std::string body = "") {
+    http::Request request;
     request.method = method;
     request.path = path;
     request.body = std::move(body);
     return handle_chaos(request, faults, now);
   }
 
-  LinkFaults faults;
+  peers::LinkFaults faults;
   Instant now = start;
 };
 
-std::string why_bad(std::string_view text) {
+std::string parse_error(std::string_view text) {
   const auto parsed = parse_link_fault(text);
-  const auto* bad = std::get_if<BadLinkFault>(&parsed);
-  return bad == nullptr ? "" : bad->why;
+  const auto* error = std::get_if<LinkFaultError>(&parsed);
+  return error == nullptr ? "" : error->message;
 }
 
 }  // namespace
@@ -40,70 +40,72 @@ TEST_CASE("a link fault is read with all its words") {
       R"({"peer":"node1","direction":"out","rpc":"append","delay_ns":100000000,"jitter_ns":1e7,
           "drop":0.1,"duplicate":0.01,"reorder":0.05,"mode":"drop","ttl_ns":30000000000,
           "seed":18446744073709551615})");
-  REQUIRE(std::holds_alternative<LinkFault>(parsed));
-  CHECK(std::get<LinkFault>(parsed) == LinkFault{.peer = {"node1"},
-                                                 .direction = LinkDirection::out,
-                                                 .rpc = RpcFilter::append,
-                                                 .cut = false,
-                                                 .drop = 0.1,
-                                                 .duplicate = 0.01,
-                                                 .reorder = 0.05,
-                                                 .delay = 100ms,
-                                                 .jitter = 10ms,
-                                                 .ttl = 30s,
-                                                 .seed = 18446744073709551615U});
+  REQUIRE(std::holds_alternative<peers::LinkFault>(parsed));
+  CHECK(std::get<peers::LinkFault>(parsed) ==
+        peers::LinkFault{.peer = {"node1"},
+                         .direction = peers::LinkDirection::out,
+                         .rpc = peers::RpcFilter::append,
+                         .partition = false,
+                         .drop = 0.1,
+                         .duplicate = 0.01,
+                         .reorder = 0.05,
+                         .delay = 100ms,
+                         .jitter = 10ms,
+                         .ttl = 30s,
+                         .seed = 18446744073709551615U});
 }
 
 TEST_CASE("a cut may be said in three ways") {
-  for (const std::string_view words : {R"("cut":true)", R"("mode":"drop")", R"("drop":1)"}) {
-    const auto parsed = parse_link_fault(R"({"peer":"*",)" + std::string(words) + "}");
-    REQUIRE(std::holds_alternative<LinkFault>(parsed));
-    CHECK(kind_of(std::get<LinkFault>(parsed)) == "partition");
-    CHECK(std::get<LinkFault>(parsed).direction == LinkDirection::both);
+  for (const std::string_view fields : {R"("cut":true)", R"("mode":"drop")", R"("drop":1)"}) {
+    const auto parsed = parse_link_fault(R"({"peer":"*",)" + std::string(fields) + "}");
+    REQUIRE(std::holds_alternative<peers::LinkFault>(parsed));
+    CHECK(peers::fault_kind(std::get<peers::LinkFault>(parsed)) == "partition");
+    CHECK(std::get<peers::LinkFault>(parsed).direction == peers::LinkDirection::both);
   }
 }
 
 TEST_CASE("the same words without a seed make the same chance") {
-  const auto one = parse_link_fault(R"({"peer":"a","drop":0.5})");
-  const auto two = parse_link_fault(R"({"peer":"a","drop":0.5})");
-  CHECK(std::get<LinkFault>(one) == std::get<LinkFault>(two));
-  CHECK(std::get<LinkFault>(one).seed != 0);
+  const auto first = parse_link_fault(R"({"peer":"a","drop":0.5})");
+  const auto second = parse_link_fault(R"({"peer":"a","drop":0.5})");
+  CHECK(std::get<peers::LinkFault>(first) == std::get<peers::LinkFault>(second));
+  CHECK(std::get<peers::LinkFault>(first).seed != 0);
 }
 
 TEST_CASE("a link fault that makes no sense is refused with a sentence") {
-  CHECK(why_bad("").find("JSON object") != std::string::npos);
-  CHECK(why_bad("[1]").find("JSON object") != std::string::npos);
-  CHECK(why_bad(R"({"drop":1})") ==
+  CHECK(parse_error("").find("JSON object") != std::string::npos);
+  CHECK(parse_error("[1]").find("JSON object") != std::string::npos);
+  CHECK(parse_error(R"({"drop":1})") ==
         "\"peer\" is missing; set it to a node ID, or \"*\" for all peers");
-  CHECK(why_bad(R"({"peer":"a"})") ==
+  CHECK(parse_error(R"({"peer":"a"})") ==
         "the fault has no effect; set cut, drop, duplicate or delay_ns");
-  CHECK(why_bad(R"({"peer":"a","drop":5})") ==
+  CHECK(parse_error(R"({"peer":"a","drop":5})") ==
         "\"drop\" must be a fraction from 0 to 1; write 5 % as 0.05");
-  CHECK(why_bad(R"({"peer":"a","drop":"5%"})") == "\"drop\" must be a number");
-  CHECK(why_bad(R"({"peer":"a","cut":1})") == "\"cut\" must be true or false");
-  CHECK(why_bad(R"({"peer":7,"cut":true})") == "\"peer\" must be a string");
-  CHECK(why_bad(R"({"peer":"a","cut":true,"direction":"up"})") ==
+  CHECK(parse_error(R"({"peer":"a","drop":"5%"})") == "\"drop\" must be a number");
+  CHECK(parse_error(R"({"peer":"a","cut":1})") == "\"cut\" must be true or false");
+  CHECK(parse_error(R"({"peer":7,"cut":true})") == "\"peer\" must be a string");
+  CHECK(parse_error(R"({"peer":"a","cut":true,"direction":"up"})") ==
         "\"direction\" must be out, in or both");
-  CHECK(why_bad(R"({"peer":"a","cut":true,"rpc":"x"})") == "\"rpc\" must be append, vote or any");
-  CHECK(why_bad(R"({"peer":"a","delay_ns":-1})") ==
+  CHECK(parse_error(R"({"peer":"a","cut":true,"rpc":"x"})") ==
+        "\"rpc\" must be append, vote or any");
+  CHECK(parse_error(R"({"peer":"a","delay_ns":-1})") ==
         "\"delay_ns\" must be from 0 to 600 seconds, in nanoseconds");
-  CHECK(why_bad(R"({"peer":"a","delay_ns":1e300})") != "");
-  CHECK(why_bad(R"({"peer":"a","cut":true,"ttl_ns":0})") != "");
-  CHECK(why_bad(R"({"peer":"a","cut":true,"seed":-1})") != "");
-  CHECK(why_bad(R"({"peer":"a","drop":0.5,"reorder":0.5})") != "");
-  CHECK(why_bad(R"({"peer":"a","cut":true,"mode":"reset"})") != "");
-  CHECK(why_bad(R"({"peer":"a","rate_bps":1})") ==
+  CHECK(parse_error(R"({"peer":"a","delay_ns":1e300})") != "");
+  CHECK(parse_error(R"({"peer":"a","cut":true,"ttl_ns":0})") != "");
+  CHECK(parse_error(R"({"peer":"a","cut":true,"seed":-1})") != "");
+  CHECK(parse_error(R"({"peer":"a","drop":0.5,"reorder":0.5})") != "");
+  CHECK(parse_error(R"({"peer":"a","cut":true,"mode":"reset"})") != "");
+  CHECK(parse_error(R"({"peer":"a","rate_bps":1})") ==
         "\"rate_bps\" needs a kernel backend; use graftd chaos rate with --backend tc");
-  CHECK(why_bad(R"({"peer":"a","cut":true,"dorp":1})") == "a link fault has no field \"dorp\"");
+  CHECK(parse_error(R"({"peer":"a","cut":true,"dorp":1})") == "a link fault has no field \"dorp\"");
 }
 
 TEST_CASE("faults are begun, changed, listed and ended over HTTP") {
-  Api api;
+  ChaosFixture api;
   CHECK(api.call("GET", "/chaos").body == "{\"faults\":[]}\n");
   CHECK(api.call("PUT", "/chaos/links/a", R"({"peer":"n","cut":true,"ttl_ns":2e9})").status == 200);
   CHECK(api.call("PUT", "/chaos/links/b", R"({"peer":"n","drop":0.5})").status == 200);
   CHECK(api.call("PUT", "/chaos/links/b", R"({"peer":"n","drop":0.6})").status == 200);
-  api.faults.decide(LinkDirection::in, {"n"}, AppendRequest{});
+  api.faults.evaluate(peers::LinkDirection::in, {"n"}, raft::AppendRequest{});
   api.now += 500ms;
   const auto listed = boost::json::parse(api.call("GET", "/chaos").body).at("faults").as_array();
   REQUIRE(listed.size() == 2);
@@ -119,26 +121,26 @@ TEST_CASE("faults are begun, changed, listed and ended over HTTP") {
 }
 
 TEST_CASE("what is not in the API is refused") {
-  Api api;
+  ChaosFixture api;
   CHECK(api.call("PUT", "/chaos/links/a", "{").status == 400);
   CHECK(api.call("PUT", "/chaos/links/a%20b", R"({"peer":"n","cut":true})").status == 400);
   CHECK(api.call("PUT", "/chaos/links/", R"({"peer":"n","cut":true})").status == 400);
   CHECK(api.call("POST", "/chaos").status == 405);
   CHECK(api.call("GET", "/chaos/links/a").status == 405);
   CHECK(api.faults.empty());
-  for (std::size_t i = 0; i < LinkFaults::faults_max; ++i) {
-    api.faults.put(std::to_string(i), {.peer = {"n"}, .cut = true}, start);
+  for (std::size_t i = 0; i < peers::LinkFaults::faults_max; ++i) {
+    api.faults.put(std::to_string(i), {.peer = {"n"}, .partition = true}, start);
   }
   CHECK(api.call("PUT", "/chaos/links/more", R"({"peer":"n","cut":true})").status == 429);
   CHECK(api.call("GET", "/chaos/others").status == 404);
 }
 
 TEST_CASE("orders to fail are what is asked below /chaos") {
-  CHECK(is_chaos("/chaos"));
-  CHECK(is_chaos("/chaos/links/a"));
-  CHECK(is_chaos("/chaos/others"));
-  CHECK_FALSE(is_chaos("/chaotic"));
-  CHECK_FALSE(is_chaos("/key/chaos/"));
+  CHECK(is_chaos_path("/chaos"));
+  CHECK(is_chaos_path("/chaos/links/a"));
+  CHECK(is_chaos_path("/chaos/others"));
+  CHECK_FALSE(is_chaos_path("/chaotic"));
+  CHECK_FALSE(is_chaos_path("/key/chaos/"));
 }
 
-}  // namespace graftd
+}  // namespace graftd::api

@@ -10,8 +10,8 @@
 
 namespace graftd::test {
 
-HttpRequest request_of(std::string method, const std::string& target, std::string body) {
-  HttpRequest request;
+http::Request make_request(std::string method, const std::string& target, std::string body) {
+  http::Request request;
   request.method = std::move(method);
   request.target = target;
   request.path = target.substr(0, target.find('?'));
@@ -20,38 +20,39 @@ HttpRequest request_of(std::string method, const std::string& target, std::strin
   return request;
 }
 
-ApiCall call_of(const HttpRequest& request, const ApiLimits& limits) {
-  auto result = read_api(request, limits);
-  const auto* refused = std::get_if<HttpResponse>(&result);
-  INFO(request.method << " " << request.target << " " << (refused == nullptr ? "" : refused->body));
-  REQUIRE(refused == nullptr);
-  return std::get<ApiCall>(std::move(result));
+api::Call parse_call(const http::Request& request, const api::Limits& limits) {
+  auto result = api::parse_request(request, limits);
+  const auto* rejection = std::get_if<http::Response>(&result);
+  INFO(request.method << " " << request.target << " "
+                      << (rejection == nullptr ? "" : rejection->body));
+  REQUIRE(rejection == nullptr);
+  return std::get<api::Call>(std::move(result));
 }
 
-boost::json::value error_of(const HttpResponse& response) {
+boost::json::value error_json(const http::Response& response) {
   return boost::json::parse(response.body).at("error");
 }
 
-std::string header_of(const HttpResponse& response, std::string_view name) {
+std::string header_value(const http::Response& response, std::string_view name) {
   const std::string* value = response.header(name);
   return value == nullptr ? "(none)" : *value;
 }
 
-HttpResponse refusal_of(const HttpRequest& request, const ApiLimits& limits) {
-  auto result = read_api(request, limits);
-  REQUIRE(std::holds_alternative<HttpResponse>(result));
-  return std::get<HttpResponse>(std::move(result));
+http::Response expect_rejection(const http::Request& request, const api::Limits& limits) {
+  auto result = api::parse_request(request, limits);
+  REQUIRE(std::holds_alternative<http::Response>(result));
+  return std::get<http::Response>(std::move(result));
 }
 
-HttpRequest with(HttpRequest request, std::string name, std::string value) {
+http::Request with_header(http::Request request, std::string name, std::string value) {
   request.headers.emplace_back(std::move(name), std::move(value));
   return request;
 }
 
-HttpResponse render(const HttpRequest& request, Outcome outcome) {
-  const Answer answer{
-      .id = {1}, .outcome = std::move(outcome), .term = {7}, .applied = {42}, .leader = {}};
-  return render_answer(call_of(request).topic, answer, {});
+http::Response render_for(const http::Request& request, kv::Response body) {
+  const replica::ClientResponse response{
+      .id = {1}, .body = std::move(body), .term = {7}, .applied_index = {42}, .leader = {}};
+  return api::render_response(parse_call(request).route, response, {});
 }
 
 }  // namespace graftd::test

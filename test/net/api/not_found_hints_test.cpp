@@ -11,22 +11,23 @@
 #include <variant>
 #include <vector>
 
+using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-bool is_there(const std::string& path) {
-  const auto read = read_api(request_of("TRACE", path), {});
-  return std::get<HttpResponse>(read).status == 405;
+bool route_exists(const std::string& path) {
+  const auto parsed = parse_request(make_request("TRACE", path), {});
+  return std::get<http::Response>(parsed).status == 405;
 }
 
 // The paths that a sentence names.
-std::vector<std::string> paths_in(std::string_view sentence) {
+std::vector<std::string> extract_paths(std::string_view message) {
   std::vector<std::string> paths;
-  for (std::size_t at = sentence.find(" /"); at != std::string_view::npos;
-       at = sentence.find(" /", at + 1)) {
-    const std::string_view rest = sentence.substr(at + 1);
+  for (std::size_t pos = message.find(" /"); pos != std::string_view::npos;
+       pos = message.find(" /", pos + 1)) {
+    const std::string_view rest = message.substr(pos + 1);
     paths.emplace_back(rest.substr(0, rest.find_first_of(" ,;:")));
   }
   return paths;
@@ -53,37 +54,37 @@ TEST_CASE("who asks for what others have is told how it is done here") {
       {"/api/story", "`graftd vizor` serves that path"},
       {"/livez/", "write it as /livez"},
   }};
-  for (const auto& [typed, here] : rows) {
-    const std::string path(typed);  // clang 14 captures no structured binding
+  for (const auto& [requested, expected_hint] : rows) {
+    const std::string path(requested);  // clang 14 captures no structured binding
     CAPTURE(path);
-    const auto read = read_api(request_of("GET", path), {});
-    const auto* refusal = std::get_if<HttpResponse>(&read);
-    REQUIRE(refusal != nullptr);
-    CHECK(refusal->status == 404);
-    const std::string message(error_of(*refusal).at("message").as_string());
+    const auto parsed = parse_request(make_request("GET", path), {});
+    const auto* rejection = std::get_if<http::Response>(&parsed);
+    REQUIRE(rejection != nullptr);
+    CHECK(rejection->status == 404);
+    const std::string message(error_json(*rejection).at("message").as_string());
     CHECK(message.starts_with("no endpoint at " + path + "; "));
-    CHECK_MESSAGE(message.find(here) != std::string::npos, message);
+    CHECK_MESSAGE(message.find(expected_hint) != std::string::npos, message);
   }
 }
 
 TEST_CASE("what nobody has is answered with all that there is") {
-  const std::string all = nothing_at("/colour");
-  CHECK(paths_in(all).size() > 10);
-  for (const std::string& path : paths_in(all)) {
-    CHECK_MESSAGE((path == "/colour" || is_there(path)), path);
+  const std::string message = not_found_message("/colour");
+  CHECK(extract_paths(message).size() > 10);
+  for (const std::string& path : extract_paths(message)) {
+    CHECK_MESSAGE((path == "/colour" || route_exists(path)), path);
   }
 }
 
 TEST_CASE("habits lead to paths that are there, from paths that are not") {
-  for (const PathHabit& habit : path_habits()) {
-    CAPTURE(habit.typed);
-    std::string typed(habit.typed);
-    if (typed.ends_with('*')) {
-      typed.pop_back();
+  for (const PathHint& hint : path_hints()) {
+    CAPTURE(hint.pattern);
+    std::string requested(hint.pattern);
+    if (requested.ends_with('*')) {
+      requested.pop_back();
     }
-    CHECK_FALSE(is_there(typed));
-    for (const std::string& path : paths_in(" " + std::string(habit.here))) {
-      CHECK_MESSAGE(is_there(path), path);
+    CHECK_FALSE(route_exists(requested));
+    for (const std::string& path : extract_paths(" " + std::string(hint.hint))) {
+      CHECK_MESSAGE(route_exists(path), path);
     }
   }
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+using namespace graftd::api;
 using namespace graftd;
 
 namespace {
@@ -20,7 +21,7 @@ const json::object& document() {
 }
 
 // "GET /v1/kv/*", with whatever a path calls its last part.
-std::string route_of(std::string method, std::string path) {
+std::string route_key(std::string method, std::string path) {
   for (char& c : method) {
     c = static_cast<char>(c >= 'a' && c <= 'z' ? c - ('a' - 'A') : c);
   }
@@ -31,17 +32,17 @@ std::string route_of(std::string method, std::string path) {
 }  // namespace
 
 TEST_CASE("the document has each route, and no other") {
-  std::multiset<std::string> told;
+  std::multiset<std::string> documented;
   for (const auto& [path, operations] : document().at("paths").as_object()) {
     for (const auto& [method, operation] : operations.as_object()) {
-      told.insert(route_of(std::string(method), std::string(path)));
+      documented.insert(route_key(std::string(method), std::string(path)));
     }
   }
-  std::multiset<std::string> there;
-  for (const ApiRouteName& route : api_route_names()) {
-    there.insert(std::string(route.method) + " " + std::string(route.pattern));
+  std::multiset<std::string> implemented;
+  for (const RouteInfo& route : list_routes()) {
+    implemented.insert(std::string(route.method) + " " + std::string(route.pattern));
   }
-  CHECK(told == there);
+  CHECK(documented == implemented);
 }
 
 TEST_CASE("each operation and each parameter says what it is for") {

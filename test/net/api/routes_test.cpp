@@ -11,26 +11,27 @@
 #include <variant>
 #include <vector>
 
+using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
 template <class T>
-T asked(const HttpRequest& request, const ApiLimits& limits = {}) {
-  const ApiCall call = call_of(request, limits);
+T parse_as(const http::Request& request, const Limits& limits = {}) {
+  const Call call = parse_call(request, limits);
   REQUIRE(call.request.has_value());
   REQUIRE(std::holds_alternative<T>(*call.request));
   return std::get<T>(*call.request);
 }
 
-unsigned status_of(const HttpRequest& request, const ApiLimits& limits = {}) {
-  const auto result = read_api(request, limits);
-  const auto* refused = std::get_if<HttpResponse>(&result);
-  return refused == nullptr ? 200 : refused->status;
+unsigned parse_status(const http::Request& request, const Limits& limits = {}) {
+  const auto result = parse_request(request, limits);
+  const auto* rejection = std::get_if<http::Response>(&result);
+  return rejection == nullptr ? 200 : rejection->status;
 }
 
-HttpRequest with_key(HttpRequest request, const std::string& key) {
+http::Request with_idempotency_key(http::Request request, const std::string& key) {
   request.headers.emplace_back("idempotency-key", key);
   return request;
 }
@@ -38,44 +39,47 @@ HttpRequest with_key(HttpRequest request, const std::string& key) {
 }  // namespace
 
 TEST_CASE("each route asks for its own thing") {
-  const auto put = asked<PutRequest>(request_of("POST", "/key", R"({"user":"kj","a":"b"})"));
-  CHECK(put.pairs == std::vector<KeyValue>{{"user", "kj"}, {"a", "b"}});
-  CHECK(asked<GetRequest>(request_of("GET", "/key/user")).key == "user");
-  CHECK(asked<GetRequest>(request_of("HEAD", "/key/user")).key == "user");
-  CHECK(asked<DeleteRequest>(request_of("DELETE", "/key/user")).key == "user");
-  const auto join =
-      asked<JoinRequest>(request_of("POST", "/join", R"({"addr":"10.0.0.2:12000","id":"node1"})"));
+  const auto put =
+      parse_as<kv::PutRequest>(make_request("POST", "/key", R"({"user":"kj","a":"b"})"));
+  CHECK(put.pairs == std::vector<kv::PutOp>{{"user", "kj"}, {"a", "b"}});
+  CHECK(parse_as<kv::GetRequest>(make_request("GET", "/key/user")).key == "user");
+  CHECK(parse_as<kv::GetRequest>(make_request("HEAD", "/key/user")).key == "user");
+  CHECK(parse_as<kv::DeleteRequest>(make_request("DELETE", "/key/user")).key == "user");
+  const auto join = parse_as<kv::JoinRequest>(
+      make_request("POST", "/join", R"({"addr":"10.0.0.2:12000","id":"node1"})"));
   CHECK(join.id.text == "node1");
   CHECK(join.raft_address == "10.0.0.2:12000");
   CHECK(join.http_address.empty());
-  CHECK(join.directory.value == 0);
-  CHECK(asked<RemoveRequest>(request_of("DELETE", "/v1/members/node2")).id.text == "node2");
-  asked<MembersRequest>(request_of("GET", "/v1/members"));
-  asked<StatusRequest>(request_of("GET", "/v1/status"));
-  asked<StatusRequest>(request_of("GET", "/v1/leader"));
-  asked<StatusRequest>(request_of("GET", "/readyz"));
-  CHECK(asked<TransferRequest>(request_of("POST", "/v1/leader/transfer")).to == std::nullopt);
-  CHECK(asked<TransferRequest>(request_of("POST", "/v1/leader/transfer?to=node2")).to ==
+  CHECK(join.storage_id.value == 0);
+  CHECK(parse_as<kv::RemoveRequest>(make_request("DELETE", "/v1/members/node2")).id.text ==
+        "node2");
+  parse_as<kv::MembersRequest>(make_request("GET", "/v1/members"));
+  parse_as<kv::StatusRequest>(make_request("GET", "/v1/status"));
+  parse_as<kv::StatusRequest>(make_request("GET", "/v1/leader"));
+  parse_as<kv::StatusRequest>(make_request("GET", "/readyz"));
+  CHECK(parse_as<kv::TransferRequest>(make_request("POST", "/v1/leader/transfer")).to ==
+        std::nullopt);
+  CHECK(parse_as<kv::TransferRequest>(make_request("POST", "/v1/leader/transfer?to=node2")).to ==
         NodeId{"node2"});
-  CHECK_FALSE(call_of(request_of("GET", "/livez")).request.has_value());
-  CHECK_FALSE(call_of(request_of("GET", "/version")).request.has_value());
+  CHECK_FALSE(parse_call(make_request("GET", "/livez")).request.has_value());
+  CHECK_FALSE(parse_call(make_request("GET", "/version")).request.has_value());
 }
 
 TEST_CASE("raw bytes go in under /v1/kv") {
   const std::string bytes("\0\xff\r\n", 4);
-  const auto put = asked<PutRequest>(request_of("PUT", "/v1/kv/a/b%00", bytes));
-  CHECK(put.pairs == std::vector<KeyValue>{{std::string("a/b\0", 4), bytes}});
-  CHECK(asked<DeleteRequest>(request_of("DELETE", "/v1/kv/a")).key == "a");
-  CHECK(status_of(request_of("PUT", "/v1/kv/a?cas=1", "x")) == 400);
-  CHECK(status_of(request_of("PUT", "/v1/kv/a?flags=1", "x")) == 400);
+  const auto put = parse_as<kv::PutRequest>(make_request("PUT", "/v1/kv/a/b%00", bytes));
+  CHECK(put.pairs == std::vector<kv::PutOp>{{std::string("a/b\0", 4), bytes}});
+  CHECK(parse_as<kv::DeleteRequest>(make_request("DELETE", "/v1/kv/a")).key == "a");
+  CHECK(parse_status(make_request("PUT", "/v1/kv/a?cas=1", "x")) == 400);
+  CHECK(parse_status(make_request("PUT", "/v1/kv/a?flags=1", "x")) == 400);
 }
 
 TEST_CASE("a packed body is not kept as it is") {
-  HttpRequest request = request_of("PUT", "/v1/kv/a", "\x1f\x8b");
+  http::Request request = make_request("PUT", "/v1/kv/a", "\x1f\x8b");
   request.headers.emplace_back("content-encoding", "gzip");
-  CHECK(std::get<HttpResponse>(read_api(request, {})).status == 415);
+  CHECK(std::get<http::Response>(parse_request(request, {})).status == 415);
   request.headers.back().second = "identity";
-  CHECK(std::holds_alternative<ApiCall>(read_api(request, {})));
+  CHECK(std::holds_alternative<Call>(parse_request(request, {})));
 }
 
 TEST_CASE("a key is the percent-decoded rest of the path") {
@@ -91,21 +95,21 @@ TEST_CASE("a key is the percent-decoded rest of the path") {
   for (const auto& row : rows) {
     const auto& [target, key] = row;
     CAPTURE(row.first);
-    CHECK(asked<GetRequest>(request_of("GET", target)).key == key);
-    CHECK(asked<DeleteRequest>(request_of("DELETE", target)).key == key);
+    CHECK(parse_as<kv::GetRequest>(make_request("GET", target)).key == key);
+    CHECK(parse_as<kv::DeleteRequest>(make_request("DELETE", target)).key == key);
   }
-  CHECK(status_of(request_of("GET", "/key/")) == 400);
-  CHECK(status_of(request_of("DELETE", "/key/")) == 400);
-  CHECK(status_of(request_of("GET", "/key/%4")) == 400);
+  CHECK(parse_status(make_request("GET", "/key/")) == 400);
+  CHECK(parse_status(make_request("DELETE", "/key/")) == 400);
+  CHECK(parse_status(make_request("GET", "/key/%4")) == 400);
 }
 
 TEST_CASE("an unknown path is 404 and a wrong method 405 with what is allowed") {
   for (const char* path :
        {"/", "/keys", "/v1", "/v1/", "/Key", "/livez/", "/v1/leader/transfer/x", "*", "//key"}) {
     CAPTURE(path);
-    const HttpResponse response = refusal_of(request_of("POST", path));
+    const http::Response response = expect_rejection(make_request("POST", path));
     CHECK(response.status == 404);
-    CHECK(error_of(response).at("code") == "not_found");
+    CHECK(error_json(response).at("code") == "not_found");
   }
   const std::array<std::array<const char*, 3>, 9> rows = {{
       {"GET", "/key", "POST"},
@@ -121,9 +125,9 @@ TEST_CASE("an unknown path is 404 and a wrong method 405 with what is allowed") 
   for (const auto& row : rows) {
     const auto& [method, path, allowed] = row;
     CAPTURE(row[1]);
-    const HttpResponse response = refusal_of(request_of(method, path));
+    const http::Response response = expect_rejection(make_request(method, path));
     CHECK(response.status == 405);
-    CHECK(header_of(response, "Allow") == allowed);
+    CHECK(header_value(response, "Allow") == allowed);
   }
 }
 
@@ -134,11 +138,11 @@ TEST_CASE("OPTIONS is answered with what may be asked: haproxy takes that for a 
       {"/livez", "GET, HEAD"},
   }};
   for (const auto& [path, allowed] : rows) {
-    const HttpResponse response = refusal_of(request_of("OPTIONS", path));
+    const http::Response response = expect_rejection(make_request("OPTIONS", path));
     CHECK(response.status == 204);
-    CHECK(header_of(response, "Allow") == allowed);
+    CHECK(header_value(response, "Allow") == allowed);
   }
-  CHECK(refusal_of(request_of("OPTIONS", "/nothing")).status == 404);
+  CHECK(expect_rejection(make_request("OPTIONS", "/nothing")).status == 404);
 }
 
 TEST_CASE("POST /key takes an object of strings and nothing else") {
@@ -178,23 +182,23 @@ TEST_CASE("POST /key takes an object of strings and nothing else") {
                            "\xef\xbb\xbf{\"a\":\"b\"}",
                            "user=kj"}) {
     CAPTURE(body);
-    const HttpResponse response = refusal_of(request_of("POST", "/key", body));
+    const http::Response response = expect_rejection(make_request("POST", "/key", body));
     CHECK(response.status == 400);
-    CHECK(error_of(response).at("code") == "bad_request");
-    CHECK(error_of(response).at("retryable") == false);
-    CHECK(error_of(response).at("message").as_string().size() > 20);
+    CHECK(error_json(response).at("code") == "bad_request");
+    CHECK(error_json(response).at("retryable") == false);
+    CHECK(error_json(response).at("message").as_string().size() > 20);
   }
 }
 
 TEST_CASE("any JSON string may be a key or a value") {
-  const auto put = asked<PutRequest>(request_of(
+  const auto put = parse_as<kv::PutRequest>(make_request(
       "POST", "/key", " \r\n{ \"\\u0000\\\"\" :\t\"\", \"\xc3\xa9\" : \"\\ud83d\\ude00\" } \n"));
-  CHECK(put.pairs == std::vector<KeyValue>{{std::string("\0\"", 2), ""}, {"é", "😀"}});
+  CHECK(put.pairs == std::vector<kv::PutOp>{{std::string("\0\"", 2), ""}, {"é", "😀"}});
 }
 
 TEST_CASE("key, value and number of pairs have limits, to the byte") {
   const auto post = [](std::size_t key, std::size_t value) {
-    return request_of(
+    return make_request(
         "POST", "/key", "{\"" + std::string(key, 'k') + "\":\"" + std::string(value, 'v') + "\"}");
   };
   for (const auto& [key, value, status] :
@@ -204,20 +208,20 @@ TEST_CASE("key, value and number of pairs have limits, to the byte") {
         {1, (1 << 20) - 1, 200},
         {1, 1 << 20, 200},
         {1, (1 << 20) + 1, 413}}) {
-    CHECK(status_of(post(key, value)) == status);
-    CHECK(status_of(request_of(
+    CHECK(parse_status(post(key, value)) == status);
+    CHECK(parse_status(make_request(
               "PUT", "/v1/kv/" + std::string(key, 'k'), std::string(value, 'v'))) == status);
   }
   for (const auto& [size, status] :
        {std::pair<std::size_t, unsigned>(1023, 200), {1024, 200}, {1025, 413}}) {
-    CHECK(status_of(request_of("GET", "/key/" + std::string(size, 'k'))) == status);
-    CHECK(status_of(request_of("DELETE", "/key/" + std::string(size, 'k'))) == status);
+    CHECK(parse_status(make_request("GET", "/key/" + std::string(size, 'k'))) == status);
+    CHECK(parse_status(make_request("DELETE", "/key/" + std::string(size, 'k'))) == status);
     // Three characters on the wire are one byte of the key.
     std::string encoded;
     for (std::size_t i = 0; i < size; ++i) {
       encoded += "%41";
     }
-    CHECK(status_of(request_of("GET", "/key/" + encoded)) == status);
+    CHECK(parse_status(make_request("GET", "/key/" + encoded)) == status);
   }
   for (const auto& [count, status] :
        {std::pair<int, unsigned>(999, 200), {1000, 200}, {1001, 413}}) {
@@ -225,27 +229,30 @@ TEST_CASE("key, value and number of pairs have limits, to the byte") {
     for (int i = 0; i < count; ++i) {
       body += (i == 0 ? "\"" : ",\"") + std::to_string(i) + "\":\"\"";
     }
-    CHECK(status_of(request_of("POST", "/key", body + "}")) == status);
+    CHECK(parse_status(make_request("POST", "/key", body + "}")) == status);
   }
-  CHECK(error_of(refusal_of(post(1025, 1))).at("code") == "too_large");
+  CHECK(error_json(expect_rejection(post(1025, 1))).at("code") == "too_large");
 }
 
 TEST_CASE("a read is linearizable unless it asks for less") {
-  CHECK(asked<GetRequest>(request_of("GET", "/key/a")).level == ReadLevel::linearizable);
-  CHECK(asked<GetRequest>(request_of("GET", "/key/a?level=linearizable")).level ==
-        ReadLevel::linearizable);
-  CHECK(asked<GetRequest>(request_of("GET", "/key/a?level=local")).level == ReadLevel::local);
-  CHECK(status_of(request_of("GET", "/key/a?level=stale")) == 400);
-  CHECK(status_of(request_of("GET", "/key/a?level=")) == 400);
+  CHECK(parse_as<kv::GetRequest>(make_request("GET", "/key/a")).consistency ==
+        kv::ReadConsistency::linearizable);
+  CHECK(parse_as<kv::GetRequest>(make_request("GET", "/key/a?level=linearizable")).consistency ==
+        kv::ReadConsistency::linearizable);
+  CHECK(parse_as<kv::GetRequest>(make_request("GET", "/key/a?level=local")).consistency ==
+        kv::ReadConsistency::local);
+  CHECK(parse_status(make_request("GET", "/key/a?level=stale")) == 400);
+  CHECK(parse_status(make_request("GET", "/key/a?level=")) == 400);
 }
 
 TEST_CASE("timeout has a unit, a default and a limit") {
-  CHECK(call_of(request_of("GET", "/key/a")).timeout == std::chrono::seconds(5));
-  CHECK(call_of(request_of("GET", "/key/a?timeout=250ms")).timeout ==
+  CHECK(parse_call(make_request("GET", "/key/a")).timeout == std::chrono::seconds(5));
+  CHECK(parse_call(make_request("GET", "/key/a?timeout=250ms")).timeout ==
         std::chrono::milliseconds(250));
-  CHECK(call_of(request_of("GET", "/key/a?timeout=60s")).timeout == std::chrono::minutes(1));
-  CHECK(call_of(request_of("GET", "/key/a?timeout=1m")).timeout == std::chrono::minutes(1));
-  CHECK(call_of(request_of("GET", "/key/a?timeout=1m0.0s")).timeout == std::chrono::minutes(1));
+  CHECK(parse_call(make_request("GET", "/key/a?timeout=60s")).timeout == std::chrono::minutes(1));
+  CHECK(parse_call(make_request("GET", "/key/a?timeout=1m")).timeout == std::chrono::minutes(1));
+  CHECK(parse_call(make_request("GET", "/key/a?timeout=1m0.0s")).timeout ==
+        std::chrono::minutes(1));
   for (const char* text : {"",
                            "2",
                            "s",
@@ -259,31 +266,31 @@ TEST_CASE("timeout has a unit, a default and a limit") {
                            "99999999999999999999s",
                            "1m30s"}) {
     CAPTURE(text);
-    CHECK(status_of(request_of("GET", "/key/a?timeout=" + std::string(text))) == 400);
+    CHECK(parse_status(make_request("GET", "/key/a?timeout=" + std::string(text))) == 400);
   }
 }
 
 TEST_CASE("a parameter that a route does not know is refused, not overlooked") {
-  CHECK(status_of(request_of("GET", "/key/a?levle=local")) == 400);
-  CHECK(status_of(request_of("POST", "/key?ttl=30s", R"({"a":"b"})")) == 400);
-  CHECK(status_of(request_of("DELETE", "/key/a?level=local")) == 400);
-  CHECK(status_of(request_of("GET", "/key/a?%zz")) == 400);
-  CHECK(status_of(request_of("GET", "/key/a?")) == 200);
+  CHECK(parse_status(make_request("GET", "/key/a?levle=local")) == 400);
+  CHECK(parse_status(make_request("POST", "/key?ttl=30s", R"({"a":"b"})")) == 400);
+  CHECK(parse_status(make_request("DELETE", "/key/a?level=local")) == 400);
+  CHECK(parse_status(make_request("GET", "/key/a?%zz")) == 400);
+  CHECK(parse_status(make_request("GET", "/key/a?")) == 200);
 }
 
 TEST_CASE("a trace is taken over when it is short and plain") {
   const auto with_trace = [](std::string trace) {
-    HttpRequest request = request_of("GET", "/key/a");
+    http::Request request = make_request("GET", "/key/a");
     request.headers.emplace_back("x-graftd-trace", std::move(trace));
     return request;
   };
-  CHECK(call_of(with_trace("op-1")).trace == "op-1");
-  CHECK(call_of(request_of("GET", "/key/a")).trace.empty());
-  CHECK(status_of(with_trace(std::string(127, 't'))) == 200);
-  CHECK(status_of(with_trace(std::string(128, 't'))) == 200);
-  CHECK(status_of(with_trace(std::string(129, 't'))) == 400);
-  CHECK(status_of(with_trace("a b")) == 400);
-  CHECK(status_of(with_trace("\xff")) == 400);
+  CHECK(parse_call(with_trace("op-1")).op_id == "op-1");
+  CHECK(parse_call(make_request("GET", "/key/a")).op_id.empty());
+  CHECK(parse_status(with_trace(std::string(127, 't'))) == 200);
+  CHECK(parse_status(with_trace(std::string(128, 't'))) == 200);
+  CHECK(parse_status(with_trace(std::string(129, 't'))) == 400);
+  CHECK(parse_status(with_trace("a b")) == 400);
+  CHECK(parse_status(with_trace("\xff")) == 400);
 }
 
 TEST_CASE("a join that is malformed is refused") {
@@ -307,64 +314,68 @@ TEST_CASE("a join that is malformed is refused") {
                            R"({"addr":"a:1","id":"n","id":"m"})",
                            R"({"addr":"a:1","id":"n","voter":"yes"})"}) {
     CAPTURE(body);
-    CHECK(refusal_of(request_of("POST", "/join", body)).status == 400);
+    CHECK(expect_rejection(make_request("POST", "/join", body)).status == 400);
   }
   for (const auto& [size, status] :
        {std::pair<std::size_t, unsigned>(63, 200), {64, 200}, {65, 400}}) {
-    CHECK(status_of(request_of(
+    CHECK(parse_status(make_request(
               "POST", "/join", R"({"addr":"a:1","id":")" + std::string(size, 'n') + "\"}")) ==
           status);
   }
 }
 
 TEST_CASE("what make_join_request writes is what a join reads") {
-  const JoinRequest join{.id = {"node1"},
-                         .raft_address = "[::1]:12000",
-                         .http_address = "node1:11000",
-                         .directory = {0x1b4e28ba2fa10000}};
-  const HttpRequest request = make_join_request(join, std::chrono::milliseconds(1500));
+  const kv::JoinRequest join{.id = {"node1"},
+                             .raft_address = "[::1]:12000",
+                             .http_address = "node1:11000",
+                             .storage_id = {0x1b4e28ba2fa10000}};
+  const http::Request request = make_join_request(join, std::chrono::milliseconds(1500));
   CHECK(request.method == "POST");
   CHECK(request.target == "/join?timeout=1500ms");
-  const auto read = asked<JoinRequest>(request);
-  CHECK(read.id == join.id);
-  CHECK(read.raft_address == join.raft_address);
-  CHECK(read.http_address == join.http_address);
-  CHECK(read.directory == join.directory);
-  CHECK(to_text(join.directory) == "1b4e28ba2fa10000");
-  const auto bare = asked<JoinRequest>(
+  const auto parsed = parse_as<kv::JoinRequest>(request);
+  CHECK(parsed.id == join.id);
+  CHECK(parsed.raft_address == join.raft_address);
+  CHECK(parsed.http_address == join.http_address);
+  CHECK(parsed.storage_id == join.storage_id);
+  CHECK(to_text(join.storage_id) == "1b4e28ba2fa10000");
+  const auto bare = parse_as<kv::JoinRequest>(
       make_join_request({.id = {"n"}, .raft_address = "a:1"}, std::chrono::seconds(1)));
-  CHECK(bare.directory.value == 0);
+  CHECK(bare.storage_id.value == 0);
 }
 
 TEST_CASE("the addresses of a member are kept as its peers read them") {
-  const auto join = asked<JoinRequest>(request_of(
+  const auto join = parse_as<kv::JoinRequest>(make_request(
       "POST", "/join", R"({"addr":"http://a_1:12000/","haddr":"http://[::1]:11000","id":"n"})"));
   CHECK(join.raft_address == "a_1:12000");
   CHECK(join.http_address == "[::1]:11000");
 }
 
 TEST_CASE("only what is posted without a body needs no length") {
-  CHECK(api_body_bytes_max("/v1/leader/transfer") == 0);
-  CHECK_FALSE(api_body_bytes_max("/key"));
-  CHECK_FALSE(api_body_bytes_max("/key/a"));
-  CHECK_FALSE(api_body_bytes_max("/nothing"));
+  CHECK(body_limit_for("/v1/leader/transfer") == 0);
+  CHECK_FALSE(body_limit_for("/key"));
+  CHECK_FALSE(body_limit_for("/key/a"));
+  CHECK_FALSE(body_limit_for("/nothing"));
 }
 
 TEST_CASE("K1: an Idempotency-Key names the client and the write") {
-  const HttpRequest post = request_of("POST", "/key", R"({"user":"kj"})");
-  CHECK(asked<PutRequest>(post).session == std::nullopt);
-  CHECK(asked<PutRequest>(with_key(post, "shop:7")).session == SessionKey{"shop", 7});
-  CHECK(asked<PutRequest>(with_key(request_of("PUT", "/v1/kv/a", "x"), "urn:x-y.z_@:12")).session ==
-        SessionKey{"urn:x-y.z_@", 12});
-  CHECK(asked<DeleteRequest>(with_key(request_of("DELETE", "/key/a"), "c:1")).session ==
-        SessionKey{"c", 1});
-  CHECK(asked<DeleteRequest>(with_key(request_of("DELETE", "/v1/kv/a"), "c:9223372036854775807"))
-            .session == SessionKey{"c", 9223372036854775807U});
-  CHECK(asked<PutRequest>(with_key(post, std::string(64, 'n') + ":1")).session.has_value());
+  const http::Request post = make_request("POST", "/key", R"({"user":"kj"})");
+  CHECK(parse_as<kv::PutRequest>(post).session == std::nullopt);
+  CHECK(parse_as<kv::PutRequest>(with_idempotency_key(post, "shop:7")).session ==
+        kv::SessionKey{"shop", 7});
+  CHECK(parse_as<kv::PutRequest>(
+            with_idempotency_key(make_request("PUT", "/v1/kv/a", "x"), "urn:x-y.z_@:12"))
+            .session == kv::SessionKey{"urn:x-y.z_@", 12});
+  CHECK(parse_as<kv::DeleteRequest>(with_idempotency_key(make_request("DELETE", "/key/a"), "c:1"))
+            .session == kv::SessionKey{"c", 1});
+  CHECK(parse_as<kv::DeleteRequest>(
+            with_idempotency_key(make_request("DELETE", "/v1/kv/a"), "c:9223372036854775807"))
+            .session == kv::SessionKey{"c", 9223372036854775807U});
+  CHECK(parse_as<kv::PutRequest>(with_idempotency_key(post, std::string(64, 'n') + ":1"))
+            .session.has_value());
 }
 
 TEST_CASE("a malformed Idempotency-Key is refused, and so are two") {
-  const HttpRequest post = request_of("POST", "/key", R"({"user":"kj"})");
+  const http::Request post = make_request("POST", "/key", R"({"user":"kj"})");
   for (const std::string key : {"",
                                 ":",
                                 "shop",
@@ -385,10 +396,11 @@ TEST_CASE("a malformed Idempotency-Key is refused, and so are two") {
                                 "shop:9223372036854775808",
                                 "shop:99999999999999999999"}) {
     CAPTURE(key);
-    CHECK(status_of(with_key(post, key)) == 400);
-    CHECK(status_of(with_key(request_of("DELETE", "/key/a"), key)) == 400);
+    CHECK(parse_status(with_idempotency_key(post, key)) == 400);
+    CHECK(parse_status(with_idempotency_key(make_request("DELETE", "/key/a"), key)) == 400);
   }
-  CHECK(status_of(with_key(post, std::string(65, 'n') + ":1")) == 400);
-  CHECK(status_of(with_key(with_key(post, "a:1"), "a:1")) == 400);
-  CHECK(refusal_of(with_key(post, "shop")).body.find("shop-7:1") != std::string::npos);
+  CHECK(parse_status(with_idempotency_key(post, std::string(65, 'n') + ":1")) == 400);
+  CHECK(parse_status(with_idempotency_key(with_idempotency_key(post, "a:1"), "a:1")) == 400);
+  CHECK(expect_rejection(with_idempotency_key(post, "shop")).body.find("shop-7:1") !=
+        std::string::npos);
 }

@@ -9,198 +9,240 @@
 
 #include <future>
 
+using namespace graftd::auth;
 using namespace graftd;
 using namespace graftd::test;
 using namespace std::chrono_literals;
 
 namespace {
 
-Visitor named(const std::string& name, bool member = false) {
-  return {.remote = "h:9", .certified = std::make_shared<Certified>(Certified{name, member})};
+Credentials with_certificate(const std::string& name, bool is_member = false) {
+  return {.remote_address = "h:9",
+          .certificate = std::make_shared<net::PeerIdentity>(net::PeerIdentity{name, is_member})};
 }
 
-Visitor bearing(const std::string& token) { return {.authorization = "Bearer " + token}; }
+Credentials with_token(const std::string& token) { return {.authorization = "Bearer " + token}; }
 
-Roster visited_shop() {
-  static const std::string hash = slow_hash("secret");
-  const Rights rights{{{beginning_with("shop/"), true, true}, {beginning_with("config/"), true}}};
-  return {.closed = true,
-          .roles = {{"shop", rights}},
+AuthState sample_auth_state() {
+  static const std::string hash = net::hash_password("secret");
+  const Permissions permissions{
+      {{kv::prefix_range("shop/"), true, true}, {kv::prefix_range("config/"), true}}};
+  return {.auth_enabled = true,
+          .roles = {{"shop", permissions}},
           .users = {{"ann", {{"admin"}}}, {"till", {{"shop"}}}},
-          .tokens = {{"1", {"till", hash, after(1h).wall}}}};
+          .tokens = {{"1", {"till", hash, replica::after_start(1h).wall}}}};
 }
 
-Request doing(Operation operation) { return TransactionRequest{{.then = {std::move(operation)}}}; }
-
-bool is(const Outcome& outcome, ErrorCode code) {
-  return std::holds_alternative<Refused>(outcome) && std::get<Refused>(outcome).code == code;
+kv::Request txn_with(kv::Operation operation) {
+  return kv::TxnRequest{{.then_ops = {std::move(operation)}}};
 }
 
-bool is_done(const Outcome& outcome) { return !std::holds_alternative<Refused>(outcome); }
+bool has_error(const kv::Response& response, kv::ErrorCode code) {
+  return std::holds_alternative<kv::Error>(response) && std::get<kv::Error>(response).code == code;
+}
 
-struct Shop : GatedNode {
-  Shop() : GatedNode(Encryption::required) { decide_elsewhere(visited_shop()); }
+bool is_ok(const kv::Response& response) { return !std::holds_alternative<kv::Error>(response); }
+
+struct AuthFixture : AuthNode {
+  AuthFixture() : AuthNode(TlsMode::required) { commit_elsewhere(sample_auth_state()); }
 
   // The gate is not told: as on a node that was cut off, or has just started.
-  void decide_elsewhere(const Roster& roster) {
-    gate.outlets().ask(doing(KeyValue{"", encode_roster(roster)}), far, {}, [](const Answer&) {});
-    work();
+  void commit_elsewhere(const AuthState& state) {
+    authorizer.callbacks().submit(txn_with(kv::PutOp{"", encode_auth_state(state)}),
+                                  far_deadline,
+                                  {},
+                                  [](const replica::ClientResponse&) {});
+    run_pending();
   }
 
-  std::shared_ptr<Visit> visit(const Visitor& who, Need need) {
-    auto made = std::make_shared<Visit>(gate, who, need, "a test");
-    bool is_judged = false;
-    made->admit([&](const Admission& told) {
-      refusal = told;
-      is_judged = true;
+  std::shared_ptr<AuthContext> authenticate(const Credentials& credentials,
+                                            RequiredPermission required) {
+    auto context = std::make_shared<AuthContext>(authorizer, credentials, required, "a test");
+    bool finished = false;
+    context->authenticate([&](const AuthResult& result) {
+      auth_error = result;
+      finished = true;
     });
-    work_until([&] { return is_judged; });
-    return made;
+    run_until([&] { return finished; });
+    return context;
   }
 
-  Outcome ask(const Visitor& who, Request request, Need need = Need::keys) {
-    const auto made = visit(who, need);
-    std::optional<Outcome> told = refusal;
-    if (!told) {
-      gate.ask(
-          made.get(), std::move(request), far, {}, [&](const Answer& it) { told = it.outcome; });
-      work_until([&] { return told.has_value(); });
+  kv::Response submit(const Credentials& credentials,
+                      kv::Request request,
+                      RequiredPermission required = RequiredPermission::keys) {
+    const auto context = authenticate(credentials, required);
+    std::optional<kv::Response> response = auth_error;
+    if (!response) {
+      authorizer.submit(
+          context.get(),
+          std::move(request),
+          far_deadline,
+          {},
+          [&](const replica::ClientResponse& client_response) { response = client_response.body; });
+      run_until([&] { return response.has_value(); });
     }
-    return *told;
+    return *response;
   }
 
-  Errand errand() {
-    return {visit(named("ann"), Need::admin), far, [](const Outcome&) { FAIL("not changed"); }};
+  AuthOperation admin_operation() {
+    return {authenticate(with_certificate("ann"), RequiredPermission::admin),
+            far_deadline,
+            [](const kv::Response&) { FAIL("not changed"); }};
   }
 
-  const Instant far = after(100h).mono;
-  Admission refusal;
+  const Instant far_deadline = replica::after_start(100h).mono;
+  AuthResult auth_error;
 };
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Shop, "a node that has just started does not take a closed cluster for open") {
-  CHECK(is(ask({}, GetRequest{"a", ReadLevel::local}), ErrorCode::unauthenticated));
+TEST_CASE_FIXTURE(AuthFixture,
+                  "a node that has just started does not take a closed cluster for open") {
+  CHECK(has_error(submit({}, kv::GetRequest{"a", kv::ReadConsistency::local}),
+                  kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(Shop, "no restart revives a token that was revoked after the last snapshot") {
-  warden.adopt(Revision{1}, encode_roster(visited_shop()));
-  Roster roster = visited_shop();
-  roster.tokens.clear();
-  decide_elsewhere(roster);
-  CHECK(is(ask(bearing("1.secret"), GetRequest{"shop/a", ReadLevel::local}),
-           ErrorCode::unauthenticated));
+TEST_CASE_FIXTURE(AuthFixture,
+                  "no restart revives a token that was revoked after the last snapshot") {
+  auth_service.update_state(Revision{1}, encode_auth_state(sample_auth_state()));
+  AuthState state = sample_auth_state();
+  state.tokens.clear();
+  commit_elsewhere(state);
+  CHECK(has_error(
+      submit(with_token("1.secret"), kv::GetRequest{"shop/a", kv::ReadConsistency::local}),
+      kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(Shop, "who may write nothing takes no session from those who may") {
-  Roster roster = visited_shop();
-  roster.roles["shop"].grants = {{beginning_with("shop/"), true}};
-  decide_elsewhere(roster);
-  const auto reading = [](const char* key) {
-    return TransactionRequest{{.then = {ReadKeys{only(key)}}}, SessionKey{"mine", 1}};
+TEST_CASE_FIXTURE(AuthFixture, "who may write nothing takes no session from those who may") {
+  AuthState state = sample_auth_state();
+  state.roles["shop"].grants = {{kv::prefix_range("shop/"), true}};
+  commit_elsewhere(state);
+  const auto read_txn = [](const char* key) {
+    return kv::TxnRequest{{.then_ops = {kv::RangeOp{kv::single_key_range(key)}}},
+                          kv::SessionKey{"mine", 1}};
   };
-  CHECK(is_done(ask(named("till"), reading("shop/a"))));
-  CHECK(is_done(ask(named("ann"), reading("b"))));
-  CHECK(is(ask(named("ann"), reading("c")), ErrorCode::conflict));  // hers was opened
+  CHECK(is_ok(submit(with_certificate("till"), read_txn("shop/a"))));
+  CHECK(is_ok(submit(with_certificate("ann"), read_txn("b"))));
+  CHECK(has_error(submit(with_certificate("ann"), read_txn("c")),
+                  kv::ErrorCode::conflict));  // hers was opened
 }
 
-TEST_CASE_FIXTURE(Shop, "the audit tells what an administrator asks of which member") {
-  ask(named("ann"), RemoveRequest{{"n7"}}, Need::admin);
-  CHECK(audits.back().what == "remove n7");
+TEST_CASE_FIXTURE(AuthFixture, "the audit tells what an administrator asks of which member") {
+  submit(with_certificate("ann"), kv::RemoveRequest{{"n7"}}, RequiredPermission::admin);
+  CHECK(audit_records.back().action == "remove n7");
 }
 
-TEST_CASE_FIXTURE(Shop, "a node that has missed a revocation writes nothing for that token") {
-  CHECK(is_done(ask(bearing("1.secret"), DeleteRequest{"shop/a"})));
-  Roster roster = visited_shop();
-  roster.tokens = {{"2", roster.tokens["1"]}};
-  decide_elsewhere(roster);
+TEST_CASE_FIXTURE(AuthFixture,
+                  "a node that has missed a revocation writes nothing for that token") {
+  CHECK(is_ok(submit(with_token("1.secret"), kv::DeleteRequest{"shop/a"})));
+  AuthState state = sample_auth_state();
+  state.tokens = {{"2", state.tokens["1"]}};
+  commit_elsewhere(state);
   SUBCASE("a new token holds at once") {
-    CHECK(is_done(ask(bearing("2.secret"), DeleteRequest{"shop/a"})));
+    CHECK(is_ok(submit(with_token("2.secret"), kv::DeleteRequest{"shop/a"})));
   }
   SUBCASE("the old one reads nothing either") {
-    CHECK(is(ask(bearing("1.secret"), GetRequest{"shop/a"}), ErrorCode::unauthenticated));
+    CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
+                    kv::ErrorCode::unauthenticated));
   }
   SUBCASE("the old one ends at once") {}
-  CHECK(is(ask(bearing("1.secret"), DeleteRequest{"shop/a"}), ErrorCode::unauthenticated));
+  CHECK(has_error(submit(with_token("1.secret"), kv::DeleteRequest{"shop/a"}),
+                  kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(Shop, "a token holds with its secret and in its time, whatever else is shown") {
-  Visitor both = named("ann");
+TEST_CASE_FIXTURE(AuthFixture,
+                  "a token holds with its secret and in its time, whatever else is shown") {
+  Credentials both = with_certificate("ann");
   both.authorization = "Bearer 1.wrong";
-  for (const Visitor& who : {both, bearing("1."), bearing("1"), bearing("9.secret"), both}) {
-    CHECK(is(ask(who, GetRequest{"shop/a"}), ErrorCode::unauthenticated));
-    CHECK(is_done(ask(bearing("1.secret"), GetRequest{"shop/a"})));
+  for (const Credentials& credentials :
+       {both, with_token("1."), with_token("1"), with_token("9.secret"), both}) {
+    CHECK(has_error(submit(credentials, kv::GetRequest{"shop/a"}), kv::ErrorCode::unauthenticated));
+    CHECK(is_ok(submit(with_token("1.secret"), kv::GetRequest{"shop/a"})));
   }
-  passed += 1h;
-  CHECK(is(ask(bearing("1.secret"), GetRequest{"shop/a"}), ErrorCode::unauthenticated));
+  elapsed += 1h;
+  CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
+                  kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(Shop, "no part of a transaction reaches beyond the role") {
-  const KeyRange more = beginning_with("shop");
-  const std::vector<Operation> trespasses = {KeyValue{"config/a", "1"},
-                                             ChangeKey{"bank", "1", {}},
-                                             EraseKeys{more},
-                                             ReadKeys{more},
-                                             InnerTransaction{{{.comparisons = {{more}}}}}};
-  for (const Operation& one : trespasses) {
-    CHECK(is(ask(named("till"), doing(one)), ErrorCode::forbidden));
-    CHECK(is(ask(named("till"), doing(InnerTransaction{{{.otherwise = {one}}}})),
-             ErrorCode::forbidden));
+TEST_CASE_FIXTURE(AuthFixture, "no part of a transaction reaches beyond the role") {
+  const kv::KeyRange wider_range = kv::prefix_range("shop");
+  const std::vector<kv::Operation> forbidden_operations = {
+      kv::PutOp{"config/a", "1"},
+      kv::UpdateOp{"bank", "1", {}},
+      kv::DeleteRangeOp{wider_range},
+      kv::RangeOp{wider_range},
+      kv::NestedTxn{{{.comparisons = {{wider_range}}}}}};
+  for (const kv::Operation& operation : forbidden_operations) {
+    CHECK(
+        has_error(submit(with_certificate("till"), txn_with(operation)), kv::ErrorCode::forbidden));
+    CHECK(has_error(
+        submit(with_certificate("till"), txn_with(kv::NestedTxn{{{.else_ops = {operation}}}})),
+        kv::ErrorCode::forbidden));
   }
-  CHECK(audits.size() == 2 * trespasses.size());
-  CHECK(audits.front().why == "till may not write \"config/a\"");
-  CHECK(is_done(ask(named("till"), doing(ReadKeys{beginning_with("config/")}))));
+  CHECK(audit_records.size() == 2 * forbidden_operations.size());
+  CHECK(audit_records.front().denial_reason == "till may not write \"config/a\"");
+  CHECK(
+      is_ok(submit(with_certificate("till"), txn_with(kv::RangeOp{kv::prefix_range("config/")}))));
 }
 
-TEST_CASE_FIXTURE(Shop, "a lease is no way to the keys of others") {
+TEST_CASE_FIXTURE(AuthFixture, "a lease is no way to the keys of others") {
   for (const auto& [id, key] : {std::pair(LeaseId{1}, "bank"), std::pair(LeaseId{2}, "shop/a")}) {
-    REQUIRE(is_done(ask(named("ann"), doing(GrantLease{id, 1min}))));
-    REQUIRE(is_done(ask(named("ann"), doing(KeyValue{key, "1", id}))));
-    const bool is_own = id == LeaseId{2};
-    const std::vector<Request> requests = {LeasesRequest{id},
-                                           RenewRequest{id},
-                                           doing(KeyValue{"shop/b", "", id}),
-                                           doing(EndLease{id})};
-    for (const Request& request : requests) {
-      const Outcome told = ask(named("till"), request);
-      CHECK((is_own ? is_done(told) : is(told, ErrorCode::forbidden)));
+    REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::GrantLeaseOp{id, 1min}))));
+    REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::PutOp{key, "1", id}))));
+    const bool is_permitted = id == LeaseId{2};
+    const std::vector<kv::Request> requests = {kv::LeasesRequest{id},
+                                               kv::KeepAliveRequest{id},
+                                               txn_with(kv::PutOp{"shop/b", "", id}),
+                                               txn_with(kv::RevokeLeaseOp{id})};
+    for (const kv::Request& request : requests) {
+      const kv::Response response = submit(with_certificate("till"), request);
+      CHECK((is_permitted ? is_ok(response) : has_error(response, kv::ErrorCode::forbidden)));
     }
   }
 }
 
-TEST_CASE_FIXTURE(Shop,
+TEST_CASE_FIXTURE(AuthFixture,
                   "a lease is authorized by the keys that it has when the request takes effect") {
   const LeaseId id{77};
-  const auto till = visit(named("till"), Need::keys);
-  for (const Request& request :
-       {doing(EndLease{id}), doing(KeyValue{"shop/b", "", id}), Request(RenewRequest{id})}) {
+  const auto till = authenticate(with_certificate("till"), RequiredPermission::keys);
+  for (const kv::Request& request : {txn_with(kv::RevokeLeaseOp{id}),
+                                     txn_with(kv::PutOp{"shop/b", "", id}),
+                                     kv::Request(kv::KeepAliveRequest{id})}) {
     // The lease does not exist when the request is authorized, but does when it reaches the
     // replica.
-    const KeyTransaction grant{.then = {GrantLease{id, 1min}, KeyValue{"bank", "1", id}}};
-    gate.outlets().ask(TransactionRequest{grant}, far, {}, [](const Answer&) {});
-    Outcome outcome;
-    gate.ask(
-        till.get(), Request(request), far, {}, [&](const Answer& it) { outcome = it.outcome; });
-    work();
-    CHECK(is(outcome, ErrorCode::forbidden));
-    CHECK(std::holds_alternative<Found>(ask(named("ann"), GetRequest{"bank"})));
-    REQUIRE(is_done(ask(named("ann"), doing(EndLease{id}))));
+    const kv::Txn grant{.then_ops = {kv::GrantLeaseOp{id, 1min}, kv::PutOp{"bank", "1", id}}};
+    authorizer.callbacks().submit(
+        kv::TxnRequest{grant}, far_deadline, {}, [](const replica::ClientResponse&) {});
+    kv::Response response;
+    authorizer.submit(
+        till.get(),
+        kv::Request(request),
+        far_deadline,
+        {},
+        [&](const replica::ClientResponse& client_response) { response = client_response.body; });
+    run_pending();
+    CHECK(has_error(response, kv::ErrorCode::forbidden));
+    CHECK(std::holds_alternative<kv::GetResponse>(
+        submit(with_certificate("ann"), kv::GetRequest{"bank"})));
+    REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::RevokeLeaseOp{id}))));
   }
 }
 
-TEST_CASE_FIXTURE(Shop, "a permission that this member has not applied yet is not denied") {
-  REQUIRE(is(ask(named("till"), DeleteRequest{"bank"}), ErrorCode::forbidden));
-  Roster roster = visited_shop();
-  roster.roles["shop"].grants.push_back({only("bank"), true, true});
-  decide_elsewhere(roster);
-  CHECK(is_done(ask(named("till"), DeleteRequest{"bank"})));
+TEST_CASE_FIXTURE(AuthFixture, "a permission that this member has not applied yet is not denied") {
+  REQUIRE(has_error(submit(with_certificate("till"), kv::DeleteRequest{"bank"}),
+                    kv::ErrorCode::forbidden));
+  AuthState state = sample_auth_state();
+  state.roles["shop"].grants.push_back({kv::single_key_range("bank"), true, true});
+  commit_elsewhere(state);
+  CHECK(is_ok(submit(with_certificate("till"), kv::DeleteRequest{"bank"})));
 }
 
-TEST_CASE_FIXTURE(Shop, "lease IDs are random and exact in JSON") {
+TEST_CASE_FIXTURE(AuthFixture, "lease IDs are random and exact in JSON") {
   std::set<std::uint64_t> high_bits;
   for (int i = 0; i < 20; ++i) {
-    const auto decided = std::get<Decided>(ask(named("ann"), doing(GrantLease{{}, 1min})));
-    const LeaseId id = std::get<LeaseGranted>(decided.decision.results.at(0)).id;
+    const auto response = std::get<kv::TxnResponse>(
+        submit(with_certificate("ann"), txn_with(kv::GrantLeaseOp{{}, 1min})));
+    const LeaseId id = std::get<kv::GrantLeaseResult>(response.result.results.at(0)).id;
     CHECK(id.value < json_safe_limit);
     high_bits.insert(id.value >> 20U);
   }
@@ -208,101 +250,121 @@ TEST_CASE_FIXTURE(Shop, "lease IDs are random and exact in JSON") {
 }
 
 TEST_CASE_FIXTURE(
-    Shop, "without authentication, a node with TLS serves only callers with a certificate") {
-  decide_elsewhere(Roster{});
-  for (const Need need : {Need::keys, Need::observe, Need::user, Need::admin}) {
-    CHECK(is(ask({}, GetRequest{"a"}, need), ErrorCode::unauthenticated));
-    CHECK(is(ask(bearing("1.secret"), GetRequest{"a"}, need), ErrorCode::unauthenticated));
-    CHECK(is_done(ask(named("anyone"), GetRequest{"a"}, need)));
+    AuthFixture, "without authentication, a node with TLS serves only callers with a certificate") {
+  commit_elsewhere(AuthState{});
+  for (const RequiredPermission required : {RequiredPermission::keys,
+                                            RequiredPermission::observe,
+                                            RequiredPermission::authenticated,
+                                            RequiredPermission::admin}) {
+    CHECK(has_error(submit({}, kv::GetRequest{"a"}, required), kv::ErrorCode::unauthenticated));
+    CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"a"}, required),
+                    kv::ErrorCode::unauthenticated));
+    CHECK(is_ok(submit(with_certificate("anyone"), kv::GetRequest{"a"}, required)));
   }
 }
 
-TEST_CASE_FIXTURE(Shop, "only a client certificate creates the first user") {
-  decide_elsewhere(Roster{});
-  const auto creates = [&](const Certified& certificate) {
-    const Visitor who{.certified = std::make_shared<Certified>(certificate)};
+TEST_CASE_FIXTURE(AuthFixture, "only a client certificate creates the first user") {
+  commit_elsewhere(AuthState{});
+  const auto can_create_user = [&](const net::PeerIdentity& certificate) {
+    const Credentials credentials{.certificate = std::make_shared<net::PeerIdentity>(certificate)};
     bool is_created = false;
-    change_roster(
-        {visit(who, Need::admin), far, [](const Outcome&) {}},
-        [](Roster& roster) { return set_user(roster, "first", {"admin"}); },
+    update_auth_state(
+        {authenticate(credentials, RequiredPermission::admin),
+         far_deadline,
+         [](const kv::Response&) {}},
+        [](AuthState& state) { return set_user(state, "first", {"admin"}); },
         [&] { is_created = true; });
-    work();
+    run_pending();
     return is_created;
   };
-  CHECK_FALSE(creates({.name = "vizor", .server = true}));
-  CHECK_FALSE(creates({.name = "n1", .member = true}));
-  CHECK(creates({.name = "ann"}));
+  CHECK_FALSE(can_create_user({.name = "vizor", .is_server = true}));
+  CHECK_FALSE(can_create_user({.name = "n1", .is_member = true}));
+  CHECK(can_create_user({.name = "ann"}));
 }
 
-TEST_CASE_FIXTURE(Shop, "not even an administrator reaches the roster as a key") {
-  CHECK(is(ask(named("ann"), doing(ChangeKey{"", "1", {}})), ErrorCode::bad_request));
-  CHECK(is(ask(named("ann"), GetRequest{""}), ErrorCode::bad_request));
-  CHECK(std::get<Listed>(ask(named("ann"), ListRequest{})).listing.cells.empty());
-  CHECK(is_done(ask(named("ann"), doing(EraseKeys{}))));
-  const Listed backup = std::get<Listed>(ask(named("ann"), ListRequest{}, Need::admin));
-  REQUIRE(backup.listing.cells.size() == 1);
-  const WatchRequest watch{.from = backup.listing.cells[0].versioned.revision, .at_once = true};
-  CHECK(std::get<Watched>(ask(named("ann"), watch)).told.events.empty());
+TEST_CASE_FIXTURE(AuthFixture, "not even an administrator reaches the roster as a key") {
+  CHECK(has_error(submit(with_certificate("ann"), txn_with(kv::UpdateOp{"", "1", {}})),
+                  kv::ErrorCode::bad_request));
+  CHECK(has_error(submit(with_certificate("ann"), kv::GetRequest{""}), kv::ErrorCode::bad_request));
+  CHECK(std::get<kv::RangeResponse>(submit(with_certificate("ann"), kv::RangeRequest{}))
+            .result.kvs.empty());
+  CHECK(is_ok(submit(with_certificate("ann"), txn_with(kv::DeleteRangeOp{}))));
+  const kv::RangeResponse backup = std::get<kv::RangeResponse>(
+      submit(with_certificate("ann"), kv::RangeRequest{}, RequiredPermission::admin));
+  REQUIRE(backup.result.kvs.size() == 1);
+  const kv::WatchRequest watch{.start_revision = backup.result.kvs[0].versioned.mod_revision,
+                               .respond_immediately = true};
+  CHECK(std::get<kv::WatchResponse>(submit(with_certificate("ann"), watch)).batch.events.empty());
 }
 
-TEST_CASE_FIXTURE(Shop, "a member's certificate joins under its own name only, and has no keys") {
-  CHECK(is(ask(named("n1", true), JoinRequest{{"n2"}}, Need::join), ErrorCode::forbidden));
-  CHECK(is(ask(named("till"), JoinRequest{{"till"}}, Need::join), ErrorCode::forbidden));
-  CHECK(is(ask(named("n1", true), GetRequest{"a"}), ErrorCode::forbidden));
+TEST_CASE_FIXTURE(AuthFixture,
+                  "a member's certificate joins under its own name only, and has no keys") {
+  CHECK(has_error(
+      submit(with_certificate("n1", true), kv::JoinRequest{{"n2"}}, RequiredPermission::join),
+      kv::ErrorCode::forbidden));
+  CHECK(has_error(
+      submit(with_certificate("till"), kv::JoinRequest{{"till"}}, RequiredPermission::join),
+      kv::ErrorCode::forbidden));
+  CHECK(has_error(submit(with_certificate("n1", true), kv::GetRequest{"a"}),
+                  kv::ErrorCode::forbidden));
 }
 
-TEST_CASE_FIXTURE(Shop, "a watch that waits is told nothing of keys that its role has lost") {
-  const Revision now = std::get<Listed>(ask(named("ann"), ListRequest{})).revision;
-  const auto watcher = visit(named("till"), Need::keys);
-  Outcome told;
-  gate.ask(
-      watcher.get(), WatchRequest{only("config/a"), now.next()}, far, {}, [&](const Answer& it) {
-        told = it.outcome;
-      });
-  const auto narrow = [](Roster& roster) {
-    return set_role(roster, "shop", {{{only("x"), true}}});
+TEST_CASE_FIXTURE(AuthFixture,
+                  "a watch that waits is told nothing of keys that its role has lost") {
+  const Revision now =
+      std::get<kv::RangeResponse>(submit(with_certificate("ann"), kv::RangeRequest{})).revision;
+  const auto watcher = authenticate(with_certificate("till"), RequiredPermission::keys);
+  kv::Response response;
+  authorizer.submit(
+      watcher.get(),
+      kv::WatchRequest{kv::single_key_range("config/a"), now.next()},
+      far_deadline,
+      {},
+      [&](const replica::ClientResponse& client_response) { response = client_response.body; });
+  const auto narrow = [](AuthState& state) {
+    return set_role(state, "shop", {{{kv::single_key_range("x"), true}}});
   };
-  change_roster(errand(), narrow, [] {});
-  ask(named("ann"), doing(KeyValue{"config/a", "1"}));
-  CHECK(is(told, ErrorCode::forbidden));
+  update_auth_state(admin_operation(), narrow, [] {});
+  submit(with_certificate("ann"), txn_with(kv::PutOp{"config/a", "1"}));
+  CHECK(has_error(response, kv::ErrorCode::forbidden));
 }
 
-TEST_CASE_FIXTURE(Shop, "changes that are made at once are all kept") {
-  const Errand one = errand();
+TEST_CASE_FIXTURE(AuthFixture, "changes that are made at once are all kept") {
+  const AuthOperation operation = admin_operation();
   for (const char* name : {"a", "b", "c"}) {
-    change_roster(
-        one, [name](Roster& roster) { return set_user(roster, name, {}); }, [] {});
+    update_auth_state(
+        operation, [name](AuthState& state) { return set_user(state, name, {}); }, [] {});
   }
-  work();
-  CHECK(gate.in_force().roster.users.size() == visited_shop().users.size() + 3);
+  run_pending();
+  CHECK(authorizer.current_state().state.users.size() == sample_auth_state().users.size() + 3);
 }
 
-TEST_CASE_FIXTURE(Shop, "a crowd that guesses passwords keeps no token from being tried") {
-  std::promise<void> begun;
-  std::promise<void> go_on;
-  warden.work(Warden::Urgency::password, [&] {
-    begun.set_value();
-    go_on.get_future().wait();
+TEST_CASE_FIXTURE(AuthFixture, "a crowd that guesses passwords keeps no token from being tried") {
+  std::promise<void> started;
+  std::promise<void> release;
+  auth_service.submit_hash_job(AuthService::HashPriority::password, [&] {
+    started.set_value();
+    release.get_future().wait();
   });
-  begun.get_future().wait();
-  std::size_t taken = 0;
-  while (warden.work(Warden::Urgency::password, [] {})) {
-    ++taken;
+  started.get_future().wait();
+  std::size_t accepted = 0;
+  while (auth_service.submit_hash_job(AuthService::HashPriority::password, [] {})) {
+    ++accepted;
   }
-  CHECK(taken == Warden::works_max);
-  CHECK(warden.work(Warden::Urgency::token, [] {}));
-  go_on.set_value();
-  warden.stop_working();
+  CHECK(accepted == AuthService::queued_hashes_max);
+  CHECK(auth_service.submit_hash_job(AuthService::HashPriority::token, [] {}));
+  release.set_value();
+  auth_service.stop_hash_worker();
 }
 
-TEST_CASE_FIXTURE(Shop, "a flood of refusals is counted, and hides no administrative act") {
-  for (std::size_t n = 0; n < Warden::refusals_max + 7; ++n) {
-    visit({}, Need::keys);
+TEST_CASE_FIXTURE(AuthFixture, "a flood of refusals is counted, and hides no administrative act") {
+  for (std::size_t n = 0; n < AuthService::denials_per_second_max + 7; ++n) {
+    authenticate({}, RequiredPermission::keys);
   }
-  visit(named("ann"), Need::admin);
-  CHECK(audits.size() == Warden::refusals_max + 1);
-  CHECK(audits.back().allowed);
-  passed += 1s;
-  visit({}, Need::keys);
-  CHECK(audits.at(Warden::refusals_max + 1).what == "7 more requests");
+  authenticate(with_certificate("ann"), RequiredPermission::admin);
+  CHECK(audit_records.size() == AuthService::denials_per_second_max + 1);
+  CHECK(audit_records.back().allowed);
+  elapsed += 1s;
+  authenticate({}, RequiredPermission::keys);
+  CHECK(audit_records.at(AuthService::denials_per_second_max + 1).action == "7 more requests");
 }

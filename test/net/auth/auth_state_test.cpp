@@ -8,81 +8,86 @@
 
 #include <algorithm>
 
+using namespace graftd::auth;
 using namespace graftd;
 
 namespace {
 
-Roster shop() {
-  return {.closed = true,
-          .roles = {{"shop", {.grants = {{beginning_with("shop/"), true, true}}, .observe = true}}},
-          .users = {{"ann", {{"admin"}, "hash of ann"}}, {"till", {{"shop"}}}},
-          .tokens = {{"1", {"till", "hash of 1"}},
-                     {"2", {"ann", "hash of 2", WallInstant(Duration(7)), true}}}};
+AuthState shop_auth_state() {
+  return {
+      .auth_enabled = true,
+      .roles = {{"shop", {.grants = {{kv::prefix_range("shop/"), true, true}}, .observe = true}}},
+      .users = {{"ann", {{"admin"}, "hash of ann"}}, {"till", {{"shop"}}}},
+      .tokens = {{"1", {"till", "hash of 1"}},
+                 {"2", {"ann", "hash of 2", WallInstant(Duration(7)), true}}}};
 }
 
 }  // namespace
 
 TEST_CASE("a roster is read as it was written, and a part of one lets nobody in") {
-  const std::string bytes = encode_roster(shop());
-  CHECK(decode_roster(bytes) == shop());
+  const std::string bytes = encode_auth_state(shop_auth_state());
+  CHECK(decode_auth_state(bytes) == shop_auth_state());
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    CHECK(decode_roster(bytes.substr(0, size)) == Roster{.closed = true});
+    CHECK(decode_auth_state(bytes.substr(0, size)) == AuthState{.auth_enabled = true});
   }
 }
 
 TEST_CASE("a range is allowed exactly when each of its keys is") {
   Random random(1);
   const auto letter = [](std::uint64_t n) { return std::string(1, static_cast<char>('a' + n)); };
-  const auto some_range = [&] {
+  const auto random_range = [&] {
     const std::uint64_t from = random.below(6);
     const std::uint64_t to = from + 1 + random.below(4);
-    return KeyRange{letter(from), to > 6 ? std::nullopt : std::optional(letter(to))};
+    return kv::KeyRange{letter(from), to > 6 ? std::nullopt : std::optional(letter(to))};
   };
   for (int round = 0; round < 5000; ++round) {
-    Roster roster;
+    AuthState state;
     for (const char* role : {"x", "y", "x", "y"}) {
-      roster.roles[role].grants.push_back({some_range(), true, random.below(2) == 0});
+      state.roles[role].grants.push_back({random_range(), true, random.below(2) == 0});
     }
-    const Rights rights = rights_of(roster, {{"x", "y"}});
-    const KeyRange keys = some_range();
-    bool each = true;
+    const Permissions permissions = effective_permissions(state, {{"x", "y"}});
+    const kv::KeyRange keys = random_range();
+    bool all_writable = true;
     for (std::uint64_t n = 0; n < 8; ++n) {
-      const auto has = [&](const KeyGrant& it) { return it.write && it.keys.holds(letter(n)); };
-      each = each && (!keys.holds(letter(n)) || std::ranges::any_of(rights.grants, has));
+      const auto covers = [&](const KeyGrant& grant) {
+        return grant.write && grant.range.contains(letter(n));
+      };
+      all_writable = all_writable &&
+                     (!keys.contains(letter(n)) || std::ranges::any_of(permissions.grants, covers));
     }
-    REQUIRE(may_write(rights, keys) == each);
+    REQUIRE(can_write(permissions, keys) == all_writable);
   }
 }
 
 TEST_CASE("what is removed leaves nothing that a new one of its name would inherit") {
-  Roster roster = shop();
-  CHECK(!remove_role(roster, "shop"));
-  CHECK(roster.users["till"].roles.empty());
-  CHECK(!remove_user(roster, "till"));
-  CHECK(!set_password(roster, "ann", "another"));
-  CHECK(roster.tokens.empty());
-  const std::string told = differences_of(shop(), roster);
-  CHECK(told.find("removed token 1 for user till") != std::string::npos);
-  CHECK(told.find("hash") == std::string::npos);
+  AuthState state = shop_auth_state();
+  CHECK(!remove_role(state, "shop"));
+  CHECK(state.users["till"].roles.empty());
+  CHECK(!remove_user(state, "till"));
+  CHECK(!set_password(state, "ann", "another"));
+  CHECK(state.tokens.empty());
+  const std::string description = describe_changes(shop_auth_state(), state);
+  CHECK(description.find("removed token 1 for user till") != std::string::npos);
+  CHECK(description.find("hash") == std::string::npos);
 }
 
 TEST_CASE("no change locks the administrators out") {
-  Roster roster = shop();
-  CHECK(!remove_user(roster, "ann"));
-  CHECK(lockout_of(shop(), roster, "ann"));
-  CHECK(remove_role(roster, "admin"));
-  CHECK(set_role(roster, "admin", {}));
-  const Roster first{.closed = true, .users = {{"bob", {{"admin"}}}}};
-  CHECK(lockout_of({}, first, "ann"));
-  CHECK(!lockout_of({}, first, "bob"));
+  AuthState state = shop_auth_state();
+  CHECK(!remove_user(state, "ann"));
+  CHECK(check_lockout(shop_auth_state(), state, "ann"));
+  CHECK(remove_role(state, "admin"));
+  CHECK(set_role(state, "admin", {}));
+  const AuthState first{.auth_enabled = true, .users = {{"bob", {{"admin"}}}}};
+  CHECK(check_lockout({}, first, "ann"));
+  CHECK(!check_lockout({}, first, "bob"));
 }
 
 TEST_CASE("one login too many ends the oldest") {
-  Roster roster = shop();
-  for (std::size_t n = 0; n < logins_max; ++n) {
-    CHECK(roster.tokens.contains("2"));
-    CHECK(!add_token(roster, "n" + std::to_string(n), {"ann", "", WallInstant(Duration(9)), true}));
+  AuthState state = shop_auth_state();
+  for (std::size_t n = 0; n < login_tokens_max; ++n) {
+    CHECK(state.tokens.contains("2"));
+    CHECK(!add_token(state, "n" + std::to_string(n), {"ann", "", WallInstant(Duration(9)), true}));
   }
-  CHECK(!roster.tokens.contains("2"));
-  CHECK(roster.tokens.size() == logins_max + 1);
+  CHECK(!state.tokens.contains("2"));
+  CHECK(state.tokens.size() == login_tokens_max + 1);
 }

@@ -14,83 +14,89 @@
 namespace graftd::test {
 
 // A node of one behind its gate, without a network. For its replica time stands still.
-class GatedNode {
+class AuthNode {
  public:
-  explicit GatedNode(Encryption encryption = Encryption::none)
-      : warden(encryption, [this](const Audit& it) { audits.push_back(it); }),
-        gate(warden,
-             {.now = [this] { return start().mono + passed; },
-              .wall = [this] { return start().wall + passed; },
-              .ask =
-                  [this](Request request, Instant deadline, const AskedBy& by, TakeAnswer done) {
-                    post([=, this] { ask_replica(request, deadline, by.guard, done); });
-                  },
-              .post = [this](std::function<void()> later) { post(std::move(later)); }}),
-        server_(bootstrap({"n0"}, voter_at("h:1"))) {
+  explicit AuthNode(auth::TlsMode tls_mode = auth::TlsMode::disabled)
+      : auth_service(tls_mode,
+                     [this](const auth::AuditRecord& record) { audit_records.push_back(record); }),
+        authorizer(
+            auth_service,
+            {.now = [this] { return start().mono + elapsed; },
+             .wall_now = [this] { return start().wall + elapsed; },
+             .submit =
+                 [this](kv::Request request,
+                        Instant deadline,
+                        const auth::RequestOrigin& origin,
+                        auth::ResponseCallback done) {
+                   post([=, this] { submit_to_replica(request, deadline, origin.guard, done); });
+                 },
+             .post = [this](std::function<void()> task) { post(std::move(task)); }}),
+        server_(replica::bootstrap({"n0"}, replica::voter_at("h:1"))) {
     server_.elect();
-    warden.on_change([this] { post([this] { gate.judge_again(); }); });
+    auth_service.set_change_callback(
+        [this] { post([this] { authorizer.reauthorize_streams(); }); });
   }
 
-  ~GatedNode() { warden.stop_working(); }
+  ~AuthNode() { auth_service.stop_hash_worker(); }
 
   // Until nobody asks for anything; whether somebody did.
-  bool work() {
+  bool run_pending() {
     std::unique_lock lock(mutex_);
-    const bool has_work = !posted_.empty();
-    while (!posted_.empty()) {
-      std::function<void()> next = std::move(posted_.front());
-      posted_.pop_front();
+    const bool had_tasks = !tasks_.empty();
+    while (!tasks_.empty()) {
+      std::function<void()> task = std::move(tasks_.front());
+      tasks_.pop_front();
       lock.unlock();
-      std::exchange(next, nullptr)();
+      std::exchange(task, nullptr)();
       lock.lock();
     }
-    return has_work;
+    return had_tasks;
   }
 
   // Also for slow hashes.
-  void work_until(const std::function<bool()>& is_done) {
-    for (work(); !is_done(); work()) {
+  void run_until(const std::function<bool()>& is_done) {
+    for (run_pending(); !is_done(); run_pending()) {
       std::unique_lock lock(mutex_);
-      has_post_.wait(lock, [this] { return !posted_.empty(); });
+      task_posted_.wait(lock, [this] { return !tasks_.empty(); });
     }
   }
 
-  Duration passed{};  // for the gate
-  std::vector<Audit> audits;
-  std::vector<Request> requests;  // that came through to the replica
-  Warden warden;
-  Gate gate;
+  Duration elapsed{};  // for the gate
+  std::vector<auth::AuditRecord> audit_records;
+  std::vector<kv::Request> requests;  // that came through to the replica
+  auth::AuthService auth_service;
+  auth::Authorizer authorizer;
 
  private:
-  static Moment start() { return after(std::chrono::seconds(3)); }
+  static Timestamps start() { return replica::after_start(std::chrono::seconds(3)); }
 
-  void post(std::function<void()> later) {
+  void post(std::function<void()> task) {
     const std::lock_guard lock(mutex_);
-    posted_.push_back(std::move(later));
-    has_post_.notify_one();
+    tasks_.push_back(std::move(task));
+    task_posted_.notify_one();
   }
 
-  void ask_replica(const Request& request,
-                   Instant deadline,
-                   const std::optional<AuthGuard>& guard,
-                   const TakeAnswer& done) {
+  void submit_to_replica(const kv::Request& request,
+                         Instant deadline,
+                         const std::optional<kv::AuthGuard>& guard,
+                         const auth::ResponseCallback& done) {
     requests.push_back(request);
-    waiting_.emplace(++asked_, done);
-    const Effects out =
-        server_.step(start(), ClientRequest{{asked_}, request, deadline, "", guard});
-    for (const Answer& answer : out.answers) {
-      if (auto asked = waiting_.extract(answer.id.value)) {
-        asked.mapped()(answer);
+    pending_.emplace(++last_request_id_, done);
+    const replica::Effects effects = server_.step(
+        start(), replica::ClientRequest{{last_request_id_}, request, deadline, "", guard});
+    for (const replica::ClientResponse& response : effects.responses) {
+      if (auto entry = pending_.extract(response.id.value)) {
+        entry.mapped()(response);
       }
     }
   }
 
-  Server server_;
+  replica::TestServer server_;
   std::mutex mutex_;
-  std::condition_variable has_post_;
-  std::deque<std::function<void()>> posted_;
-  std::map<std::uint64_t, TakeAnswer> waiting_;
-  std::uint64_t asked_ = 0;
+  std::condition_variable task_posted_;
+  std::deque<std::function<void()>> tasks_;
+  std::map<std::uint64_t, auth::ResponseCallback> pending_;
+  std::uint64_t last_request_id_ = 0;
 };
 
 }  // namespace graftd::test

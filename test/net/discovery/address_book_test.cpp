@@ -4,40 +4,43 @@
 
 #include <string>
 
-namespace graftd {
+namespace graftd::discovery {
 namespace {
 
-Whereabouts seen_at(std::uint64_t start, const std::string& address) {
-  return {.directory = {10}, .start = {start}, .raft_address = address, .http_address = "a:1"};
+PeerAddress peer_address(std::uint64_t incarnation, const std::string& address) {
+  return {.storage_id = {10},
+          .incarnation = {incarnation},
+          .raft_address = address,
+          .http_address = "a:1"};
 }
 
-AddressBook told_on(const AddressBook& book) {
+AddressBook round_trip(const AddressBook& book) {
   std::string bytes;
   ByteWriter out(bytes);
   write_address_book(out, book);
   ByteReader in(bytes);
-  AddressBook read = read_address_book(in);
+  AddressBook decoded = read_address_book(in);
   CHECK(in.finished());
-  return read;
+  return decoded;
 }
 
 }  // namespace
 
 TEST_CASE("a later start of a server knows better where it is") {
   AddressBook book;
-  CHECK(book.learn({"n0"}, seen_at(0, "hint:1")));
-  CHECK(book.learn({"n0"}, seen_at(5, "new:1")));
-  CHECK_FALSE(book.learn({"n0"}, seen_at(5, "other:1")));
-  CHECK_FALSE(book.learn({"n0"}, seen_at(4, "old:1")));
-  CHECK_FALSE(book.learn({"n0"}, seen_at(0, "hint:2")));
-  CHECK_FALSE(book.learn({"n0"}, seen_at(start_max.value + 1, "never:1")));
+  CHECK(book.update({"n0"}, peer_address(0, "hint:1")));
+  CHECK(book.update({"n0"}, peer_address(5, "new:1")));
+  CHECK_FALSE(book.update({"n0"}, peer_address(5, "other:1")));
+  CHECK_FALSE(book.update({"n0"}, peer_address(4, "old:1")));
+  CHECK_FALSE(book.update({"n0"}, peer_address(0, "hint:2")));
+  CHECK_FALSE(book.update({"n0"}, peer_address(incarnation_max.value + 1, "never:1")));
   CHECK(book.find({"n0"})->raft_address == "new:1");
 }
 
 TEST_CASE("what is no address is not learned") {
   AddressBook book;
-  CHECK_FALSE(book.learn({"n0"}, seen_at(1, "")));
-  CHECK_FALSE(book.learn({"n0"}, seen_at(1, "no port")));
+  CHECK_FALSE(book.update({"n0"}, peer_address(1, "")));
+  CHECK_FALSE(book.update({"n0"}, peer_address(1, "no port")));
   CHECK(book.find({"n0"}) == nullptr);
 }
 
@@ -45,16 +48,16 @@ TEST_CASE("a book is told on as far as it fits into a greeting") {
   AddressBook book;
   const std::string long_name(200, 'h');
   for (std::size_t i = 0; i < AddressBook::servers_max; ++i) {
-    CHECK(book.learn({"n" + std::to_string(i)}, seen_at(1, long_name + ":1")));
+    CHECK(book.update({"n" + std::to_string(i)}, peer_address(1, long_name + ":1")));
   }
-  CHECK_FALSE(book.learn({"one too many"}, seen_at(1, "a:1")));
-  const AddressBook read = told_on(book);
-  CHECK(read.entries().size() > 30);
-  CHECK(read.entries().size() < AddressBook::servers_max);
+  CHECK_FALSE(book.update({"one too many"}, peer_address(1, "a:1")));
+  const AddressBook decoded = round_trip(book);
+  CHECK(decoded.entries().size() > 30);
+  CHECK(decoded.entries().size() < AddressBook::servers_max);
 
   AddressBook small;
-  small.learn({"n0"}, seen_at(3, "[::1]:12000"));
-  CHECK(told_on(small) == small);
+  small.update({"n0"}, peer_address(3, "[::1]:12000"));
+  CHECK(round_trip(small) == small);
 }
 
-}  // namespace graftd
+}  // namespace graftd::discovery

@@ -6,13 +6,15 @@
 #include <array>
 #include <cstring>
 
+using namespace graftd::grpc;
+
 namespace graftd::test {
 
 namespace {
 
-GrpcClient& of(void* self) { return *static_cast<GrpcClient*>(self); }
+GrpcClient& to_client(void* user_data) { return *static_cast<GrpcClient*>(user_data); }
 
-std::string text_of(const std::uint8_t* bytes, std::size_t size) {
+std::string bytes_to_string(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
@@ -21,39 +23,39 @@ std::string text_of(const std::uint8_t* bytes, std::size_t size) {
 GrpcClient::GrpcClient(std::uint16_t port) : raw_(port) {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_session_callbacks_new(&callbacks);
-  nghttp2_session_callbacks_set_on_header_callback(callbacks,
-                                                   [](nghttp2_session*,
-                                                      const nghttp2_frame* frame,
-                                                      const std::uint8_t* name,
-                                                      std::size_t name_size,
-                                                      const std::uint8_t* value,
-                                                      std::size_t value_size,
-                                                      std::uint8_t,
-                                                      void* self) {
-                                                     test::of(self).of(frame->hd.stream_id).head +=
-                                                         text_of(name, name_size) + ": " +
-                                                         text_of(value, value_size) + "\n";
-                                                     return 0;
-                                                   });
-  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks,
-                                                            [](nghttp2_session*,
-                                                               std::uint8_t,
-                                                               std::int32_t id,
-                                                               const std::uint8_t* data,
-                                                               std::size_t size,
-                                                               void* self) {
-                                                              test::of(self).of(id).body +=
-                                                                  text_of(data, size);
-                                                              return 0;
-                                                            });
+  nghttp2_session_callbacks_set_on_header_callback(
+      callbacks,
+      [](nghttp2_session*,
+         const nghttp2_frame* frame,
+         const std::uint8_t* name,
+         std::size_t name_size,
+         const std::uint8_t* value,
+         std::size_t value_size,
+         std::uint8_t,
+         void* user_data) {
+        to_client(user_data).result(frame->hd.stream_id).headers +=
+            bytes_to_string(name, name_size) + ": " + bytes_to_string(value, value_size) + "\n";
+        return 0;
+      });
+  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
+      callbacks,
+      [](nghttp2_session*,
+         std::uint8_t,
+         std::int32_t id,
+         const std::uint8_t* data,
+         std::size_t size,
+         void* user_data) {
+        to_client(user_data).result(id).body += bytes_to_string(data, size);
+        return 0;
+      });
   nghttp2_session_callbacks_set_on_stream_close_callback(
-      callbacks, [](nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
-        test::of(self).of(id).ended = true;
+      callbacks, [](nghttp2_session*, std::int32_t id, std::uint32_t, void* user_data) {
+        to_client(user_data).result(id).closed = true;
         return 0;
       });
   nghttp2_session_callbacks_set_on_frame_recv_callback(
-      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-        test::of(self).echoes_ += frame->hd.type == NGHTTP2_PING ? 1 : 0;
+      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
+        to_client(user_data).ping_acks_ += frame->hd.type == NGHTTP2_PING ? 1 : 0;
         return 0;
       });
   nghttp2_session_client_new(&session_, callbacks, this);
@@ -63,47 +65,47 @@ GrpcClient::GrpcClient(std::uint16_t port) : raw_(port) {
 
 GrpcClient::~GrpcClient() { nghttp2_session_del(session_); }
 
-std::int32_t GrpcClient::call(const std::string& path, std::string body, bool ends) {
+std::int32_t GrpcClient::call(const std::string& path, std::string body, bool end_stream) {
   const std::array fields = {http2_field(":method", "POST"),
                              http2_field(":scheme", "http"),
                              http2_field(":path", path),
                              http2_field(":authority", "http://localhost:1"),  // as Go has it
                              http2_field("content-type", "application/grpc"),
                              http2_field("te", "trailers")};
-  const std::int32_t next =
+  const std::int32_t stream_id =
       nghttp2_session_get_next_stream_id(session_) > 0
           ? static_cast<std::int32_t>(nghttp2_session_get_next_stream_id(session_))
           : 1;
-  std::string& left = bodies_[next] = std::move(body);
+  std::string& remaining = bodies_[stream_id] = std::move(body);
   nghttp2_data_provider source{};
-  source.source.ptr = &left;
+  source.source.ptr = &remaining;
   source.read_callback = [](nghttp2_session*,
                             std::int32_t,
-                            std::uint8_t* room,
+                            std::uint8_t* buffer,
                             std::size_t size,
                             std::uint32_t* flags,
-                            nghttp2_data_source* from,
+                            nghttp2_data_source* data_source,
                             void*) {
-    auto& text = *static_cast<std::string*>(from->ptr);
-    const std::size_t part = std::min(size, text.size());
-    std::memcpy(room, text.data(), part);
-    text.erase(0, part);
+    auto& text = *static_cast<std::string*>(data_source->ptr);
+    const std::size_t count = std::min(size, text.size());
+    std::memcpy(buffer, text.data(), count);
+    text.erase(0, count);
     *flags |= text.empty() ? static_cast<std::uint32_t>(NGHTTP2_DATA_FLAG_EOF) : 0U;
-    return static_cast<ssize_t>(part);
+    return static_cast<ssize_t>(count);
   };
-  if (!ends) {
+  if (!end_stream) {
     source.read_callback = [](nghttp2_session*,
                               std::int32_t,
-                              std::uint8_t* room,
+                              std::uint8_t* buffer,
                               std::size_t size,
                               std::uint32_t*,
-                              nghttp2_data_source* from,
+                              nghttp2_data_source* data_source,
                               void*) {
-      auto& text = *static_cast<std::string*>(from->ptr);
-      const std::size_t part = std::min(size, text.size());
-      std::memcpy(room, text.data(), part);
-      text.erase(0, part);
-      return part == 0 ? static_cast<ssize_t>(NGHTTP2_ERR_DEFERRED) : static_cast<ssize_t>(part);
+      auto& text = *static_cast<std::string*>(data_source->ptr);
+      const std::size_t count = std::min(size, text.size());
+      std::memcpy(buffer, text.data(), count);
+      text.erase(0, count);
+      return count == 0 ? static_cast<ssize_t>(NGHTTP2_ERR_DEFERRED) : static_cast<ssize_t>(count);
     };
   }
   return nghttp2_submit_request(session_, nullptr, fields.data(), fields.size(), &source, nullptr);
@@ -113,7 +115,7 @@ bool GrpcClient::send() {
   std::string out;
   const std::uint8_t* bytes = nullptr;
   for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_, &bytes)) > 0;) {
-    out += text_of(bytes, static_cast<std::size_t>(size));
+    out += bytes_to_string(bytes, static_cast<std::size_t>(size));
   }
   return out.empty() || raw_.send(out);
 }
@@ -125,13 +127,13 @@ bool GrpcClient::receive() {
              session_, reinterpret_cast<const std::uint8_t*>(in.data()), in.size()) >= 0;
 }
 
-bool GrpcClient::await(std::int32_t call, std::size_t bytes) {
-  while (send() && !of(call).ended && of(call).body.size() < bytes) {
+bool GrpcClient::await(std::int32_t stream_id, std::size_t min_bytes) {
+  while (send() && !result(stream_id).closed && result(stream_id).body.size() < min_bytes) {
     if (!receive()) {
       return false;
     }
   }
-  return of(call).ended || of(call).body.size() >= bytes;
+  return result(stream_id).closed || result(stream_id).body.size() >= min_bytes;
 }
 
 }  // namespace graftd::test

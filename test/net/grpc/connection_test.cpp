@@ -10,75 +10,77 @@
 #include <string>
 #include <utility>
 
+using namespace graftd::grpc;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
 // Answers what it hears: "/echo" once, "/echoes" again and again, "/large" with a million bytes.
-class Echo : public GrpcCall {
+class EchoCall : public Call {
  public:
-  Echo(std::string method, std::atomic<int>& living) : method_(std::move(method)), living_(living) {
-    ++living_;
+  EchoCall(std::string method, std::atomic<int>& live_calls)
+      : method_(std::move(method)), live_calls_(live_calls) {
+    ++live_calls_;
   }
 
-  ~Echo() override { --living_; }
+  ~EchoCall() override { --live_calls_; }
 
   void on_message(std::string_view message) override {
-    heard_ += method_ == "/large" ? std::string(1'000'000, 'x') : std::string(message);
-    has_heard_ = true;
-    give();
+    received_ += method_ == "/large" ? std::string(1'000'000, 'x') : std::string(message);
+    has_input_ = true;
+    deliver();
   }
 
-  void pull(GrpcOutputCallback take) override {
-    take_ = std::move(take);
-    give();
+  void pull(OutputCallback on_output) override {
+    on_output_ = std::move(on_output);
+    deliver();
   }
 
  private:
-  void give() {
-    if (!take_) {
+  void deliver() {
+    if (!on_output_) {
       return;
     }
-    if (std::exchange(has_heard_, false)) {
-      has_answered_ = true;
-      std::exchange(take_, nullptr)(std::exchange(heard_, {}));
-    } else if (has_answered_ && method_ != "/echoes") {
-      std::exchange(take_, nullptr)(GrpcStatus{});
+    if (std::exchange(has_input_, false)) {
+      has_responded_ = true;
+      std::exchange(on_output_, nullptr)(std::exchange(received_, {}));
+    } else if (has_responded_ && method_ != "/echoes") {
+      std::exchange(on_output_, nullptr)(Status{});
     }
   }
 
   const std::string method_;
-  std::atomic<int>& living_;
-  std::string heard_;
-  bool has_heard_ = false;
-  bool has_answered_ = false;
-  GrpcOutputCallback take_;
+  std::atomic<int>& live_calls_;
+  std::string received_;
+  bool has_input_ = false;
+  bool has_responded_ = false;
+  OutputCallback on_output_;
 };
 
 class GrpcServer {
  public:
-  explicit GrpcServer(GrpcLimits limits = {}) {
-    limits.say = [this](const std::string& sentence) { said = sentence; };
-    http.on_loop([this, limits] {
-      http.server().on_http2([this, limits](HttpTakeover taken) {
-        return serve_grpc(std::move(taken),
-                          limits,
-                          [this](const GrpcHead& head) -> std::variant<GrpcAnswerer, GrpcStatus> {
-                            if (head.method == "/none") {
-                              return GrpcStatus{GrpcCode::unimplemented, "unknown method none"};
-                            }
-                            return GrpcAnswerer{std::make_shared<Echo>(head.method, living),
-                                                head.method == "/echoes"};
-                          });
+  explicit GrpcServer(Limits limits = {}) {
+    limits.logger = [this](const std::string& message) { last_log = message; };
+    http.run_on_loop([this, limits] {
+      http.server().on_http2([this, limits](http::ConnectionHandoff handoff) {
+        return serve(std::move(handoff),
+                     limits,
+                     [this](const CallMetadata& metadata) -> std::variant<AcceptedCall, Status> {
+                       if (metadata.method == "/none") {
+                         return Status{StatusCode::unimplemented, "unknown method none"};
+                       }
+                       return AcceptedCall{std::make_shared<EchoCall>(metadata.method, live_calls),
+                                           metadata.method == "/echoes"};
+                     });
       });
     });
   }
 
   std::uint16_t port() const { return http.port(); }
 
-  std::atomic<int> living = 0;
-  std::string said;  // of the loop's thread
+  std::atomic<int> live_calls = 0;
+  std::string last_log;  // of the loop's thread
   ServerThread http;
 };
 
@@ -87,43 +89,43 @@ class GrpcServer {
 TEST_CASE("calls on one connection are answered, beside those in HTTP/1.1 on the same port") {
   GrpcServer server;
   GrpcClient client(server.port());
-  const std::int32_t first = client.call("/echo", frame_grpc_message("one"));
-  const std::int32_t second = client.call("/echo", frame_grpc_message(std::string(300'000, 'b')));
+  const std::int32_t first = client.call("/echo", frame_message("one"));
+  const std::int32_t second = client.call("/echo", frame_message(std::string(300'000, 'b')));
   REQUIRE(client.await(first));
   REQUIRE(client.await(second));
-  CHECK(client.of(first).body == frame_grpc_message("one"));
-  CHECK(contains(client.of(first).head, "grpc-status: 0"));
-  CHECK(client.of(second).body.size() == 300'005);
-  RawClient old(server.port());
-  old.send("GET /a HTTP/1.1\r\nHost: a\r\n\r\n");
-  CHECK(status_of(old.answer()) == 200);
-  CHECK(server.http.eventually([&] { return server.living == 0; }));
+  CHECK(client.result(first).body == frame_message("one"));
+  CHECK(contains(client.result(first).headers, "grpc-status: 0"));
+  CHECK(client.result(second).body.size() == 300'005);
+  RawClient http1_client(server.port());
+  http1_client.send("GET /a HTTP/1.1\r\nHost: a\r\n\r\n");
+  CHECK(status_of(http1_client.read_response()) == 200);
+  CHECK(server.http.eventually([&] { return server.live_calls == 0; }));
 }
 
 TEST_CASE("a call goes on for as long as both want") {
   GrpcServer server;
   GrpcClient client(server.port());
-  const std::int32_t call = client.call("/echoes", frame_grpc_message("a"), false);
+  const std::int32_t call = client.call("/echoes", frame_message("a"), false);
   REQUIRE(client.await(call, 6));
-  CHECK(client.of(call).body == frame_grpc_message("a"));
-  CHECK_FALSE(client.of(call).ended);
-  CHECK(server.living == 1);
+  CHECK(client.result(call).body == frame_message("a"));
+  CHECK_FALSE(client.result(call).closed);
+  CHECK(server.live_calls == 1);
   client.raw().close();
-  CHECK(server.http.eventually([&] { return server.living == 0; }));
+  CHECK(server.http.eventually([&] { return server.live_calls == 0; }));
 }
 
 TEST_CASE("a ping right after an echo waits for another one, or until much is sent") {
-  GrpcServer server({.echo_pause = std::chrono::hours(1)});
+  GrpcServer server({.ping_ack_delay = std::chrono::hours(1)});
   GrpcClient client(server.port());
-  const auto echoes_after_ping_and = [&](std::size_t bytes) {
+  const auto acks_after_ping_and_call = [&](std::size_t bytes) {
     client.ping();
-    REQUIRE(client.await(client.call("/echo", frame_grpc_message(std::string(bytes, 'a')))));
-    return client.echoes();
+    REQUIRE(client.await(client.call("/echo", frame_message(std::string(bytes, 'a')))));
+    return client.ping_acks();
   };
-  CHECK(echoes_after_ping_and(1) == 1);
-  CHECK(echoes_after_ping_and(1) == 1);
-  CHECK(echoes_after_ping_and(1) == 3);
-  CHECK(echoes_after_ping_and(40'000) == 4);
+  CHECK(acks_after_ping_and_call(1) == 1);
+  CHECK(acks_after_ping_and_call(1) == 1);
+  CHECK(acks_after_ping_and_call(1) == 3);
+  CHECK(acks_after_ping_and_call(40'000) == 4);
 }
 
 TEST_CASE("each ping is echoed, also when nothing else happens") {
@@ -131,30 +133,31 @@ TEST_CASE("each ping is echoed, also when nothing else happens") {
   GrpcClient client(server.port());
   client.ping();
   client.ping();
-  while (client.send() && client.echoes() < 2 && client.receive()) {
+  while (client.send() && client.ping_acks() < 2 && client.receive()) {
   }
-  CHECK(client.echoes() == 2);
+  CHECK(client.ping_acks() == 2);
 }
 
 TEST_CASE("who calls what there is not, or sends no message, is told in the header alone") {
   GrpcServer server;
   GrpcClient client(server.port());
-  const std::int32_t none = client.call("/none", frame_grpc_message("x"));
+  const std::int32_t unknown = client.call("/none", frame_message("x"));
   const std::int32_t empty = client.call("/echo", "");
-  const std::int32_t packed = client.call("/echo", std::string("\1\0\0\0\1x", 6));
-  for (const std::int32_t call : {none, empty, packed}) {
+  const std::int32_t compressed = client.call("/echo", std::string("\1\0\0\0\1x", 6));
+  for (const std::int32_t call : {unknown, empty, compressed}) {
     REQUIRE(client.await(call));
-    CHECK(client.of(call).body.empty());
+    CHECK(client.result(call).body.empty());
   }
-  CHECK(contains(client.of(none).head, "grpc-status: 12\ngrpc-message: unknown method none"));
-  CHECK(contains(client.of(empty).head, "grpc-status: 3"));
-  CHECK(contains(client.of(packed).head, "grpc-status: 12"));
+  CHECK(contains(client.result(unknown).headers,
+                 "grpc-status: 12\ngrpc-message: unknown method none"));
+  CHECK(contains(client.result(empty).headers, "grpc-status: 3"));
+  CHECK(contains(client.result(compressed).headers, "grpc-status: 12"));
 }
 
 TEST_CASE("what is no HTTP/2 ends its connection, and no other") {
   GrpcServer server;
   GrpcClient other(server.port());
-  const std::int32_t call = other.call("/echoes", frame_grpc_message("a"), false);
+  const std::int32_t call = other.call("/echoes", frame_message("a"), false);
   REQUIRE(other.await(call, 6));
   for (const std::string& junk : {std::string("junk junk junk junk"),
                                   std::string("\xff\xff\xff\1\1\0\0\0\1", 9),
@@ -163,50 +166,50 @@ TEST_CASE("what is no HTTP/2 ends its connection, and no other") {
     client.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + junk + std::string(100, 'x'));
     while (!client.receive(1 << 16).empty()) {
     }
-    CHECK(client.at_end());
+    CHECK(client.at_eof());
   }
-  CHECK(server.living == 1);
+  CHECK(server.live_calls == 1);
 }
 
 TEST_CASE("a call that is cancelled while it waits leaves the queue, and the next is begun") {
-  GrpcServer server({.in_work_max = 1});
+  GrpcServer server({.active_calls_max = 1});
   GrpcClient client(server.port());
-  client.call("/large", frame_grpc_message("x"));
-  const std::int32_t cancelled = client.call("/echo", frame_grpc_message("never"));
-  const std::int32_t next = client.call("/echo", frame_grpc_message("next"));
+  client.call("/large", frame_message("x"));
+  const std::int32_t canceled = client.call("/echo", frame_message("never"));
+  const std::int32_t next = client.call("/echo", frame_message("next"));
   REQUIRE(client.send());
-  REQUIRE(server.http.eventually([&] { return server.living == 3; }));
-  client.cancel(cancelled);
+  REQUIRE(server.http.eventually([&] { return server.live_calls == 3; }));
+  client.cancel(canceled);
   REQUIRE(client.send());
-  REQUIRE(server.http.eventually([&] { return server.living == 2; }));
+  REQUIRE(server.http.eventually([&] { return server.live_calls == 2; }));
   REQUIRE(client.await(next));
-  CHECK(client.of(next).body == frame_grpc_message("next"));
+  CHECK(client.result(next).body == frame_message("next"));
 }
 
 TEST_CASE("who takes no answers has few of them made, and is cut off in the end") {
-  GrpcLimits limits;
-  limits.in_work_max = 4;
-  limits.untaken_bytes_enough = 3'000'000;
-  limits.untaken_bytes_max = 5'500'000;
-  GrpcServer patient(limits);
-  GrpcClient client(patient.port());
-  REQUIRE(client.await(client.call("/echo", frame_grpc_message("how many?"))));
-  const std::int32_t first = client.call("/large", frame_grpc_message("x"));
+  Limits limits;
+  limits.active_calls_max = 4;
+  limits.unsent_bytes_high_water = 3'000'000;
+  limits.unsent_bytes_max = 5'500'000;
+  GrpcServer lenient(limits);
+  GrpcClient client(lenient.port());
+  REQUIRE(client.await(client.call("/echo", frame_message("how many?"))));
+  const std::int32_t first = client.call("/large", frame_message("x"));
   for (int call = 0; call < 1999; ++call) {
-    client.call("/large", frame_grpc_message("x"));
+    client.call("/large", frame_message("x"));
   }
   REQUIRE(client.send());
   // Of two thousand, as many as fit: the others wait until somebody reads.
-  CHECK(patient.http.eventually([&] { return patient.living == 2000; }));
+  CHECK(lenient.http.eventually([&] { return lenient.live_calls == 2000; }));
   CHECK(client.await(first));
-  limits.in_work_max = 100;
-  limits.untaken_bytes_enough = 100'000'000;
+  limits.active_calls_max = 100;
+  limits.unsent_bytes_high_water = 100'000'000;
   GrpcServer strict(limits);
-  GrpcClient rude(strict.port());
+  GrpcClient non_reader(strict.port());
   for (int call = 0; call < 100; ++call) {
-    rude.call("/large", frame_grpc_message("x"));
+    non_reader.call("/large", frame_message("x"));
   }
-  REQUIRE(rude.send());
-  CHECK(
-      strict.http.eventually([&] { return contains(strict.said, "does not read its responses"); }));
+  REQUIRE(non_reader.send());
+  CHECK(strict.http.eventually(
+      [&] { return contains(strict.last_log, "does not read its responses"); }));
 }

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
@@ -22,8 +23,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-HttpRequest plain_request(std::string method, std::string target, std::string body = "") {
-  HttpRequest request;
+Request plain_request(std::string method, std::string target, std::string body = "") {
+  Request request;
   request.method = std::move(method);
   request.target = std::move(target);
   request.body = std::move(body);
@@ -34,7 +35,7 @@ HttpRequest plain_request(std::string method, std::string target, std::string bo
 // request; then closes, or when told so keeps the connection open.
 class CannedServer {
  public:
-  explicit CannedServer(std::vector<std::string> answers, bool keep_open = false)
+  explicit CannedServer(std::vector<std::string> responses, bool keep_open = false)
       : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -46,14 +47,15 @@ class CannedServer {
       throw std::runtime_error("cannot listen");
     }
     port_ = ntohs(address.sin_port);
-    thread_ = std::thread([this, given = std::move(answers), keep_open] { run(given, keep_open); });
+    thread_ =
+        std::thread([this, canned = std::move(responses), keep_open] { run(canned, keep_open); });
   }
 
   ~CannedServer() {
     ::shutdown(listener_, SHUT_RDWR);
     thread_.join();
     ::close(listener_);
-    for (const int socket : open_) {
+    for (const int socket : open_sockets_) {
       ::close(socket);
     }
   }
@@ -64,17 +66,17 @@ class CannedServer {
   std::uint16_t port() const { return port_; }
 
  private:
-  void run(const std::vector<std::string>& answers, bool keep_open) {
-    for (const std::string& answer : answers) {
+  void run(const std::vector<std::string>& responses, bool keep_open) {
+    for (const std::string& response : responses) {
       const int socket = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
       if (socket < 0) {
         return;
       }
       std::array<char, 4096> bytes{};
       [[maybe_unused]] const ssize_t size = ::recv(socket, bytes.data(), bytes.size(), 0);
-      ::send(socket, answer.data(), answer.size(), MSG_NOSIGNAL);
+      ::send(socket, response.data(), response.size(), MSG_NOSIGNAL);
       if (keep_open) {
-        open_.push_back(socket);
+        open_sockets_.push_back(socket);
       } else {
         ::close(socket);
       }
@@ -83,7 +85,7 @@ class CannedServer {
 
   int listener_;
   std::uint16_t port_ = 0;
-  std::vector<int> open_;
+  std::vector<int> open_sockets_;
   std::thread thread_;
 };
 
@@ -92,12 +94,12 @@ std::uint16_t closed_port() {
   return server.port();
 }
 
-boost::system::result<HttpResponse, HttpFailure> call_canned(const std::string& answer,
-                                                             HttpClientLimits limits = {},
-                                                             bool keep_open = false,
-                                                             std::string method = "GET") {
-  CannedServer server({answer}, keep_open);
-  HttpConnection connection({"127.0.0.1", server.port()}, seconds(5), limits);
+boost::system::result<Response, ClientError> call_canned(const std::string& response,
+                                                         ClientLimits limits = {},
+                                                         bool keep_open = false,
+                                                         std::string method = "GET") {
+  CannedServer server({response}, keep_open);
+  Client connection({"127.0.0.1", server.port()}, seconds(5), limits);
   return connection.call(plain_request(std::move(method), "/"), milliseconds(200));
 }
 
@@ -105,7 +107,7 @@ boost::system::result<HttpResponse, HttpFailure> call_canned(const std::string& 
 
 TEST_CASE("calls of one connection reach the server over one connection") {
   ServerThread server;
-  HttpConnection connection({"127.0.0.1", server.port()}, seconds(5));
+  Client connection({"127.0.0.1", server.port()}, seconds(5));
   for (int i = 0; i < 3; ++i) {
     const auto result =
         connection.call(plain_request("POST", "/x?y", std::to_string(i)), seconds(5));
@@ -123,10 +125,9 @@ TEST_CASE("calls of one connection reach the server over one connection") {
 }
 
 TEST_CASE("an error status is an answer like any other") {
-  ServerThread server({}, [](HttpRequest, HttpRespond respond) {
-    respond(json_error(503, "no_quorum", "no leader"));
-  });
-  HttpConnection connection({"localhost", server.port()}, seconds(5));
+  ServerThread server(
+      {}, [](Request, Responder respond) { respond(json_error(503, "no_quorum", "no leader")); });
+  Client connection({"localhost", server.port()}, seconds(5));
   const auto result = connection.call(plain_request("GET", "/"), seconds(5));
   REQUIRE(result.has_value());
   CHECK(result->status == 503);
@@ -134,25 +135,25 @@ TEST_CASE("an error status is an answer like any other") {
 }
 
 TEST_CASE("what could not be connected was surely not sent") {
-  HttpConnection refused({"127.0.0.1", closed_port()}, seconds(5));
+  Client refused({"127.0.0.1", closed_port()}, seconds(5));
   const auto result = refused.call(plain_request("GET", "/"), seconds(5));
   REQUIRE_FALSE(result.has_value());
   CHECK_FALSE(result.error().maybe_handled);
   CHECK(result.error().message ==
         "cannot connect to " + to_string(refused.endpoint()) + ": Connection refused");
-  HttpConnection unknown({"no.such.name.invalid", 1}, seconds(5));
-  const auto nobody = unknown.call(plain_request("GET", "/"), seconds(5));
-  REQUIRE_FALSE(nobody.has_value());
-  CHECK_FALSE(nobody.error().maybe_handled);
-  CHECK(contains(nobody.error().message, "cannot resolve the host name"));
-  CHECK_THROWS_AS(nobody.value(), std::runtime_error);
+  Client unknown({"no.such.name.invalid", 1}, seconds(5));
+  const auto unresolved = unknown.call(plain_request("GET", "/"), seconds(5));
+  REQUIRE_FALSE(unresolved.has_value());
+  CHECK_FALSE(unresolved.error().maybe_handled);
+  CHECK(contains(unresolved.error().message, "cannot resolve the host name"));
+  CHECK_THROWS_AS(unresolved.value(), std::runtime_error);
 }
 
 TEST_CASE("a request that would hold another one is not sent") {
-  HttpConnection connection({"127.0.0.1", closed_port()}, seconds(5));
-  HttpRequest request = plain_request("GET", "/");
+  Client connection({"127.0.0.1", closed_port()}, seconds(5));
+  Request request = plain_request("GET", "/");
   request.headers.emplace_back("X", "1\r\nY: 2");
-  for (const HttpRequest& bad :
+  for (const Request& bad :
        {plain_request("GET", "/ HTTP/1.1\r\n"), plain_request("GET\r\n", "/"), request}) {
     const auto result = connection.call(bad, seconds(5));
     REQUIRE_FALSE(result.has_value());
@@ -163,7 +164,7 @@ TEST_CASE("a request that would hold another one is not sent") {
 
 TEST_CASE("what was sent and not answered may have been handled") {
   struct Row {
-    std::string answer;
+    std::string response;
     bool keep_open;
     std::string message;
   };
@@ -178,8 +179,8 @@ TEST_CASE("what was sent and not answered may have been handled") {
       {"HTTP/1.1 100 Continue\r\n\r\n", false, "closed the connection before"},
   };
   for (const Row& row : rows) {
-    CAPTURE(row.answer);
-    const auto result = call_canned(row.answer, {}, row.keep_open);
+    CAPTURE(row.response);
+    const auto result = call_canned(row.response, {}, row.keep_open);
     REQUIRE_FALSE(result.has_value());
     CHECK(result.error().maybe_handled);
     CAPTURE(result.error().message);
@@ -192,7 +193,7 @@ TEST_CASE("answers in all framings are understood") {
   const std::string head = "HTTP/1.1 200 OK\r\n";
 
   struct Row {
-    std::string answer;
+    std::string response;
     std::string method;
     std::string body;
   };
@@ -206,36 +207,36 @@ TEST_CASE("answers in all framings are understood") {
       {"HTTP/1.1 204 No Content\r\n\r\n", "GET", ""},
   };
   for (const Row& row : rows) {
-    CAPTURE(row.answer);
-    const auto result = call_canned(row.answer, {}, false, row.method);
+    CAPTURE(row.response);
+    const auto result = call_canned(row.response, {}, false, row.method);
     REQUIRE(result.has_value());
     CHECK(result->body == row.body);
   }
 }
 
 TEST_CASE("answers larger than the limits are refused") {
-  const HttpClientLimits limits{.header_bytes_max = 100, .body_bytes_max = 10};
+  const ClientLimits limits{.header_bytes_max = 100, .body_bytes_max = 10};
   const auto with_body = [](std::size_t size) {
     return "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(size) + "\r\n\r\n" +
            std::string(size, 'b');
   };
   CHECK(call_canned(with_body(9), limits).has_value());
   CHECK(call_canned(with_body(10), limits).has_value());
-  for (const std::string& answer :
+  for (const std::string& response :
        {with_body(11),
         "HTTP/1.1 200 OK\r\nX: " + std::string(100, 'h') + "\r\nContent-Length: 0\r\n\r\n",
         "HTTP/1.1 200 OK\r\n\r\n" + std::string(11, 'b')}) {
-    const auto result = call_canned(answer, limits);
+    const auto result = call_canned(response, limits);
     REQUIRE_FALSE(result.has_value());
     CHECK(contains(result.error().message, "exceeds this client's size limit"));
   }
 }
 
 TEST_CASE("a connection that the server closed in between is opened again") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.idle_timeout = milliseconds(20);
   ServerThread server(options);
-  HttpConnection connection({"127.0.0.1", server.port()}, seconds(5));
+  Client connection({"127.0.0.1", server.port()}, seconds(5));
   CHECK(connection.call(plain_request("GET", "/"), seconds(5)).has_value());
   REQUIRE(server.eventually([&] { return server.server().connections() == 0; }));
   CHECK(connection.call(plain_request("POST", "/", "b"), seconds(5)).has_value());
@@ -243,16 +244,16 @@ TEST_CASE("a connection that the server closed in between is opened again") {
 
 TEST_CASE("after a failure the next call begins anew") {
   CannedServer server({"garbage\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"}, true);
-  HttpConnection connection({"127.0.0.1", server.port()}, seconds(5));
+  Client connection({"127.0.0.1", server.port()}, seconds(5));
   CHECK_FALSE(connection.call(plain_request("GET", "/"), seconds(5)).has_value());
   CHECK(connection.call(plain_request("GET", "/"), seconds(5)).has_value());
 }
 
 TEST_CASE("a body that the server refuses early still has its answer") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.body_bytes_max = 10;
   ServerThread server(options);
-  HttpConnection connection({"127.0.0.1", server.port()}, seconds(5));
+  Client connection({"127.0.0.1", server.port()}, seconds(5));
   const auto result =
       connection.call(plain_request("POST", "/", std::string(900'000, 'b')), seconds(5));
   REQUIRE(result.has_value());

@@ -17,41 +17,42 @@ namespace {
 
 constexpr int wait_seconds_max = 5;
 
-void answer_with_echo(HttpRequest request, HttpRespond respond) { respond(echo(request)); }
+void echo_handler(http::Request request, http::Responder respond) { respond(echo(request)); }
 
-std::size_t content_length(std::string_view head) {
+std::size_t content_length(std::string_view headers) {
   constexpr std::string_view name = "Content-Length: ";
-  const std::size_t at = head.find(name);
-  return at == std::string_view::npos ? 0 : std::stoul(std::string(head.substr(at + name.size())));
+  const std::size_t pos = headers.find(name);
+  return pos == std::string_view::npos ? 0
+                                       : std::stoul(std::string(headers.substr(pos + name.size())));
 }
 
 }  // namespace
 
-HttpResponse echo(const HttpRequest& request) {
-  HttpResponse response;
+http::Response echo(const http::Request& request) {
+  http::Response response;
   response.body = request.method + " " + request.path + "?" + request.query + " " + request.body;
   return response;
 }
 
-ServerThread::ServerThread(HttpServerOptions options, HttpHandler handler) {
+ServerThread::ServerThread(http::ServerOptions options, http::Handler handler) {
   server_.emplace(thread_.loop(),
                   std::move(options),
-                  handler ? std::move(handler) : HttpHandler(answer_with_echo));
+                  handler ? std::move(handler) : http::Handler(echo_handler));
   server_->listen("127.0.0.1", 0);
   port_ = server_->port();
   thread_.start();
 }
 
 ServerThread::~ServerThread() {
-  on_loop([this] { server_.reset(); });
+  run_on_loop([this] { server_.reset(); });
 }
 
 bool ServerThread::eventually(const std::function<bool()>& condition) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(wait_seconds_max);
   while (std::chrono::steady_clock::now() < deadline) {
-    bool holds = false;
-    on_loop([&] { holds = condition(); });
-    if (holds) {
+    bool satisfied = false;
+    run_on_loop([&] { satisfied = condition(); });
+    if (satisfied) {
       return true;
     }
     std::this_thread::yield();
@@ -61,9 +62,9 @@ bool ServerThread::eventually(const std::function<bool()>& condition) {
 
 RawClient::RawClient(std::uint16_t port, int receive_buffer_bytes)
     : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  const timeval wait{.tv_sec = wait_seconds_max, .tv_usec = 0};
-  ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait));
-  ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+  const timeval timeout{.tv_sec = wait_seconds_max, .tv_usec = 0};
+  ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+  ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
   if (receive_buffer_bytes > 0) {
     ::setsockopt(
         socket_, SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes, sizeof(receive_buffer_bytes));
@@ -126,19 +127,20 @@ std::string RawClient::receive_some() {
   return std::exchange(pending_, {});
 }
 
-std::string RawClient::answer(bool head_only) {
-  constexpr std::string_view blank = "\r\n\r\n";
-  while (pending_.find(blank) == std::string::npos && fill()) {
+std::string RawClient::read_response(bool headers_only) {
+  constexpr std::string_view blank_line = "\r\n\r\n";
+  while (pending_.find(blank_line) == std::string::npos && fill()) {
   }
-  const std::size_t end = pending_.find(blank);
+  const std::size_t end = pending_.find(blank_line);
   if (end == std::string::npos) {
     return std::exchange(pending_, {});
   }
-  const std::size_t head = end + blank.size();
-  return receive(head + (head_only ? 0 : content_length(pending_.substr(0, head))));
+  const std::size_t header_bytes = end + blank_line.size();
+  return receive(header_bytes +
+                 (headers_only ? 0 : content_length(pending_.substr(0, header_bytes))));
 }
 
-bool RawClient::at_end() {
+bool RawClient::at_eof() {
   if (!pending_.empty()) {
     return false;
   }
@@ -146,20 +148,20 @@ bool RawClient::at_end() {
   return ::recv(socket_, &byte, 1, 0) == 0;
 }
 
-unsigned status_of(std::string_view answer) {
+unsigned status_of(std::string_view response) {
   constexpr std::string_view version = "HTTP/1.1 ";
-  return answer.starts_with(version)
-             ? static_cast<unsigned>(std::stoul(std::string(answer.substr(version.size(), 3))))
+  return response.starts_with(version)
+             ? static_cast<unsigned>(std::stoul(std::string(response.substr(version.size(), 3))))
              : 0;
 }
 
-std::string body_of(std::string_view answer) {
-  const std::size_t end = answer.find("\r\n\r\n");
-  return end == std::string_view::npos ? "" : std::string(answer.substr(end + 4));
+std::string body_of(std::string_view response) {
+  const std::size_t end = response.find("\r\n\r\n");
+  return end == std::string_view::npos ? "" : std::string(response.substr(end + 4));
 }
 
-bool contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
+bool contains(std::string_view text, std::string_view substring) {
+  return text.find(substring) != std::string_view::npos;
 }
 
 }  // namespace graftd::test

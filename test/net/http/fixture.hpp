@@ -13,28 +13,28 @@
 namespace graftd::test {
 
 // Answers 200 with "METHOD path?query body".
-HttpResponse echo(const HttpRequest& request);
+http::Response echo(const http::Request& request);
 
 // A server on a free loopback port, with a thread of its own for the loop.
 class ServerThread {
  public:
-  explicit ServerThread(HttpServerOptions options = {}, HttpHandler handler = {});
+  explicit ServerThread(http::ServerOptions options = {}, http::Handler handler = {});
   ~ServerThread();
   ServerThread(const ServerThread&) = delete;
   ServerThread& operator=(const ServerThread&) = delete;
 
   std::uint16_t port() const { return port_; }
 
-  HttpServer& server() { return *server_; }
+  http::Server& server() { return *server_; }
 
-  void on_loop(const std::function<void()>& work) { thread_.on_loop(work); }
+  void run_on_loop(const std::function<void()>& task) { thread_.run_on_loop(task); }
 
   // Asks the loop again and again until the condition holds; false when it does not in time.
   bool eventually(const std::function<bool()>& condition);
 
  private:
   LoopThread thread_;
-  std::optional<HttpServer> server_;
+  std::optional<http::Server> server_;
   std::uint16_t port_ = 0;
 };
 
@@ -50,13 +50,13 @@ class RawClient {
   bool send(std::string_view bytes);
   void finish_sending();
   // Up to the end of one answer; what came of it when the connection ends first.
-  std::string answer(bool head_only = false);
+  std::string read_response(bool headers_only = false);
   // Up to `size` bytes more, or the end.
   std::string receive(std::size_t size);
   // What is there, as soon as there is something; nothing at the end.
   std::string receive_some();
   // The other side has closed, and has nothing more to say.
-  bool at_end();
+  bool at_eof();
   void close();
 
  private:
@@ -67,8 +67,8 @@ class RawClient {
 };
 
 // 0 when there is none.
-unsigned status_of(std::string_view answer);
-std::string body_of(std::string_view answer);
-bool contains(std::string_view text, std::string_view part);
+unsigned status_of(std::string_view response);
+std::string body_of(std::string_view response);
+bool contains(std::string_view text, std::string_view substring);
 
 }  // namespace graftd::test

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
@@ -19,7 +20,7 @@ struct Row {
   unsigned status;
 };
 
-const std::string host = "Host: a\r\n";
+const std::string host_header = "Host: a\r\n";
 
 std::string get_with(const std::string& headers) {
   return "GET /x HTTP/1.1\r\n" + headers + "\r\n";
@@ -29,62 +30,64 @@ std::string post(const std::string& headers, const std::string& body = "") {
   return "POST /x HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n" + body;
 }
 
-std::string line(const std::string& request_line) { return request_line + "\r\nHost: a\r\n\r\n"; }
+std::string with_request_line(const std::string& request_line) {
+  return request_line + "\r\nHost: a\r\n\r\n";
+}
 
-const std::vector<Row> request_lines = {
-    {"plain", line("GET /x HTTP/1.1"), 200},
-    {"query", line("GET /x?a=b HTTP/1.1"), 200},
-    {"HTTP/1.0", line("GET /x HTTP/1.0"), 200},
-    {"one empty line before", "\r\n" + line("GET /x HTTP/1.1"), 200},
-    {"two empty lines before", "\r\n\r\n" + line("GET /x HTTP/1.1"), 400},
-    {"no version", line("GET /x"), 400},
-    {"no target", line("GET HTTP/1.1"), 400},
-    {"only a method", line("GET"), 400},
-    {"empty target", line("GET  HTTP/1.1"), 400},
-    {"two spaces before the target", line("GET  /x HTTP/1.1"), 400},
-    {"two spaces before the version", line("GET /x  HTTP/1.1"), 400},
-    {"tab instead of space", line("GET\t/x HTTP/1.1"), 400},
-    {"space at the end", line("GET /x HTTP/1.1 "), 400},
-    {"space in the target", line("GET /x y HTTP/1.1"), 400},
-    {"space in front", " " + line("GET /x HTTP/1.1"), 400},
+const std::vector<Row> request_line_rows = {
+    {"plain", with_request_line("GET /x HTTP/1.1"), 200},
+    {"query", with_request_line("GET /x?a=b HTTP/1.1"), 200},
+    {"HTTP/1.0", with_request_line("GET /x HTTP/1.0"), 200},
+    {"one empty line before", "\r\n" + with_request_line("GET /x HTTP/1.1"), 200},
+    {"two empty lines before", "\r\n\r\n" + with_request_line("GET /x HTTP/1.1"), 400},
+    {"no version", with_request_line("GET /x"), 400},
+    {"no target", with_request_line("GET HTTP/1.1"), 400},
+    {"only a method", with_request_line("GET"), 400},
+    {"empty target", with_request_line("GET  HTTP/1.1"), 400},
+    {"two spaces before the target", with_request_line("GET  /x HTTP/1.1"), 400},
+    {"two spaces before the version", with_request_line("GET /x  HTTP/1.1"), 400},
+    {"tab instead of space", with_request_line("GET\t/x HTTP/1.1"), 400},
+    {"space at the end", with_request_line("GET /x HTTP/1.1 "), 400},
+    {"space in the target", with_request_line("GET /x y HTTP/1.1"), 400},
+    {"space in front", " " + with_request_line("GET /x HTTP/1.1"), 400},
     {"bare line feed", "GET /x HTTP/1.1\nHost: a\n\n", 400},
     {"bare carriage return", "GET /x HTTP/1.1\rHost: a\r\r\n\r\n", 400},
     {"line feed first", "\nGET /x HTTP/1.1\r\nHost: a\r\n\r\n", 400},
     {"TLS greeting", std::string("\x16\x03\x01\x02\x00\x01", 6), 400},
     {"NUL first", std::string("\0GET /x HTTP/1.1\r\n\r\n", 20), 400},
-    {"version 0.9", line("GET /x HTTP/0.9"), 505},
-    {"version 1.2", line("GET /x HTTP/1.2"), 505},
-    {"version 2.0", line("GET /x HTTP/2.0"), 505},
+    {"version 0.9", with_request_line("GET /x HTTP/0.9"), 505},
+    {"version 1.2", with_request_line("GET /x HTTP/1.2"), 505},
+    {"version 2.0", with_request_line("GET /x HTTP/2.0"), 505},
     {"HTTP/2 preface", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", 505},
-    {"version of three digits", line("GET /x HTTP/1.10"), 400},
-    {"version in lower case", line("GET /x http/1.1"), 400},
-    {"another protocol", line("GET /x HTTPS/1.1"), 400},
-    {"unknown method", line("BREW /x HTTP/1.1"), 501},
-    {"method in lower case", line("get /x HTTP/1.1"), 501},
-    {"TRACE", line("TRACE /x HTTP/1.1"), 501},
-    {"CONNECT", line("CONNECT a:80 HTTP/1.1"), 501},
-    {"method with a colon", line("GE:T /x HTTP/1.1"), 400},
-    {"OPTIONS *", line("OPTIONS * HTTP/1.1"), 200},
-    {"GET *", line("GET * HTTP/1.1"), 400},
-    {"relative target", line("GET x HTTP/1.1"), 400},
-    {"absolute target", line("GET http://a/x HTTP/1.1"), 200},
-    {"absolute target without a path", line("GET http://a HTTP/1.1"), 200},
-    {"absolute target of another host", line("GET http://b/x HTTP/1.1"), 400},
-    {"absolute target without a host", line("GET http:///x HTTP/1.1"), 400},
-    {"absolute target of another scheme", line("GET ftp://a/x HTTP/1.1"), 400},
-    {"fragment", line("GET /x#y HTTP/1.1"), 400},
-    {"percent at the end", line("GET /x% HTTP/1.1"), 400},
-    {"percent and one digit", line("GET /x%4 HTTP/1.1"), 400},
-    {"percent and no hex", line("GET /x%zz HTTP/1.1"), 400},
-    {"percent in the query", line("GET /x?a=%q1 HTTP/1.1"), 400},
-    {"encoded NUL is a byte of a key", line("GET /x%00 HTTP/1.1"), 200},
+    {"version of three digits", with_request_line("GET /x HTTP/1.10"), 400},
+    {"version in lower case", with_request_line("GET /x http/1.1"), 400},
+    {"another protocol", with_request_line("GET /x HTTPS/1.1"), 400},
+    {"unknown method", with_request_line("BREW /x HTTP/1.1"), 501},
+    {"method in lower case", with_request_line("get /x HTTP/1.1"), 501},
+    {"TRACE", with_request_line("TRACE /x HTTP/1.1"), 501},
+    {"CONNECT", with_request_line("CONNECT a:80 HTTP/1.1"), 501},
+    {"method with a colon", with_request_line("GE:T /x HTTP/1.1"), 400},
+    {"OPTIONS *", with_request_line("OPTIONS * HTTP/1.1"), 200},
+    {"GET *", with_request_line("GET * HTTP/1.1"), 400},
+    {"relative target", with_request_line("GET x HTTP/1.1"), 400},
+    {"absolute target", with_request_line("GET http://a/x HTTP/1.1"), 200},
+    {"absolute target without a path", with_request_line("GET http://a HTTP/1.1"), 200},
+    {"absolute target of another host", with_request_line("GET http://b/x HTTP/1.1"), 400},
+    {"absolute target without a host", with_request_line("GET http:///x HTTP/1.1"), 400},
+    {"absolute target of another scheme", with_request_line("GET ftp://a/x HTTP/1.1"), 400},
+    {"fragment", with_request_line("GET /x#y HTTP/1.1"), 400},
+    {"percent at the end", with_request_line("GET /x% HTTP/1.1"), 400},
+    {"percent and one digit", with_request_line("GET /x%4 HTTP/1.1"), 400},
+    {"percent and no hex", with_request_line("GET /x%zz HTTP/1.1"), 400},
+    {"percent in the query", with_request_line("GET /x?a=%q1 HTTP/1.1"), 400},
+    {"encoded NUL is a byte of a key", with_request_line("GET /x%00 HTTP/1.1"), 200},
     {"raw NUL", std::string("GET /\0 HTTP/1.1\r\nHost: a\r\n\r\n", 28), 400},
-    {"control character in the target", line("GET /\x01 HTTP/1.1"), 400},
-    {"DEL in the target", line("GET /\x7f HTTP/1.1"), 400},
-    {"byte above ASCII in the target", line("GET /\xc3\xa9 HTTP/1.1"), 400},
+    {"control character in the target", with_request_line("GET /\x01 HTTP/1.1"), 400},
+    {"DEL in the target", with_request_line("GET /\x7f HTTP/1.1"), 400},
+    {"byte above ASCII in the target", with_request_line("GET /\xc3\xa9 HTTP/1.1"), 400},
 };
 
-const std::vector<Row> headers = {
+const std::vector<Row> header_rows = {
     {"no Host", get_with(""), 400},
     {"two Hosts", get_with("Host: a\r\nHost: b\r\n"), 400},
     {"the same Host twice", get_with("Host: a\r\nHost: a\r\n"), 400},
@@ -99,37 +102,37 @@ const std::vector<Row> headers = {
     {"Host with a bad port", get_with("Host: a:b\r\n"), 400},
     {"Host with a port that is too large", get_with("Host: a:65536\r\n"), 400},
     {"Host with an IPv6 address", get_with("Host: [::1]:80\r\n"), 200},
-    {"folded line", get_with(host + "X-A: 1\r\n 2\r\n"), 400},
-    {"folded line with a tab", get_with(host + "X-A: 1\r\n\t2\r\n"), 400},
-    {"fold in the first line", get_with(" X-A: 1\r\n" + host), 400},
-    {"space before the colon", get_with(host + "X-A : 1\r\n"), 400},
-    {"no colon", get_with(host + "X-A\r\n"), 400},
-    {"no name", get_with(host + ": 1\r\n"), 400},
-    {"space in a name", get_with(host + "X A: 1\r\n"), 400},
-    {"NUL in a name", get_with(host + std::string("X\0A: 1\r\n", 8)), 400},
-    {"NUL in a value", get_with(host + std::string("X-A: \0\r\n", 8)), 400},
-    {"control character in a value", get_with(host + "X-A: \x0b\r\n"), 400},
-    {"carriage return in a value", get_with(host + "X-A: 1\r2\r\n"), 400},
-    {"line feed in a value", get_with(host + "X-A: 1\nX-B: 2\r\n"), 400},
-    {"byte above ASCII in a name", get_with(host + "X-\xe9: 1\r\n"), 400},
-    {"byte above ASCII in a value", get_with(host + "X-A: \xe9\r\n"), 200},
-    {"tab in a value", get_with(host + "X-A: 1\t2\r\n"), 200},
-    {"empty value", get_with(host + "X-A:\r\n"), 200},
-    {"Connection with a bad token", get_with(host + "Connection: a b\r\n"), 400},
+    {"folded line", get_with(host_header + "X-A: 1\r\n 2\r\n"), 400},
+    {"folded line with a tab", get_with(host_header + "X-A: 1\r\n\t2\r\n"), 400},
+    {"fold in the first line", get_with(" X-A: 1\r\n" + host_header), 400},
+    {"space before the colon", get_with(host_header + "X-A : 1\r\n"), 400},
+    {"no colon", get_with(host_header + "X-A\r\n"), 400},
+    {"no name", get_with(host_header + ": 1\r\n"), 400},
+    {"space in a name", get_with(host_header + "X A: 1\r\n"), 400},
+    {"NUL in a name", get_with(host_header + std::string("X\0A: 1\r\n", 8)), 400},
+    {"NUL in a value", get_with(host_header + std::string("X-A: \0\r\n", 8)), 400},
+    {"control character in a value", get_with(host_header + "X-A: \x0b\r\n"), 400},
+    {"carriage return in a value", get_with(host_header + "X-A: 1\r2\r\n"), 400},
+    {"line feed in a value", get_with(host_header + "X-A: 1\nX-B: 2\r\n"), 400},
+    {"byte above ASCII in a name", get_with(host_header + "X-\xe9: 1\r\n"), 400},
+    {"byte above ASCII in a value", get_with(host_header + "X-A: \xe9\r\n"), 200},
+    {"tab in a value", get_with(host_header + "X-A: 1\t2\r\n"), 200},
+    {"empty value", get_with(host_header + "X-A:\r\n"), 200},
+    {"Connection with a bad token", get_with(host_header + "Connection: a b\r\n"), 400},
     {"Upgrade that nobody asked for here",
-     get_with(host + "Connection: Upgrade\r\nUpgrade: h2c\r\n"),
+     get_with(host_header + "Connection: Upgrade\r\nUpgrade: h2c\r\n"),
      200},
     {"Expect of something else", post("Content-Length: 1\r\nExpect: 200-ok\r\n", "x"), 417},
     {"two Expects", post("Content-Length: 1\r\nExpect: 100-continue\r\nExpect: a\r\n", "x"), 417},
 };
 
-const std::vector<Row> bodies = {
+const std::vector<Row> body_rows = {
     {"body", post("Content-Length: 3\r\n", "abc"), 200},
     {"empty body", post("Content-Length: 0\r\n"), 200},
     {"no length", post(""), 411},
-    {"PUT without a length", line("PUT /x HTTP/1.1"), 411},
-    {"PATCH without a length", line("PATCH /x HTTP/1.1"), 411},
-    {"DELETE without a length", line("DELETE /x HTTP/1.1"), 200},
+    {"PUT without a length", with_request_line("PUT /x HTTP/1.1"), 411},
+    {"PATCH without a length", with_request_line("PATCH /x HTTP/1.1"), 411},
+    {"DELETE without a length", with_request_line("DELETE /x HTTP/1.1"), 200},
     {"GET with a body", "GET /x HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nab", 200},
     {"equal lengths", post("Content-Length: 1\r\nContent-Length: 1\r\n", "x"), 200},
     {"list of equal lengths", post("Content-Length: 1, 1\r\n", "x"), 200},
@@ -170,7 +173,7 @@ const std::vector<Row> bodies = {
     {"chunked in HTTP/1.0",
      "POST /x HTTP/1.0\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
      400},
-    {"GET chunked", get_with(host + "Transfer-Encoding: chunked\r\n") + "0\r\n\r\n", 200},
+    {"GET chunked", get_with(host_header + "Transfer-Encoding: chunked\r\n") + "0\r\n\r\n", 200},
     {"chunks that never end", post("Transfer-Encoding: chunked\r\n", "3\r\nabc\r\n"), 408},
     {"chunks without a length", post("Transfer-Encoding: chunked\r\n", "\r\nabc"), 400},
     {"chunk larger than a body", post("Transfer-Encoding: chunked\r\n", "ffffffff\r\n"), 413},
@@ -184,7 +187,7 @@ const std::vector<Row> bodies = {
 };
 
 void check_rows(const std::vector<Row>& rows) {
-  HttpServerOptions options;
+  ServerOptions options;
   options.header_timeout = std::chrono::milliseconds(150);
   options.request_timeout = std::chrono::milliseconds(150);
   ServerThread server(options);
@@ -192,42 +195,44 @@ void check_rows(const std::vector<Row>& rows) {
     CAPTURE(row.name);
     RawClient client(server.port());
     client.send(row.bytes);
-    const std::string answer = client.answer();
-    CHECK(status_of(answer) == row.status);
+    const std::string response = client.read_response();
+    CHECK(status_of(response) == row.status);
     if (row.status == 200) {
       continue;
     }
     boost::system::error_code ec;
-    const boost::json::value body = boost::json::parse(body_of(answer), ec);
+    const boost::json::value body = boost::json::parse(body_of(response), ec);
     REQUIRE_FALSE(ec);
     CHECK(body.at("error").at("message").as_string().size() > 10);
     CHECK(body.at("error").at("retryable") == false);
-    CHECK(contains(answer, "\r\nConnection: close\r\n"));
-    CHECK(client.at_end());
+    CHECK(contains(response, "\r\nConnection: close\r\n"));
+    CHECK(client.at_eof());
   }
 }
 
 }  // namespace
 
 TEST_CASE("a request line that breaks the rules is refused with a status of its own") {
-  check_rows(request_lines);
+  check_rows(request_line_rows);
 }
 
 TEST_CASE("headers that break the rules are refused with a status of their own") {
-  check_rows(headers);
+  check_rows(header_rows);
 }
 
-TEST_CASE("a body whose length is not plain is refused before it is read") { check_rows(bodies); }
+TEST_CASE("a body whose length is not plain is refused before it is read") {
+  check_rows(body_rows);
+}
 
 TEST_CASE("the table of malformed requests only grows") {
-  CHECK(request_lines.size() + headers.size() + bodies.size() >= 120);
+  CHECK(request_line_rows.size() + header_rows.size() + body_rows.size() >= 120);
 }
 
 TEST_CASE("bytes behind a refused request are never taken for another one") {
   ServerThread server;
   RawClient client(server.port());
   client.send(post("Transfer-Encoding: gzip\r\nContent-Length: 0\r\n") +
-              line("GET /evil HTTP/1.1"));
-  CHECK(status_of(client.answer()) == 400);
-  CHECK(client.at_end());
+              with_request_line("GET /evil HTTP/1.1"));
+  CHECK(status_of(client.read_response()) == 400);
+  CHECK(client.at_eof());
 }

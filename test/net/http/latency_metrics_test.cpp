@@ -5,6 +5,7 @@
 #include <chrono>
 #include <thread>
 
+using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
@@ -15,21 +16,21 @@ TEST_CASE("what a request waited for a busy server belongs to its time") {
   ServerThread server;
   RawClient client(server.port());
   for (int i = 0; i < requests; ++i) {
-    server.on_loop([&] {
+    server.run_on_loop([&] {
       client.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
       std::this_thread::sleep_for(busy);
     });
-    REQUIRE(status_of(client.answer()) == 200);
+    REQUIRE(status_of(client.read_response()) == 200);
   }
-  std::chrono::microseconds took{};
+  std::chrono::microseconds total_latency{};
   std::uint64_t count = 0;
-  server.on_loop([&] {
-    for (const Histogram::Reading& reading : server.server().times().read()) {
-      took += std::chrono::microseconds(reading.sum_us);
-      count += reading.count();
+  server.run_on_loop([&] {
+    for (const net::Histogram::Snapshot& histogram : server.server().latencies().snapshot()) {
+      total_latency += std::chrono::microseconds(histogram.sum_us);
+      count += histogram.count();
     }
   });
   CHECK(count == requests);
   // Which one is asked for how long it had waited, the clients cannot choose.
-  CHECK(took >= (requests - 16) * busy);
+  CHECK(total_latency >= (requests - 16) * busy);
 }

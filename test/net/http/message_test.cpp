@@ -7,6 +7,7 @@
 
 #include <string>
 
+using namespace graftd::http;
 using namespace graftd;
 
 TEST_CASE("percent decoding undoes percent encoding for every byte") {
@@ -22,7 +23,7 @@ TEST_CASE("percent decoding refuses what is not two hex digits") {
   for (const char* text : {"%", "%4", "a%", "a%4", "%zz", "%4g", "%%41", "%+1"}) {
     CAPTURE(text);
     CHECK_FALSE(percent_decode(text));
-    CHECK_FALSE(percent_encoding_is_valid(text));
+    CHECK_FALSE(is_valid_percent_encoding(text));
   }
   CHECK(percent_decode("%41%6a%6A+") == "Ajj+");
   CHECK(percent_decode("a+b", true) == "a b");
@@ -30,12 +31,11 @@ TEST_CASE("percent decoding refuses what is not two hex digits") {
 }
 
 TEST_CASE("a query is split into decoded pairs in order") {
-  const HttpHeaders expected = {
-      {"a", "1"}, {"b c", "d&e"}, {"flag", ""}, {"empty", ""}, {"a", "2"}};
+  const Headers expected = {{"a", "1"}, {"b c", "d&e"}, {"flag", ""}, {"empty", ""}, {"a", "2"}};
   CHECK(split_query("a=1&b+c=d%26e&&flag&empty=&a=2") == expected);
-  CHECK(split_query("") == HttpHeaders{});
+  CHECK(split_query("") == Headers{});
   CHECK_FALSE(split_query("a=%"));
-  HttpRequest request;
+  Request request;
   request.query = "a=1&x=%20&a=2";
   CHECK(request.query_value("a") == "1");
   CHECK(request.query_value("x") == " ");
@@ -43,19 +43,19 @@ TEST_CASE("a query is split into decoded pairs in order") {
 }
 
 TEST_CASE("headers are found by name, in a response without regard to case") {
-  HttpRequest request;
+  Request request;
   request.headers = {{"host", "a"}, {"x", "1"}, {"x", "2"}};
   REQUIRE(request.header("x") != nullptr);
   CHECK(*request.header("x") == "1");
   CHECK(request.header("y") == nullptr);
-  HttpResponse response;
+  Response response;
   response.headers = {{"Retry-After", "1"}};
   REQUIRE(response.header("retry-after") != nullptr);
   CHECK(response.header("retry") == nullptr);
 }
 
 TEST_CASE("an error says code, message, leader and whether to try again") {
-  const HttpResponse response =
+  const Response response =
       json_error(503, "no_quorum", "no \"leader\"", {.leader = "node1", .retryable = true});
   CHECK(response.status == 503);
   CHECK(response.body ==
@@ -68,10 +68,10 @@ TEST_CASE("an error says code, message, leader and whether to try again") {
 }
 
 TEST_CASE("no header value can begin another header") {
-  HttpResponse response;
+  Response response;
   response.headers.emplace_back("X-A", "1\r\nX-Evil: 2");
   std::string out;
-  write_answer_head(out, response, {}, {});
+  write_response_header(out, response, {}, {});
   CHECK(out ==
         "HTTP/1.1 200 OK\r\nX-A: 1  X-Evil: 2\r\nCache-Control: no-store\r\nContent-Length: "
         "0\r\n\r\n");
@@ -81,7 +81,7 @@ TEST_CASE("a host is a name or an address with an optional port") {
   for (const char* host :
        {"a", "node0:11000", "a_b-c.d:1", "10.0.0.1:65535", "[::1]", "[::1]:80", "[fe80::1]:1"}) {
     CAPTURE(host);
-    CHECK(is_host(host));
+    CHECK(is_valid_host(host));
   }
   for (const char* host : {"",
                            ":80",
@@ -102,6 +102,6 @@ TEST_CASE("a host is a name or an address with an optional port") {
                            "[::1]80",
                            "a\tb"}) {
     CAPTURE(host);
-    CHECK_FALSE(is_host(host));
+    CHECK_FALSE(is_valid_host(host));
   }
 }

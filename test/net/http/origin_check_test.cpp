@@ -6,39 +6,40 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::http;
 using namespace graftd;
 
 namespace {
 
-const GuardOptions options = {.hosts = {"own.example"}, .page_paths = "/api/"};
+const OriginCheckOptions options = {.hosts = {"own.example"}, .ui_path_prefix = "/api/"};
 
 // 200, or what the request is refused with.
-unsigned verdict_on(const std::string& method, const std::string& path, HttpHeaders headers) {
-  HttpRequest request;
+unsigned origin_status(const std::string& method, const std::string& path, Headers headers) {
+  Request request;
   request.method = method;
   request.path = path;
   request.headers = std::move(headers);
-  const std::optional<HttpResponse> refusal = refuse_foreign(request, options);
-  return refusal ? refusal->status : 200;
+  const std::optional<Response> rejection = check_origin(request, options);
+  return rejection ? rejection->status : 200;
 }
 
-std::string message_of(HttpHeaders headers) {
-  HttpRequest request;
+std::string rejection_body(Headers headers) {
+  Request request;
   request.path = "/";
   request.headers = std::move(headers);
-  const std::optional<HttpResponse> refusal = refuse_foreign(request, options);
-  REQUIRE(refusal);
-  return refusal->body;
+  const std::optional<Response> rejection = check_origin(request, options);
+  REQUIRE(rejection);
+  return rejection->body;
 }
 
-struct GuardRow {
-  std::string who;
-  HttpHeaders headers;
+struct OriginRow {
+  std::string name;
+  Headers headers;
   unsigned status;
 };
 
 // For GET and for POST alike.
-const std::vector<GuardRow> rows = {
+const std::vector<OriginRow> rows = {
     // Programs that are no browsers: by any name.
     {"curl, an address", {{"host", "10.0.0.1:11000"}}, 200},
     {"curl, a container's name", {{"host", "node0:11000"}}, 200},
@@ -129,59 +130,60 @@ const std::vector<GuardRow> rows = {
 }  // namespace
 
 TEST_CASE("browsers are answered for the server's own pages, other programs always") {
-  for (const GuardRow& row : rows) {
-    CAPTURE(row.who);
-    CHECK(verdict_on("GET", "/key/a", row.headers) == row.status);
-    CHECK(verdict_on("POST", "/key", row.headers) == row.status);
+  for (const OriginRow& row : rows) {
+    CAPTURE(row.name);
+    CHECK(origin_status("GET", "/key/a", row.headers) == row.status);
+    CHECK(origin_status("POST", "/key", row.headers) == row.status);
   }
 }
 
 TEST_CASE("only a request with a header that tells of a page needs the guard") {
-  for (const GuardRow& row : rows) {
-    CAPTURE(row.who);
-    const bool tells = std::any_of(row.headers.begin(), row.headers.end(), [](const auto& header) {
-      return tells_of_page(header.first);
-    });
-    CHECK((tells || row.status == 200));
+  for (const OriginRow& row : rows) {
+    CAPTURE(row.name);
+    const bool from_browser =
+        std::any_of(row.headers.begin(), row.headers.end(), [](const auto& header) {
+          return is_browser_header(header.first);
+        });
+    CHECK((from_browser || row.status == 200));
   }
 }
 
 TEST_CASE("a link on another site may lead here, a form may not") {
-  const HttpHeaders headers = {{"host", "localhost:8090"},
-                               {"sec-fetch-site", "cross-site"},
-                               {"sec-fetch-mode", "navigate"},
-                               {"sec-fetch-dest", "document"}};
-  CHECK(verdict_on("GET", "/", headers) == 200);
-  CHECK(verdict_on("POST", "/log", headers) == 403);
+  const Headers headers = {{"host", "localhost:8090"},
+                           {"sec-fetch-site", "cross-site"},
+                           {"sec-fetch-mode", "navigate"},
+                           {"sec-fetch-dest", "document"}};
+  CHECK(origin_status("GET", "/", headers) == 200);
+  CHECK(origin_status("POST", "/log", headers) == 403);
 }
 
 TEST_CASE("where only pages ask, the name counts whoever asks") {
   for (const char* host :
        {"localhost:8090", "127.0.0.1", "[::1]:8090", "vizor:8090", "Own.Example:1"}) {
     CAPTURE(host);
-    CHECK(verdict_on("GET", "/api/status", {{"host", host}}) == 200);
+    CHECK(origin_status("GET", "/api/status", {{"host", host}}) == 200);
   }
   for (const char* host :
        {"evil.example", "localhost.evil.example:8090", "127.0.0.1.evil.example"}) {
     CAPTURE(host);
-    CHECK(verdict_on("GET", "/api/status", {{"host", host}}) == 421);
-    CHECK(verdict_on("GET", "/apis", {{"host", host}}) == 200);
+    CHECK(origin_status("GET", "/api/status", {{"host", host}}) == 421);
+    CHECK(origin_status("GET", "/apis", {{"host", host}}) == 200);
   }
 }
 
 TEST_CASE("a refusal says which flag would allow the request") {
-  CHECK(message_of({{"host", "a"}, {"origin", "http://b.example:3000"}}) ==
+  CHECK(rejection_body({{"host", "a"}, {"origin", "http://b.example:3000"}}) ==
         R"({"error":{"code":"forbidden","message":"cross-origin requests from the site b.example )"
         R"(are not allowed; to allow them, start this server with -host b.example",)"
         R"("retryable":false}})"
         "\n");
-  CHECK(message_of({{"host", "a"}, {"origin", "null"}}) ==
+  CHECK(rejection_body({{"host", "a"}, {"origin", "null"}}) ==
         R"({"error":{"code":"forbidden","message":"cross-origin requests from other sites )"
         R"(are not allowed; to allow them, start this server with -host followed by the )"
         R"(site's host name",)"
         R"("retryable":false}})"
         "\n");
-  CHECK(message_of({{"host", "b.example:80"}, {"origin", "http://b.example:80"}}) ==
+  CHECK(rejection_body({{"host", "b.example:80"}, {"origin", "http://b.example:80"}}) ==
         R"({"error":{"code":"misdirected_request","message":"the host name )"
         R"(\"b.example\" is not allowed (DNS rebinding protection); use an IP address, )"
         R"(or start the server with -host b.example","retryable":false}})"

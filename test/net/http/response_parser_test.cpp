@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd {
+namespace graftd::http {
 
 TEST_CASE("a response that arrives byte by byte is parsed") {
   ResponseParser parser({});
@@ -23,7 +23,7 @@ TEST_CASE("a response that arrives byte by byte is parsed") {
 
 TEST_CASE("a streamed response body is delivered before its chunk is complete") {
   std::string body;
-  ResponseParser parser({.on_body = [&](std::string_view piece) { body += piece; }});
+  ResponseParser parser({.on_body = [&](std::string_view chunk) { body += chunk; }});
   CHECK_FALSE(parser.feed("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nab").failed());
   CHECK(body == "ab");
   CHECK(parser.response().body.empty());
@@ -47,4 +47,4 @@ TEST_CASE("a response body beyond the limit is an error") {
   CHECK((error == boost::beast::http::error::body_limit));
 }
 
-}  // namespace graftd
+}  // namespace graftd::http

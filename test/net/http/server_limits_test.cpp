@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
@@ -17,30 +18,30 @@ namespace {
 using std::chrono::milliseconds;
 
 // Keeps what the handler was given, for answers at a time that the test chooses.
-class Kept {
+class PendingResponders {
  public:
-  HttpHandler handler() {
-    return [this](HttpRequest, HttpRespond respond) { responds_.push_back(std::move(respond)); };
+  Handler handler() {
+    return [this](Request, Responder respond) { responders_.push_back(std::move(respond)); };
   }
 
-  std::size_t size() const { return responds_.size(); }
+  std::size_t size() const { return responders_.size(); }
 
   // Only on the loop.
-  void answer(std::size_t at, std::string body) {
-    HttpResponse response;
+  void respond_to(std::size_t index, std::string body) {
+    Response response;
     response.body = std::move(body);
-    responds_.at(at)(std::move(response));
+    responders_.at(index)(std::move(response));
   }
 
-  void drop_all() { responds_.clear(); }
+  void drop_all() { responders_.clear(); }
 
  private:
-  std::vector<HttpRespond> responds_;
+  std::vector<Responder> responders_;
 };
 
 const std::string plain_get = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n";
 
-std::string post_of(const std::string& path, std::size_t body_bytes) {
+std::string make_post(const std::string& path, std::size_t body_bytes) {
   return "POST " + path + " HTTP/1.1\r\nHost: a\r\nContent-Length: " + std::to_string(body_bytes) +
          "\r\n\r\n" + std::string(body_bytes, 'b');
 }
@@ -48,12 +49,12 @@ std::string post_of(const std::string& path, std::size_t body_bytes) {
 unsigned status_for(ServerThread& server, const std::string& bytes) {
   RawClient client(server.port());
   client.send(bytes);
-  return status_of(client.answer());
+  return status_of(client.read_response());
 }
 
 std::string get_with_header_bytes(std::size_t bytes) {
-  const std::string head = "GET /x HTTP/1.1\r\nHost: a\r\nX: ";
-  return head + std::string(bytes - head.size() - 4, 'h') + "\r\n\r\n";
+  const std::string prefix = "GET /x HTTP/1.1\r\nHost: a\r\nX: ";
+  return prefix + std::string(bytes - prefix.size() - 4, 'h') + "\r\n\r\n";
 }
 
 std::string get_with_target_bytes(std::size_t bytes) {
@@ -94,9 +95,9 @@ TEST_CASE("a request may have 100 header fields and not one more") {
 }
 
 TEST_CASE("a body may have as much as its path allows and not a byte more") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.body_bytes_max = 100'000;
-  options.body_bytes_max_of = [](const std::string& path) {
+  options.body_limit_for_path = [](const std::string& path) {
     return path == "/log"    ? std::optional<std::size_t>(300'000)
            : path == "/bare" ? std::optional<std::size_t>(0)
                              : std::nullopt;
@@ -104,169 +105,171 @@ TEST_CASE("a body may have as much as its path allows and not a byte more") {
   ServerThread server(options);
   for (const auto& [path, limit] : {std::pair<std::string, std::size_t>("/x", 100'000),
                                     std::pair<std::string, std::size_t>("/log", 300'000)}) {
-    CHECK(status_for(server, post_of(path, limit - 1)) == 200);
-    CHECK(status_for(server, post_of(path, limit)) == 200);
-    CHECK(status_for(server, post_of(path, limit + 1)) == 413);
+    CHECK(status_for(server, make_post(path, limit - 1)) == 200);
+    CHECK(status_for(server, make_post(path, limit)) == 200);
+    CHECK(status_for(server, make_post(path, limit + 1)) == 413);
   }
   CHECK(status_for(server, "POST /bare HTTP/1.1\r\nHost: a\r\n\r\n") == 200);
-  CHECK(status_for(server, post_of("/bare", 1)) == 413);
+  CHECK(status_for(server, make_post("/bare", 1)) == 413);
 }
 
 TEST_CASE("the default limit of a body is 8 MiB") {
   ServerThread server;
   RawClient client(server.port());
-  client.send(post_of("/x", 8 << 20));
-  CHECK(body_of(client.answer()).size() == (8 << 20) + std::string("POST /x? ").size());
-  CHECK(status_for(server, post_of("/x", (8 << 20) + 1)) == 413);
+  client.send(make_post("/x", 8 << 20));
+  CHECK(body_of(client.read_response()).size() == (8 << 20) + std::string("POST /x? ").size());
+  CHECK(status_for(server, make_post("/x", (8 << 20) + 1)) == 413);
 }
 
 TEST_CASE("one connection too many is told to come back") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.connections_max = 3;
   ServerThread server(options);
   std::vector<RawClient> clients;
   for (int i = 0; i < 3; ++i) {
     clients.emplace_back(server.port());
     clients.back().send(plain_get);
-    CHECK(status_of(clients.back().answer()) == 200);
+    CHECK(status_of(clients.back().read_response()) == 200);
   }
-  RawClient refused(server.port());
-  const std::string answer = refused.answer();
-  CHECK(status_of(answer) == 429);
-  CHECK(contains(answer, "\r\nRetry-After: 1\r\n"));
-  CHECK(contains(answer, R"("code":"busy")"));
-  CHECK(contains(answer, R"("retryable":true)"));
-  CHECK(refused.at_end());
+  RawClient rejected(server.port());
+  const std::string response = rejected.read_response();
+  CHECK(status_of(response) == 429);
+  CHECK(contains(response, "\r\nRetry-After: 1\r\n"));
+  CHECK(contains(response, R"("code":"busy")"));
+  CHECK(contains(response, R"("retryable":true)"));
+  CHECK(rejected.at_eof());
   clients.pop_back();
   REQUIRE(server.eventually([&] { return server.server().connections() == 2; }));
   CHECK(status_for(server, plain_get) == 200);
 }
 
 TEST_CASE("one request in flight too many is told to come back and keeps its connection") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.in_flight_requests_max = 2;
-  Kept kept;
-  ServerThread server(options, kept.handler());
+  PendingResponders pending;
+  ServerThread server(options, pending.handler());
   RawClient first(server.port());
   RawClient second(server.port());
   RawClient third(server.port());
   first.send(plain_get);
-  REQUIRE(server.eventually([&] { return kept.size() == 1; }));
+  REQUIRE(server.eventually([&] { return pending.size() == 1; }));
   second.send(plain_get);
-  REQUIRE(server.eventually([&] { return kept.size() == 2; }));
-  third.send(post_of("/x", 10));
-  const std::string answer = third.answer();
-  CHECK(status_of(answer) == 429);
-  CHECK(contains(answer, "\r\nRetry-After: 1\r\n"));
-  CHECK_FALSE(contains(answer, "Connection: close"));
-  server.on_loop([&] { kept.answer(0, "1"); });
-  CHECK(body_of(first.answer()) == "1");
+  REQUIRE(server.eventually([&] { return pending.size() == 2; }));
+  third.send(make_post("/x", 10));
+  const std::string response = third.read_response();
+  CHECK(status_of(response) == 429);
+  CHECK(contains(response, "\r\nRetry-After: 1\r\n"));
+  CHECK_FALSE(contains(response, "Connection: close"));
+  server.run_on_loop([&] { pending.respond_to(0, "1"); });
+  CHECK(body_of(first.read_response()) == "1");
   third.send(plain_get);
-  REQUIRE(server.eventually([&] { return kept.size() == 3; }));
-  server.on_loop([&] { kept.answer(2, "3"); });
-  CHECK(body_of(third.answer()) == "3");
+  REQUIRE(server.eventually([&] { return pending.size() == 3; }));
+  server.run_on_loop([&] { pending.respond_to(2, "3"); });
+  CHECK(body_of(third.read_response()) == "3");
   CHECK(server.eventually([&] { return server.server().in_flight_requests() == 1; }));
-  server.on_loop([&] { kept.drop_all(); });
+  server.run_on_loop([&] { pending.drop_all(); });
 }
 
 TEST_CASE("bodies in flight hold no more bytes than allowed, however much they announce") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.in_flight_bytes_max = 300'000;
-  Kept kept;
-  ServerThread server(options, kept.handler());
+  PendingResponders pending;
+  ServerThread server(options, pending.handler());
   // A big announcement alone costs one step of 64 KiB.
-  RawClient liar(server.port());
-  liar.send("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
+  RawClient oversized(server.port());
+  oversized.send("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
   REQUIRE(server.eventually([&] { return server.server().in_flight_bytes() == 65536; }));
   RawClient fits(server.port());
-  fits.send(post_of("/x", 200'000));
-  REQUIRE(server.eventually([&] { return kept.size() == 1; }));
-  CHECK(status_for(server, post_of("/x", 100'000)) == 429);
-  server.on_loop([&] { kept.answer(0, "ok"); });
-  CHECK(body_of(fits.answer()) == "ok");
-  liar.close();
+  fits.send(make_post("/x", 200'000));
+  REQUIRE(server.eventually([&] { return pending.size() == 1; }));
+  CHECK(status_for(server, make_post("/x", 100'000)) == 429);
+  server.run_on_loop([&] { pending.respond_to(0, "ok"); });
+  CHECK(body_of(fits.read_response()) == "ok");
+  oversized.close();
   CHECK(server.eventually([&] { return server.server().in_flight_bytes() == 0; }));
 }
 
 TEST_CASE("bytes in flight are refused at n + 1 and not at n") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.in_flight_bytes_max = 50'000;
   ServerThread server(options);
-  CHECK(status_for(server, post_of("/x", 49'999)) == 200);
-  CHECK(status_for(server, post_of("/x", 50'000)) == 200);
-  CHECK(status_for(server, post_of("/x", 50'001)) == 429);
+  CHECK(status_for(server, make_post("/x", 49'999)) == 200);
+  CHECK(status_for(server, make_post("/x", 50'000)) == 200);
+  CHECK(status_for(server, make_post("/x", 50'001)) == 429);
 }
 
 TEST_CASE("chunks in flight hold no more bytes than allowed") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.in_flight_bytes_max = 50'000;
   ServerThread server(options);
-  const std::string head = "POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
-  CHECK(status_for(server, head + "c350\r\n" + std::string(50'000, 'b') + "\r\n0\r\n\r\n") == 200);
-  CHECK(status_for(server, head + "c351\r\n" + std::string(50'001, 'b') + "\r\n0\r\n\r\n") == 429);
+  const std::string prefix = "POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
+  CHECK(status_for(server, prefix + "c350\r\n" + std::string(50'000, 'b') + "\r\n0\r\n\r\n") ==
+        200);
+  CHECK(status_for(server, prefix + "c351\r\n" + std::string(50'001, 'b') + "\r\n0\r\n\r\n") ==
+        429);
 }
 
 TEST_CASE("a busy server takes no chunk for a request") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.in_flight_requests_max = 0;
   ServerThread server(options);
   RawClient client(server.port());
   client.send("POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n" + plain_get);
-  CHECK(status_of(client.answer()) == 429);
-  CHECK(client.at_end());
+  CHECK(status_of(client.read_response()) == 429);
+  CHECK(client.at_eof());
 }
 
 TEST_CASE("a client that sends its header too slowly is cut off") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.header_timeout = milliseconds(60);
   ServerThread server(options);
   RawClient silent(server.port());
   RawClient slow(server.port());
   slow.send("GET /x HTTP/1.1\r\nX: ");
-  CHECK(status_of(slow.answer()) == 408);
-  CHECK(slow.at_end());
-  CHECK(silent.at_end());
+  CHECK(status_of(slow.read_response()) == 408);
+  CHECK(slow.at_eof());
+  CHECK(silent.at_eof());
 }
 
 TEST_CASE("a byte now and then does not prolong a request") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.header_timeout = milliseconds(80);
   ServerThread server(options);
   RawClient drip(server.port());
   drip.send("GET /x HTTP/1.1\r\nX: ");
-  const auto begin = std::chrono::steady_clock::now();
-  while (drip.send("x") && std::chrono::steady_clock::now() - begin < std::chrono::seconds(3)) {
+  const auto start = std::chrono::steady_clock::now();
+  while (drip.send("x") && std::chrono::steady_clock::now() - start < std::chrono::seconds(3)) {
     std::this_thread::sleep_for(milliseconds(5));
   }
-  CHECK(std::chrono::steady_clock::now() - begin < std::chrono::seconds(2));
+  CHECK(std::chrono::steady_clock::now() - start < std::chrono::seconds(2));
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }
 
 TEST_CASE("a body that drips in too slowly is cut off") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.request_timeout = milliseconds(60);
   ServerThread server(options);
   RawClient client(server.port());
   client.send("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nab");
-  CHECK(status_of(client.answer()) == 408);
-  CHECK(client.at_end());
+  CHECK(status_of(client.read_response()) == 408);
+  CHECK(client.at_eof());
 }
 
 TEST_CASE("an idle connection is closed without a word") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.idle_timeout = milliseconds(60);
   ServerThread server(options);
   RawClient client(server.port());
   client.send(plain_get);
-  CHECK(status_of(client.answer()) == 200);
-  CHECK(client.at_end());
+  CHECK(status_of(client.read_response()) == 200);
+  CHECK(client.at_eof());
 }
 
 TEST_CASE("a client that does not take its answer is cut off and holds nothing") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.write_timeout = milliseconds(100);
-  ServerThread server(options, [](HttpRequest, HttpRespond respond) {
-    HttpResponse response;
+  ServerThread server(options, [](Request, Responder respond) {
+    Response response;
     response.body.assign(32 << 20, 'r');
     respond(std::move(response));
   });
@@ -278,23 +281,23 @@ TEST_CASE("a client that does not take its answer is cut off and holds nothing")
 }
 
 TEST_CASE("without descriptors the server waits and then serves again") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.accept_backoff = milliseconds(20);
   ServerThread server(options);
-  rlimit old{};
-  REQUIRE(::getrlimit(RLIMIT_NOFILE, &old) == 0);
-  const int next = ::dup(0);
-  REQUIRE(next >= 0);
-  rlimit tight = old;
+  rlimit original{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &original) == 0);
+  const int next_fd = ::dup(0);
+  REQUIRE(next_fd >= 0);
+  rlimit tight = original;
   // Room for the client's socket and none for the server's.
-  tight.rlim_cur = static_cast<rlim_t>(next) + 1;
-  ::close(next);
+  tight.rlim_cur = static_cast<rlim_t>(next_fd) + 1;
+  ::close(next_fd);
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &tight) == 0);
   RawClient client(server.port());
   client.send(plain_get);
   std::size_t accepted = 1;
-  server.on_loop([&] { accepted = server.server().connections(); });
-  REQUIRE(::setrlimit(RLIMIT_NOFILE, &old) == 0);
+  server.run_on_loop([&] { accepted = server.server().connections(); });
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &original) == 0);
   CHECK(accepted == 0);
-  CHECK(status_of(client.answer()) == 200);
+  CHECK(status_of(client.read_response()) == 200);
 }

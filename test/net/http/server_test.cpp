@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
@@ -21,17 +22,17 @@ std::string get(const std::string& path, const std::string& headers = "") {
 
 // Keeps the ways to answer, by path.
 struct Pending {
-  std::vector<std::pair<std::string, HttpRespond>> all;
+  std::vector<std::pair<std::string, Responder>> responders;
 
-  HttpHandler handler() {
-    return [this](HttpRequest request, HttpRespond respond) {
-      all.emplace_back(request.path, std::move(respond));
+  Handler handler() {
+    return [this](Request request, Responder respond) {
+      responders.emplace_back(request.path, std::move(respond));
     };
   }
 };
 
-HttpResponse text_response(std::string body) {
-  HttpResponse response;
+Response text_response(std::string body) {
+  Response response;
   response.body = std::move(body);
   return response;
 }
@@ -39,40 +40,40 @@ HttpResponse text_response(std::string body) {
 }  // namespace
 
 TEST_CASE("a request reaches the handler as it was sent") {
-  HttpRequest seen;
-  ServerThread server({}, [&](HttpRequest request, HttpRespond respond) {
-    seen = std::move(request);
-    respond(HttpResponse{});
+  Request received;
+  ServerThread server({}, [&](Request request, Responder respond) {
+    received = std::move(request);
+    respond(Response{});
   });
   RawClient client(server.port());
   client.send(
       "POST /a%2Fb/c?q=%20 HTTP/1.1\r\nHost: Node0:11000\r\nX-UPPER:  v w \r\n"
       "Content-Length: 4\r\n\r\nbo");
   client.send(std::string("\0y", 2));
-  CHECK(status_of(client.answer()) == 200);
-  CHECK(seen.method == "POST");
-  CHECK(seen.target == "/a%2Fb/c?q=%20");
-  CHECK(seen.path == "/a%2Fb/c");
-  CHECK(seen.query == "q=%20");
-  CHECK(seen.body == std::string("bo\0y", 4));
-  CHECK(seen.remote.starts_with("127.0.0.1:"));
-  REQUIRE(seen.header("x-upper") != nullptr);
-  CHECK(*seen.header("x-upper") == "v w");
-  CHECK(*seen.header("host") == "Node0:11000");
+  CHECK(status_of(client.read_response()) == 200);
+  CHECK(received.method == "POST");
+  CHECK(received.target == "/a%2Fb/c?q=%20");
+  CHECK(received.path == "/a%2Fb/c");
+  CHECK(received.query == "q=%20");
+  CHECK(received.body == std::string("bo\0y", 4));
+  CHECK(received.remote.starts_with("127.0.0.1:"));
+  REQUIRE(received.header("x-upper") != nullptr);
+  CHECK(*received.header("x-upper") == "v w");
+  CHECK(*received.header("host") == "Node0:11000");
 }
 
 TEST_CASE("an absolute target is reduced to its path") {
   ServerThread server;
   RawClient client(server.port());
   client.send("GET http://A:80/x?y HTTP/1.1\r\nHost: a:80\r\n\r\n");
-  CHECK(body_of(client.answer()) == "GET /x?y ");
+  CHECK(body_of(client.read_response()) == "GET /x?y ");
   client.send("GET http://a?y HTTP/1.1\r\nHost: a\r\n\r\n");
-  CHECK(body_of(client.answer()) == "GET /?y ");
+  CHECK(body_of(client.read_response()) == "GET /?y ");
 }
 
 TEST_CASE("an answer is status, headers and body, and nothing else") {
-  ServerThread server({}, [](HttpRequest, HttpRespond respond) {
-    HttpResponse response;
+  ServerThread server({}, [](Request, Responder respond) {
+    Response response;
     response.status = 404;
     response.headers.emplace_back("X-A", "1");
     response.body = "no";
@@ -81,7 +82,7 @@ TEST_CASE("an answer is status, headers and body, and nothing else") {
   RawClient client(server.port());
   client.send(get("/"));
   CHECK(
-      client.answer() ==
+      client.read_response() ==
       "HTTP/1.1 404 Not Found\r\nX-A: 1\r\nCache-Control: no-store\r\nContent-Length: 2\r\n\r\nno");
 }
 
@@ -89,38 +90,38 @@ TEST_CASE("HEAD gets the length of the body and not the body") {
   ServerThread server;
   RawClient client(server.port());
   client.send("HEAD /x HTTP/1.1\r\nHost: a\r\n\r\n" + get("/y"));
-  CHECK(contains(client.answer(true), "\r\nContent-Length: 9\r\n"));
-  CHECK(body_of(client.answer()) == "GET /y? ");
+  CHECK(contains(client.read_response(true), "\r\nContent-Length: 9\r\n"));
+  CHECK(body_of(client.read_response()) == "GET /y? ");
 }
 
 TEST_CASE("a refusal of HEAD has no body either") {
   ServerThread server;
   RawClient client(server.port());
   client.send("HEAD /x HTTP/1.1\r\n\r\n");
-  const std::string answer = client.answer(true);
-  CHECK(status_of(answer) == 400);
-  CHECK(client.at_end());
+  const std::string response = client.read_response(true);
+  CHECK(status_of(response) == 400);
+  CHECK(client.at_eof());
 }
 
 TEST_CASE("204 and 304 have no body and no length") {
   for (const unsigned status : {204U, 304U}) {
-    ServerThread server({}, [status](HttpRequest, HttpRespond respond) {
-      HttpResponse response = text_response("nothing may follow");
+    ServerThread server({}, [status](Request, Responder respond) {
+      Response response = text_response("nothing may follow");
       response.status = status;
       respond(std::move(response));
     });
     RawClient client(server.port());
     client.send(get("/") + get("/"));
-    const std::string answer = client.answer();
-    CHECK_FALSE(contains(answer, "Content-Length"));
-    CHECK(status_of(client.answer()) == status);
+    const std::string response = client.read_response();
+    CHECK_FALSE(contains(response, "Content-Length"));
+    CHECK(status_of(client.read_response()) == status);
   }
 }
 
 TEST_CASE("a connection is kept or closed as the client wishes") {
   struct Row {
     std::string request;
-    bool kept;
+    bool keep_alive;
   };
 
   const Row rows[] = {
@@ -135,14 +136,14 @@ TEST_CASE("a connection is kept or closed as the client wishes") {
     CAPTURE(row.request);
     RawClient client(server.port());
     client.send(row.request);
-    const std::string answer = client.answer();
-    CHECK(status_of(answer) == 200);
-    CHECK(contains(answer, "Connection: close") == !row.kept);
-    if (row.kept) {
+    const std::string response = client.read_response();
+    CHECK(status_of(response) == 200);
+    CHECK(contains(response, "Connection: close") == !row.keep_alive);
+    if (row.keep_alive) {
       client.send(get("/again"));
-      CHECK(body_of(client.answer()) == "GET /again? ");
+      CHECK(body_of(client.read_response()) == "GET /again? ");
     } else {
-      CHECK(client.at_end());
+      CHECK(client.at_eof());
     }
   }
 }
@@ -153,10 +154,11 @@ TEST_CASE("pipelined requests are answered in order, one at a time") {
   RawClient client(server.port());
   client.send(get("/0") + get("/1") + get("/2"));
   for (std::size_t i = 0; i < 3; ++i) {
-    REQUIRE(server.eventually([&] { return pending.all.size() == i + 1; }));
-    CHECK(pending.all[i].first == "/" + std::to_string(i));
-    server.on_loop([&] { pending.all[i].second(text_response("answer " + std::to_string(i))); });
-    CHECK(body_of(client.answer()) == "answer " + std::to_string(i));
+    REQUIRE(server.eventually([&] { return pending.responders.size() == i + 1; }));
+    CHECK(pending.responders[i].first == "/" + std::to_string(i));
+    server.run_on_loop(
+        [&] { pending.responders[i].second(text_response("answer " + std::to_string(i))); });
+    CHECK(body_of(client.read_response()) == "answer " + std::to_string(i));
   }
 }
 
@@ -171,24 +173,25 @@ TEST_CASE("a thousand pipelined requests with bodies are answered in order") {
                 "\r\n\r\n" + body;
   }
   client.send(requests);
-  int right = 0;
+  int correct = 0;
   for (int i = 0; i < 1000; ++i) {
     const std::string body(static_cast<std::size_t>(i % 50), 'b');
-    right += body_of(client.answer()) == "POST /" + std::to_string(i) + "? " + body ? 1 : 0;
+    correct +=
+        body_of(client.read_response()) == "POST /" + std::to_string(i) + "? " + body ? 1 : 0;
   }
-  CHECK(right == 1000);
+  CHECK(correct == 1000);
 }
 
 TEST_CASE("a request is understood however it is cut into pieces") {
   ServerThread server;
   const std::string request = "\r\nPOST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\nabc";
-  for (std::size_t cut = 1; cut < request.size(); ++cut) {
+  for (std::size_t split = 1; split < request.size(); ++split) {
     RawClient client(server.port());
-    client.send(request.substr(0, cut));
+    client.send(request.substr(0, split));
     // The first piece has arrived when the loop has seen the connection and come around again.
     REQUIRE(server.eventually([&] { return server.server().connections() > 0; }));
-    client.send(request.substr(cut));
-    CHECK(body_of(client.answer()) == "POST /x? abc");
+    client.send(request.substr(split));
+    CHECK(body_of(client.read_response()) == "POST /x? abc");
   }
 }
 
@@ -198,20 +201,20 @@ TEST_CASE("an answer given twice or after the connection ended does nothing") {
   {
     RawClient client(server.port());
     client.send(get("/"));
-    REQUIRE(server.eventually([&] { return pending.all.size() == 1; }));
-    server.on_loop([&] {
-      pending.all[0].second(text_response("first"));
-      pending.all[0].second(text_response("second"));
+    REQUIRE(server.eventually([&] { return pending.responders.size() == 1; }));
+    server.run_on_loop([&] {
+      pending.responders[0].second(text_response("first"));
+      pending.responders[0].second(text_response("second"));
     });
-    CHECK(body_of(client.answer()) == "first");
+    CHECK(body_of(client.read_response()) == "first");
     client.send(get("/"));
-    REQUIRE(server.eventually([&] { return pending.all.size() == 2; }));
-    server.on_loop([&] { pending.all[0].second(text_response("late")); });
-    server.on_loop([&] { pending.all[1].second(text_response("next")); });
-    CHECK(body_of(client.answer()) == "next");
+    REQUIRE(server.eventually([&] { return pending.responders.size() == 2; }));
+    server.run_on_loop([&] { pending.responders[0].second(text_response("late")); });
+    server.run_on_loop([&] { pending.responders[1].second(text_response("next")); });
+    CHECK(body_of(client.read_response()) == "next");
   }
   REQUIRE(server.eventually([&] { return server.server().connections() == 0; }));
-  server.on_loop([&] { pending.all[1].second(text_response("nobody is there")); });
+  server.run_on_loop([&] { pending.responders[1].second(text_response("nobody is there")); });
 }
 
 TEST_CASE("a connection that drops while its answer is pending frees all it held") {
@@ -220,9 +223,9 @@ TEST_CASE("a connection that drops while its answer is pending frees all it held
   {
     RawClient client(server.port());
     client.send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\nabc");
-    REQUIRE(server.eventually([&] { return pending.all.size() == 1; }));
+    REQUIRE(server.eventually([&] { return pending.responders.size() == 1; }));
   }
-  server.on_loop([&] { pending.all[0].second(text_response("x")); });
+  server.run_on_loop([&] { pending.responders[0].second(text_response("x")); });
   CHECK(server.eventually([&] {
     return server.server().connections() == 0 && server.server().in_flight_requests() == 0 &&
            server.server().in_flight_bytes() == 0;
@@ -230,27 +233,27 @@ TEST_CASE("a connection that drops while its answer is pending frees all it held
 }
 
 TEST_CASE("a request that the handler forgets or fails on is answered with 500") {
-  ServerThread server({}, [](HttpRequest request, HttpRespond) {
+  ServerThread server({}, [](Request request, Responder) {
     if (request.path == "/throw") {
       throw std::runtime_error("something broke");
     }
   });
   RawClient client(server.port());
   client.send(get("/forget") + get("/throw"));
-  CHECK(status_of(client.answer()) == 500);
-  const std::string answer = client.answer();
-  CHECK(status_of(answer) == 500);
-  CHECK(contains(answer, "something broke"));
+  CHECK(status_of(client.read_response()) == 500);
+  const std::string response = client.read_response();
+  CHECK(status_of(response) == 500);
+  CHECK(contains(response, "something broke"));
 }
 
 TEST_CASE("where the Host counts, only the server's own names are served") {
-  HttpServerOptions options;
-  options.guard = {.hosts = {"own.example"}, .page_paths = "/"};
+  ServerOptions options;
+  options.origin_check = {.hosts = {"own.example"}, .ui_path_prefix = "/"};
   ServerThread server(options);
   const auto status_for = [&](const std::string& host) {
     RawClient client(server.port());
     client.send("GET / HTTP/1.1\r\nHost: " + host + "\r\n\r\n");
-    return status_of(client.answer());
+    return status_of(client.read_response());
   };
   CHECK(status_for("localhost") == 200);
   CHECK(status_for("LOCALHOST:8090") == 200);
@@ -263,30 +266,30 @@ TEST_CASE("where the Host counts, only the server's own names are served") {
 TEST_CASE("answers are counted and timed by route and class of status") {
   constexpr std::size_t routes = 2;
   constexpr auto pause = std::chrono::milliseconds(20);
-  ServerThread server({.routes = routes}, [&](const HttpRequest& request, HttpRespond respond) {
+  ServerThread server({.routes = routes}, [&](const Request& request, Responder respond) {
     std::this_thread::sleep_for(request.path == "/slow" ? pause : Duration(0));
-    HttpResponse response = json_response(request.path == "/none" ? 404 : 200, "{}");
+    Response response = json_response(request.path == "/none" ? 404 : 200, "{}");
     response.route = request.path == "/slow" ? 2 : request.path == "/odd" ? 99 : 1;
     respond(std::move(response));
   });
   RawClient client(server.port());
   for (const char* path : {"/a", "/a", "/slow", "/none", "/odd"}) {
     client.send(get(path));
-    client.answer();
+    client.read_response();
   }
   client.send("nonsense\r\n\r\n");
-  client.answer();
+  client.read_response();
   // The last is counted when it is written, which its reader may see first.
-  const auto times = [&] { return server.server().times().read(); };
+  const auto latencies = [&] { return server.server().latencies().snapshot(); };
   const auto count = [&](std::size_t route, std::size_t status) {
-    return times().at(HttpTimes::place_of(route, status)).count();
+    return latencies().at(LatencyMetrics::index_of(route, status)).count();
   };
   CHECK(server.eventually([&] { return count(0, 4) == 1; }));
   CHECK(count(0, 2) == 1);
   CHECK(count(1, 2) == 2);
   CHECK(count(1, 4) == 1);
   CHECK(count(2, 2) == 1);
-  const Histogram::Reading slow = times().at(HttpTimes::place_of(2, 2));
+  const net::Histogram::Snapshot slow = latencies().at(LatencyMetrics::index_of(2, 2));
   CHECK(slow.sum_us >= Duration(pause).count());
   CHECK(slow.sum_us < 10 * Duration(pause).count());
 }
@@ -294,7 +297,7 @@ TEST_CASE("answers are counted and timed by route and class of status") {
 TEST_CASE("a port in use is refused with a sentence that says what to do") {
   ServerThread server;
   boost::asio::io_context loop;
-  HttpServer second(loop, {}, [](HttpRequest, HttpRespond) {});
+  Server second(loop, {}, [](Request, Responder) {});
   std::string message;
   try {
     second.listen("127.0.0.1", server.port());
@@ -308,7 +311,7 @@ TEST_CASE("a port in use is refused with a sentence that says what to do") {
 
 TEST_CASE("an address that is not ours or no address is refused") {
   boost::asio::io_context loop;
-  HttpServer server(loop, {}, [](HttpRequest, HttpRespond) {});
+  Server server(loop, {}, [](Request, Responder) {});
   CHECK_THROWS_WITH(server.listen("192.0.2.1", 1234),
                     "cannot listen on 192.0.2.1:1234: this machine has no such address; use a "
                     "local address, or 0.0.0.0 for all interfaces");
@@ -324,10 +327,10 @@ TEST_CASE("a port can be taken again at once after its server has ended") {
     port = server.port();
     RawClient client(port);
     client.send(get("/", "Connection: close\r\n"));
-    CHECK(status_of(client.answer()) == 200);
+    CHECK(status_of(client.read_response()) == 200);
   }
   boost::asio::io_context loop;
-  HttpServer second(loop, {}, [](HttpRequest, HttpRespond) {});
+  Server second(loop, {}, [](Request, Responder) {});
   CHECK_NOTHROW(second.listen("127.0.0.1", port));
 }
 
@@ -338,19 +341,19 @@ TEST_CASE("stop ends idle connections, lets requests finish and then says so") {
   RawClient idle(server.port());
   RawClient busy(server.port());
   busy.send(get("/"));
-  REQUIRE(server.eventually([&] { return pending.all.size() == 1; }));
+  REQUIRE(server.eventually([&] { return pending.responders.size() == 1; }));
   REQUIRE(server.eventually([&] { return server.server().connections() == 2; }));
-  server.on_loop([&] { server.server().stop(std::chrono::seconds(5), [&] { done = true; }); });
-  CHECK(idle.at_end());
+  server.run_on_loop([&] { server.server().stop(std::chrono::seconds(5), [&] { done = true; }); });
+  CHECK(idle.at_eof());
   CHECK_THROWS(RawClient(server.port()));
-  server.on_loop([&] {
+  server.run_on_loop([&] {
     CHECK_FALSE(done);
-    pending.all[0].second(text_response("last"));
+    pending.responders[0].second(text_response("last"));
   });
-  const std::string answer = busy.answer();
-  CHECK(body_of(answer) == "last");
-  CHECK(contains(answer, "Connection: close"));
-  CHECK(busy.at_end());
+  const std::string response = busy.read_response();
+  CHECK(body_of(response) == "last");
+  CHECK(contains(response, "Connection: close"));
+  CHECK(busy.at_eof());
   busy.close();
   CHECK(server.eventually([&] { return done; }));
 }
@@ -361,16 +364,17 @@ TEST_CASE("stop does not wait longer than it was told") {
   ServerThread server({}, pending.handler());
   RawClient client(server.port());
   client.send(get("/"));
-  REQUIRE(server.eventually([&] { return pending.all.size() == 1; }));
-  server.on_loop([&] { server.server().stop(milliseconds(30), [&] { done = true; }); });
-  CHECK(client.at_end());
+  REQUIRE(server.eventually([&] { return pending.responders.size() == 1; }));
+  server.run_on_loop([&] { server.server().stop(milliseconds(30), [&] { done = true; }); });
+  CHECK(client.at_eof());
   CHECK(server.eventually([&] { return done; }));
 }
 
 TEST_CASE("a server without connections stops at once") {
   bool done = false;
   ServerThread server;
-  server.on_loop([&] { server.server().stop(std::chrono::seconds(100), [&] { done = true; }); });
+  server.run_on_loop(
+      [&] { server.server().stop(std::chrono::seconds(100), [&] { done = true; }); });
   CHECK(server.eventually([&] { return done; }));
 }
 
@@ -380,7 +384,7 @@ TEST_CASE("a server may go while requests are under way") {
     ServerThread server({}, pending.handler());
     RawClient client(server.port());
     client.send(get("/"));
-    REQUIRE(server.eventually([&] { return pending.all.size() == 1; }));
+    REQUIRE(server.eventually([&] { return pending.responders.size() == 1; }));
   }
-  pending.all[0].second(text_response("nobody is there"));
+  pending.responders[0].second(text_response("nobody is there"));
 }

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
@@ -29,52 +30,52 @@ namespace {
 namespace asio = boost::asio;
 
 const std::string simple_get = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n";
-constexpr std::chrono::seconds patience{20};
+constexpr std::chrono::seconds wait_timeout{20};
 
 // A port with so many threads, beside a loop that runs.
-class Port {
+class PoolFixture {
  public:
-  Port(std::size_t threads, const HttpServerOptions& options, HttpThreads::MakeHandler make)
-      : servers_(std::in_place, loop_.loop(), options, threads, make) {
-    servers_->listen("127.0.0.1", 0);
-    port_ = servers_->port();
-    servers_->start();
+  PoolFixture(std::size_t threads, const ServerOptions& options, ServerPool::HandlerFactory factory)
+      : pool_(std::in_place, loop_.loop(), options, threads, factory) {
+    pool_->listen("127.0.0.1", 0);
+    port_ = pool_->port();
+    pool_->start();
     loop_.start();
   }
 
-  ~Port() {
-    loop_.on_loop([this] { servers_.reset(); });
+  ~PoolFixture() {
+    loop_.run_on_loop([this] { pool_.reset(); });
   }
 
-  Port(const Port&) = delete;
-  Port& operator=(const Port&) = delete;
+  PoolFixture(const PoolFixture&) = delete;
+  PoolFixture& operator=(const PoolFixture&) = delete;
 
   std::uint16_t port() const { return port_; }
 
   LoopThread& loop() { return loop_; }
 
-  HttpThreads& servers() { return *servers_; }
+  ServerPool& pool() { return *pool_; }
 
  private:
   LoopThread loop_;
-  std::optional<HttpThreads> servers_;
+  std::optional<ServerPool> pool_;
   std::uint16_t port_ = 0;
 };
 
-HttpThreads::MakeHandler echoing() {
-  return [](asio::io_context&) -> HttpHandler {
-    return [](const HttpRequest& request, const HttpRespond& respond) { respond(echo(request)); };
+ServerPool::HandlerFactory echo_factory() {
+  return [](asio::io_context&) -> Handler {
+    return [](const Request& request, const Responder& respond) { respond(echo(request)); };
   };
 }
 
 // Requests that wait for a test to answer them, each on the thread that has it.
-class Held {
+class ParkedRequests {
  public:
-  HttpThreads::MakeHandler maker() {
-    return [this](asio::io_context& own) -> HttpHandler {
-      return [this, &own](const HttpRequest&, HttpRespond respond) {
+  ServerPool::HandlerFactory factory() {
+    return [this](asio::io_context& context) -> Handler {
+      return [this, &context](const Request&, Responder respond) {
         const std::lock_guard lock(mutex_);
-        held_.push_back({own, std::move(respond)});
+        parked_.push_back({context, std::move(respond)});
         changed_.notify_one();
       };
     };
@@ -82,26 +83,26 @@ class Held {
 
   void wait_for(std::size_t count) {
     std::unique_lock lock(mutex_);
-    REQUIRE(changed_.wait_for(lock, patience, [&] { return held_.size() >= count; }));
+    REQUIRE(changed_.wait_for(lock, wait_timeout, [&] { return parked_.size() >= count; }));
   }
 
-  void answer_all() {
+  void respond_to_all() {
     const std::lock_guard lock(mutex_);
-    for (One& one : held_) {
-      asio::post(one.own, [respond = std::move(one.respond)] { respond(HttpResponse{}); });
+    for (Entry& entry : parked_) {
+      asio::post(entry.context, [respond = std::move(entry.respond)] { respond(Response{}); });
     }
-    held_.clear();
+    parked_.clear();
   }
 
  private:
-  struct One {
-    asio::io_context& own;
-    HttpRespond respond;
+  struct Entry {
+    asio::io_context& context;
+    Responder respond;
   };
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<One> held_;
+  std::vector<Entry> parked_;
 };
 
 }  // namespace
@@ -109,155 +110,155 @@ class Held {
 TEST_CASE("a thread that is busy leaves new connections to the others") {
   std::promise<std::thread::id> first;
   std::promise<std::thread::id> second;
-  const std::shared_future<std::thread::id> second_told = second.get_future().share();
+  const std::shared_future<std::thread::id> second_thread = second.get_future().share();
   std::atomic<int> requests = 0;
-  const auto make = [&](asio::io_context&) -> HttpHandler {
-    return [&](const HttpRequest& request, const HttpRespond& respond) {
+  const auto factory = [&](asio::io_context&) -> Handler {
+    return [&](const Request& request, const Responder& respond) {
       if (++requests == 1) {
         first.set_value(std::this_thread::get_id());
-        second_told.wait_for(patience);
+        second_thread.wait_for(wait_timeout);
       } else {
         second.set_value(std::this_thread::get_id());
       }
       respond(echo(request));
     };
   };
-  Port port(2, {}, make);
-  const std::shared_future<std::thread::id> first_told = first.get_future().share();
+  PoolFixture fixture(2, {}, factory);
+  const std::shared_future<std::thread::id> first_thread = first.get_future().share();
 
-  RawClient one(port.port());
-  one.send(simple_get);
-  REQUIRE(first_told.wait_for(patience) == std::future_status::ready);
-  RawClient other(port.port());
-  other.send(simple_get);
+  RawClient first_client(fixture.port());
+  first_client.send(simple_get);
+  REQUIRE(first_thread.wait_for(wait_timeout) == std::future_status::ready);
+  RawClient second_client(fixture.port());
+  second_client.send(simple_get);
 
-  CHECK(status_of(other.answer()) == 200);
-  CHECK(status_of(one.answer()) == 200);
-  REQUIRE(second_told.wait_for(patience) == std::future_status::ready);
-  CHECK(first_told.get() != second_told.get());
+  CHECK(status_of(second_client.read_response()) == 200);
+  CHECK(status_of(first_client.read_response()) == 200);
+  REQUIRE(second_thread.wait_for(wait_timeout) == std::future_status::ready);
+  CHECK(first_thread.get() != second_thread.get());
 }
 
 TEST_CASE("all threads together keep the limits") {
-  HttpServerOptions options;
+  ServerOptions options;
   options.connections_max = 3;
   options.in_flight_requests_max = 2;
-  Held held;
-  Port port(3, options, held.maker());
+  ParkedRequests parked;
+  PoolFixture fixture(3, options, parked.factory());
 
-  RawClient one(port.port());
-  RawClient two(port.port());
-  one.send(simple_get);
-  two.send(simple_get);
-  held.wait_for(2);
-  RawClient three(port.port());
-  three.send(simple_get);
-  CHECK(status_of(three.answer()) == 429);
-  RawClient four(port.port());
-  four.send(simple_get);
-  const std::string refused = four.answer();
-  CHECK(status_of(refused) == 429);
-  CHECK(contains(refused, "too many connections"));
+  RawClient first(fixture.port());
+  RawClient second(fixture.port());
+  first.send(simple_get);
+  second.send(simple_get);
+  parked.wait_for(2);
+  RawClient third(fixture.port());
+  third.send(simple_get);
+  CHECK(status_of(third.read_response()) == 429);
+  RawClient fourth(fixture.port());
+  fourth.send(simple_get);
+  const std::string rejected = fourth.read_response();
+  CHECK(status_of(rejected) == 429);
+  CHECK(contains(rejected, "too many connections"));
 
-  held.answer_all();
-  CHECK(status_of(one.answer()) == 200);
-  CHECK(status_of(two.answer()) == 200);
+  parked.respond_to_all();
+  CHECK(status_of(first.read_response()) == 200);
+  CHECK(status_of(second.read_response()) == 200);
 }
 
 TEST_CASE("a request under way is answered before it stops, and that is said on the loop") {
-  Held held;
-  Port port(3, {}, held.maker());
+  ParkedRequests parked;
+  PoolFixture fixture(3, {}, parked.factory());
   std::thread::id loop_id;
   std::promise<std::thread::id> stopped;
-  std::future<std::thread::id> told = stopped.get_future();
+  std::future<std::thread::id> stop_thread = stopped.get_future();
   std::vector<RawClient> clients;
   for (int i = 0; i < 6; ++i) {
-    clients.emplace_back(port.port()).send(simple_get);
+    clients.emplace_back(fixture.port()).send(simple_get);
   }
-  held.wait_for(clients.size());
+  parked.wait_for(clients.size());
 
-  port.loop().on_loop([&] {
+  fixture.loop().run_on_loop([&] {
     loop_id = std::this_thread::get_id();
-    port.servers().stop(patience, [&] { stopped.set_value(std::this_thread::get_id()); });
+    fixture.pool().stop(wait_timeout, [&] { stopped.set_value(std::this_thread::get_id()); });
   });
-  CHECK(told.wait_for(std::chrono::milliseconds(50)) == std::future_status::timeout);
-  held.answer_all();
+  CHECK(stop_thread.wait_for(std::chrono::milliseconds(50)) == std::future_status::timeout);
+  parked.respond_to_all();
 
   for (RawClient& client : clients) {
-    CHECK(status_of(client.answer()) == 200);
-    CHECK(client.at_end());
+    CHECK(status_of(client.read_response()) == 200);
+    CHECK(client.at_eof());
   }
-  REQUIRE(told.wait_for(patience) == std::future_status::ready);
-  CHECK(told.get() == loop_id);
+  REQUIRE(stop_thread.wait_for(wait_timeout) == std::future_status::ready);
+  CHECK(stop_thread.get() == loop_id);
 }
 
 TEST_CASE("without threads of its own a port is served by the loop") {
   std::thread::id handler_id;
-  const auto make = [&](asio::io_context&) -> HttpHandler {
-    return [&](const HttpRequest& request, const HttpRespond& respond) {
+  const auto factory = [&](asio::io_context&) -> Handler {
+    return [&](const Request& request, const Responder& respond) {
       handler_id = std::this_thread::get_id();
       respond(echo(request));
     };
   };
-  Port port(0, {}, make);
+  PoolFixture fixture(0, {}, factory);
   std::thread::id loop_id;
-  port.loop().on_loop([&] { loop_id = std::this_thread::get_id(); });
+  fixture.loop().run_on_loop([&] { loop_id = std::this_thread::get_id(); });
 
-  RawClient client(port.port());
+  RawClient client(fixture.port());
   client.send(simple_get);
 
-  CHECK(body_of(client.answer()) == "GET /x? ");
+  CHECK(body_of(client.read_response()) == "GET /x? ");
   CHECK(handler_id == loop_id);
 }
 
 TEST_CASE("many clients get each its own answers") {
-  Port port(3, {}, echoing());
+  PoolFixture fixture(3, {}, echo_factory());
   std::vector<std::thread> clients;
-  std::atomic<int> wrong = 0;
+  std::atomic<int> mismatches = 0;
   for (int client = 0; client < 8; ++client) {
     clients.emplace_back([&, client] {
-      RawClient raw(port.port());
+      RawClient raw(fixture.port());
       for (int i = 0; i < 200; ++i) {
         const std::string name = "/" + std::to_string(client) + "-" + std::to_string(i);
         raw.send("GET " + name + " HTTP/1.1\r\nHost: a\r\n\r\n");
-        wrong += body_of(raw.answer()) == "GET " + name + "? " ? 0 : 1;
+        mismatches += body_of(raw.read_response()) == "GET " + name + "? " ? 0 : 1;
       }
     });
   }
   for (std::thread& client : clients) {
     client.join();
   }
-  CHECK(wrong == 0);
+  CHECK(mismatches == 0);
 }
 
 TEST_CASE("a port that another program has is refused, whatever the threads") {
-  Port port(2, {}, echoing());
+  PoolFixture fixture(2, {}, echo_factory());
   LoopThread loop;
-  HttpThreads late(loop.loop(), {}, 2, echoing());
+  ServerPool second_pool(loop.loop(), {}, 2, echo_factory());
 
-  CHECK_THROWS_WITH_AS(late.listen("127.0.0.1", port.port()),
+  CHECK_THROWS_WITH_AS(second_pool.listen("127.0.0.1", fixture.port()),
                        doctest::Contains("address in use"),
                        std::runtime_error);
 }
 
 TEST_CASE("what several threads leave is done by the owner, each one's in its order") {
   constexpr std::size_t writers = 4;
-  constexpr std::size_t works = 5000;
+  constexpr std::size_t tasks_per_writer = 5000;
   LoopThread owner;
   Mailbox mailbox(owner.loop());
   std::thread::id owner_id;
   std::vector<std::size_t> done(writers);
   std::size_t out_of_order = 0;
-  std::size_t elsewhere = 0;
+  std::size_t on_wrong_thread = 0;
 
   owner.start();
-  owner.on_loop([&] { owner_id = std::this_thread::get_id(); });
+  owner.run_on_loop([&] { owner_id = std::this_thread::get_id(); });
   std::vector<std::thread> threads;
   for (std::size_t writer = 0; writer < writers; ++writer) {
     threads.emplace_back([&, writer] {
-      for (std::size_t i = 0; i < works; ++i) {
-        mailbox.put([&, writer, i] {
+      for (std::size_t i = 0; i < tasks_per_writer; ++i) {
+        mailbox.post([&, writer, i] {
           out_of_order += done[writer] == i ? 0U : 1U;
-          elsewhere += std::this_thread::get_id() == owner_id ? 0U : 1U;
+          on_wrong_thread += std::this_thread::get_id() == owner_id ? 0U : 1U;
           ++done[writer];
         });
       }
@@ -268,10 +269,10 @@ TEST_CASE("what several threads leave is done by the owner, each one's in its or
   }
 
   // Behind the wake-up of the last one.
-  owner.on_loop([] {});
-  CHECK(done == std::vector<std::size_t>(writers, works));
+  owner.run_on_loop([] {});
+  CHECK(done == std::vector<std::size_t>(writers, tasks_per_writer));
   CHECK(out_of_order == 0);
-  CHECK(elsewhere == 0);
+  CHECK(on_wrong_thread == 0);
 }
 
 TEST_CASE("work that is put by work is done as well") {
@@ -280,10 +281,10 @@ TEST_CASE("work that is put by work is done as well") {
   int steps = 0;
 
   owner.start();
-  mailbox.put([&] { mailbox.put([&] { mailbox.put([&] { ++steps; }); }); });
+  mailbox.post([&] { mailbox.post([&] { mailbox.post([&] { ++steps; }); }); });
 
-  for (int turns = 0; turns < 4; ++turns) {
-    owner.on_loop([] {});
+  for (int iteration = 0; iteration < 4; ++iteration) {
+    owner.run_on_loop([] {});
   }
   CHECK(steps == 1);
 }

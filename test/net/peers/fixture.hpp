@@ -22,19 +22,19 @@ using Clock = std::chrono::steady_clock;
 
 inline const boost::asio::ip::address loopback = boost::asio::ip::address_v4::loopback();
 
-inline NodeId name(int number) { return {"node" + std::to_string(number)}; }
+inline NodeId node_id(int number) { return {"node" + std::to_string(number)}; }
 
-inline Identity identity(int number, std::uint64_t incarnation = 1) {
+inline raft::Identity peer_identity(int number, std::uint64_t incarnation = 1) {
   return {.cluster = {"A"},
-          .node = name(number),
-          .directory = {static_cast<std::uint64_t>(10 + number)},
+          .node = node_id(number),
+          .storage_id = {static_cast<std::uint64_t>(10 + number)},
           .incarnation = {incarnation}};
 }
 
 inline bool run_until(boost::asio::io_context& loop,
                       const std::function<bool()>& done,
-                      Duration limit = 8s) {
-  const auto deadline = Clock::now() + limit;
+                      Duration timeout = 8s) {
+  const auto deadline = Clock::now() + timeout;
   while (!done()) {
     if (Clock::now() > deadline) {
       return false;
@@ -46,102 +46,106 @@ inline bool run_until(boost::asio::io_context& loop,
 }
 
 // One server's peer network, and what it has told.
-struct Server {
-  Server(boost::asio::io_context& loop,
-         const Identity& who,
-         PeerLimits limits = {},
-         std::uint16_t port = 0)
-      : own(who),
+struct TestPeer {
+  TestPeer(boost::asio::io_context& loop,
+           const raft::Identity& identity,
+           peers::Limits limits = {},
+           std::uint16_t port = 0)
+      : self(identity),
         network(loop,
-                who,
+                identity,
                 limits,
                 {.on_message =
-                     [this](const Received& it) {
-                       const Message& message = it.message;
+                     [this](const raft::ReceivedMessage& incoming) {
+                       const raft::Message& message = incoming.message;
                        received.push_back(message);
                        if (on_message) {
                          on_message(message);
                        }
                      },
                  .on_link =
-                     [this](const NodeId& peer, PeerLinkState state, const std::string& why) {
-                       links.push_back(peer.text + " " + std::string(name_of(state)) +
-                                       (why.empty() ? "" : ": " + why));
+                     [this](const NodeId& peer, peers::LinkState state, const std::string& reason) {
+                       link_events.push_back(peer.text + " " + std::string(peers::name_of(state)) +
+                                             (reason.empty() ? "" : ": " + reason));
                      },
                  .on_drop =
-                     [this](const Message& message, const std::string& why) {
-                       dropped.emplace_back(message.id.number, why);
+                     [this](const raft::Message& message, const std::string& reason) {
+                       dropped.emplace_back(message.id.number, reason);
                      },
-                 .on_fault = [this](const EventBody& body) { faults.push_back(body); }}) {
+                 .on_fault = [this](const event::Body& body) { fault_events.push_back(body); }}) {
     network.listen("127.0.0.1", port);
   }
 
-  void send(const NodeId& to, std::uint64_t number, MessageBody body = AppendRequest{}) {
-    network.send({.from = own.node,
+  void send(const NodeId& to,
+            std::uint64_t number,
+            raft::MessageBody body = raft::AppendRequest{}) {
+    network.send({.from = self.node,
                   .to = to,
-                  .id = {own.incarnation, number},
+                  .id = {self.incarnation, number},
                   .hlc = {},
                   .term = {7},
                   .body = std::move(body)});
   }
 
-  bool told(const std::string& part) const { return times_told(part) > 0; }
+  bool saw_link_event(const std::string& substring) const {
+    return count_link_events(substring) > 0;
+  }
 
-  std::uint64_t times_told(const std::string& part) const {
+  std::uint64_t count_link_events(const std::string& substring) const {
     return static_cast<std::uint64_t>(
-        std::count_if(links.begin(), links.end(), [&](const std::string& line) {
-          return line.find(part) != std::string::npos;
+        std::count_if(link_events.begin(), link_events.end(), [&](const std::string& line) {
+          return line.find(substring) != std::string::npos;
         }));
   }
 
-  std::vector<std::uint64_t> numbers() const {
-    std::vector<std::uint64_t> all;
-    for (const Message& message : received) {
-      all.push_back(message.id.number);
+  std::vector<std::uint64_t> received_numbers() const {
+    std::vector<std::uint64_t> result;
+    for (const raft::Message& message : received) {
+      result.push_back(message.id.number);
     }
-    return all;
+    return result;
   }
 
-  std::uint64_t drops(const std::string& why) const {
+  std::uint64_t count_drops(const std::string& reason) const {
     return static_cast<std::uint64_t>(std::count_if(
-        dropped.begin(), dropped.end(), [&](const auto& drop) { return drop.second == why; }));
+        dropped.begin(), dropped.end(), [&](const auto& drop) { return drop.second == reason; }));
   }
 
-  Identity own;
-  std::vector<Message> received;
-  std::vector<std::string> links;
+  raft::Identity self;
+  std::vector<raft::Message> received;
+  std::vector<std::string> link_events;
   std::vector<std::pair<std::uint64_t, std::string>> dropped;
-  std::vector<EventBody> faults;
-  std::function<void(const Message&)> on_message;
-  PeerNetwork network;
+  std::vector<event::Body> fault_events;
+  std::function<void(const raft::Message&)> on_message;
+  peers::Network network;
 };
 
-inline void add(Configuration& configuration,
-                const NodeId& id,
-                std::uint16_t port,
-                DirectoryId directory) {
+inline void add_member(Configuration& configuration,
+                       const NodeId& id,
+                       std::uint16_t port,
+                       StorageId storage_id) {
   configuration.members[id] = {.role = MemberRole::voter,
                                .raft_address = "127.0.0.1:" + std::to_string(port),
                                .http_address = "",
-                               .directory = directory};
+                               .storage_id = storage_id};
 }
 
-inline Configuration configuration_of(const std::vector<Server*>& servers) {
+inline Configuration make_configuration(const std::vector<TestPeer*>& servers) {
   Configuration configuration;
-  for (const Server* server : servers) {
-    add(configuration, server->own.node, server->network.port(), server->own.directory);
+  for (const TestPeer* server : servers) {
+    add_member(configuration, server->self.node, server->network.port(), server->self.storage_id);
   }
   return configuration;
 }
 
-inline void connect(const std::vector<Server*>& servers) {
-  const Configuration configuration = configuration_of(servers);
-  for (Server* server : servers) {
+inline void connect_all(const std::vector<TestPeer*>& servers) {
+  const Configuration configuration = make_configuration(servers);
+  for (TestPeer* server : servers) {
     server->network.set_configuration(configuration);
   }
 }
 
-inline std::vector<std::uint64_t> count_up(std::uint64_t from, std::uint64_t to) {
+inline std::vector<std::uint64_t> sequence(std::uint64_t from, std::uint64_t to) {
   std::vector<std::uint64_t> numbers;
   for (; from <= to; ++from) {
     numbers.push_back(from);
@@ -149,18 +153,18 @@ inline std::vector<std::uint64_t> count_up(std::uint64_t from, std::uint64_t to)
   return numbers;
 }
 
-inline PeerLimits quick() {
-  PeerLimits limits;
-  limits.greeting_timeout = 200ms;
+inline peers::Limits fast_limits() {
+  peers::Limits limits;
+  limits.handshake_timeout = 200ms;
   limits.redial_max = 50ms;
-  limits.sound_after = 0ms;
+  limits.stable_after = 0ms;
   return limits;
 }
 
-inline AppendRequest append_of(std::size_t bytes) {
-  AppendRequest append;
+inline raft::AppendRequest make_append(std::size_t bytes) {
+  raft::AppendRequest append;
   append.entries.push_back(
-      {.index = {1}, .term = {1}, .chain = {}, .payload = std::string(bytes, 'x')});
+      {.index = {1}, .term = {1}, .log_hash = {}, .payload = std::string(bytes, 'x')});
   return append;
 }
 
@@ -176,11 +180,11 @@ struct RawPeer {
     boost::asio::write(socket, boost::asio::buffer(bytes), error);
   }
 
-  void greet(const Greeting& greeting) {
+  void send_hello(const peers::Hello& hello) {
     std::string frame;
-    const std::size_t start = begin_frame(frame);
-    encode_greeting(greeting, frame);
-    finish_frame(frame, start);
+    const std::size_t start = peers::begin_frame(frame);
+    peers::encode_hello(hello, frame);
+    peers::finish_frame(frame, start);
     write(frame);
   }
 
@@ -189,12 +193,12 @@ struct RawPeer {
     char buffer[4096];
     boost::system::error_code error;
     const std::size_t bytes = socket.read_some(boost::asio::buffer(buffer), error);
-    got.append(buffer, bytes);
+    received.append(buffer, bytes);
     return error && error != boost::asio::error::would_block;
   }
 
   tcp::socket socket;
-  std::string got;
+  std::string received;
 };
 
 }  // namespace graftd::peer_test

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::peers {
 namespace {
 
 std::string random_bytes(Random& random, std::size_t size) {
@@ -21,10 +21,10 @@ std::string random_bytes(Random& random, std::size_t size) {
 
 void feed(FrameDecoder& decoder, std::string_view bytes) {
   while (!bytes.empty()) {
-    const std::span<char> space = decoder.space();
+    const std::span<char> space = decoder.input_buffer();
     const std::size_t count = std::min(bytes.size(), space.size());
     std::copy_n(bytes.begin(), count, space.begin());
-    decoder.filled(count);
+    decoder.commit_input(count);
     bytes.remove_prefix(count);
   }
 }
@@ -37,11 +37,12 @@ std::vector<std::string> drain(FrameDecoder& decoder) {
   return payloads;
 }
 
-void append(std::vector<std::string>& all, std::vector<std::string> more) {
-  all.insert(all.end(), more.begin(), more.end());
+void append_all(std::vector<std::string>& all, std::vector<std::string> extra) {
+  all.insert(all.end(), extra.begin(), extra.end());
 }
 
-std::vector<std::string> decode(std::string_view stream, std::size_t payload_bytes_max = 1 << 20) {
+std::vector<std::string> decode_frames(std::string_view stream,
+                                       std::size_t payload_bytes_max = 1 << 20) {
   FrameDecoder decoder(payload_bytes_max);
   feed(decoder, stream);
   return drain(decoder);
@@ -50,8 +51,8 @@ std::vector<std::string> decode(std::string_view stream, std::size_t payload_byt
 }  // namespace
 
 TEST_CASE("the checksum is the CRC-32 that everybody else computes") {
-  CHECK(crc32_of("123456789") == 0xcbf43926U);
-  CHECK(crc32_of("") == 0);
+  CHECK(compute_crc32("123456789") == 0xcbf43926U);
+  CHECK(compute_crc32("") == 0);
 }
 
 TEST_CASE("frames come out of any chunking as they went in") {
@@ -67,11 +68,11 @@ TEST_CASE("frames come out of any chunking as they went in") {
     FrameDecoder decoder;
     std::vector<std::string> decoded;
     const std::uint64_t chunk_max = 1 + random.below(random.below(2) == 0 ? 40 : 100000);
-    for (std::size_t at = 0; at < stream.size();) {
-      const std::size_t size = std::min(stream.size() - at, 1 + random.below(chunk_max));
-      feed(decoder, std::string_view(stream).substr(at, size));
-      append(decoded, drain(decoder));
-      at += size;
+    for (std::size_t offset = 0; offset < stream.size();) {
+      const std::size_t size = std::min(stream.size() - offset, 1 + random.below(chunk_max));
+      feed(decoder, std::string_view(stream).substr(offset, size));
+      append_all(decoded, drain(decoder));
+      offset += size;
     }
     CHECK(decoded == payloads);
     CHECK(decoder.error().empty());
@@ -84,10 +85,10 @@ TEST_CASE("every flipped bit is noticed") {
   append_frame("first", stream);
   append_frame("second", stream);
   for (std::size_t bit = 0; bit < stream.size() * 8; ++bit) {
-    std::string damaged = stream;
-    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
+    std::string corrupted = stream;
+    corrupted[bit / 8] = static_cast<char>(corrupted[bit / 8] ^ (1 << (bit % 8)));
     FrameDecoder decoder;
-    feed(decoder, damaged);
+    feed(decoder, corrupted);
     const auto decoded = drain(decoder);
     CHECK(decoded.size() == (bit / 8 < frame_header_bytes + 5 ? 0U : 1U));
     CHECK(decoder.error().find("damaged") != std::string::npos);
@@ -111,7 +112,7 @@ TEST_CASE("a truncated stream gives the whole frames before the cut and nothing 
 TEST_CASE("a payload may be as long as the limit and no longer") {
   std::string at_limit;
   append_frame(std::string(100, 'x'), at_limit);
-  CHECK(decode(at_limit, 100).size() == 1);
+  CHECK(decode_frames(at_limit, 100).size() == 1);
   FrameDecoder decoder(99);
   feed(decoder, at_limit);
   CHECK_FALSE(decoder.next());
@@ -124,10 +125,10 @@ TEST_CASE("memory grows with what came, not with what was claimed") {
   FrameDecoder decoder;
   feed(decoder, std::string_view(stream).substr(0, 1000));
   CHECK_FALSE(decoder.next());
-  CHECK(decoder.space().size() <= 128 << 10);
+  CHECK(decoder.input_buffer().size() <= 128 << 10);
   feed(decoder, std::string_view(stream).substr(1000));
   CHECK(drain(decoder).size() == 1);
-  CHECK(decoder.space().size() <= 128 << 10);
+  CHECK(decoder.input_buffer().size() <= 128 << 10);
 }
 
 TEST_CASE("random bytes never make a frame") {
@@ -143,11 +144,11 @@ TEST_CASE("a broken stream stays broken") {
   FrameDecoder decoder;
   feed(decoder, std::string(frame_header_bytes, 'x'));
   CHECK_FALSE(decoder.next());
-  std::string sound;
-  append_frame("sound", sound);
-  feed(decoder, sound);
+  std::string valid_frame;
+  append_frame("sound", valid_frame);
+  feed(decoder, valid_frame);
   CHECK_FALSE(decoder.next());
   CHECK_FALSE(decoder.error().empty());
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

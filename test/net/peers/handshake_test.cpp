@@ -5,165 +5,173 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd {
+namespace graftd::peers {
 namespace {
 
-const Identity node0{.cluster = {"A"}, .node = {"node0"}, .directory = {10}, .incarnation = {3}};
-const Identity node1{.cluster = {"A"}, .node = {"node1"}, .directory = {11}, .incarnation = {1}};
+const raft::Identity node0{
+    .cluster = {"A"}, .node = {"node0"}, .storage_id = {10}, .incarnation = {3}};
+const raft::Identity node1{
+    .cluster = {"A"}, .node = {"node1"}, .storage_id = {11}, .incarnation = {1}};
 
-Configuration both() {
+Configuration two_members() {
   Configuration configuration;
-  configuration.members[{"node0"}].directory = {10};
-  configuration.members[{"node1"}].directory = {11};
+  configuration.members[{"node0"}].storage_id = {10};
+  configuration.members[{"node1"}].storage_id = {11};
   return configuration;
 }
 
 // What node0 says to node1's greeting.
-std::string answer_to(const Identity& from, const NodeId& to) {
-  const std::optional<Refusal> refusal = refusal_of(greeting_from(from, to), node0);
-  return refusal ? refusal->why : "accepted";
+std::string hello_result(const raft::Identity& from, const NodeId& to) {
+  const std::optional<HandshakeError> error = validate_hello(make_hello(from, to), node0);
+  return error ? error->reason : "accepted";
 }
 
 }  // namespace
 
 TEST_CASE("M21: of two processes with one directory an old copy never pushes the other out") {
-  using Starts = std::vector<Incarnation>;
-  const auto verdict = [](const Starts& linked, const Starts& newcomer, Incarnation remembered) {
-    const auto greeting_with = [](const Starts& starts) {
-      Identity own = node1;
-      own.incarnation = starts.front();
-      own.starts = starts;
-      return greeting_from(own, {"node0"});
-    };
-    const auto refusal = refusal_beside(greeting_with(linked), greeting_with(newcomer), remembered);
-    return refusal ? refusal->verdict : Verdict::accepted;
-  };
-  const Starts moved = {{2}, {1}};
-  const Starts left_behind = {{3}, {1}};
-  const Starts restarted = {{4}, {2}, {1}};
-  CHECK(verdict(moved, moved, {2}) == Verdict::accepted);
-  CHECK(verdict(moved, restarted, {2}) == Verdict::accepted);
-  CHECK(verdict(restarted, moved, {4}) == Verdict::superseded);
-  CHECK(verdict(moved, left_behind, {2}) == Verdict::refused);
-  CHECK(verdict(moved, left_behind, {1}) == Verdict::refused);
+  using Incarnations = std::vector<Incarnation>;
+  const auto duplicate_status =
+      [](const Incarnations& linked, const Incarnations& newcomer, Incarnation remembered) {
+        const auto hello_with = [](const Incarnations& incarnations) {
+          raft::Identity identity = node1;
+          identity.incarnation = incarnations.front();
+          identity.incarnations = incarnations;
+          return make_hello(identity, {"node0"});
+        };
+        const auto error =
+            check_duplicate_process(hello_with(linked), hello_with(newcomer), remembered);
+        return error ? error->status : HelloStatus::accepted;
+      };
+  const Incarnations moved = {{2}, {1}};
+  const Incarnations stale_copy = {{3}, {1}};
+  const Incarnations restarted = {{4}, {2}, {1}};
+  CHECK(duplicate_status(moved, moved, {2}) == HelloStatus::accepted);
+  CHECK(duplicate_status(moved, restarted, {2}) == HelloStatus::accepted);
+  CHECK(duplicate_status(restarted, moved, {4}) == HelloStatus::superseded);
+  CHECK(duplicate_status(moved, stale_copy, {2}) == HelloStatus::rejected);
+  CHECK(duplicate_status(moved, stale_copy, {1}) == HelloStatus::rejected);
   // The copy came first, or in the gap of a restart.
-  CHECK(verdict(left_behind, moved, {2}) == Verdict::accepted);
-  CHECK(verdict(left_behind, restarted, {2}) == Verdict::accepted);
+  CHECK(duplicate_status(stale_copy, moved, {2}) == HelloStatus::accepted);
+  CHECK(duplicate_status(stale_copy, restarted, {2}) == HelloStatus::accepted);
   // It has been taken back as a learner since.
-  CHECK(verdict(left_behind, restarted, {3}) == Verdict::refused);
+  CHECK(duplicate_status(stale_copy, restarted, {3}) == HelloStatus::rejected);
 }
 
 TEST_CASE("a greeting survives its encoding") {
-  Greeting greeting = greeting_from(node1, {"node0"});
-  greeting.starts = {{7}, {3}};
-  greeting.remembers = Incarnation{5};
-  greeting.addresses.learn({"node1"}, {{11}, {7}, "10.0.0.1:12000", "10.0.0.1:11000"});
+  Hello hello = make_hello(node1, {"node0"});
+  hello.incarnations = {{7}, {3}};
+  hello.your_last_incarnation = Incarnation{5};
+  hello.addresses.update({"node1"}, {{11}, {7}, "10.0.0.1:12000", "10.0.0.1:11000"});
   std::string bytes;
-  encode_greeting(greeting, bytes);
-  const auto decoded = decode_greeting(bytes);
-  REQUIRE(std::holds_alternative<Greeting>(decoded));
-  CHECK(std::get<Greeting>(decoded) == greeting);
+  encode_hello(hello, bytes);
+  const auto decoded = decode_hello(bytes);
+  REQUIRE(std::holds_alternative<Hello>(decoded));
+  CHECK(std::get<Hello>(decoded) == hello);
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    CHECK(
-        std::holds_alternative<Refusal>(decode_greeting(std::string_view(bytes).substr(0, size))));
+    CHECK(std::holds_alternative<HandshakeError>(
+        decode_hello(std::string_view(bytes).substr(0, size))));
   }
-  CHECK(std::holds_alternative<Refusal>(decode_greeting(bytes + "x")));
+  CHECK(std::holds_alternative<HandshakeError>(decode_hello(bytes + "x")));
 }
 
 TEST_CASE("an answer survives its encoding") {
-  for (const std::string_view sentence : {"", "go away"}) {
+  for (const std::string_view reason : {"", "go away"}) {
     std::string bytes;
-    const Verdict verdict = sentence.empty() ? Verdict::accepted : Verdict::superseded;
-    encode_answer({.verdict = verdict,
-                   .refusal = std::string(sentence),
-                   .cluster = {"A"},
-                   .node = {"node1"},
-                   .directory = {7},
-                   .starts = {{2}, {1}}},
-                  bytes);
-    const auto decoded = decode_answer(bytes);
+    const HelloStatus status = reason.empty() ? HelloStatus::accepted : HelloStatus::superseded;
+    encode_hello_response({.status = status,
+                           .reason = std::string(reason),
+                           .cluster = {"A"},
+                           .node = {"node1"},
+                           .storage_id = {7},
+                           .incarnations = {{2}, {1}}},
+                          bytes);
+    const auto decoded = decode_hello_response(bytes);
     REQUIRE(decoded);
-    CHECK(decoded->refusal == sentence);
-    CHECK(decoded->directory == DirectoryId{7});
-    CHECK(decoded->verdict == verdict);
-    CHECK(decoded->starts == std::vector<Incarnation>{{2}, {1}});
-    CHECK(decoded->accepted() == sentence.empty());
+    CHECK(decoded->reason == reason);
+    CHECK(decoded->storage_id == StorageId{7});
+    CHECK(decoded->status == status);
+    CHECK(decoded->incarnations == std::vector<Incarnation>{{2}, {1}});
+    CHECK(decoded->accepted() == reason.empty());
   }
-  CHECK_FALSE(decode_answer("HTTP/1.1 400 Bad Request"));
+  CHECK_FALSE(decode_hello_response("HTTP/1.1 400 Bad Request"));
 }
 
 TEST_CASE("who speaks a later version is understood as far as that goes") {
-  Greeting later = greeting_from(node1, {"node0"});
-  later.speaks = wire_version + 1;
+  Hello newer = make_hello(node1, {"node0"});
+  newer.max_version = raft::wire_version + 1;
   std::string bytes;
-  encode_greeting(later, bytes);
-  const auto decoded = decode_greeting(bytes + "what is new in it");
-  REQUIRE(std::holds_alternative<Greeting>(decoded));
-  CHECK(std::get<Greeting>(decoded) == later);
+  encode_hello(newer, bytes);
+  const auto decoded = decode_hello(bytes + "what is new in it");
+  REQUIRE(std::holds_alternative<Hello>(decoded));
+  CHECK(std::get<Hello>(decoded) == newer);
 
-  std::string answer;
-  encode_answer({.cluster = {"A"}, .node = {"node1"}, .speaks = wire_version + 1}, answer);
-  const auto read = decode_answer(answer + "what is new in it");
-  REQUIRE(read);
-  CHECK(read->speaks == wire_version + 1);
+  std::string response_bytes;
+  encode_hello_response(
+      {.cluster = {"A"}, .node = {"node1"}, .max_version = raft::wire_version + 1}, response_bytes);
+  const auto response = decode_hello_response(response_bytes + "what is new in it");
+  REQUIRE(response);
+  CHECK(response->max_version == raft::wire_version + 1);
 }
 
 TEST_CASE("who speaks too old a version is refused with both versions") {
   std::string bytes;
-  encode_greeting(greeting_from(node1, {"node0"}), bytes);
+  encode_hello(make_hello(node1, {"node0"}), bytes);
   bytes[12] = 2;
-  const auto decoded = decode_greeting(bytes);
-  REQUIRE(std::holds_alternative<Refusal>(decoded));
-  CHECK(std::get<Refusal>(decoded).why.find("versions: 2 and 7 to 7") != std::string::npos);
+  const auto decoded = decode_hello(bytes);
+  REQUIRE(std::holds_alternative<HandshakeError>(decoded));
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 2 and 7 to 7") !=
+        std::string::npos);
 }
 
 TEST_CASE("ids that would spoil a log line are malformed") {
   for (const std::string& id : {std::string(), std::string("a\nb"), std::string(300, 'x')}) {
     std::string bytes;
-    Identity odd = node1;
-    odd.node.text = id;
-    encode_greeting(greeting_from(odd, {"node0"}), bytes);
-    CHECK(std::holds_alternative<Refusal>(decode_greeting(bytes)));
+    raft::Identity malformed = node1;
+    malformed.node.text = id;
+    encode_hello(make_hello(malformed, {"node0"}), bytes);
+    CHECK(std::holds_alternative<HandshakeError>(decode_hello(bytes)));
   }
 }
 
 TEST_CASE("a greeting is accepted from a member, and from a server not known yet") {
-  CHECK(answer_to(node1, {"node0"}) == "accepted");
-  Identity joiner = node1;
+  CHECK(hello_result(node1, {"node0"}) == "accepted");
+  raft::Identity joiner = node1;
   joiner.node = {"node7"};
-  CHECK(answer_to(joiner, {"node0"}) == "accepted");
+  CHECK(hello_result(joiner, {"node0"}) == "accepted");
 }
 
 TEST_CASE("M16: only what is counted has to come from the directory that is a member") {
-  const auto counts = [](const MessageBody& body, const NodeId& from, DirectoryId directory) {
-    return !counts_for_nothing(body, from, directory, both());
-  };
-  for (const MessageBody& body : {MessageBody(AppendReply{}), MessageBody(VoteReply{})}) {
-    CHECK(counts(body, {"node1"}, {11}));
-    CHECK(counts(body, {"node1"}, {}));
-    CHECK(counts(body, {"node7"}, {70}));
-    CHECK_FALSE(counts(body, {"node1"}, {12}));
+  const auto is_counted =
+      [](const raft::MessageBody& body, const NodeId& from, StorageId storage_id) {
+        return !is_ack_from_replaced_member(body, from, storage_id, two_members());
+      };
+  for (const raft::MessageBody& body :
+       {raft::MessageBody(raft::AppendReply{}), raft::MessageBody(raft::VoteReply{})}) {
+    CHECK(is_counted(body, {"node1"}, {11}));
+    CHECK(is_counted(body, {"node1"}, {}));
+    CHECK(is_counted(body, {"node7"}, {70}));
+    CHECK_FALSE(is_counted(body, {"node1"}, {12}));
   }
-  for (const MessageBody& body : {MessageBody(AppendRequest{}),
-                                  MessageBody(VoteRequest{}),
-                                  MessageBody(TimeoutNow{}),
-                                  MessageBody(ForwardRequest{}),
-                                  MessageBody(ForwardReply{})}) {
-    CHECK(counts(body, {"node1"}, {12}));
+  for (const raft::MessageBody& body : {raft::MessageBody(raft::AppendRequest{}),
+                                        raft::MessageBody(raft::VoteRequest{}),
+                                        raft::MessageBody(raft::TimeoutNow{}),
+                                        raft::MessageBody(raft::ForwardRequest{}),
+                                        raft::MessageBody(raft::ForwardReply{})}) {
+    CHECK(is_counted(body, {"node1"}, {12}));
   }
 }
 
 TEST_CASE("M15: a greeting is refused with a sentence that names both sides") {
-  Identity foreign = node1;
-  foreign.cluster = {"B"};
-  CHECK(answer_to(foreign, {"node0"}) ==
+  raft::Identity other_cluster = node1;
+  other_cluster.cluster = {"B"};
+  CHECK(hello_result(other_cluster, {"node0"}) ==
         "node1 belongs to cluster B, but node0 to cluster A, and both keep running; if node0 "
         "merely reuses the address of a member of the other cluster, give it another -raddr; if it "
         "is that member, start it with -join and a new, empty data directory");
-  CHECK(answer_to(foreign, {"node2"}) ==
+  CHECK(hello_result(other_cluster, {"node2"}) ==
         "node1 belongs to cluster B, but node0 to cluster A; check the addresses");
-  CHECK(answer_to(node1, {"node2"}) == "node1 expected node2, but found node0 at its address");
-  CHECK(answer_to(node0, {"node0"}) == "two servers have the ID node0; give each its own -id");
+  CHECK(hello_result(node1, {"node2"}) == "node1 expected node2, but found node0 at its address");
+  CHECK(hello_result(node0, {"node0"}) == "two servers have the ID node0; give each its own -id");
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
-namespace graftd {
+namespace graftd::peers {
 
 using namespace peer_test;
 
 TEST_CASE("random bytes close the connection and disturb nobody") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0));
-  Server b(loop, identity(1));
-  connect({&a, &b});
+  TestPeer a(loop, peer_identity(0));
+  TestPeer b(loop, peer_identity(1));
+  connect_all({&a, &b});
   Random random(1);
   for (int i = 0; i < 100; ++i) {
     std::string garbage(frame_header_bytes + random.below(3000), '\0');
@@ -27,75 +27,75 @@ TEST_CASE("random bytes close the connection and disturb nobody") {
     RawPeer raw(loop, a.network.port());
     raw.write(i == 0 ? "GET / HTTP/1.1\r\nHost: node0\r\n\r\n" : garbage);
     REQUIRE(run_until(loop, [&] { return raw.closed(); }));
-    CHECK(raw.got.empty());
+    CHECK(raw.received.empty());
   }
-  b.send(name(0), 1);
+  b.send(node_id(0), 1);
   CHECK(run_until(loop, [&] { return a.received.size() == 1; }));
-  CHECK(a.links == std::vector<std::string>{"node1 up"});
-  CHECK(a.network.figures().turned_away == 100);
-  CHECK(b.network.figures().turned_away == 0);
+  CHECK(a.link_events == std::vector<std::string>{"node1 up"});
+  CHECK(a.network.stats().rejected_connections == 100);
+  CHECK(b.network.stats().rejected_connections == 0);
 }
 
 TEST_CASE("a frame that is no greeting is answered with a sentence, then closed") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0));
+  TestPeer a(loop, peer_identity(0));
   RawPeer raw(loop, a.network.port());
   std::string frame;
   append_frame("hello", frame);
   raw.write(frame);
   REQUIRE(run_until(loop, [&] { return raw.closed(); }));
-  CHECK(raw.got.find("the data received is not a peer handshake") != std::string::npos);
+  CHECK(raw.received.find("the data received is not a peer handshake") != std::string::npos);
 }
 
 TEST_CASE("garbage after the greeting closes the link and is told") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0));
+  TestPeer a(loop, peer_identity(0));
   RawPeer raw(loop, a.network.port());
-  raw.greet(greeting_from(identity(1), name(0)));
-  REQUIRE(run_until(loop, [&] { return a.told("node1 up"); }));
+  raw.send_hello(make_hello(peer_identity(1), node_id(0)));
+  REQUIRE(run_until(loop, [&] { return a.saw_link_event("node1 up"); }));
   std::string frame;
   append_frame("no message", frame);
   raw.write(frame);
   REQUIRE(run_until(loop, [&] { return raw.closed(); }));
-  CHECK(a.told("node1 down: the peer sent an invalid message"));
+  CHECK(a.saw_link_event("node1 down: the peer sent an invalid message"));
   CHECK(a.received.empty());
 }
 
 TEST_CASE("who does not greet in time is closed") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0), quick());
+  TestPeer a(loop, peer_identity(0), fast_limits());
   RawPeer raw(loop, a.network.port());
   raw.write("gra");
   const auto before = Clock::now();
   REQUIRE(run_until(loop, [&] { return raw.closed(); }));
   CHECK(Clock::now() - before >= 150ms);
-  CHECK(a.links.empty());
+  CHECK(a.link_events.empty());
 }
 
 TEST_CASE("silent connections are bounded and do not keep peers out") {
   boost::asio::io_context loop;
-  PeerLimits limits;
-  limits.strangers_max = 4;
-  Server a(loop, identity(0), limits);
+  Limits limits;
+  limits.non_member_links_max = 4;
+  TestPeer a(loop, peer_identity(0), limits);
   std::vector<std::unique_ptr<RawPeer>> idle;
   for (int i = 0; i < 20; ++i) {
     idle.push_back(std::make_unique<RawPeer>(loop, a.network.port()));
   }
-  const auto open = [&] {
+  const auto count_open = [&] {
     return std::count_if(idle.begin(), idle.end(), [](const auto& raw) { return !raw->closed(); });
   };
-  REQUIRE(run_until(loop, [&] { return open() == 4; }));
+  REQUIRE(run_until(loop, [&] { return count_open() == 4; }));
   for (int i = 1; i <= 6; ++i) {
     idle.push_back(std::make_unique<RawPeer>(loop, a.network.port()));
-    idle.back()->greet(greeting_from(identity(i), name(0)));
+    idle.back()->send_hello(make_hello(peer_identity(i), node_id(0)));
   }
-  REQUIRE(run_until(loop, [&] { return a.links.size() == 6; }));
-  CHECK(a.told("node5 refused: node0 already has 4 connections from non-members"));
-  Server member(loop, identity(9));
-  Configuration configuration = configuration_of({&a, &member});
+  REQUIRE(run_until(loop, [&] { return a.link_events.size() == 6; }));
+  CHECK(a.saw_link_event("node5 refused: node0 already has 4 connections from non-members"));
+  TestPeer member(loop, peer_identity(9));
+  Configuration configuration = make_configuration({&a, &member});
   a.network.set_configuration(configuration);
   member.network.set_configuration(configuration);
-  member.send(name(0), 1);
+  member.send(node_id(0), 1);
   CHECK(run_until(loop, [&] { return a.received.size() == 1; }));
 }
 
@@ -103,11 +103,11 @@ TEST_CASE("G7: a peer that does not read costs no more than its queue") {
   boost::asio::io_context loop;
   tcp::acceptor acceptor(loop, tcp::endpoint(loopback, 0));
   acceptor.non_blocking(true);
-  PeerLimits limits;
+  Limits limits;
   limits.queue_messages_max = 100;
-  Server a(loop, identity(0), limits);
+  TestPeer a(loop, peer_identity(0), limits);
   Configuration configuration;
-  add(configuration, name(1), acceptor.local_endpoint().port(), {});
+  add_member(configuration, node_id(1), acceptor.local_endpoint().port(), {});
   a.network.set_configuration(configuration);
   tcp::socket peer(loop);
   boost::system::error_code error;
@@ -115,32 +115,33 @@ TEST_CASE("G7: a peer that does not read costs no more than its queue") {
     acceptor.accept(peer, error);
     return !error;
   }));
-  std::string answer;
-  const std::size_t start = begin_frame(answer);
-  encode_answer({.node = name(1)}, answer);
-  finish_frame(answer, start);
-  boost::asio::write(peer, boost::asio::buffer(answer));
+  std::string response;
+  const std::size_t start = begin_frame(response);
+  encode_hello_response({.node = node_id(1)}, response);
+  finish_frame(response, start);
+  boost::asio::write(peer, boost::asio::buffer(response));
   std::uint64_t number = 0;
   REQUIRE(run_until(loop, [&] {
-    a.send(name(1), ++number, append_of(100000));
-    return a.drops("queue-full") == 50;
+    a.send(node_id(1), ++number, make_append(100000));
+    return a.count_drops("queue-full") == 50;
   }));
   CHECK(number < 2000);
-  CHECK(a.drops("queue-full") == a.dropped.size());
+  CHECK(a.count_drops("queue-full") == a.dropped.size());
 }
 
 TEST_CASE("G7: a queue is bounded in messages and bytes, but takes one message of any size") {
-  Message message{.from = name(0), .to = name(1), .id = {}, .hlc = {}, .term = {}, .body = {}};
-  PeerQueue queue(3, 2000);
+  raft::Message message{
+      .from = node_id(0), .to = node_id(1), .id = {}, .hlc = {}, .term = {}, .body = {}};
+  SendQueue queue(3, 2000);
   for (int i = 0; i < 3; ++i) {
     CHECK(queue.push(message));
   }
   CHECK_FALSE(queue.push(message));
-  CHECK(queue.take().size() == 3);
+  CHECK(queue.drain().size() == 3);
   CHECK(queue.bytes() == 0);
-  message.body = append_of(5000);
+  message.body = make_append(5000);
   CHECK(queue.push(message));
-  message.body = append_of(1);
+  message.body = make_append(1);
   CHECK_FALSE(queue.push(message));
   std::string frames;
   queue.encode(frames, 1);
@@ -151,33 +152,35 @@ TEST_CASE("G7: a queue is bounded in messages and bytes, but takes one message o
 
 TEST_CASE("G7: keys and values of transactions, listings and leases count in a queue, too") {
   const std::string value(5000, 'v');
-  KeyTransaction put;
-  put.then = {KeyValue{"k", value}};
-  Listing listing;
-  listing.cells.emplace_back().versioned.value = value;
-  Decided decided;
-  decided.decision.results = {listing};
-  Decided deeper;
-  deeper.decision.results = {InnerDecision{{decided.decision}}};
-  TransactionRequest request;
-  request.transaction = put;
-  TransactionRequest reading;
-  reading.transaction.then = {ReadKeys{.keys = {.from = "a", .to = value}}};
-  TransactionRequest erasing;
-  erasing.transaction.otherwise = {EraseKeys{.keys = beginning_with(value.substr(2500))}};
-  LeasesReport leases;
+  kv::Txn put;
+  put.then_ops = {kv::PutOp{"k", value}};
+  kv::RangeResult range_result;
+  range_result.kvs.emplace_back().versioned.value = value;
+  kv::TxnResponse txn_response;
+  txn_response.result.results = {range_result};
+  kv::TxnResponse nested_response;
+  nested_response.result.results = {kv::NestedTxnResult{{txn_response.result}}};
+  kv::TxnRequest request;
+  request.txn = put;
+  kv::TxnRequest range_request;
+  range_request.txn.then_ops = {kv::RangeOp{.range = {.from = "a", .to = value}}};
+  kv::TxnRequest delete_request;
+  delete_request.txn.else_ops = {kv::DeleteRangeOp{.range = kv::prefix_range(value.substr(2500))}};
+  kv::LeasesResponse leases;
   leases.leases.emplace_back().keys = {value};
-  for (const decltype(Message::body)& body : std::vector<decltype(Message::body)>{
-           ForwardRequest{{}, encode_request(request)},
-           ForwardRequest{{}, encode_request(reading)},
-           ForwardRequest{{}, encode_request(erasing)},
-           ForwardReply{{}, {}, encode_outcome(leases)},
-           ForwardReply{{}, {}, encode_outcome(Listed{listing, {}})},
-           ForwardReply{{}, {}, encode_outcome(decided)},
-           ForwardReply{{}, {}, encode_outcome(deeper)}}) {
-    Message message{.from = name(0), .to = name(1), .id = {}, .hlc = {}, .term = {}, .body = body};
-    PeerQueue queue(3, 6000);
-    Message second = message;
+  for (const decltype(raft::Message::body)& body : std::vector<decltype(raft::Message::body)>{
+           raft::ForwardRequest{{}, replica::encode_request(request)},
+           raft::ForwardRequest{{}, replica::encode_request(range_request)},
+           raft::ForwardRequest{{}, replica::encode_request(delete_request)},
+           raft::ForwardReply{{}, {}, replica::encode_response(leases)},
+           raft::ForwardReply{
+               {}, {}, replica::encode_response(kv::RangeResponse{range_result, {}})},
+           raft::ForwardReply{{}, {}, replica::encode_response(txn_response)},
+           raft::ForwardReply{{}, {}, replica::encode_response(nested_response)}}) {
+    raft::Message message{
+        .from = node_id(0), .to = node_id(1), .id = {}, .hlc = {}, .term = {}, .body = body};
+    SendQueue queue(3, 6000);
+    raft::Message second = message;
     CHECK(queue.push(message));
     CHECK_FALSE(queue.push(second));
   }
@@ -185,59 +188,60 @@ TEST_CASE("G7: keys and values of transactions, listings and leases count in a q
 
 TEST_CASE("messages wait for a first connection, and are dropped when it fails") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0), quick());
+  TestPeer a(loop, peer_identity(0), fast_limits());
   std::uint16_t port = 0;
   {
     const tcp::acceptor closed_soon(loop, tcp::endpoint(loopback, 0));
     port = closed_soon.local_endpoint().port();
   }
   Configuration configuration;
-  add(configuration, name(1), port, {});
+  add_member(configuration, node_id(1), port, {});
   a.network.set_configuration(configuration);
-  a.send(name(1), 1);
-  a.send(name(2), 2);
-  CHECK(a.drops("closed") == 1);
-  REQUIRE(run_until(loop, [&] { return a.drops("down") == 1; }));
+  a.send(node_id(1), 1);
+  a.send(node_id(2), 2);
+  CHECK(a.count_drops("closed") == 1);
+  REQUIRE(run_until(loop, [&] { return a.count_drops("down") == 1; }));
 }
 
 TEST_CASE("nothing is told after close") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0));
-  Server b(loop, identity(1));
-  connect({&a, &b});
-  REQUIRE(run_until(loop, [&] { return a.told("node1 up"); }));
-  a.links.clear();
+  TestPeer a(loop, peer_identity(0));
+  TestPeer b(loop, peer_identity(1));
+  connect_all({&a, &b});
+  REQUIRE(run_until(loop, [&] { return a.saw_link_event("node1 up"); }));
+  a.link_events.clear();
   a.network.close();
-  REQUIRE(run_until(loop, [&] { return b.told("node0 down"); }));
-  a.send(name(1), 1);
+  REQUIRE(run_until(loop, [&] { return b.saw_link_event("node0 down"); }));
+  a.send(node_id(1), 1);
   a.network.set_configuration({});
-  CHECK(a.links.empty());
-  CHECK(a.drops("closed") == 1);
+  CHECK(a.link_events.empty());
+  CHECK(a.count_drops("closed") == 1);
 }
 
 TEST_CASE("what a stranger says of a peer's address breaks no link") {
   boost::asio::io_context loop;
-  Server a(loop, identity(0), quick());
-  Server b(loop, identity(1), quick());
-  Server elsewhere(loop, identity(1), quick());
-  connect({&a, &b});
-  REQUIRE(run_until(loop, [&] { return a.told("node1 up") && b.told("node0 up"); }));
-  Greeting greeting = greeting_from(identity(7), name(0));
-  greeting.addresses.learn(name(1),
-                           {{}, {9}, "127.0.0.1:" + std::to_string(elsewhere.network.port()), ""});
-  RawPeer stranger(loop, a.network.port());
-  stranger.greet(greeting);
-  REQUIRE(run_until(loop, [&] { return a.told("node7 up"); }));
-  a.send(name(1), 1);
+  TestPeer a(loop, peer_identity(0), fast_limits());
+  TestPeer b(loop, peer_identity(1), fast_limits());
+  TestPeer other_address(loop, peer_identity(1), fast_limits());
+  connect_all({&a, &b});
+  REQUIRE(run_until(loop,
+                    [&] { return a.saw_link_event("node1 up") && b.saw_link_event("node0 up"); }));
+  Hello hello = make_hello(peer_identity(7), node_id(0));
+  hello.addresses.update(
+      node_id(1), {{}, {9}, "127.0.0.1:" + std::to_string(other_address.network.port()), ""});
+  RawPeer non_member(loop, a.network.port());
+  non_member.send_hello(hello);
+  REQUIRE(run_until(loop, [&] { return a.saw_link_event("node7 up"); }));
+  a.send(node_id(1), 1);
   REQUIRE(run_until(loop, [&] { return b.received.size() == 1; }));
-  CHECK(elsewhere.links.empty());
+  CHECK(other_address.link_events.empty());
   // The peer itself knows better.
-  greeting = greeting_from(identity(1, 2), name(0));
-  greeting.addresses.learn(
-      name(1), {{11}, {2}, "127.0.0.1:" + std::to_string(elsewhere.network.port()), ""});
+  hello = make_hello(peer_identity(1, 2), node_id(0));
+  hello.addresses.update(
+      node_id(1), {{11}, {2}, "127.0.0.1:" + std::to_string(other_address.network.port()), ""});
   RawPeer moved(loop, a.network.port());
-  moved.greet(greeting);
-  CHECK(run_until(loop, [&] { return elsewhere.told("node0 up"); }));
+  moved.send_hello(hello);
+  CHECK(run_until(loop, [&] { return other_address.saw_link_event("node0 up"); }));
 }
 
-}  // namespace graftd
+}  // namespace graftd::peers

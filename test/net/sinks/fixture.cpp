@@ -16,10 +16,10 @@ namespace graftd::stream_test {
 namespace {
 
 // Waits for bytes or an end; false when the server stops first.
-bool readable(int descriptor, const std::atomic<bool>& stopped) {
+bool wait_readable(int descriptor, const std::atomic<bool>& stopped) {
   while (!stopped) {
-    pollfd waiting{.fd = descriptor, .events = POLLIN, .revents = 0};
-    if (::poll(&waiting, 1, 10) > 0) {
+    pollfd poll_fd{.fd = descriptor, .events = POLLIN, .revents = 0};
+    if (::poll(&poll_fd, 1, 10) > 0) {
       return true;
     }
   }
@@ -27,28 +27,29 @@ bool readable(int descriptor, const std::atomic<bool>& stopped) {
 }
 
 // One request off the front of `buffer`: its body.
-bool take_request(std::string& buffer, std::string& body) {
-  const std::size_t head_end = buffer.find("\r\n\r\n");
-  if (head_end == std::string::npos) {
+bool extract_request(std::string& buffer, std::string& body) {
+  const std::size_t headers_end = buffer.find("\r\n\r\n");
+  if (headers_end == std::string::npos) {
     return false;
   }
-  std::string head = buffer.substr(0, head_end);
-  std::transform(head.begin(), head.end(), head.begin(), [](unsigned char c) {
+  std::string headers = buffer.substr(0, headers_end);
+  std::transform(headers.begin(), headers.end(), headers.begin(), [](unsigned char c) {
     return static_cast<char>(std::tolower(c));
   });
-  const std::size_t field = head.find("content-length: ");
-  const std::size_t length = std::stoul(head.substr(field + 16));
-  if (buffer.size() < head_end + 4 + length) {
+  const std::size_t field = headers.find("content-length: ");
+  const std::size_t length = std::stoul(headers.substr(field + 16));
+  if (buffer.size() < headers_end + 4 + length) {
     return false;
   }
-  body = buffer.substr(head_end + 4, length);
-  buffer.erase(0, head_end + 4 + length);
+  body = buffer.substr(headers_end + 4, length);
+  buffer.erase(0, headers_end + 4 + length);
   return true;
 }
 
 }  // namespace
 
-FakeVizor::FakeVizor(std::function<unsigned(std::uint64_t)> answer) : answer_(std::move(answer)) {
+FakeVizor::FakeVizor(std::function<unsigned(std::uint64_t)> choose_status)
+    : choose_status_(std::move(choose_status)) {
   listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -67,7 +68,7 @@ FakeVizor::~FakeVizor() {
   ::close(listener_);
 }
 
-void FakeVizor::appear() {
+void FakeVizor::start() {
   ::listen(listener_, 16);
   thread_ = std::thread([this] { serve(); });
 }
@@ -80,27 +81,27 @@ std::vector<std::uint64_t> FakeVizor::seqs() const {
 }
 
 void FakeVizor::serve() {
-  while (readable(listener_, stopped_)) {
+  while (wait_readable(listener_, stopped_)) {
     const int socket = ::accept(listener_, nullptr, nullptr);
-    converse(socket);
+    serve_connection(socket);
     ::close(socket);
   }
 }
 
-void FakeVizor::converse(int socket) {
+void FakeVizor::serve_connection(int socket) {
   std::string buffer;
   std::string body;
   char chunk[65536];
-  while (readable(socket, stopped_)) {
+  while (wait_readable(socket, stopped_)) {
     const ssize_t bytes = ::recv(socket, chunk, sizeof(chunk), 0);
     if (bytes <= 0) {
       return;
     }
     buffer.append(chunk, static_cast<std::size_t>(bytes));
-    while (take_request(buffer, body)) {
-      const unsigned status = answer_(++requests_);
+    while (extract_request(buffer, body)) {
+      const unsigned status = choose_status_(++requests_);
       if (status == 200 || status == hang_up) {
-        take_lines(body);
+        record_lines(body);
       }
       if (status == hang_up) {
         return;
@@ -112,83 +113,83 @@ void FakeVizor::converse(int socket) {
   }
 }
 
-void FakeVizor::take_lines(std::string_view body) {
+void FakeVizor::record_lines(std::string_view body) {
   const std::scoped_lock lock(mutex_);
-  for (const std::uint64_t seq : seqs_of(body)) {
-    if (known_.insert(seq).second) {
+  for (const std::uint64_t seq : parse_seqs(body)) {
+    if (seen_.insert(seq).second) {
       seqs_.push_back(seq);
     } else {
-      ++repeated_;
+      ++duplicates_;
     }
   }
 }
 
-std::function<void(event::TraceGap)> Gaps::listener() {
+std::function<void(event::TraceGap)> GapRecorder::listener() {
   return [this](event::TraceGap gap) {
     const std::scoped_lock lock(mutex_);
     gaps_.push_back(std::move(gap));
   };
 }
 
-std::vector<event::TraceGap> Gaps::all() const {
+std::vector<event::TraceGap> GapRecorder::all() const {
   const std::scoped_lock lock(mutex_);
   return gaps_;
 }
 
 Pipe::Pipe() {
-  if (::pipe2(ends_, O_CLOEXEC) == 0) {
-    ::fcntl(ends_[0], F_SETFL, O_NONBLOCK);
+  if (::pipe2(fds_, O_CLOEXEC) == 0) {
+    ::fcntl(fds_[0], F_SETFL, O_NONBLOCK);
   }
 }
 
 Pipe::~Pipe() {
   close_reader();
-  ::close(ends_[1]);
+  ::close(fds_[1]);
 }
 
 std::string Pipe::read() {
   std::string all;
   char chunk[65536];
   for (ssize_t bytes = 1; bytes > 0;) {
-    bytes = ::read(ends_[0], chunk, sizeof(chunk));
+    bytes = ::read(fds_[0], chunk, sizeof(chunk));
     all.append(chunk, bytes > 0 ? static_cast<std::size_t>(bytes) : 0);
   }
   return all;
 }
 
 void Pipe::close_reader() {
-  if (ends_[0] >= 0) {
-    ::close(std::exchange(ends_[0], -1));
+  if (fds_[0] >= 0) {
+    ::close(std::exchange(fds_[0], -1));
   }
 }
 
-std::function<void(const Event&, std::string&)> encode_seq(std::size_t padding) {
-  return [padding](const Event& event, std::string& out) {
+std::function<void(const event::Event&, std::string&)> encode_seq(std::size_t padding) {
+  return [padding](const event::Event& event, std::string& out) {
     out +=
         "{\"seq\":" + std::to_string(event.seq) + ",\"x\":\"" + std::string(padding, 'x') + "\"}";
   };
 }
 
-std::vector<std::uint64_t> seqs_of(std::string_view lines) {
-  constexpr std::string_view start = "{\"seq\":";
+std::vector<std::uint64_t> parse_seqs(std::string_view lines) {
+  constexpr std::string_view prefix = "{\"seq\":";
   std::vector<std::uint64_t> seqs;
-  for (std::size_t at = 0; at < lines.size();) {
-    const std::size_t end = std::min(lines.find('\n', at), lines.size());
-    const std::string_view line = lines.substr(at, end - at);
+  for (std::size_t pos = 0; pos < lines.size();) {
+    const std::size_t end = std::min(lines.find('\n', pos), lines.size());
+    const std::string_view line = lines.substr(pos, end - pos);
     std::uint64_t seq = 0;
-    if (line.starts_with(start) && line.ends_with("\"}")) {
-      std::from_chars(line.data() + start.size(), line.data() + line.size(), seq);
+    if (line.starts_with(prefix) && line.ends_with("\"}")) {
+      std::from_chars(line.data() + prefix.size(), line.data() + line.size(), seq);
     }
     seqs.push_back(seq);
-    at = end + 1;
+    pos = end + 1;
   }
   return seqs;
 }
 
-std::vector<Event> events(std::uint64_t first, std::uint64_t last) {
-  std::vector<Event> all;
+std::vector<event::Event> make_events(std::uint64_t first, std::uint64_t last) {
+  std::vector<event::Event> all;
   for (std::uint64_t seq = first; seq <= last; ++seq) {
-    Event event;
+    event::Event event;
     event.node = {"node0"};
     event.seq = seq;
     all.push_back(std::move(event));
@@ -207,9 +208,9 @@ bool eventually(const std::function<bool()>& done) {
   return true;
 }
 
-bool complete(const std::vector<std::uint64_t>& received,
-              const std::vector<event::TraceGap>& gaps,
-              std::uint64_t last) {
+bool is_accounted_for(const std::vector<std::uint64_t>& received,
+                      const std::vector<event::TraceGap>& gaps,
+                      std::uint64_t last) {
   if (!std::is_sorted(received.begin(), received.end())) {
     return false;
   }

@@ -1,8 +1,10 @@
-#include "test/net/tls/folder.hpp"
+#include "test/net/tls/temp_cert_directory.hpp"
 
 #include <doctest/doctest.h>
 
 #include <vector>
+
+using namespace graftd::tls;
 
 namespace graftd::test {
 namespace {
@@ -10,64 +12,71 @@ namespace {
 using doctest::Contains;
 
 TEST_CASE("a node does not start with a folder that the others would refuse") {
-  const Issued ours = make_authority(100);
-  const Issued good = issue(member("node0"), ours, 50);
-  const auto start = [&](const Issued& own) {
-    Folder(ours, own).open({.serves = true, .member = "node0"});
+  const KeyPair ca = create_ca(100);
+  const KeyPair good = issue_certificate(member_subject("node0"), ca, 50);
+  const auto start = [&](const KeyPair& key_pair) {
+    TempCertDirectory(ca, key_pair).open({.is_server = true, .member_id = "node0"});
   };
   CHECK_NOTHROW(start(good));
-  CHECK_THROWS_WITH(start(issue(member("node1"), ours, 50)), Contains("issued to node1"));
-  CHECK_THROWS_WITH(start(issue({"node0"}, ours, 50)), Contains("not a member certificate"));
-  CHECK_THROWS_WITH(start(issue(member("node0"), ours, -1)), Contains("expired on"));
-  CHECK_THROWS_WITH(start(issue(member("node0"), make_authority(9), 5)), Contains("would reject"));
-  CHECK_THROWS_WITH(start({good.certificate, ours.key}), Contains("does not match tls.crt"));
-  CHECK_THROWS_WITH(Folder(ours).open({.serves = true}), Contains("no tls.crt"));
-  CHECK_THROWS_WITH(Folder().open(), Contains("no ca.crt"));
+  CHECK_THROWS_WITH(start(issue_certificate(member_subject("node1"), ca, 50)),
+                    Contains("issued to node1"));
+  CHECK_THROWS_WITH(start(issue_certificate({"node0"}, ca, 50)),
+                    Contains("not a member certificate"));
+  CHECK_THROWS_WITH(start(issue_certificate(member_subject("node0"), ca, -1)),
+                    Contains("expired on"));
+  CHECK_THROWS_WITH(start(issue_certificate(member_subject("node0"), create_ca(9), 5)),
+                    Contains("would reject"));
+  CHECK_THROWS_WITH(start({good.certificate, ca.key}), Contains("does not match tls.crt"));
+  CHECK_THROWS_WITH(TempCertDirectory(ca).open({.is_server = true}), Contains("no tls.crt"));
+  CHECK_THROWS_WITH(TempCertDirectory().open(), Contains("no ca.crt"));
 }
 
 TEST_CASE("a folder that is half written changes nothing, and is told once") {
-  const Issued ours = make_authority(100);
-  const Issued next = issue(member("node0"), ours, 60);
-  const Folder folder(ours, issue(member("node0"), ours, 50));
+  const KeyPair ca = create_ca(100);
+  const KeyPair next = issue_certificate(member_subject("node0"), ca, 60);
+  const TempCertDirectory directory(ca, issue_certificate(member_subject("node0"), ca, 50));
   std::vector<std::string> warnings;
-  const auto held = folder.open({.warn = [&](const std::string& it) { warnings.push_back(it); }});
-  const auto look = [&] {
-    read_certificates_anew();
-    return held->context().get();
+  const auto certificates = directory.open(
+      {.log_warning = [&](const std::string& message) { warnings.push_back(message); }});
+  const auto reload = [&] {
+    request_reload();
+    return certificates->context().get();
   };
-  const auto before = held->context();
-  SUBCASE("the key is ahead") { folder.put("tls.key", next.key); }
-  SUBCASE("the certificate is empty") { folder.put("tls.crt", ""); }
+  const auto before = certificates->context();
+  SUBCASE("the key is ahead") { directory.write_file("tls.key", next.key); }
+  SUBCASE("the certificate is empty") { directory.write_file("tls.crt", ""); }
   SUBCASE("a second authority is cut") {
-    folder.put("ca.crt", ours.certificate + ours.certificate.substr(0, 200));
+    directory.write_file("ca.crt", ca.certificate + ca.certificate.substr(0, 200));
   }
   SUBCASE("certificate and key are gone") {
-    std::filesystem::remove(folder.path + "/tls.crt");
-    std::filesystem::remove(folder.path + "/tls.key");
+    std::filesystem::remove(directory.path + "/tls.crt");
+    std::filesystem::remove(directory.path + "/tls.key");
   }
-  CHECK((look() == before.get()));
-  CHECK((look() == before.get()));
-  folder.put("ca.crt", ours.certificate);
-  folder.put("tls.key", next.key);
-  folder.put("tls.crt", next.certificate);
-  CHECK((look() != before.get()));
+  CHECK((reload() == before.get()));
+  CHECK((reload() == before.get()));
+  directory.write_file("ca.crt", ca.certificate);
+  directory.write_file("tls.key", next.key);
+  directory.write_file("tls.crt", next.certificate);
+  CHECK((reload() != before.get()));
   CHECK(warnings.size() == 1);
 }
 
 TEST_CASE("the end is told 30 days before") {
-  const Issued ours = make_authority(100);
-  std::string said;
-  const CertificatesOptions options{.warn = [&](const std::string& it) { said += it; }};
-  Folder(ours, issue({"admin"}, ours, 31)).open(options);
-  CHECK(said.empty());
-  Folder(ours, issue({"admin"}, ours, 30)).open(options);
-  CHECK(said.find("tls.crt expires in 30 days") != std::string::npos);
+  const KeyPair ca = create_ca(100);
+  std::string warnings;
+  const CertificatesOptions options{
+      .log_warning = [&](const std::string& message) { warnings += message; }};
+  TempCertDirectory(ca, issue_certificate({"admin"}, ca, 31)).open(options);
+  CHECK(warnings.empty());
+  TempCertDirectory(ca, issue_certificate({"admin"}, ca, 30)).open(options);
+  CHECK(warnings.find("tls.crt expires in 30 days") != std::string::npos);
 }
 
 TEST_CASE("no certificate outlasts its authority") {
-  const Issued ours = make_authority(10);
-  const auto both = read_certificates(ours.certificate + issue({"a"}, ours, 99).certificate, "");
-  CHECK(both.at(0).end == both.at(1).end);
+  const KeyPair ca = create_ca(10);
+  const auto both =
+      parse_certificates(ca.certificate + issue_certificate({"a"}, ca, 99).certificate, "");
+  CHECK(both.at(0).not_after == both.at(1).not_after);
 }
 
 }  // namespace

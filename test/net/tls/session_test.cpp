@@ -1,6 +1,6 @@
 #include "net/tls/session.hpp"
 
-#include "test/net/tls/folder.hpp"
+#include "test/net/tls/temp_cert_directory.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,23 +8,25 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+using namespace graftd::tls;
+
 namespace graftd::test {
 namespace {
 
-struct Side {
-  ~Side() { close(socket); }
+struct TestEndpoint {
+  ~TestEndpoint() { close(socket); }
 
   bool receive() {
-    const std::span<char> space = session.space();
+    const std::span<char> space = session.input_buffer();
     const ssize_t size = recv(socket, space.data(), space.size(), MSG_DONTWAIT);
-    session.filled(size > 0 ? static_cast<std::size_t>(size) : 0);
+    session.commit_input(size > 0 ? static_cast<std::size_t>(size) : 0);
     return size > 0;
   }
 
   void step() {
-    if (!done) {
+    if (!handshake_result) {
       receive();
-      done = session.shake_hands();
+      handshake_result = session.handshake();
       session.flush(socket);
     }
   }
@@ -32,119 +34,126 @@ struct Side {
   // All that has come, in pieces that fit no record.
   std::string read() {
     std::string text;
-    std::array<char, 1001> part{};
+    std::array<char, 1001> buffer{};
     do {
-      while (const std::size_t size = session.read(part).size) {
-        text.append(part.data(), size);
+      while (const std::size_t size = session.read(buffer).size) {
+        text.append(buffer.data(), size);
       }
     } while (receive());
     return text;
   }
 
-  bool refuses(const std::string& why) const {
-    return done && done->end == Handshake::End::refused && done->why.find(why) != std::string::npos;
+  bool rejected_with(const std::string& reason) const {
+    return handshake_result && handshake_result->status == HandshakeResult::Status::rejected &&
+           handshake_result->reason.find(reason) != std::string::npos;
   }
 
-  TlsSession session;
+  Session session;
   int socket = -1;
-  std::optional<Handshake> done{};
+  std::optional<HandshakeResult> handshake_result{};
 };
 
-struct Meeting {
-  Meeting(const Folder& caller,
-          const Folder& called,
-          TlsRole role = TlsRole::server,
-          const std::string& host = "127.0.0.1")
-      : client{{caller.open(),
-                is_between_members(role) ? TlsRole::calling_member : TlsRole::client,
-                host}},
-        server{{called.open(), role}} {
-    std::array<int, 2> ends{};
-    REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) == 0);
-    client.socket = ends[0];
-    server.socket = ends[1];
-    for (int turn = 0; turn < 5; ++turn) {
+struct ConnectedPair {
+  ConnectedPair(const TempCertDirectory& client_certs,
+                const TempCertDirectory& server_certs,
+                Role role = Role::server,
+                const std::string& host = "127.0.0.1")
+      : client{{client_certs.open(), is_peer_role(role) ? Role::peer_client : Role::client, host}},
+        server{{server_certs.open(), role}} {
+    std::array<int, 2> fds{};
+    REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, fds.data()) == 0);
+    client.socket = fds[0];
+    server.socket = fds[1];
+    for (int round = 0; round < 5; ++round) {
       client.step();
       server.step();
     }
-    REQUIRE((client.done && server.done));
+    REQUIRE((client.handshake_result && server.handshake_result));
   }
 
-  Side client;
-  Side server;
+  TestEndpoint client;
+  TestEndpoint server;
 };
 
-struct Parties {
-  Issued ours = make_authority(100);
-  Folder node0{ours, issue(member("node0"), ours, 50)};
-  Folder admin{ours, issue({"admin"}, ours, 50)};
-  Folder anybody{ours};
+struct TlsFixture {
+  KeyPair ca = create_ca(100);
+  TempCertDirectory node0{ca, issue_certificate(member_subject("node0"), ca, 50)};
+  TempCertDirectory admin{ca, issue_certificate({"admin"}, ca, 50)};
+  TempCertDirectory anonymous{ca};
 };
 
-TEST_CASE_FIXTURE(Parties, "a server learns who showed a certificate, and needs none") {
-  const Meeting known(admin, node0);
-  CHECK(known.server.done->certified->name == "admin");
-  CHECK_FALSE(known.server.done->certified->member);
-  CHECK(known.client.done->certified->member);
-  const Meeting unknown(anybody, node0);
-  CHECK(unknown.server.done->end == Handshake::End::secured);
-  CHECK((unknown.server.done->certified == nullptr));
-  CHECK(Meeting(anybody, node0, TlsRole::closed_server).server.refuses("certificate"));
+TEST_CASE_FIXTURE(TlsFixture, "a server learns who showed a certificate, and needs none") {
+  const ConnectedPair authenticated(admin, node0);
+  CHECK(authenticated.server.handshake_result->peer_identity->name == "admin");
+  CHECK_FALSE(authenticated.server.handshake_result->peer_identity->is_member);
+  CHECK(authenticated.client.handshake_result->peer_identity->is_member);
+  const ConnectedPair unauthenticated(anonymous, node0);
+  CHECK(unauthenticated.server.handshake_result->status == HandshakeResult::Status::established);
+  CHECK((unauthenticated.server.handshake_result->peer_identity == nullptr));
+  CHECK(ConnectedPair(anonymous, node0, Role::mutual_server).server.rejected_with("certificate"));
 }
 
-TEST_CASE_FIXTURE(Parties, "a wrong certificate is worse than none, and its holder is told") {
-  CHECK(Meeting({ours, issue({"admin"}, make_authority(9), 5)}, node0)
-            .server.refuses("issued by a CA that is not in ca.crt"));
-  Meeting late({ours, issue({"admin"}, ours, -1)}, node0);
-  CHECK(late.server.refuses("expired"));
-  CHECK(late.client.read().empty());
-  CHECK(late.client.session.late_refusal().find("expired") != std::string::npos);
+TEST_CASE_FIXTURE(TlsFixture, "a wrong certificate is worse than none, and its holder is told") {
+  CHECK(ConnectedPair({ca, issue_certificate({"admin"}, create_ca(9), 5)}, node0)
+            .server.rejected_with("issued by a CA that is not in ca.crt"));
+  ConnectedPair expired({ca, issue_certificate({"admin"}, ca, -1)}, node0);
+  CHECK(expired.server.rejected_with("expired"));
+  CHECK(expired.client.read().empty());
+  CHECK(expired.client.session.late_rejection().find("expired") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(Parties, "who has a certificate cannot make others with it") {
-  const Issued own = issue({"admin"}, ours, 50);
-  Issued forged = issue(member("node1"), own, 5);
-  forged.certificate += own.certificate;
-  CHECK(Meeting({ours, forged}, node0).server.refuses("certificate"));
+TEST_CASE_FIXTURE(TlsFixture, "who has a certificate cannot make others with it") {
+  const KeyPair client_pair = issue_certificate({"admin"}, ca, 50);
+  KeyPair forged = issue_certificate(member_subject("node1"), client_pair, 5);
+  forged.certificate += client_pair.certificate;
+  CHECK(ConnectedPair({ca, forged}, node0).server.rejected_with("certificate"));
 }
 
-TEST_CASE_FIXTURE(Parties, "a client takes only the server that it has called") {
-  CHECK(
-      Meeting(admin, node0, TlsRole::server, "10.0.0.1").client.refuses("not valid for 10.0.0.1"));
-  CHECK(Meeting(admin, node0, TlsRole::server, "node0").client.refuses("not valid for node0"));
-  CHECK(Meeting(Folder(make_authority(9)), node0)
-            .client.refuses("issued by a CA that is not in ca.crt"));
+TEST_CASE_FIXTURE(TlsFixture, "a client takes only the server that it has called") {
+  CHECK(ConnectedPair(admin, node0, Role::server, "10.0.0.1")
+            .client.rejected_with("not valid for 10.0.0.1"));
+  CHECK(ConnectedPair(admin, node0, Role::server, "node0")
+            .client.rejected_with("not valid for node0"));
+  CHECK(ConnectedPair(TempCertDirectory(create_ca(9)), node0)
+            .client.rejected_with("issued by a CA that is not in ca.crt"));
 }
 
-TEST_CASE_FIXTURE(Parties, "members take only members, in both directions") {
-  const Folder vizor(ours, issue({"node1", Holder::Kind::server, {"127.0.0.1"}}, ours, 50));
-  CHECK(Meeting(node0, node0, TlsRole::called_member).server.done->certified->member);
-  CHECK(Meeting(admin, node0, TlsRole::called_member).server.refuses("not a member certificate"));
-  CHECK(Meeting(anybody, node0, TlsRole::called_member).server.refuses("certificate"));
-  CHECK(Meeting(node0, vizor, TlsRole::called_member).client.refuses("not a member certificate"));
+TEST_CASE_FIXTURE(TlsFixture, "members take only members, in both directions") {
+  const TempCertDirectory vizor(
+      ca, issue_certificate({"node1", Subject::Kind::server, {"127.0.0.1"}}, ca, 50));
+  CHECK(ConnectedPair(node0, node0, Role::peer_server)
+            .server.handshake_result->peer_identity->is_member);
+  CHECK(ConnectedPair(admin, node0, Role::peer_server)
+            .server.rejected_with("not a member certificate"));
+  CHECK(ConnectedPair(anonymous, node0, Role::peer_server).server.rejected_with("certificate"));
+  CHECK(ConnectedPair(node0, vizor, Role::peer_server)
+            .client.rejected_with("not a member certificate"));
 }
 
-TEST_CASE_FIXTURE(Parties, "more than a socket takes arrives whole and once") {
-  Meeting both(admin, node0);
-  std::string all;
-  while (all.size() < 3'000'000) {
-    all += std::to_string(all.size());
+TEST_CASE_FIXTURE(TlsFixture, "more than a socket takes arrives whole and once") {
+  ConnectedPair connection(admin, node0);
+  std::string sent;
+  while (sent.size() < 3'000'000) {
+    sent += std::to_string(sent.size());
   }
-  std::string came;
-  for (std::string_view rest = all; !rest.empty(); came += both.server.read()) {
-    const std::array parts = {rest.substr(0, rest.size() / 50), rest.substr(rest.size() / 50)};
-    rest.remove_prefix(both.client.session.write(both.client.socket, parts).size);
+  std::string received;
+  for (std::string_view remaining = sent; !remaining.empty();
+       received += connection.server.read()) {
+    const std::array buffers = {remaining.substr(0, remaining.size() / 50),
+                                remaining.substr(remaining.size() / 50)};
+    remaining.remove_prefix(
+        connection.client.session.write(connection.client.socket, buffers).size);
   }
-  CHECK((came == all));
+  CHECK((received == sent));
 }
 
-TEST_CASE_FIXTURE(Parties, "bytes that somebody slips in end the connection") {
-  Meeting both(admin, node0);
+TEST_CASE_FIXTURE(TlsFixture, "bytes that somebody slips in end the connection") {
+  ConnectedPair connection(admin, node0);
   const std::string record = std::string("\x17\x03\x03\x00\x20", 5) + std::string(32, 'x');
-  REQUIRE(send(both.client.socket, record.data(), record.size(), 0) > 0);
-  CHECK(both.server.read().empty());
-  std::array<char, 1> part{};
-  CHECK(both.server.session.read(part).error.value() == EPROTO);
+  REQUIRE(send(connection.client.socket, record.data(), record.size(), 0) > 0);
+  CHECK(connection.server.read().empty());
+  std::array<char, 1> buffer{};
+  CHECK(connection.server.session.read(buffer).error.value() == EPROTO);
 }
 
 }  // namespace

@@ -16,33 +16,33 @@ namespace graftd::sim {
 namespace {
 
 // SQLite knows one set of files a process, and tells its functions nothing but a path.
-struct World {
+struct VfsState {
   std::map<std::string, MemoryDisk*> disks;
-  std::uint64_t mounted = 0;
+  std::uint64_t mount_count = 0;
   Random random{0};
 };
 
-World& world() {
-  static World the_world;
-  return the_world;
+VfsState& vfs_state() {
+  static VfsState state;
+  return state;
 }
 
-struct Place {
+struct FileLocation {
   MemoryDisk* disk;
   std::string name;
 };
 
-std::optional<Place> place_of(const char* path) {
+std::optional<FileLocation> resolve_path(const char* path) {
   const std::string text = path == nullptr ? "" : path;
   const std::size_t slash = text.rfind('/');
   if (slash == std::string::npos) {
     return std::nullopt;
   }
-  const auto found = world().disks.find(text.substr(0, slash));
-  if (found == world().disks.end()) {
+  const auto found = vfs_state().disks.find(text.substr(0, slash));
+  if (found == vfs_state().disks.end()) {
     return std::nullopt;
   }
-  return Place{found->second, text.substr(slash + 1)};
+  return FileLocation{found->second, text.substr(slash + 1)};
 }
 
 // What SQLite allocates.
@@ -52,61 +52,63 @@ struct OpenMemoryFile {
   MemoryDisk::FilePointer file;
 };
 
-OpenMemoryFile& file_of(sqlite3_file* base) { return *reinterpret_cast<OpenMemoryFile*>(base); }
+OpenMemoryFile& to_open_file(sqlite3_file* base) {
+  return *reinterpret_cast<OpenMemoryFile*>(base);
+}
 
-int code_of(MemoryDisk::Answer answer, int failure) {
-  switch (answer) {
-    case MemoryDisk::Answer::done:
+int to_sqlite_code(MemoryDisk::IoResult result, int failure) {
+  switch (result) {
+    case MemoryDisk::IoResult::ok:
       return SQLITE_OK;
-    case MemoryDisk::Answer::no_space:
+    case MemoryDisk::IoResult::no_space:
       return SQLITE_FULL;
-    case MemoryDisk::Answer::failed:
+    case MemoryDisk::IoResult::failed:
       return failure;
   }
   return failure;
 }
 
 int memory_close(sqlite3_file* base) {
-  file_of(base).~OpenMemoryFile();
+  to_open_file(base).~OpenMemoryFile();
   return SQLITE_OK;
 }
 
-int memory_read(sqlite3_file* base, void* into, int size, sqlite3_int64 offset) {
-  const OpenMemoryFile& open = file_of(base);
-  if (open.disk->is_dead()) {
+int memory_read(sqlite3_file* base, void* out, int size, sqlite3_int64 offset) {
+  const OpenMemoryFile& handle = to_open_file(base);
+  if (handle.disk->is_dead()) {
     return SQLITE_IOERR_READ;
   }
-  const std::string& bytes = open.file->bytes;
+  const std::string& bytes = handle.file->bytes;
   const auto from = std::min(static_cast<std::size_t>(offset), bytes.size());
-  const auto wanted = static_cast<std::size_t>(size);
-  const std::size_t there = std::min(wanted, bytes.size() - from);
-  std::memcpy(into, bytes.data() + from, there);
-  std::memset(static_cast<char*>(into) + there, 0, wanted - there);
-  return there == wanted ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
+  const auto requested = static_cast<std::size_t>(size);
+  const std::size_t available = std::min(requested, bytes.size() - from);
+  std::memcpy(out, bytes.data() + from, available);
+  std::memset(static_cast<char*>(out) + available, 0, requested - available);
+  return available == requested ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
 }
 
 int memory_write(sqlite3_file* base, const void* bytes, int size, sqlite3_int64 offset) {
-  const OpenMemoryFile& open = file_of(base);
-  return code_of(open.disk->write(*open.file,
-                                  static_cast<std::size_t>(offset),
-                                  static_cast<const char*>(bytes),
-                                  static_cast<std::size_t>(size)),
-                 SQLITE_IOERR_WRITE);
+  const OpenMemoryFile& handle = to_open_file(base);
+  return to_sqlite_code(handle.disk->write(*handle.file,
+                                           static_cast<std::size_t>(offset),
+                                           static_cast<const char*>(bytes),
+                                           static_cast<std::size_t>(size)),
+                        SQLITE_IOERR_WRITE);
 }
 
 int memory_truncate(sqlite3_file* base, sqlite3_int64 size) {
-  const OpenMemoryFile& open = file_of(base);
-  return code_of(open.disk->truncate(*open.file, static_cast<std::size_t>(size)),
-                 SQLITE_IOERR_TRUNCATE);
+  const OpenMemoryFile& handle = to_open_file(base);
+  return to_sqlite_code(handle.disk->truncate(*handle.file, static_cast<std::size_t>(size)),
+                        SQLITE_IOERR_TRUNCATE);
 }
 
 int memory_sync(sqlite3_file* base, int) {
-  const OpenMemoryFile& open = file_of(base);
-  return code_of(open.disk->sync(*open.file), SQLITE_IOERR_FSYNC);
+  const OpenMemoryFile& handle = to_open_file(base);
+  return to_sqlite_code(handle.disk->sync(*handle.file), SQLITE_IOERR_FSYNC);
 }
 
 int memory_file_size(sqlite3_file* base, sqlite3_int64* size) {
-  *size = static_cast<sqlite3_int64>(file_of(base).file->bytes.size());
+  *size = static_cast<sqlite3_int64>(to_open_file(base).file->bytes.size());
   return SQLITE_OK;
 }
 
@@ -130,64 +132,65 @@ int memory_sector_size(sqlite3_file*) { return 4096; }
 int memory_characteristics(sqlite3_file*) { return SQLITE_IOCAP_POWERSAFE_OVERWRITE; }
 
 // Without shared memory: a connection in exclusive mode needs none.
-const sqlite3_io_methods methods = {.iVersion = 1,
-                                    .xClose = memory_close,
-                                    .xRead = memory_read,
-                                    .xWrite = memory_write,
-                                    .xTruncate = memory_truncate,
-                                    .xSync = memory_sync,
-                                    .xFileSize = memory_file_size,
-                                    .xLock = memory_lock,
-                                    .xUnlock = memory_lock,
-                                    .xCheckReservedLock = memory_check_reserved_lock,
-                                    .xFileControl = memory_file_control,
-                                    .xSectorSize = memory_sector_size,
-                                    .xDeviceCharacteristics = memory_characteristics};
+const sqlite3_io_methods memory_io_methods = {.iVersion = 1,
+                                              .xClose = memory_close,
+                                              .xRead = memory_read,
+                                              .xWrite = memory_write,
+                                              .xTruncate = memory_truncate,
+                                              .xSync = memory_sync,
+                                              .xFileSize = memory_file_size,
+                                              .xLock = memory_lock,
+                                              .xUnlock = memory_lock,
+                                              .xCheckReservedLock = memory_check_reserved_lock,
+                                              .xFileControl = memory_file_control,
+                                              .xSectorSize = memory_sector_size,
+                                              .xDeviceCharacteristics = memory_characteristics};
 
-int memory_open(sqlite3_vfs*, sqlite3_filename path, sqlite3_file* base, int flags, int* opened) {
+int memory_open(
+    sqlite3_vfs*, sqlite3_filename path, sqlite3_file* base, int flags, int* out_flags) {
   base->pMethods = nullptr;
-  const std::optional<Place> place = place_of(path);
-  if (!place) {
+  const std::optional<FileLocation> location = resolve_path(path);
+  if (!location) {
     return SQLITE_CANTOPEN;
   }
-  MemoryDisk::FilePointer file = place->disk->find(place->name);
+  MemoryDisk::FilePointer file = location->disk->find(location->name);
   if (file == nullptr && (flags & SQLITE_OPEN_CREATE) == 0) {
     return SQLITE_CANTOPEN;
   }
   if (file == nullptr) {
-    file = place->disk->make(place->name);
+    file = location->disk->create(location->name);
   }
-  auto* open = new (static_cast<void*>(base)) OpenMemoryFile{};
-  open->base.pMethods = &methods;
-  open->disk = place->disk;
-  open->file = std::move(file);
-  if (opened != nullptr) {
-    *opened = flags;
+  auto* handle = new (static_cast<void*>(base)) OpenMemoryFile{};
+  handle->base.pMethods = &memory_io_methods;
+  handle->disk = location->disk;
+  handle->file = std::move(file);
+  if (out_flags != nullptr) {
+    *out_flags = flags;
   }
   return SQLITE_OK;
 }
 
 int memory_delete(sqlite3_vfs*, const char* path, int) {
-  const std::optional<Place> place = place_of(path);
-  if (!place || place->disk->find(place->name) == nullptr) {
+  const std::optional<FileLocation> location = resolve_path(path);
+  if (!location || location->disk->find(location->name) == nullptr) {
     return SQLITE_IOERR_DELETE_NOENT;
   }
-  return code_of(place->disk->remove(place->name), SQLITE_IOERR_DELETE);
+  return to_sqlite_code(location->disk->remove(location->name), SQLITE_IOERR_DELETE);
 }
 
 int memory_access(sqlite3_vfs*, const char* path, int, int* result) {
-  const std::optional<Place> place = place_of(path);
-  *result = place && place->disk->find(place->name) != nullptr ? 1 : 0;
+  const std::optional<FileLocation> location = resolve_path(path);
+  *result = location && location->disk->find(location->name) != nullptr ? 1 : 0;
   return SQLITE_OK;
 }
 
-int memory_full_pathname(sqlite3_vfs*, const char* path, int size, char* into) {
-  return sqlite3_snprintf(size, into, "%s", path) == nullptr ? SQLITE_CANTOPEN : SQLITE_OK;
+int memory_full_pathname(sqlite3_vfs*, const char* path, int size, char* out) {
+  return sqlite3_snprintf(size, out, "%s", path) == nullptr ? SQLITE_CANTOPEN : SQLITE_OK;
 }
 
-int memory_randomness(sqlite3_vfs*, int size, char* into) {
+int memory_randomness(sqlite3_vfs*, int size, char* out) {
   for (int i = 0; i < size; ++i) {
-    into[i] = static_cast<char>(world().random.below(256));
+    out[i] = static_cast<char>(vfs_state().random.below(256));
   }
   return size;
 }
@@ -205,7 +208,7 @@ int memory_last_error(sqlite3_vfs*, int, char*) { return 0; }
 
 void install_memory_vfs(std::uint64_t seed) {
   static sqlite3_vfs vfs = {};
-  world().random = Random(seed);
+  vfs_state().random = Random(seed);
   if (vfs.zName == nullptr) {
     sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
@@ -229,26 +232,28 @@ void install_memory_vfs(std::uint64_t seed) {
 }
 
 MountedDisk::MountedDisk(MemoryDisk& disk)
-    : path_("/simulated" + std::to_string(++world().mounted)) {
-  world().disks.emplace(path_, &disk);
+    : path_("/simulated" + std::to_string(++vfs_state().mount_count)) {
+  vfs_state().disks.emplace(path_, &disk);
 }
 
-MountedDisk::~MountedDisk() { world().disks.erase(path_); }
+MountedDisk::~MountedDisk() { vfs_state().disks.erase(path_); }
 
-void MemoryDirectory::check(const std::string& name, MemoryDisk::Answer answer) const {
-  switch (answer) {
-    case MemoryDisk::Answer::done:
+void MemoryDirectory::throw_on_error(const std::string& name, MemoryDisk::IoResult result) const {
+  switch (result) {
+    case MemoryDisk::IoResult::ok:
       return;
-    case MemoryDisk::Answer::no_space:
-      throw StoreError("cannot use " + path_of(name) + ": the disk is full");
-    case MemoryDisk::Answer::failed:
-      throw StoreError("cannot use " + path_of(name) + ": input/output error");
+    case MemoryDisk::IoResult::no_space:
+      throw store::StoreError("cannot use " + path_of(name) + ": the disk is full");
+    case MemoryDisk::IoResult::failed:
+      throw store::StoreError("cannot use " + path_of(name) + ": input/output error");
   }
 }
 
-bool MemoryDirectory::holds(const std::string& name) const { return disk_.find(name) != nullptr; }
+bool MemoryDirectory::contains(const std::string& name) const {
+  return disk_.find(name) != nullptr;
+}
 
-std::size_t MemoryDirectory::size_of(const std::string& name) const {
+std::size_t MemoryDirectory::file_size(const std::string& name) const {
   const MemoryDisk::FilePointer file = disk_.find(name);
   return file == nullptr ? 0 : file->bytes.size();
 }
@@ -260,23 +265,23 @@ std::optional<std::string> MemoryDirectory::read(const std::string& name,
 }
 
 void MemoryDirectory::create_empty(const std::string& name) {
-  check(name, disk_.sync(*disk_.make(name)));
+  throw_on_error(name, disk_.sync(*disk_.create(name)));
 }
 
 // The new name is durable when the directory is synced, and until then either of them is there:
 // both happen in the one call that renames.
 void MemoryDirectory::replace(const std::string& name, std::string_view bytes) {
-  const std::string fresh = name + ".new";
-  const MemoryDisk::FilePointer file = disk_.make(fresh);
-  check(fresh, disk_.write(*file, 0, bytes.data(), bytes.size()));
-  check(fresh, disk_.sync(*file));
-  rename(fresh, name);
+  const std::string temp_name = name + ".new";
+  const MemoryDisk::FilePointer file = disk_.create(temp_name);
+  throw_on_error(temp_name, disk_.write(*file, 0, bytes.data(), bytes.size()));
+  throw_on_error(temp_name, disk_.sync(*file));
+  rename(temp_name, name);
 }
 
 void MemoryDirectory::rename(const std::string& from, const std::string& to) {
-  check(to, disk_.rename(from, to));
+  throw_on_error(to, disk_.rename(from, to));
 }
 
-void MemoryDirectory::remove(const std::string& name) { check(name, disk_.remove(name)); }
+void MemoryDirectory::remove(const std::string& name) { throw_on_error(name, disk_.remove(name)); }
 
 }  // namespace graftd::sim

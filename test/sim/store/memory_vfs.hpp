@@ -28,14 +28,14 @@ class MountedDisk {
 };
 
 // The directory of a simulated server.
-class MemoryDirectory final : public DataDirectory {
+class MemoryDirectory final : public store::DataDirectory {
  public:
   // Both must outlive it.
   MemoryDirectory(MemoryDisk& disk, const MountedDisk& mounted)
-      : DataDirectory(Elsewhere{}, mounted.path()), disk_(disk) {}
+      : store::DataDirectory(InMemoryTag{}, mounted.path()), disk_(disk) {}
 
-  bool holds(const std::string& name) const override;
-  std::size_t size_of(const std::string& name) const override;
+  bool contains(const std::string& name) const override;
+  std::size_t file_size(const std::string& name) const override;
   std::optional<std::string> read(const std::string& name, std::size_t bytes_max) const override;
 
   void create_empty(const std::string& name) override;
@@ -44,7 +44,7 @@ class MemoryDirectory final : public DataDirectory {
   void remove(const std::string& name) override;
 
  private:
-  void check(const std::string& name, MemoryDisk::Answer answer) const;
+  void throw_on_error(const std::string& name, MemoryDisk::IoResult result) const;
 
   MemoryDisk& disk_;
 };

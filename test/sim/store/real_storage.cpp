@@ -16,12 +16,12 @@ namespace graftd {
 
 namespace {
 
-struct ServerStops {};
+struct ServerAborted {};
 
 }  // namespace
 
 // In the program: the end of the process.
-void stop_on_failed_write(const std::string&, const std::exception&) { throw ServerStops{}; }
+void abort_on_failed_write(const std::string&, const std::exception&) { throw ServerAborted{}; }
 
 }  // namespace graftd
 
@@ -30,214 +30,216 @@ namespace graftd::sim {
 namespace {
 
 // So few that the log is copied into its file often.
-constexpr int wal_pages_here = 20;
+constexpr int sim_wal_pages = 20;
 // So few that they are merged often.
-constexpr std::size_t runs_here = 3;
+constexpr std::size_t sim_runs_max = 3;
 
 // About what a start and two small writes call.
-constexpr std::uint64_t calls_of_a_start = 60;
-constexpr std::uint64_t calls_of_a_write = 12;
+constexpr std::uint64_t calls_per_start = 60;
+constexpr std::uint64_t calls_per_write = 12;
 
 // About after how many calls one fails, and the power is cut in the middle of what is written; 0
 // for never.
-struct Troubles {
+struct DiskFaultRates {
   std::uint64_t failure_calls = 0;
   std::uint64_t power_cut_calls = 0;
 };
 
 class RealStorage final : public Storage {
  public:
-  RealStorage(StorageSite site, const Troubles& troubles)
+  RealStorage(StorageSpec site, const DiskFaultRates& rates)
       : site_(std::move(site)),
-        chance_(site_.seed),
-        troubles_(troubles),
-        disk_(chance_.next()),
+        rng_(site_.seed),
+        rates_(rates),
+        disk_(rng_.next()),
         mounted_(disk_),
         directory_(disk_, mounted_) {}
 
-  ~RealStorage() override { disk_.end(); }
+  ~RealStorage() override { disk_.crash(); }
 
-  Opened open(const ClusterId& cluster) override;
-  std::optional<Recovered> open_damaged(const ClusterId& cluster) override;
-  WriteEnd write(const Write& write) override;
-  WriteEnd write(const StateWrite& write) override;
-  void crash(const Write* write, const StateWrite* state) override;
+  OpenResult open(const ClusterId& cluster) override;
+  std::optional<replica::RecoveredState> open_corrupted(const ClusterId& cluster) override;
+  WriteResult write(const raft::LogWrite& write) override;
+  WriteResult write(const kv::SnapshotWrite& write) override;
+  void crash(const raft::LogWrite* write, const kv::SnapshotWrite* snapshot) override;
 
-  void fill(bool full) override {
+  void set_full(bool full) override {
     full_ = full;
-    disk_.fill(full);
+    disk_.set_full(full);
   }
 
-  void calm_down() override {
-    troubles_ = {};
+  void stop_faults() override {
+    rates_ = {};
     disk_.fail_at(0);
-    disk_.end_at(0);
+    disk_.crash_at(0);
   }
 
  private:
-  std::uint64_t draw_call(std::uint64_t calls);
-  Recovered open_stores(const ClusterId& cluster);
+  std::uint64_t random_call(std::uint64_t calls);
+  replica::RecoveredState open_or_create_stores(const ClusterId& cluster);
   template <class Action>
-  WriteEnd attempt(const Action& action);
-  bool save(const StateWrite& write);
-  void close();
+  WriteResult attempt(const Action& action);
+  bool write_snapshot(const kv::SnapshotWrite& write);
+  void crash_and_restart();
 
-  StorageSite site_;
-  Chance chance_;
-  Troubles troubles_;
+  StorageSpec site_;
+  Rng rng_;
+  DiskFaultRates rates_;
   bool full_ = false;
   MemoryDisk disk_;
   MountedDisk mounted_;
   MemoryDirectory directory_;
-  std::optional<Stores> stores_;
+  std::optional<store::state::Stores> stores_;
 };
 
-Recovered RealStorage::open_stores(const ClusterId& cluster) {
-  LogStore log =
-      LogStore::exists(directory_)
-          ? LogStore::open(directory_, site_.node, site_.starts)
-          : LogStore::create(
-                directory_, {cluster, site_.node, site_.directory, site_.starts}, site_.first);
-  stores_ = with_state(directory_, std::move(log));
-  return stores_->take_recovered();
+replica::RecoveredState RealStorage::open_or_create_stores(const ClusterId& cluster) {
+  store::log::LogStore log =
+      store::log::LogStore::exists(directory_)
+          ? store::log::LogStore::open(directory_, site_.node, site_.last_incarnation)
+          : store::log::LogStore::create(
+                directory_,
+                {cluster, site_.node, site_.storage_id, site_.last_incarnation},
+                site_.initial_state);
+  stores_ = store::state::open_stores(directory_, std::move(log));
+  return stores_->release_recovered();
 }
 
 // A server does not start on a full disk, and says so (test/store/enumeration_test.cpp): somebody
 // made room for a moment.
-Storage::Opened RealStorage::open(const ClusterId& cluster) {
-  disk_.fill(false);
+Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
+  disk_.set_full(false);
   for (;;) {
-    const bool cut_off = chance_.happens(150'000);
-    if (cut_off) {
-      disk_.end_at(chance_.number(1, calls_of_a_start));
+    const bool crash_during_start = rng_.chance(150'000);
+    if (crash_during_start) {
+      disk_.crash_at(rng_.between(1, calls_per_start));
     }
-    Opened opened;
+    OpenResult opened;
     try {
-      opened.recovered = open_stores(cluster);
-    } catch (const StoreError& error) {
-      throw Broken("a server starts with what a crash left (D4)", error.what());
+      opened.recovered = open_or_create_stores(cluster);
+    } catch (const store::StoreError& error) {
+      throw InvariantViolation("a server starts with what a crash left (D4)", error.what());
     }
     opened.incarnation = stores_->log.identity().incarnation;
-    disk_.end_at(0);
-    if (!disk_.has_ended()) {
-      disk_.fail_at(draw_call(troubles_.failure_calls));
-      disk_.end_at(draw_call(troubles_.power_cut_calls));
-      disk_.fill(full_);
+    disk_.crash_at(0);
+    if (!disk_.has_crashed()) {
+      disk_.fail_at(random_call(rates_.failure_calls));
+      disk_.crash_at(random_call(rates_.power_cut_calls));
+      disk_.set_full(full_);
       return opened;
     }
-    site_.counts->add(Mark::starts_cut_off);
-    close();
+    site_.coverage->add(Counter::interrupted_starts);
+    crash_and_restart();
   }
 }
 
-std::optional<Recovered> RealStorage::open_damaged(const ClusterId& cluster) {
-  site_.counts->add(Mark::damaged);
-  disk_.fill(false);
-  disk_.rot();
-  std::optional<Recovered> found;
+std::optional<replica::RecoveredState> RealStorage::open_corrupted(const ClusterId& cluster) {
+  site_.coverage->add(Counter::corruptions);
+  disk_.set_full(false);
+  disk_.inject_corruption();
+  std::optional<replica::RecoveredState> found;
   try {
-    found = open_stores(cluster);
-    site_.counts->add(Mark::damaged_in_vain);
-  } catch (const StoreError&) {
+    found = open_or_create_stores(cluster);
+    site_.coverage->add(Counter::harmless_corruptions);
+  } catch (const store::StoreError&) {
     // Refused. Nobody tries it again.
   }
-  close();
+  crash_and_restart();
   return found;
 }
 
-std::uint64_t RealStorage::draw_call(std::uint64_t calls) {
-  return calls == 0 ? 0 : chance_.number(1, 2 * calls);
+std::uint64_t RealStorage::random_call(std::uint64_t calls) {
+  return calls == 0 ? 0 : rng_.between(1, 2 * calls);
 }
 
 // The server must not go on after a call that failed (D2).
 template <class Action>
-WriteEnd RealStorage::attempt(const Action& action) {
+WriteResult RealStorage::attempt(const Action& action) {
   bool done = false;
   try {
     done = action();
-  } catch (const ServerStops&) {
-    site_.counts->add(Mark::stopped_by_its_disk);
-    return WriteEnd::failed;
+  } catch (const ServerAborted&) {
+    site_.coverage->add(Counter::disk_error_exits);
+    return WriteResult::failed;
   }
   require(!disk_.has_failed(), "a server stops when its disk has failed (D2)", [&] {
     return site_.node.text;
   });
-  if (disk_.has_ended()) {
-    site_.counts->add(Mark::crashes_in_a_write);
-    return WriteEnd::failed;
+  if (disk_.has_crashed()) {
+    site_.coverage->add(Counter::crashes_during_write);
+    return WriteResult::failed;
   }
-  return done ? WriteEnd::done : WriteEnd::no_space;
+  return done ? WriteResult::done : WriteResult::no_space;
 }
 
-WriteEnd RealStorage::write(const Write& write) {
+WriteResult RealStorage::write(const raft::LogWrite& write) {
   return attempt([&] {
-    const bool done = stores_->log.write_if_space(write);
+    const bool done = stores_->log.try_write(write);
     if (done) {
-      stores_->log.tidy(wal_pages_here);
+      stores_->log.maybe_checkpoint(sim_wal_pages);
     }
     return done;
   });
 }
 
 // As cmd/node/state_thread does it.
-bool RealStorage::save(const StateWrite& write) {
-  if (!stores_->state.write_if_space(write)) {
+bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
+  if (!stores_->state.try_write(write)) {
     return false;
   }
-  while (stores_->state.tidy(runs_here)) {
+  while (stores_->state.run_maintenance(sim_runs_max)) {
   }
   return true;
 }
 
-WriteEnd RealStorage::write(const StateWrite& write) {
-  return attempt([&] { return save(write); });
+WriteResult RealStorage::write(const kv::SnapshotWrite& write) {
+  return attempt([&] { return write_snapshot(write); });
 }
 
-void RealStorage::crash(const Write* write, const StateWrite* state) {
+void RealStorage::crash(const raft::LogWrite* write, const kv::SnapshotWrite* snapshot) {
   if (!stores_) {
     return;
   }
-  const bool idle = write == nullptr && state == nullptr;
-  const bool may_go_on = !disk_.has_failed() && !disk_.has_ended();
-  if (idle && may_go_on && chance_.happens(250'000)) {
+  const bool idle = write == nullptr && snapshot == nullptr;
+  const bool is_healthy = !disk_.has_failed() && !disk_.has_crashed();
+  if (idle && is_healthy && rng_.chance(250'000)) {
     stores_.reset();  // stopped in good order
-    site_.counts->add(Mark::stopped_in_good_order);
+    site_.coverage->add(Counter::clean_shutdowns);
   }
-  if (!idle && may_go_on && chance_.happens(700'000)) {
-    disk_.end_at(chance_.number(1, calls_of_a_write));
-    const bool log_first = chance_.happens(500'000);
-    for (const bool log : {log_first, !log_first}) {
-      if (log && write != nullptr) {
-        attempt([&] { return stores_->log.write_if_space(*write); });
-      } else if (!log && state != nullptr) {
-        attempt([&] { return save(*state); });
+  if (!idle && is_healthy && rng_.chance(700'000)) {
+    disk_.crash_at(rng_.between(1, calls_per_write));
+    const bool log_first = rng_.chance(500'000);
+    for (const bool is_log : {log_first, !log_first}) {
+      if (is_log && write != nullptr) {
+        attempt([&] { return stores_->log.try_write(*write); });
+      } else if (!is_log && snapshot != nullptr) {
+        attempt([&] { return write_snapshot(*snapshot); });
       }
       if (disk_.has_failed()) {
         break;
       }
     }
   }
-  close();
+  crash_and_restart();
 }
 
 // Nothing that the stores do at their end is to happen.
-void RealStorage::close() {
-  disk_.end();
-  site_.counts->add(Mark::torn_by_a_crash, disk_.last_cut_tore() ? 1 : 0);
+void RealStorage::crash_and_restart() {
+  disk_.crash();
+  site_.coverage->add(Counter::torn_files, disk_.last_crash_tore_write() ? 1 : 0);
   stores_.reset();
-  disk_.start_again();
+  disk_.restart();
 }
 
 }  // namespace
 
-MakeStorage real_storage(std::uint64_t seed) {
+StorageFactory real_storage(std::uint64_t seed) {
   install_memory_vfs(seed);
-  Chance chance(seed * 0x94d049bb133111ebU + 5);
-  const Troubles troubles{
-      .failure_calls = chance.happens(500'000) ? chance.skewed(3000, 300'000) : 0,
-      .power_cut_calls = chance.happens(500'000) ? chance.skewed(1000, 100'000) : 0};
-  return [troubles](StorageSite site) -> std::unique_ptr<Storage> {
-    return std::make_unique<RealStorage>(std::move(site), troubles);
+  Rng rng(seed * 0x94d049bb133111ebU + 5);
+  const DiskFaultRates rates{
+      .failure_calls = rng.chance(500'000) ? rng.skewed(3000, 300'000) : 0,
+      .power_cut_calls = rng.chance(500'000) ? rng.skewed(1000, 100'000) : 0};
+  return [rates](StorageSpec site) -> std::unique_ptr<Storage> {
+    return std::make_unique<RealStorage>(std::move(site), rates);
   };
 }
 

@@ -8,119 +8,121 @@ namespace graftd::sim {
 
 namespace {
 
-struct Words {
-  std::string_view before;  // the name
-  std::string_view after;   // the name
-  Troubles causes;
+struct TitlePattern {
+  std::string_view prefix;  // the name
+  std::string_view suffix;  // the name
+  LeaderFaults causes;
   bool is_guess = false;
 };
 
 // The beginnings of headlines, as the design of the story has them.
-const std::vector<Words>& beginnings() {
-  static const std::vector<Words> all = {
-      {"", " was shut down.", {Trouble::told_to_end}},
-      {"", " transferred leadership to ", {Trouble::asked_to_hand_over}},
-      {"The disk of ", " is full.", {Trouble::full_disk}},
-      {"The disk of ", " became slow.", {Trouble::slow_disk}},
-      {"", " was removed on request.", {Trouble::removed}},
-      {"", " stopped.", {Trouble::killed}},
-      {"", " stopped responding.", {Trouble::killed}, true},
-      {"", " was paused", {Trouble::stood_still}},
-      {"", " was partitioned.", {Trouble::cut_off}},
-      {"", " lost contact with the other nodes.", {Trouble::cut_off}, true},
-      {"", " lost quorum.", {Trouble::too_few_left, Trouble::too_few_awake}},
+const std::vector<TitlePattern>& title_patterns() {
+  static const std::vector<TitlePattern> patterns = {
+      {"", " was shut down.", {LeaderFault::shutdown}},
+      {"", " transferred leadership to ", {LeaderFault::transfer_requested}},
+      {"The disk of ", " is full.", {LeaderFault::full_disk}},
+      {"The disk of ", " became slow.", {LeaderFault::slow_disk}},
+      {"", " was removed on request.", {LeaderFault::removed}},
+      {"", " stopped.", {LeaderFault::killed}},
+      {"", " stopped responding.", {LeaderFault::killed}, true},
+      {"", " was paused", {LeaderFault::paused}},
+      {"", " was partitioned.", {LeaderFault::partitioned}},
+      {"", " lost contact with the other nodes.", {LeaderFault::partitioned}, true},
+      {"", " lost quorum.", {LeaderFault::quorum_down, LeaderFault::quorum_stalled}},
       {"", " lost leadership.", {}},
   };
-  return all;
+  return patterns;
 }
 
 // "Two of three nodes were down."
-Troubles missing_in(std::string_view text) {
+LeaderFaults parse_quorum_loss(std::string_view text) {
   const std::size_t nodes = text.find(" nodes w");
   const std::string_view rest = nodes == std::string_view::npos ? "" : text.substr(nodes);
   const std::string_view state = rest.substr(0, rest.find('.'));
   if (state.ends_with(" down")) {
-    return {Trouble::too_few_left};  // and not only busy
+    return {LeaderFault::quorum_down};  // and not only busy
   }
   if (state.ends_with(" paused")) {
-    return {Trouble::stood_still, Trouble::too_few_awake};
+    return {LeaderFault::paused, LeaderFault::quorum_stalled};
   }
   if (state.ends_with(" partitioned")) {
-    return {Trouble::cut_off};
+    return {LeaderFault::partitioned};
   }
-  return state.ends_with(" unavailable")
-             ? Troubles{Trouble::too_few_left, Trouble::too_few_awake, Trouble::cut_off}
-             : Troubles{};
+  return state.ends_with(" unavailable") ? LeaderFaults{LeaderFault::quorum_down,
+                                                        LeaderFault::quorum_stalled,
+                                                        LeaderFault::partitioned}
+                                         : LeaderFaults{};
 }
 
 // The one word between the two; nothing when the text does not begin so.
-std::optional<std::string> name_in(std::string_view text,
-                                   std::string_view before,
-                                   std::string_view after) {
-  if (!text.starts_with(before)) {
+std::optional<std::string> match_name(std::string_view text,
+                                      std::string_view prefix,
+                                      std::string_view suffix) {
+  if (!text.starts_with(prefix)) {
     return std::nullopt;
   }
-  text.remove_prefix(before.size());
+  text.remove_prefix(prefix.size());
   const std::size_t end = std::min(text.find(' '), text.size());
   const std::string_view name = text.substr(0, end);
-  return !name.empty() && text.substr(end).starts_with(after) ? std::optional(std::string(name))
-                                                              : std::nullopt;
+  return !name.empty() && text.substr(end).starts_with(suffix) ? std::optional(std::string(name))
+                                                               : std::nullopt;
 }
 
 // The word that stands before these.
-std::string name_before(std::string_view text, std::string_view words) {
-  const std::size_t end = text.find(words);
+std::string name_before(std::string_view text, std::string_view phrase) {
+  const std::size_t end = text.find(phrase);
   if (end == std::string_view::npos) {
     return {};
   }
-  const std::size_t blank = text.substr(0, end).rfind(' ');
-  const std::size_t begin = blank == std::string_view::npos ? 0 : blank + 1;
+  const std::size_t space = text.substr(0, end).rfind(' ');
+  const std::size_t begin = space == std::string_view::npos ? 0 : space + 1;
   return std::string(text.substr(begin, end - begin));
 }
 
-std::string name_after(std::string_view text, std::string_view words) {
-  const std::size_t begin = text.find(words);
+std::string name_after(std::string_view text, std::string_view phrase) {
+  const std::size_t begin = text.find(phrase);
   if (begin == std::string_view::npos) {
     return {};
   }
-  const std::string_view rest = text.substr(begin + words.size());
+  const std::string_view rest = text.substr(begin + phrase.size());
   return std::string(rest.substr(0, rest.find_first_of(" ,.")));
 }
 
-void read_succession(std::string_view text, Claim& claim) {
-  for (const std::string_view words : {" took over after ", " was elected again after "}) {
-    claim.successor = claim.successor.empty() ? name_before(text, words) : claim.successor;
+void parse_successor(std::string_view text, Claim& claim) {
+  for (const std::string_view phrase : {" took over after ", " was elected again after "}) {
+    claim.successor = claim.successor.empty() ? name_before(text, phrase) : claim.successor;
   }
   claim.successor =
       claim.successor.empty() ? name_after(text, " transferred leadership to ") : claim.successor;
   claim.successor = claim.successor.empty() ? name_after(text, " It transferred leadership to ")
                                             : claim.successor;
-  claim.changes = !claim.successor.empty();
+  claim.leader_changed = !claim.successor.empty();
 }
 
 }  // namespace
 
-std::optional<Claim> read_claim(const std::string& headline) {
+std::optional<Claim> parse_claim(const std::string& title) {
   Claim claim;
-  claim.causes = missing_in(headline);
+  claim.causes = parse_quorum_loss(title);
   if (!claim.causes.empty()) {
-    claim.changes = headline.find("Writes were unavailable for ") != std::string::npos;
+    claim.leader_changed = title.find("Writes were unavailable for ") != std::string::npos;
     return claim;
   }
-  claim.newcomer = name_in(headline, "", " appeared with a higher term.").value_or("");
-  read_succession(headline, claim);
-  if (!claim.newcomer.empty()) {
+  claim.higher_term_node = match_name(title, "", " appeared with a higher term.").value_or("");
+  parse_successor(title, claim);
+  if (!claim.higher_term_node.empty()) {
     return claim;
   }
-  for (const Words& words : beginnings()) {
-    if (const auto name = name_in(headline, words.before, words.after)) {
-      claim.whom = *name;
-      claim.causes = words.causes;
-      claim.is_guess = words.is_guess;
-      if (words.causes.contains(Trouble::asked_to_hand_over) &&
-          !headline.ends_with(" on request.")) {
+  for (const TitlePattern& pattern : title_patterns()) {
+    if (const auto name = match_name(title, pattern.prefix, pattern.suffix)) {
+      claim.subject = *name;
+      claim.causes = pattern.causes;
+      claim.is_guess = pattern.is_guess;
+      if (pattern.causes.contains(LeaderFault::transfer_requested) &&
+          !title.ends_with(" on request.")) {
         claim.is_guess = true;
-        claim.causes = {Trouble::asked_to_hand_over, Trouble::full_disk, Trouble::told_to_end};
+        claim.causes = {
+            LeaderFault::transfer_requested, LeaderFault::full_disk, LeaderFault::shutdown};
       }
       return claim;
     }

@@ -8,49 +8,52 @@ namespace graftd::sim {
 namespace {
 
 // Whatever is over sooner costs no leader.
-constexpr Duration look_every = std::chrono::milliseconds(5);
+constexpr Duration sample_interval = std::chrono::milliseconds(5);
 
 }  // namespace
 
-Witness::Witness(Cluster& cluster, const Administrator& administrator)
+GroundTruth::GroundTruth(Cluster& cluster, const Administrator& administrator)
     : cluster_(cluster),
       administrator_(administrator),
-      lives_(cluster.nodes.size()),
-      ended_(cluster.nodes.size()),
-      spells_(cluster.nodes.size()),
-      reigns_(cluster.nodes.size()) {}
+      last_generations_(cluster.nodes.size()),
+      exited_(cluster.nodes.size()),
+      fault_intervals_(cluster.nodes.size()),
+      healthy_leaderships_(cluster.nodes.size()) {}
 
 // As long as it has led without any trouble, nothing from before can matter any more.
-Troubles Witness::why_gone(std::size_t leader, Duration at) const {
+LeaderFaults GroundTruth::faults_before_failover(std::size_t leader, Duration at) const {
   Duration from{};
-  for (const Spell& reign : reigns_[leader]) {
-    const Duration to = std::min(reign.to, at);
-    if (to - reign.from >= cluster_.plan.options.election_timeout) {
+  for (const Interval& leadership : healthy_leaderships_[leader]) {
+    const Duration to = std::min(leadership.to, at);
+    if (to - leadership.from >= cluster_.plan.options.election_timeout) {
       from = to;
     }
   }
-  return of(leader, from, at);
+  return faults_between(leader, from, at);
 }
 
-Troubles Witness::of(std::size_t server, Duration from, Duration to) const {
-  Troubles found;
-  for (std::size_t i = 0; i < troubles; ++i) {
-    const std::vector<Spell>& spells = spells_[server][i];
-    if (std::any_of(spells.begin(), spells.end(), [&](const Spell& spell) {
-          return spell.from <= to + look_every && spell.to >= from;  // it may have begun in between
+LeaderFaults GroundTruth::faults_between(std::size_t server, Duration from, Duration to) const {
+  LeaderFaults found;
+  for (std::size_t i = 0; i < leader_fault_count; ++i) {
+    const std::vector<Interval>& intervals = fault_intervals_[server][i];
+    if (std::any_of(intervals.begin(), intervals.end(), [&](const Interval& interval) {
+          return interval.from <= to + sample_interval &&
+                 interval.to >= from;  // it may have begun in between
         })) {
-      found.insert(static_cast<Trouble>(i));
+      found.insert(static_cast<LeaderFault>(i));
     }
   }
   return found;
 }
 
-std::optional<Duration> Witness::killed_unheard(std::size_t server, Duration at) const {
-  for (const Trouble trouble : {Trouble::stood_still, Trouble::cut_off}) {
-    for (const Spell& spell : spells_[server][static_cast<std::size_t>(trouble)]) {
-      const bool lasts = spell.from <= at && at <= spell.to;
-      for (const Spell& killed : spells_[server][static_cast<std::size_t>(Trouble::killed)]) {
-        if (lasts && killed.from >= at && killed.from <= spell.to + 2 * look_every) {
+std::optional<Duration> GroundTruth::killed_while_unreachable(std::size_t server,
+                                                              Duration at) const {
+  for (const LeaderFault fault : {LeaderFault::paused, LeaderFault::partitioned}) {
+    for (const Interval& interval : fault_intervals_[server][static_cast<std::size_t>(fault)]) {
+      const bool is_ongoing = interval.from <= at && at <= interval.to;
+      for (const Interval& killed :
+           fault_intervals_[server][static_cast<std::size_t>(LeaderFault::killed)]) {
+        if (is_ongoing && killed.from >= at && killed.from <= interval.to + 2 * sample_interval) {
           return killed.from;
         }
       }
@@ -59,121 +62,122 @@ std::optional<Duration> Witness::killed_unheard(std::size_t server, Duration at)
   return std::nullopt;
 }
 
-void Witness::look() {
+void GroundTruth::sample() {
   voters_ = voters();
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {
-    ended_[i] = life_that_ended(i);
+    exited_[i] = detect_exit(i);
   }
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {
-    look_at(i);
+    sample_server(i);
   }
-  cluster_.schedule.after(look_every, [this] { look(); });
+  cluster_.scheduler.after(sample_interval, [this] { sample(); });
 }
 
-void Witness::look_at(std::size_t server) {
+void GroundTruth::sample_server(std::size_t server) {
   const Node& node = *cluster_.nodes[server];
-  is_troubled_ = false;
-  const std::uint64_t life = ended_[server].value_or(node.life());
-  const bool is_told = administrator_.has_told_to_end(server, life);
-  if (is_told) {
-    note(server, Trouble::told_to_end);
+  has_fault_ = false;
+  const std::uint64_t generation = exited_[server].value_or(node.generation());
+  const bool shutdown_requested = administrator_.is_shutdown_requested(server, generation);
+  if (shutdown_requested) {
+    record_fault(server, LeaderFault::shutdown);
   }
-  if (ended_[server] && !administrator_.has_said_farewell(server, life)) {
-    note(server, Trouble::killed);
-    if (is_told) {
-      note(server, Trouble::asked_to_hand_over);  // it came no further than that
+  if (exited_[server] && !administrator_.has_emitted_stop(server, generation)) {
+    record_fault(server, LeaderFault::killed);
+    if (shutdown_requested) {
+      record_fault(server, LeaderFault::transfer_requested);  // it came no further than that
     }
   }
   if (node.paused()) {
-    note(server, Trouble::stood_still);
+    record_fault(server, LeaderFault::paused);
   }
-  count_the_others(server);
-  const Duration write_max = cluster_.plan.pace.write_max;
-  if (node.disk_blocked_until > cluster_.schedule.now() || node.pace.write_max > write_max ||
-      (node.space() != DiskSpace::none && node.waits_for_disk() > write_max)) {
-    note(server, Trouble::slow_disk);
+  sample_quorum(server);
+  const Duration write_max = cluster_.plan.latencies.write_max;
+  if (node.disk_blocked_until > cluster_.scheduler.now() || node.latencies.write_max > write_max ||
+      (node.space() != DiskSpace::none && node.pending_write_time() > write_max)) {
+    record_fault(server, LeaderFault::slow_disk);
   }
-  if (node.space() != DiskSpace::enough || node.space_told() != DiskSpace::enough) {
-    note(server, Trouble::full_disk);
+  if (node.space() != DiskSpace::enough || node.reported_space() != DiskSpace::enough) {
+    record_fault(server, LeaderFault::full_disk);
   }
   if (std::find(voters_.begin(), voters_.end(), server) == voters_.end()) {
-    note(server, Trouble::removed);
+    record_fault(server, LeaderFault::removed);
   }
-  if (administrator_.asked_to_hand_over_until() >= cluster_.schedule.now() - look_every) {
-    note(server, Trouble::asked_to_hand_over);
+  if (administrator_.last_transfer_time() >= cluster_.scheduler.now() - sample_interval) {
+    record_fault(server, LeaderFault::transfer_requested);
   }
-  if (!is_troubled_ && cluster_.checker.last_leader() == server &&
-      node.replica().status(node.now().mono).role == RoleName::leader) {
-    prolong(reigns_[server]);
+  if (!has_fault_ && cluster_.checker.last_leader() == server &&
+      node.replica().status(node.now().mono).role == RaftRole::leader) {
+    extend(healthy_leaderships_[server]);
   }
 }
 
 // Since the last look, or long ago. A life ends, and to be down is another one.
-std::optional<std::uint64_t> Witness::life_that_ended(std::size_t server) {
+std::optional<std::uint64_t> GroundTruth::detect_exit(std::size_t server) {
   const Node& node = *cluster_.nodes[server];
-  const std::uint64_t before = std::exchange(lives_[server], node.life());
+  const std::uint64_t before = std::exchange(last_generations_[server], node.generation());
   if (!node.running()) {
-    return node.life() == 0 ? 0 : node.life() - 1;
+    return node.generation() == 0 ? 0 : node.generation() - 1;
   }
-  return before != 0 && before != node.life() ? std::optional(node.life() - 2) : std::nullopt;
+  return before != 0 && before != node.generation() ? std::optional(node.generation() - 2)
+                                                    : std::nullopt;
 }
 
-bool Witness::works(std::size_t server) const {
+bool GroundTruth::is_working(std::size_t server) const {
   const Node& node = *cluster_.nodes[server];
-  return !ended_[server] && !node.paused() && node.space() != DiskSpace::none &&
-         node.disk_blocked_until <= cluster_.schedule.now();
+  return !exited_[server] && !node.paused() && node.space() != DiskSpace::none &&
+         node.disk_blocked_until <= cluster_.scheduler.now();
 }
 
 // A leader needs a majority that it hears and that hears it.
-void Witness::count_the_others(std::size_t server) {
-  std::size_t cut = 0;
-  std::size_t idle = 0;
-  std::size_t known = 0;  // of these, since they said so or are gone
+void GroundTruth::sample_quorum(std::size_t server) {
+  std::size_t partitioned = 0;
+  std::size_t unavailable = 0;
+  std::size_t down = 0;  // of these, since they said so or are gone
   for (const std::size_t other : voters_) {
     if (other == server) {
       continue;
     }
     if (cluster_.network.is_cut(server, other) || cluster_.network.is_cut(other, server)) {
-      ++cut;
-    } else if (!works(other)) {
-      ++idle;
-      known += ended_[other] ? 1U : 0U;
+      ++partitioned;
+    } else if (!is_working(other)) {
+      ++unavailable;
+      down += exited_[other] ? 1U : 0U;
     }
   }
-  if (cut > 0 && 2 * (cut + idle) >= voters_.size()) {
-    note(server, Trouble::cut_off);
+  if (partitioned > 0 && 2 * (partitioned + unavailable) >= voters_.size()) {
+    record_fault(server, LeaderFault::partitioned);
   }
-  idle += works(server) ? 0U : 1U;
-  known += ended_[server] ? 1U : 0U;
-  if (idle > 0 && 2 * (cut + idle) >= voters_.size()) {
-    const bool is_known = known > 0 && 2 * (cut + known) >= voters_.size();
-    note(server, is_known ? Trouble::too_few_left : Trouble::too_few_awake);
+  unavailable += is_working(server) ? 0U : 1U;
+  down += exited_[server] ? 1U : 0U;
+  if (unavailable > 0 && 2 * (partitioned + unavailable) >= voters_.size()) {
+    const bool is_quorum_down = down > 0 && 2 * (partitioned + down) >= voters_.size();
+    record_fault(server, is_quorum_down ? LeaderFault::quorum_down : LeaderFault::quorum_stalled);
   }
 }
 
 // As whoever led last knows them; its disk only when it is down, since that may lag behind.
-std::vector<std::size_t> Witness::voters() const {
+std::vector<std::size_t> GroundTruth::voters() const {
   const Node& leader = *cluster_.nodes[cluster_.checker.last_leader().value_or(0)];
-  const Configuration known =
+  const Configuration configuration =
       leader.running() ? leader.configuration() : leader.disk().configuration().configuration;
   std::vector<std::size_t> numbers;
-  for (const NodeId& voter : known.voters()) {
-    numbers.push_back(number_of(voter));
+  for (const NodeId& voter : configuration.voters()) {
+    numbers.push_back(node_index_of(voter));
   }
   return numbers;
 }
 
-void Witness::note(std::size_t server, Trouble trouble) {
-  is_troubled_ = true;
-  prolong(spells_[server][static_cast<std::size_t>(trouble)]);
+void GroundTruth::record_fault(std::size_t server, LeaderFault fault) {
+  has_fault_ = true;
+  extend(fault_intervals_[server][static_cast<std::size_t>(fault)]);
 }
 
-void Witness::prolong(std::vector<Spell>& spells) const {
-  const Duration now = cluster_.schedule.now();
-  if (spells.empty() || spells.back().to + look_every < now) {
-    spells.push_back({now, now});
+void GroundTruth::extend(std::vector<Interval>& intervals) const {
+  const Duration now = cluster_.scheduler.now();
+  if (intervals.empty() || intervals.back().to + sample_interval < now) {
+    intervals.push_back({now, now});
   }
-  spells.back().to = now;
+  intervals.back().to = now;
 }
 
 }  // namespace graftd::sim

@@ -2,41 +2,41 @@
 
 namespace graftd::sim {
 
-std::string_view name_of(Trouble trouble) {
-  switch (trouble) {
-    case Trouble::killed:
+std::string_view name_of(LeaderFault fault) {
+  switch (fault) {
+    case LeaderFault::killed:
       return "killed";
-    case Trouble::told_to_end:
+    case LeaderFault::shutdown:
       return "told to end";
-    case Trouble::stood_still:
+    case LeaderFault::paused:
       return "stood still";
-    case Trouble::cut_off:
+    case LeaderFault::partitioned:
       return "cut off";
-    case Trouble::slow_disk:
+    case LeaderFault::slow_disk:
       return "slow disk";
-    case Trouble::full_disk:
+    case LeaderFault::full_disk:
       return "full disk";
-    case Trouble::removed:
+    case LeaderFault::removed:
       return "removed";
-    case Trouble::asked_to_hand_over:
+    case LeaderFault::transfer_requested:
       return "asked to hand over";
-    case Trouble::too_few_left:
+    case LeaderFault::quorum_down:
       return "too few left";
-    case Trouble::too_few_awake:
+    case LeaderFault::quorum_stalled:
       return "too few awake";
   }
   return "";
 }
 
-void StoryCounts::merge(const StoryCounts& other) {
+void TimelineStats::merge(const TimelineStats& other) {
   for (std::size_t i = 0; i < causes.size(); ++i) {
     causes[i].changes += other.causes[i].changes;
-    causes[i].proved += other.causes[i].proved;
+    causes[i].proven += other.causes[i].proven;
     causes[i].likely += other.causes[i].likely;
     causes[i].unknown += other.causes[i].unknown;
   }
-  several += other.several;
-  none += other.none;
+  multiple_faults += other.multiple_faults;
+  no_fault += other.no_fault;
 }
 
 }  // namespace graftd::sim

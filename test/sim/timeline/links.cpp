@@ -11,61 +11,65 @@ using std::chrono::seconds;
 
 // As net/peers/frame.hpp has them.
 constexpr Duration redial_interval = milliseconds(10);
-constexpr Duration silence_max = seconds(5);
+constexpr Duration idle_timeout = seconds(5);
 constexpr Duration connect_timeout = seconds(3);
 
 }  // namespace
 
-void Links::look() {
+void LinkMonitor::poll() {
   const std::size_t servers = cluster_.nodes.size();
-  for (std::size_t own = 0; own < servers; ++own) {
+  for (std::size_t local = 0; local < servers; ++local) {
     for (std::size_t peer = 0; peer < servers; ++peer) {
-      if (own != peer) {
-        const bool is_cut =
-            cluster_.network.is_cut(own, peer) || cluster_.network.is_cut(peer, own);
-        look_at(*cluster_.nodes[own], *cluster_.nodes[peer], is_cut, links_[own * servers + peer]);
+      if (local != peer) {
+        const bool is_partitioned =
+            cluster_.network.is_cut(local, peer) || cluster_.network.is_cut(peer, local);
+        poll_link(*cluster_.nodes[local],
+                  *cluster_.nodes[peer],
+                  is_partitioned,
+                  links_[local * servers + peer]);
       }
     }
   }
-  cluster_.schedule.after(redial_interval, [this] { look(); });
+  cluster_.scheduler.after(redial_interval, [this] { poll(); });
 }
 
-void Links::look_at(Node& own, Node& peer, bool is_cut, Link& link) {
-  if (!own.running() || link.own_life != own.life()) {
-    link = {.own_life = own.life(), .cut_since = {}};
+void LinkMonitor::poll_link(Node& local, Node& peer, bool is_partitioned, Link& link) {
+  if (!local.running() || link.local_generation != local.generation()) {
+    link = {.local_generation = local.generation(), .partitioned_since = {}};
   }
-  if (!own.running()) {
+  if (!local.running()) {
     return;
   }
-  const Duration now = cluster_.schedule.now();
-  link.cut_since = is_cut ? std::optional(link.cut_since.value_or(now)) : std::nullopt;
-  const Duration cut_for = is_cut ? now - *link.cut_since : Duration(0);
-  const bool has_ended = !is_cut && link.peer_life != peer.life();
-  if (link.up && (has_ended || cut_for > silence_max)) {
+  const Duration now = cluster_.scheduler.now();
+  link.partitioned_since =
+      is_partitioned ? std::optional(link.partitioned_since.value_or(now)) : std::nullopt;
+  const Duration partitioned_for = is_partitioned ? now - *link.partitioned_since : Duration(0);
+  const bool peer_exited = !is_partitioned && link.peer_generation != peer.generation();
+  if (link.up && (peer_exited || partitioned_for > idle_timeout)) {
     link.up = false;
-    own.take(PeerLink{.peer = peer.id(), .up = false});
-  } else if (!link.up && !is_cut) {
-    dial(own, peer, link);
-  } else if (!link.up && cut_for > connect_timeout) {
-    tell_trouble(own, peer, "connection timeout", link);
+    local.step(raft::PeerLinkChange{.peer = peer.id(), .up = false});
+  } else if (!link.up && !is_partitioned) {
+    dial(local, peer, link);
+  } else if (!link.up && partitioned_for > connect_timeout) {
+    report_unreachable(local, peer, "connection timeout", link);
   }
 }
 
-void Links::dial(Node& own, Node& peer, Link& link) {
+void LinkMonitor::dial(Node& local, Node& peer, Link& link) {
   if (!peer.running()) {
-    tell_trouble(own, peer, "Connection refused", link);
-  } else if (!peer.paused() && !own.paused()) {
+    report_unreachable(local, peer, "Connection refused", link);
+  } else if (!peer.paused() && !local.paused()) {
     link.up = true;
-    link.trouble_told = false;
-    link.peer_life = peer.life();
-    own.take(PeerLink{.peer = peer.id(), .up = true});
+    link.error_reported = false;
+    link.peer_generation = peer.generation();
+    local.step(raft::PeerLinkChange{.peer = peer.id(), .up = true});
   }
 }
 
-void Links::tell_trouble(Node& own, const Node& peer, const char* why, Link& link) {
-  if (!std::exchange(link.trouble_told, true)) {
-    own.take(
-        Report{event::PeerConnection{.peer = peer.id(), .state = "unreachable", .error = why}});
+void LinkMonitor::report_unreachable(Node& local, const Node& peer, const char* error, Link& link) {
+  if (!std::exchange(link.error_reported, true)) {
+    local.step(replica::ExternalEvent{
+        event::PeerConnection{.peer = peer.id(), .state = "unreachable", .error = error}});
   }
 }
 

@@ -11,25 +11,25 @@ using std::chrono::milliseconds;
 
 // All that the story has words for.
 constexpr std::array known_faults = {FaultKind::crash,
-                                     FaultKind::orderly_stop,
+                                     FaultKind::clean_shutdown,
                                      FaultKind::pause,
                                      FaultKind::isolate,
                                      FaultKind::slow_disk,
                                      FaultKind::full_disk,
-                                     FaultKind::transfer,
-                                     FaultKind::halves,
+                                     FaultKind::transfer_leadership,
+                                     FaultKind::partition_halves,
                                      FaultKind::crash_all,
                                      FaultKind::remove_member,
                                      FaultKind::add_member};
 
 // Short enough that a minute has room for many elections.
-ReplicaOptions draw_options(Chance& chance) {
-  ReplicaOptions options;
-  options.election_timeout = chance.time(milliseconds(200), milliseconds(600));
-  options.heartbeat_interval = options.election_timeout / chance.number(5, 8);
-  options.disk_stall_max = options.election_timeout * chance.number(1, 2);
-  options.trace = chance.happens(500'000) ? Trace::full : Trace::core;
-  options.seed = chance.next();
+replica::Options random_options(Rng& rng) {
+  replica::Options options;
+  options.election_timeout = rng.duration(milliseconds(200), milliseconds(600));
+  options.heartbeat_interval = options.election_timeout / rng.between(5, 8);
+  options.disk_stall_timeout = options.election_timeout * rng.between(1, 2);
+  options.trace = rng.chance(500'000) ? event::TraceLevel::full : event::TraceLevel::core;
+  options.seed = rng.next();
   return options;
 }
 
@@ -37,50 +37,50 @@ ClientPlan few_clients() {
   ClientPlan clients;
   clients.clients = 2;
   clients.keys = 4;
-  clients.think_max = milliseconds(200);
+  clients.think_time_max = milliseconds(200);
   clients.timeout_min = milliseconds(500);
   clients.timeout_max = milliseconds(2000);
-  clients.gets = 300'000;
+  clients.get_ppm = 300'000;
   clients.value_bytes_max = 20;
   return clients;
 }
 
 // By the time of the next fault, whatever an earlier one brought about is over.
-void draw_times(Plan& plan, Chance& chance) {
-  const Duration election = plan.options.election_timeout;
-  const bool one_by_one = chance.happens(700'000);
-  plan.fault_length_min = chance.happens(500'000) ? 2 * election : milliseconds(1);
-  plan.fault_length_max = 6 * election;
-  plan.fault_pause_min = one_by_one ? 14 * election : milliseconds(1);
-  plan.fault_pause_max = (one_by_one ? 20 : 8) * election;
+void randomize_fault_timing(Plan& plan, Rng& rng) {
+  const Duration election_timeout = plan.options.election_timeout;
+  const bool is_sequential = rng.chance(700'000);
+  plan.fault_duration_min = rng.chance(500'000) ? 2 * election_timeout : milliseconds(1);
+  plan.fault_duration_max = 6 * election_timeout;
+  plan.fault_interval_min = is_sequential ? 14 * election_timeout : milliseconds(1);
+  plan.fault_interval_max = (is_sequential ? 20 : 8) * election_timeout;
 }
 
 }  // namespace
 
-StoryPlan draw_story_plan(std::uint64_t seed, Duration length) {
+TimelinePlan random_timeline_plan(std::uint64_t seed, Duration length) {
   static const std::vector<std::size_t> sizes{3, 3, 3, 5, 5, 4, 7};
-  Chance chance(seed * 0x2b992ddfa23249d6U + 23);
+  Rng rng(seed * 0x2b992ddfa23249d6U + 23);
   Plan plan;
   plan.seed = seed;
-  plan.called = "node";
-  plan.voters = chance.one_of(sizes);
-  plan.options = draw_options(chance);
-  plan.pace = {.write_min = Duration(50),
-               .write_max = chance.time(Duration(100), milliseconds(5)),
-               .state_write_max = milliseconds(10),
-               .gather_max = {}};
+  plan.node_id_prefix = "node";
+  plan.voters = rng.pick(sizes);
+  plan.options = random_options(rng);
+  plan.latencies = {.write_min = Duration(50),
+                    .write_max = rng.duration(Duration(100), milliseconds(5)),
+                    .snapshot_write_max = milliseconds(10),
+                    .batch_delay_max = {}};
   plan.network.delay_min = Duration(50);
-  plan.network.delay_max = chance.time(Duration(100), milliseconds(3));
+  plan.network.delay_max = rng.duration(Duration(100), milliseconds(3));
   plan.network.in_order = true;
-  plan.link_hints = 0;  // what links tell comes from Links
+  plan.link_notification_ppm = 0;  // what links tell comes from Links
   plan.clients = few_clients();
-  plan.clock_rate_spread = 100;
+  plan.clock_drift_ppm = 100;
   for (const FaultKind fault : known_faults) {
     plan.fault_weights[static_cast<std::size_t>(fault)] = 1;
   }
-  draw_times(plan, chance);
-  plan.length = length;
-  return {.plan = plan, .faults_told = chance.happens(300'000)};
+  randomize_fault_timing(plan, rng);
+  plan.duration = length;
+  return {.plan = plan, .emits_fault_events = rng.chance(300'000)};
 }
 
 }  // namespace graftd::sim

@@ -18,222 +18,233 @@ namespace graftd::sim {
 
 namespace {
 
-namespace story = viz::story;
-
 // As a healthy node says that it is there.
-constexpr Duration figures_interval = std::chrono::seconds(1);
+constexpr Duration stats_interval = std::chrono::seconds(1);
 
 // What comes to vizor, and what it makes of it.
-class Listener {
+class EventCollector {
  public:
-  explicit Listener(const EventLines::Tell& tell) : tell_(tell) {}
+  explicit EventCollector(const EventEmitter::LineCallback& on_event_line)
+      : on_event_line_(on_event_line) {}
 
-  void hear(const ToldLine& line);
+  void add_line(const EventLine& line);
 
   // When it was first told that a term has a leader.
-  const std::map<std::uint64_t, Duration>& reigns() const { return reigns_; }
+  const std::map<std::uint64_t, Duration>& election_times() const { return election_times_; }
 
   // Whether somebody lost the connection with this server then.
-  bool has_lost(const std::string& server, Duration from, Duration to) const;
+  bool lost_connection_to(const std::string& server, Duration from, Duration to) const;
 
-  story::Story story() const { return teller_.ended(); }
+  viz::timeline::Timeline build_timeline() const { return builder_.build_final(); }
 
  private:
-  void note_leader(const boost::json::object& event, Duration at);
-  void note_loss(const boost::json::object& event, Duration at);
+  void record_leader(const boost::json::object& event, Duration at);
+  void record_connection_loss(const boost::json::object& event, Duration at);
 
-  const EventLines::Tell& tell_;
-  story::Teller teller_{{.members = 16, .incidents = 2000, .rows = 40}};
-  std::map<std::uint64_t, Duration> reigns_;
-  std::vector<std::pair<std::string, Duration>> losses_;
+  const EventEmitter::LineCallback& on_event_line_;
+  viz::timeline::Builder builder_{{.members = 16, .incidents = 2000, .steps = 40}};
+  std::map<std::uint64_t, Duration> election_times_;
+  std::vector<std::pair<std::string, Duration>> connection_losses_;
 };
 
 // By one clock, as in vizor's record.
-void Listener::hear(const ToldLine& line) {
-  if (tell_) {
-    tell_(line);
+void EventCollector::add_line(const EventLine& line) {
+  if (on_event_line_) {
+    on_event_line_(line);
   }
   boost::json::monotonic_resource storage;
   std::optional<boost::json::value> value = viz::parse_json(line.text, &storage);
   require(value && value->is_object(), "an event line is JSON", [&] { return line.text; });
   boost::json::object& event = value->get_object();
-  event["at"] = (wall_start + line.at).count();
-  note_leader(event, line.at);
-  note_loss(event, line.at);
-  if (const std::optional<story::Sign> sign = story::read_sign(event)) {
-    teller_.take(*sign);
+  event["at"] = (default_wall_start + line.time).count();
+  record_leader(event, line.time);
+  record_connection_loss(event, line.time);
+  if (const std::optional<viz::timeline::Observation> observation =
+          viz::timeline::parse_observation(event)) {
+    builder_.add(*observation);
   }
 }
 
-void Listener::note_leader(const boost::json::object& event, Duration at) {
-  const std::string_view type = viz::text_of(event, "type");
-  const boost::json::object* d = viz::find_object(event, "d");
-  const bool is_led =
-      d != nullptr &&
-      (type == "role.change" ? viz::text_of(*d, "to") == "leader"
-                             : type == "leader.seen" && !viz::text_of(*d, "leader").empty());
-  if (is_led) {
-    const auto [reign, is_new] = reigns_.emplace(viz::number_of(event, "term").value_or(0), at);
-    reign->second = std::min(reign->second, at);
+void EventCollector::record_leader(const boost::json::object& event, Duration at) {
+  const std::string_view type = viz::get_string(event, "type");
+  const boost::json::object* data = viz::find_object(event, "d");
+  const bool has_leader =
+      data != nullptr &&
+      (type == "role.change" ? viz::get_string(*data, "to") == "leader"
+                             : type == "leader.seen" && !viz::get_string(*data, "leader").empty());
+  if (has_leader) {
+    const auto [it, is_new] = election_times_.emplace(viz::get_uint(event, "term").value_or(0), at);
+    it->second = std::min(it->second, at);
   }
 }
 
-void Listener::note_loss(const boost::json::object& event, Duration at) {
-  const boost::json::object* d = viz::find_object(event, "d");
-  if (d != nullptr && viz::text_of(event, "type") == "peer.conn" &&
-      viz::text_of(*d, "state") == "down") {
-    losses_.emplace_back(viz::text_of(*d, "peer"), at);
+void EventCollector::record_connection_loss(const boost::json::object& event, Duration at) {
+  const boost::json::object* data = viz::find_object(event, "d");
+  if (data != nullptr && viz::get_string(event, "type") == "peer.conn" &&
+      viz::get_string(*data, "state") == "down") {
+    connection_losses_.emplace_back(viz::get_string(*data, "peer"), at);
   }
 }
 
-bool Listener::has_lost(const std::string& server, Duration from, Duration to) const {
-  return std::any_of(losses_.begin(), losses_.end(), [&](const auto& loss) {
+bool EventCollector::lost_connection_to(const std::string& server,
+                                        Duration from,
+                                        Duration to) const {
+  return std::any_of(connection_losses_.begin(), connection_losses_.end(), [&](const auto& loss) {
     return loss.first == server && from <= loss.second && loss.second <= to;
   });
 }
 
-void tell_figures(Cluster& cluster) {
+void emit_stats(Cluster& cluster) {
   for (const std::unique_ptr<Node>& node : cluster.nodes) {
     if (node->running() && !node->paused()) {
-      node->take(Report{event::NodeStat{}});
+      node->step(replica::ExternalEvent{event::NodeStat{}});
     }
   }
-  cluster.schedule.after(figures_interval, [&cluster] { tell_figures(cluster); });
+  cluster.scheduler.after(stats_interval, [&cluster] { emit_stats(cluster); });
 }
 
-bool is_one_of(const Troubles& found, const Troubles& wanted) {
-  return !found.empty() && std::includes(wanted.begin(), wanted.end(), found.begin(), found.end());
+bool is_nonempty_subset(const LeaderFaults& found, const LeaderFaults& allowed) {
+  return !found.empty() &&
+         std::includes(allowed.begin(), allowed.end(), found.begin(), found.end());
 }
 
 // What ended the reign before, and how much of that anybody could know.
-void explain(Reigned& reign,
-             Duration at,
-             const StoryPlan& plan,
-             const Witness& witness,
-             const Listener& listener) {
-  constexpr Duration last_words_max = std::chrono::milliseconds(1200);
-  const std::size_t before = number_of(NodeId{reign.before});
-  reign.troubles = witness.why_gone(before, at);
+void attribute_faults(Leadership& leadership,
+                      Duration at,
+                      const TimelinePlan& plan,
+                      const GroundTruth& truth,
+                      const EventCollector& collector) {
+  constexpr Duration shutdown_duration_max = std::chrono::milliseconds(1200);
+  const std::size_t previous = node_index_of(NodeId{leadership.previous_leader});
+  leadership.faults = truth.faults_before_failover(previous, at);
   // Who is told to end hands over first: an order to do so, just before, cannot be told from that.
-  constexpr Duration at_once = std::chrono::milliseconds(200);
-  if (reign.troubles.contains(Trouble::asked_to_hand_over) &&
-      witness.of(before, at, at + at_once).contains(Trouble::told_to_end)) {
-    reign.troubles.insert(Trouble::told_to_end);
+  constexpr Duration short_window = std::chrono::milliseconds(200);
+  if (leadership.faults.contains(LeaderFault::transfer_requested) &&
+      truth.faults_between(previous, at, at + short_window).contains(LeaderFault::shutdown)) {
+    leadership.faults.insert(LeaderFault::shutdown);
   }
   // Whose disk hangs ends before its farewell is out.
-  if (reign.troubles.contains(Trouble::told_to_end) &&
-      (reign.troubles.contains(Trouble::slow_disk) ||
-       reign.troubles.contains(Trouble::full_disk))) {
-    reign.troubles.insert({Trouble::killed, Trouble::asked_to_hand_over});
+  if (leadership.faults.contains(LeaderFault::shutdown) &&
+      (leadership.faults.contains(LeaderFault::slow_disk) ||
+       leadership.faults.contains(LeaderFault::full_disk))) {
+    leadership.faults.insert({LeaderFault::killed, LeaderFault::transfer_requested});
   }
-  reign.is_told =
-      plan.faults_told && is_one_of(reign.troubles, {Trouble::killed, Trouble::stood_still});
-  const bool tells_little = plan.plan.options.trace == Trace::core && !plan.faults_told;
-  const bool stood_still = reign.troubles.contains(Trouble::stood_still);
-  reign.is_hidden = tells_little && (stood_still || reign.troubles.contains(Trouble::cut_off));
+  leadership.has_fault_event =
+      plan.emits_fault_events &&
+      is_nonempty_subset(leadership.faults, {LeaderFault::killed, LeaderFault::paused});
+  const bool has_sparse_events =
+      plan.plan.options.trace == event::TraceLevel::core && !plan.emits_fault_events;
+  const bool was_paused = leadership.faults.contains(LeaderFault::paused);
+  leadership.is_unobservable =
+      has_sparse_events && (was_paused || leadership.faults.contains(LeaderFault::partitioned));
   // Who hears too few cannot tell why; nor can who has stood still, and is back before others have
   // elected.
-  const bool is_back = !witness.of(before, at, at).contains(Trouble::stood_still);
-  if (reign.troubles.contains(Trouble::too_few_awake) || (tells_little && stood_still && is_back)) {
-    reign.plausible.insert(Trouble::cut_off);
+  const bool has_resumed = !truth.faults_between(previous, at, at).contains(LeaderFault::paused);
+  if (leadership.faults.contains(LeaderFault::quorum_stalled) ||
+      (has_sparse_events && was_paused && has_resumed)) {
+    leadership.plausible.insert(LeaderFault::partitioned);
   }
   // Who is killed while it is cut off leaves no broken connection, as if it stood still.
-  if (reign.troubles.contains(Trouble::killed) && reign.troubles.contains(Trouble::cut_off)) {
-    reign.plausible.insert(Trouble::stood_still);
+  if (leadership.faults.contains(LeaderFault::killed) &&
+      leadership.faults.contains(LeaderFault::partitioned)) {
+    leadership.plausible.insert(LeaderFault::paused);
   }
   // Who is killed before it is heard again may have been killed at once, unless a connection with
   // it stood until then.
-  const std::optional<Duration> killed = witness.killed_unheard(before, at);
-  if (killed && !listener.has_lost(reign.before, at, *killed + at_once)) {
-    reign.plausible.insert(Trouble::killed);
+  const std::optional<Duration> killed = truth.killed_while_unreachable(previous, at);
+  if (killed &&
+      !collector.lost_connection_to(leadership.previous_leader, at, *killed + short_window)) {
+    leadership.plausible.insert(LeaderFault::killed);
   }
   // An order to take over comes late to who stands still, when its reason may be over.
-  const Duration late = at - plan.plan.fault_length_max;
-  if (reign.troubles.empty() &&
-      witness.of(number_of(NodeId{reign.leader}), late, at).contains(Trouble::stood_still) &&
-      witness.of(before, late, at).contains(Trouble::full_disk)) {
-    reign.plausible.insert(Trouble::full_disk);
+  const Duration window_start = at - plan.plan.fault_duration_max;
+  if (leadership.faults.empty() &&
+      truth.faults_between(node_index_of(NodeId{leadership.leader}), window_start, at)
+          .contains(LeaderFault::paused) &&
+      truth.faults_between(previous, window_start, at).contains(LeaderFault::full_disk)) {
+    leadership.plausible.insert(LeaderFault::full_disk);
   }
   // Who is told to end hands over first.
-  if (reign.troubles.contains(Trouble::asked_to_hand_over) &&
-      witness.of(before, at, at + last_words_max).contains(Trouble::told_to_end)) {
-    reign.plausible.insert(Trouble::told_to_end);
+  if (leadership.faults.contains(LeaderFault::transfer_requested) &&
+      truth.faults_between(previous, at, at + shutdown_duration_max)
+          .contains(LeaderFault::shutdown)) {
+    leadership.plausible.insert(LeaderFault::shutdown);
   }
 }
 
 // Those of whom anybody has told, in the order of time. Who wins a term when a later one has its
 // leader is followed by nobody.
-std::vector<Reigned> record_of(const StoryPlan& plan,
-                               const Cluster& cluster,
-                               const Witness& witness,
-                               const Listener& listener) {
-  std::vector<std::pair<Duration, std::uint64_t>> told;
-  for (const auto& [term, at] : listener.reigns()) {
-    told.emplace_back(at, term);
+std::vector<Leadership> collect_leaderships(const TimelinePlan& plan,
+                                            const Cluster& cluster,
+                                            const GroundTruth& truth,
+                                            const EventCollector& collector) {
+  std::vector<std::pair<Duration, std::uint64_t>> elections;
+  for (const auto& [term, at] : collector.election_times()) {
+    elections.emplace_back(at, term);
   }
-  std::sort(told.begin(), told.end());
-  std::vector<Reigned> record;
-  for (const auto& [at, term] : told) {
-    if (!record.empty() && term < record.back().term) {
+  std::sort(elections.begin(), elections.end());
+  std::vector<Leadership> leaderships;
+  for (const auto& [at, term] : elections) {
+    if (!leaderships.empty() && term < leaderships.back().term) {
       continue;
     }
-    Reigned reign{.term = term,
-                  .leader = cluster.checker.leaders().at(Term{term}).text,
-                  .before = record.empty() ? "" : record.back().leader,
-                  .troubles = {},
-                  .plausible = {}};
-    if (!record.empty()) {
-      explain(reign, at, plan, witness, listener);
+    Leadership leadership{.term = term,
+                          .leader = cluster.checker.leaders().at(Term{term}).text,
+                          .previous_leader = leaderships.empty() ? "" : leaderships.back().leader,
+                          .faults = {},
+                          .plausible = {}};
+    if (!leaderships.empty()) {
+      attribute_faults(leadership, at, plan, truth, collector);
     }
-    record.push_back(std::move(reign));
+    leaderships.push_back(std::move(leadership));
   }
-  return record;
+  return leaderships;
 }
 
 }  // namespace
 
-StoryRun run_story(const StoryPlan& wanted, const StoryWatch& watch) {
-  Cluster cluster(wanted.plan);
-  cluster.print_with(watch.print);
+TimelineRun run_timeline(const TimelinePlan& plan, const TimelineRunOptions& run_options) {
+  Cluster cluster(plan.plan);
+  cluster.set_trace_printer(run_options.on_trace_line);
   Administrator administrator(cluster);
   Nemesis nemesis(cluster, administrator);
   Clients clients(cluster.nodes,
-                  wanted.plan.clients,
-                  cluster.desk,
-                  cluster.schedule,
-                  cluster.chance,
-                  cluster.counts);
-  Links links(cluster);
-  Witness witness(cluster, administrator);
-  Listener listener(watch.tell);
-  EventLines lines(cluster.schedule, [&](const ToldLine& line) { listener.hear(line); });
+                  plan.plan.clients,
+                  cluster.requests,
+                  cluster.scheduler,
+                  cluster.rng,
+                  cluster.coverage);
+  LinkMonitor links(cluster);
+  GroundTruth truth(cluster, administrator);
+  EventCollector collector(run_options.on_event_line);
+  EventEmitter lines(cluster.scheduler, [&](const EventLine& line) { collector.add_line(line); });
   // That a fault will end is told when it does.
-  FaultLines faults(cluster.schedule, [&](const ToldLine& line) {
-    cluster.schedule.at(line.at, [&listener, line] { listener.hear(line); });
+  FaultEmitter faults(cluster.scheduler, [&](const EventLine& line) {
+    cluster.scheduler.at(line.time, [&collector, line] { collector.add_line(line); });
   });
-  cluster.tell(lines, false);
-  clients.tell(lines);
-  if (wanted.faults_told) {
-    cluster.tell_faults(faults);
+  cluster.set_event_emitter(lines, false);
+  clients.set_emitter(lines);
+  if (plan.emits_fault_events) {
+    cluster.set_fault_emitter(faults);
   }
-  StoryRun run;
+  TimelineRun run;
   try {
     cluster.boot();
     links.start();
-    witness.start();
-    tell_figures(cluster);
+    truth.start();
+    emit_stats(cluster);
     nemesis.start();
     clients.start();
-    cluster.schedule.run_until(wanted.plan.length);
+    cluster.scheduler.run_until(plan.plan.duration);
     nemesis.stop();
     clients.stop();
-    administrator.go_by_the_book();
-    Recovery(cluster, administrator, clients).run();
-  } catch (const Broken& broken) {
-    run.broken = broken.what();
+    administrator.join_through_members();
+    LivenessCheck(cluster, administrator, clients).run();
+  } catch (const InvariantViolation& violation) {
+    run.violation = violation.what();
   }
-  run.story = listener.story();
-  run.record = record_of(wanted, cluster, witness, listener);
+  run.timeline = collector.build_timeline();
+  run.leaderships = collect_leaderships(plan, cluster, truth, collector);
   return run;
 }
 

@@ -13,25 +13,25 @@ namespace graftd::sim {
 
 // Three to seven healthy servers to which one known thing after another happens; in a part of the
 // runs several at the same time.
-struct StoryPlan {
+struct TimelinePlan {
   Plan plan;
-  bool faults_told = false;  // by who makes them, as `graftd chaos` does
+  bool emits_fault_events = false;  // by who makes them, as `graftd chaos` does
 };
 
-StoryPlan draw_story_plan(std::uint64_t seed, Duration length);
+TimelinePlan random_timeline_plan(std::uint64_t seed, Duration length);
 
 // What vizor's story tells of a run, and the simulator's record of the same.
-struct StoryRun {
-  std::string broken;  // the run itself failed; empty: it did not
-  viz::story::Story story;
-  std::vector<Reigned> record;
+struct TimelineRun {
+  std::string violation;  // the run itself failed; empty: it did not
+  viz::timeline::Timeline timeline;
+  std::vector<Leadership> leaderships;
 };
 
-struct StoryWatch {
-  std::function<void(const std::string&)> print;  // each line of the trace
-  EventLines::Tell tell;                          // each event line that the story hears
+struct TimelineRunOptions {
+  std::function<void(const std::string&)> on_trace_line;  // each line of the trace
+  EventEmitter::LineCallback on_event_line;               // each event line that the story hears
 };
 
-StoryRun run_story(const StoryPlan& plan, const StoryWatch& watch = {});
+TimelineRun run_timeline(const TimelinePlan& plan, const TimelineRunOptions& run_options = {});
 
 }  // namespace graftd::sim

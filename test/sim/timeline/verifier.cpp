@@ -10,135 +10,143 @@ namespace graftd::sim {
 
 namespace {
 
-namespace story = viz::story;
-
 // An incident that tells of a leader, with what its headline says.
-struct Telling {
-  const story::Incident* incident;
+struct ReportedChange {
+  const viz::timeline::Incident* incident;
   Claim claim;
 };
 
-std::string words_of(const Troubles& found) {
-  std::string words;
-  for (const Trouble trouble : found) {
-    words += (words.empty() ? "" : ", ") + std::string(name_of(trouble));
+std::string format_faults(const LeaderFaults& faults) {
+  std::string text;
+  for (const LeaderFault fault : faults) {
+    text += (text.empty() ? "" : ", ") + std::string(name_of(fault));
   }
-  return words.empty() ? "nothing" : words;
+  return text.empty() ? "nothing" : text;
 }
 
-std::string describe(const Reigned& reign) {
-  return "term " + std::to_string(reign.term) + " of " + reign.leader + " after " + reign.before +
-         " (" + words_of(reign.troubles) + ")";
+std::string describe(const Leadership& leadership) {
+  return "term " + std::to_string(leadership.term) + " of " + leadership.leader + " after " +
+         leadership.previous_leader + " (" + format_faults(leadership.faults) + ")";
 }
 
-std::string say(const std::string& what, const Reigned& reign, const Telling* told = nullptr) {
-  return what + ": " + describe(reign) +
-         (told == nullptr ? "" : ", told as: " + story::to_text(*told->incident));
+std::string format_error(const std::string& problem,
+                         const Leadership& leadership,
+                         const ReportedChange* reported = nullptr) {
+  return problem + ": " + describe(leadership) +
+         (reported == nullptr ? "" : ", told as: " + viz::timeline::to_text(*reported->incident));
 }
 
-std::vector<std::string> judge_reigns(const story::Story& it, const std::vector<Reigned>& record) {
-  std::vector<std::pair<std::uint64_t, std::string>> told;
-  for (const story::Reign& reign : it.reign) {
-    if (!reign.leader.empty()) {
-      told.emplace_back(reign.term, reign.leader);
+std::vector<std::string> verify_leaders(const viz::timeline::Timeline& timeline,
+                                        const std::vector<Leadership>& leaderships) {
+  std::vector<std::pair<std::uint64_t, std::string>> reported;
+  for (const viz::timeline::LeadershipPeriod& period : timeline.leaders) {
+    if (!period.leader.empty()) {
+      reported.emplace_back(period.term, period.leader);
     }
   }
-  std::vector<std::pair<std::uint64_t, std::string>> led;
-  for (const Reigned& reign : record) {
-    led.emplace_back(reign.term, reign.leader);
+  std::vector<std::pair<std::uint64_t, std::string>> actual;
+  for (const Leadership& period : leaderships) {
+    actual.emplace_back(period.term, period.leader);
   }
-  std::vector<std::string> wrong;
-  for (const auto& [term, leader] : told) {
-    if (std::find(led.begin(), led.end(), std::pair(term, leader)) == led.end()) {
-      wrong.push_back(leader + " is told to have led term " + std::to_string(term));
+  std::vector<std::string> errors;
+  for (const auto& [term, leader] : reported) {
+    if (std::find(actual.begin(), actual.end(), std::pair(term, leader)) == actual.end()) {
+      errors.push_back(leader + " is told to have led term " + std::to_string(term));
     }
   }
-  for (const auto& [term, leader] : led) {
-    if (std::count(told.begin(), told.end(), std::pair(term, leader)) != 1) {
-      wrong.push_back(leader + " led term " + std::to_string(term) + ", which is not told once");
+  for (const auto& [term, leader] : actual) {
+    if (std::count(reported.begin(), reported.end(), std::pair(term, leader)) != 1) {
+      errors.push_back(leader + " led term " + std::to_string(term) + ", which is not told once");
     }
   }
-  return wrong;
+  return errors;
 }
 
-bool share(const Troubles& a, const Troubles& b) {
-  return std::any_of(a.begin(), a.end(), [&](Trouble trouble) { return b.contains(trouble); });
+bool intersects(const LeaderFaults& a, const LeaderFaults& b) {
+  return std::any_of(a.begin(), a.end(), [&](LeaderFault fault) { return b.contains(fault); });
 }
 
 // A fact has to be true, and so has a guess, unless nobody could know better.
-std::string judge_cause(const Reigned& reign, const Telling& told) {
-  const Claim& claim = told.claim;
-  const bool is_guess = told.incident->likely || claim.is_guess;
+std::string verify_cause(const Leadership& leadership, const ReportedChange& reported) {
+  const Claim& claim = reported.claim;
+  const bool is_guess = reported.incident->likely || claim.is_guess;
   if (claim.causes.empty()) {
-    return reign.troubles.empty() || reign.is_hidden ? ""
-                                                     : say("the cause is not named", reign, &told);
+    return leadership.faults.empty() || leadership.is_unobservable
+               ? ""
+               : format_error("the cause is not named", leadership, &reported);
   }
-  if (!share(claim.causes, reign.troubles) && !(is_guess && share(claim.causes, reign.plausible))) {
-    return say("another cause", reign, &told);
+  if (!intersects(claim.causes, leadership.faults) &&
+      !(is_guess && intersects(claim.causes, leadership.plausible))) {
+    return format_error("another cause", leadership, &reported);
   }
-  if (is_guess && reign.is_told) {
-    return say("a guess at what was told", reign, &told);
+  if (is_guess && leadership.has_fault_event) {
+    return format_error("a guess at what was told", leadership, &reported);
   }
-  if (claim.is_guess && !told.incident->likely) {
-    return say("a guess that is called a fact", reign, &told);
+  if (claim.is_guess && !reported.incident->likely) {
+    return format_error("a guess that is called a fact", leadership, &reported);
   }
   return {};
 }
 
-std::string judge_change(const Reigned& reign, const Telling& told) {
-  const Claim& claim = told.claim;
-  if (told.incident->leader != reign.leader ||
-      (!claim.successor.empty() && claim.successor != reign.leader)) {
-    return say("another successor", reign, &told);
+std::string verify_change(const Leadership& leadership, const ReportedChange& reported) {
+  const Claim& claim = reported.claim;
+  if (reported.incident->leader != leadership.leader ||
+      (!claim.successor.empty() && claim.successor != leadership.leader)) {
+    return format_error("another successor", leadership, &reported);
   }
-  if (!claim.whom.empty() && claim.whom != reign.before) {
-    return say("it happened to another", reign, &told);
+  if (!claim.subject.empty() && claim.subject != leadership.previous_leader) {
+    return format_error("it happened to another", leadership, &reported);
   }
-  return judge_cause(reign, told);
+  return verify_cause(leadership, reported);
 }
 
-void count(const Reigned& reign, const Telling& told, StoryCounts& counts) {
-  if (reign.troubles.size() != 1) {
-    ++(reign.troubles.empty() ? counts.none : counts.several);
+void record_stats(const Leadership& leadership,
+                  const ReportedChange& reported,
+                  TimelineStats& stats) {
+  if (leadership.faults.size() != 1) {
+    ++(leadership.faults.empty() ? stats.no_fault : stats.multiple_faults);
     return;
   }
-  StoryCounts::Cause& cause = counts.causes[static_cast<std::size_t>(*reign.troubles.begin())];
+  TimelineStats::CauseStats& cause =
+      stats.causes[static_cast<std::size_t>(*leadership.faults.begin())];
   ++cause.changes;
-  ++(told.claim.causes.empty() ? cause.unknown
-     : told.incident->likely   ? cause.likely
-                               : cause.proved);
+  ++(reported.claim.causes.empty() ? cause.unknown
+     : reported.incident->likely   ? cause.likely
+                                   : cause.proven);
 }
 
 }  // namespace
 
-std::vector<std::string> judge(const story::Story& story,
-                               const std::vector<Reigned>& record,
-                               StoryCounts& counts) {
-  std::vector<std::string> wrong = judge_reigns(story, record);
-  std::multimap<std::uint64_t, Telling> changes;
-  for (const story::Incident& incident : story.incidents) {
-    if (const auto claim = read_claim(story::to_text(incident.head)); claim && claim->changes) {
-      changes.emplace(incident.term, Telling{&incident, *claim});
+std::vector<std::string> verify_timeline(const viz::timeline::Timeline& timeline,
+                                         const std::vector<Leadership>& leaderships,
+                                         TimelineStats& stats) {
+  std::vector<std::string> errors = verify_leaders(timeline, leaderships);
+  std::multimap<std::uint64_t, ReportedChange> changes;
+  for (const viz::timeline::Incident& incident : timeline.incidents) {
+    if (const auto claim = parse_claim(viz::timeline::to_text(incident.title));
+        claim && claim->leader_changed) {
+      changes.emplace(incident.term, ReportedChange{&incident, *claim});
     }
   }
-  for (const Reigned& reign : record) {
-    if (reign.before.empty()) {
+  for (const Leadership& leadership : leaderships) {
+    if (leadership.previous_leader.empty()) {
       continue;
     }
-    const auto [first, last] = changes.equal_range(reign.term);
+    const auto [first, last] = changes.equal_range(leadership.term);
     if (std::distance(first, last) != 1) {
-      wrong.push_back(say("told " + std::to_string(std::distance(first, last)) + " times", reign));
+      errors.push_back(format_error("told " + std::to_string(std::distance(first, last)) + " times",
+                                    leadership));
     } else {
-      count(reign, first->second, counts);
-      wrong.push_back(judge_change(reign, first->second));
+      record_stats(leadership, first->second, stats);
+      errors.push_back(verify_change(leadership, first->second));
     }
     changes.erase(first, last);
   }
-  for (const auto& [term, told] : changes) {
-    wrong.push_back("no change of leader: " + story::to_text(*told.incident));
+  for (const auto& [term, reported] : changes) {
+    errors.push_back("no change of leader: " + viz::timeline::to_text(*reported.incident));
   }
-  std::erase(wrong, "");
-  return wrong;
+  std::erase(errors, "");
+  return errors;
 }
 
 }  // namespace graftd::sim

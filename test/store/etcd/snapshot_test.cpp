@@ -11,134 +11,136 @@
 #include <utility>
 #include <vector>
 
-namespace graftd {
+namespace graftd::store::etcd {
 
 namespace {
 
 constexpr std::size_t page_bytes = 4096;
 
 template <class Number>
-void append(std::string& out, Number number) {
+void append_little_endian(std::string& out, Number number) {
   for (std::size_t byte = 0; byte < sizeof number; ++byte) {
     out += static_cast<char>(number >> (8 * byte));
   }
 }
 
-struct Pair {
+struct LeafElement {
   std::string key;
   std::string value;
   std::uint32_t flags = 0;
 };
 
 // A page with these pairs, as bbolt lays it out.
-std::string leaf(const std::vector<Pair>& pairs) {
+std::string leaf_page(const std::vector<LeafElement>& elements) {
   std::string page;
-  append(page, std::uint64_t{3});
-  append(page, std::uint16_t{2});
-  append(page, static_cast<std::uint16_t>(pairs.size()));
-  append(page, std::uint32_t{0});
-  std::string texts;
-  for (std::size_t i = 0; i < pairs.size(); ++i) {
-    append(page, pairs[i].flags);
-    append(page, static_cast<std::uint32_t>((pairs.size() - i) * 16 + texts.size()));
-    append(page, static_cast<std::uint32_t>(pairs[i].key.size()));
-    append(page, static_cast<std::uint32_t>(pairs[i].value.size()));
-    texts += pairs[i].key + pairs[i].value;
+  append_little_endian(page, std::uint64_t{3});
+  append_little_endian(page, std::uint16_t{2});
+  append_little_endian(page, static_cast<std::uint16_t>(elements.size()));
+  append_little_endian(page, std::uint32_t{0});
+  std::string data;
+  for (std::size_t i = 0; i < elements.size(); ++i) {
+    append_little_endian(page, elements[i].flags);
+    append_little_endian(page,
+                         static_cast<std::uint32_t>((elements.size() - i) * 16 + data.size()));
+    append_little_endian(page, static_cast<std::uint32_t>(elements[i].key.size()));
+    append_little_endian(page, static_cast<std::uint32_t>(elements[i].value.size()));
+    data += elements[i].key + elements[i].value;
   }
-  return page + texts;
+  return page + data;
 }
 
-std::string meta(std::uint64_t transaction) {
-  std::string it;
-  append(it, std::uint32_t{0xED0CDAED});
-  append(it, std::uint32_t{2});
-  append(it, static_cast<std::uint32_t>(page_bytes));
-  append(it, std::uint32_t{0});
-  append(it, std::uint64_t{2});  // the root
-  append(it, std::uint64_t{0});
-  append(it, std::uint64_t{0});
-  append(it, std::uint64_t{3});
-  append(it, transaction);
-  std::uint64_t sum = 14695981039346656037U;
-  for (const char c : it) {
-    sum = (sum ^ static_cast<std::uint8_t>(c)) * 1099511628211U;
+std::string meta_page(std::uint64_t txid) {
+  std::string body;
+  append_little_endian(body, std::uint32_t{0xED0CDAED});
+  append_little_endian(body, std::uint32_t{2});
+  append_little_endian(body, static_cast<std::uint32_t>(page_bytes));
+  append_little_endian(body, std::uint32_t{0});
+  append_little_endian(body, std::uint64_t{2});  // the root
+  append_little_endian(body, std::uint64_t{0});
+  append_little_endian(body, std::uint64_t{0});
+  append_little_endian(body, std::uint64_t{3});
+  append_little_endian(body, txid);
+  std::uint64_t checksum = 14695981039346656037U;
+  for (const char c : body) {
+    checksum = (checksum ^ static_cast<std::uint8_t>(c)) * 1099511628211U;
   }
-  append(it, sum);
-  std::string page = std::string(16, '\0') + it;
+  append_little_endian(body, checksum);
+  std::string page = std::string(16, '\0') + body;
   page.resize(page_bytes);
   return page;
 }
 
-std::string name_of(std::uint8_t revision, bool erased = false) {
+std::string revision_key(std::uint8_t revision, bool tombstone = false) {
   return std::string(7, '\0') + static_cast<char>(revision) + '_' + std::string(8, '\0') +
-         (erased ? "t" : "");
+         (tombstone ? "t" : "");
 }
 
 // etcd's message with one small key: created at 2, changed at `revision`, written `version` times.
-std::string key_value(const std::string& key,
-                      char revision,
-                      char version,
-                      const std::string& value) {
+std::string encode_key_value(const std::string& key,
+                             char revision,
+                             char version,
+                             const std::string& value) {
   return "\x0a" + std::string(1, static_cast<char>(key.size())) + key + "\x10\x02\x18" + revision +
          "\x20" + version + "\x2a" + static_cast<char>(value.size()) + value;
 }
 
-std::string snapshot() {
-  const std::string keys = leaf({{name_of(2), key_value("a", 2, 1, "old")},
-                                 {name_of(3), key_value("b", 3, 1, "x")},
-                                 {name_of(4), key_value("a", 4, 2, "new")},
-                                 {name_of(5, true), std::string("\x0a\x01") + "b"}});
-  std::string root = leaf({{"key", std::string(16, '\0') + keys, 1}});
+std::string sample_snapshot() {
+  const std::string keys = leaf_page({{revision_key(2), encode_key_value("a", 2, 1, "old")},
+                                      {revision_key(3), encode_key_value("b", 3, 1, "x")},
+                                      {revision_key(4), encode_key_value("a", 4, 2, "new")},
+                                      {revision_key(5, true), std::string("\x0a\x01") + "b"}});
+  std::string root = leaf_page({{"key", std::string(16, '\0') + keys, 1}});
   root.resize(page_bytes);
-  std::string file = meta(1) + meta(2) + root;
+  std::string file = meta_page(1) + meta_page(2) + root;
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   SHA256(reinterpret_cast<const unsigned char*>(file.data()), file.size(), digest.data());
   return file + std::string(digest.begin(), digest.end());
 }
 
-std::string read(const std::string& bytes, std::vector<BackupPart>& parts) {
-  return read_etcd_snapshot(bytes, [&](BackupPart&& part) { parts.push_back(std::move(part)); })
+std::string read_chunks(const std::string& bytes, std::vector<kv::BackupChunk>& chunks) {
+  return read_snapshot(bytes, [&](kv::BackupChunk&& chunk) { chunks.push_back(std::move(chunk)); })
       .value_or("");
 }
 
 }  // namespace
 
 TEST_CASE("a snapshot of etcd has the keys as they were last") {
-  std::vector<BackupPart> parts;
-  CHECK(read(snapshot(), parts) == "");
-  REQUIRE(parts.size() == 3);
-  CHECK(std::get<BackupHead>(parts[0]).revision == Revision{5});
-  CHECK(std::get<std::vector<Cell>>(parts[1]) ==
-        std::vector<Cell>{{"a", {"new", {4}, {.created = {2}, .version = 2, .lease = {}}}}});
+  std::vector<kv::BackupChunk> chunks;
+  CHECK(read_chunks(sample_snapshot(), chunks) == "");
+  REQUIRE(chunks.size() == 3);
+  CHECK(std::get<kv::BackupHeader>(chunks[0]).revision == Revision{5});
+  CHECK(std::get<std::vector<kv::KeyValue>>(chunks[1]) ==
+        std::vector<kv::KeyValue>{
+            {"a", {"new", {4}, {.create_revision = {2}, .version = 2, .lease = {}}}}});
 }
 
 TEST_CASE("whatever is changed or cut in a snapshot of etcd is noticed") {
-  const std::string whole = snapshot();
-  for (std::size_t at = 0; at < whole.size(); at += 97) {
-    std::string damaged = whole;
-    damaged[at] = static_cast<char>(damaged[at] ^ 0x40);
-    std::vector<BackupPart> parts;
-    CHECK(read(damaged, parts) != "");
-    CHECK(parts.empty());
+  const std::string intact = sample_snapshot();
+  for (std::size_t offset = 0; offset < intact.size(); offset += 97) {
+    std::string corrupted = intact;
+    corrupted[offset] = static_cast<char>(corrupted[offset] ^ 0x40);
+    std::vector<kv::BackupChunk> chunks;
+    CHECK(read_chunks(corrupted, chunks) != "");
+    CHECK(chunks.empty());
   }
 }
 
 // Without its checksum, as in a member's folder: then it may be read as something else, and nothing
 // worse.
 TEST_CASE("no file of bbolt does harm, whatever it says") {
-  const std::string whole = snapshot().substr(0, 3 * page_bytes);
-  std::vector<BackupPart> parts;
-  CHECK(read(whole, parts) == "");
-  for (std::size_t at = 0; at < whole.size(); ++at) {
-    for (const int change : {1, 0x80, 0xff}) {
-      std::string damaged = whole;
-      damaged[at] = static_cast<char>(damaged[at] ^ change);
-      read(damaged, parts);
+  const std::string intact = sample_snapshot().substr(0, 3 * page_bytes);
+  std::vector<kv::BackupChunk> chunks;
+  CHECK(read_chunks(intact, chunks) == "");
+  for (std::size_t offset = 0; offset < intact.size(); ++offset) {
+    for (const int mask : {1, 0x80, 0xff}) {
+      std::string corrupted = intact;
+      corrupted[offset] = static_cast<char>(corrupted[offset] ^ mask);
+      read_chunks(corrupted, chunks);
     }
-    if (at % 64 == 0) {
-      read(whole.substr(0, at), parts);
+    if (offset % 64 == 0) {
+      read_chunks(intact.substr(0, offset), chunks);
     }
   }
 }
 
-}  // namespace graftd
+}  // namespace graftd::store::etcd

@@ -8,56 +8,58 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+using namespace graftd::store::log;
+
 namespace graftd::test {
 
 namespace {
 
 // The n-th batch after a given state is always the same, so that the parent knows what the child
 // has written.
-Write batch(const Model& model, std::uint64_t number) {
+raft::LogWrite nth_batch(const LogModel& model, std::uint64_t number) {
   Random random(number);
   return random_write(model, random, 1500);
 }
 
-RecoveredLog recover(const std::string& path, std::uint64_t* incarnation = nullptr) {
-  DataDirectory directory(path);
+raft::RecoveredLog recover_log(const std::string& path, std::uint64_t* incarnation = nullptr) {
+  store::DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   if (incarnation != nullptr) {
     *incarnation = log.identity().incarnation.value;
   }
-  return log.take_recovered();
+  return log.release_recovered();
 }
 
 void make_empty_log(const std::string& path) {
-  DataDirectory directory(path);
-  LogStore::create(directory, new_identity("node0"), RecoveredLog());
+  store::DataDirectory directory(path);
+  LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
 }
 
 // Writes batches for ever and reports each that is durable.
-void write_batches(const std::string& path, std::uint64_t number, int reports) {
-  DataDirectory directory(path);
+void write_batches(const std::string& path, std::uint64_t number, int report_fd) {
+  store::DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
-  for (Model model = model_of(log.take_recovered());; ++number) {
-    const Write write = batch(model, number);
+  for (LogModel model = to_model(log.release_recovered());; ++number) {
+    const raft::LogWrite write = nth_batch(model, number);
     log.write(write);
     model.apply(write);
-    if (::write(reports, &number, sizeof number) != sizeof number) {
+    if (::write(report_fd, &number, sizeof number) != sizeof number) {
       _exit(3);
     }
-    log.tidy(20);
+    log.maybe_checkpoint(20);
   }
 }
 
 // Kills the child after about `reports_max` reports; how many came in all.
-std::uint64_t count_reports_until_kill(pid_t child, int reports, std::uint64_t reports_max) {
+std::uint64_t count_reports_until_kill(pid_t child, int report_fd, std::uint64_t reports_max) {
   std::uint64_t seen = 0;
   std::uint64_t number = 0;
-  while (read(reports, &number, sizeof number) == sizeof number) {
+  while (read(report_fd, &number, sizeof number) == sizeof number) {
     if (++seen == reports_max) {
       kill(child, SIGKILL);
     }
   }
-  close(reports);
+  close(report_fd);
   int status = 0;
   REQUIRE(waitpid(child, &status, 0) == child);
   REQUIRE(WIFSIGNALED(status));
@@ -67,29 +69,30 @@ std::uint64_t count_reports_until_kill(pid_t child, int reports, std::uint64_t r
 }  // namespace
 
 TEST_CASE("what was durable when the process was killed is there, in whole batches") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   make_empty_log(path);
   Random random(99);
-  Model model;
+  LogModel model;
   std::uint64_t number = 1;
   for (int round = 0; round < 10; ++round) {
-    int reports[2];
-    REQUIRE(pipe(reports) == 0);
+    int report_pipe[2];
+    REQUIRE(pipe(report_pipe) == 0);
     const pid_t child = fork();
     REQUIRE(child >= 0);
     if (child == 0) {
-      close(reports[0]);
-      write_batches(path, number, reports[1]);
+      close(report_pipe[0]);
+      write_batches(path, number, report_pipe[1]);
     }
-    close(reports[1]);
-    const std::uint64_t durable = count_reports_until_kill(child, reports[0], 1 + random.below(40));
+    close(report_pipe[1]);
+    const std::uint64_t durable =
+        count_reports_until_kill(child, report_pipe[0], 1 + random.below(40));
     for (std::uint64_t i = 0; i < durable; ++i) {
-      model.apply(batch(model, number++));
+      model.apply(nth_batch(model, number++));
     }
-    const Model found = model_of(recover(path));
+    const LogModel found = to_model(recover_log(path));
     if (found != model) {  // killed between the write and its report
-      model.apply(batch(model, number++));
+      model.apply(nth_batch(model, number++));
     }
     REQUIRE(found == model);
   }
@@ -97,79 +100,81 @@ TEST_CASE("what was durable when the process was killed is there, in whole batch
 }
 
 TEST_CASE("each start counts, also after a crash") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_empty_log(scratch / "data");
-  for (std::uint64_t start = 2; start < 8; start += 2) {
-    in_child([&] {
-      DataDirectory directory(scratch / "data");
+  for (std::uint64_t crashed_incarnation = 2; crashed_incarnation < 8; crashed_incarnation += 2) {
+    run_in_child([&] {
+      store::DataDirectory directory(scratch / "data");
       LogStore log = LogStore::open(directory, node0);
       raise(SIGKILL);
     });
     std::uint64_t incarnation = 0;
-    recover(scratch / "data", &incarnation);
-    CHECK(incarnation == start + 1);
+    recover_log(scratch / "data", &incarnation);
+    CHECK(incarnation == crashed_incarnation + 1);
   }
 }
 
 TEST_CASE("a crash during the first start leaves a directory that starts") {
-  const Scratch scratch;
-  for (bool at_once : {true, false}) {
-    const std::string path = scratch / (at_once ? "a" : "b");
-    in_child([&] {
-      DataDirectory directory(path);
-      LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
-      if (!at_once) {
+  const ScratchDirectory scratch;
+  for (bool before_first_write : {true, false}) {
+    const std::string path = scratch / (before_first_write ? "a" : "b");
+    run_in_child([&] {
+      store::DataDirectory directory(path);
+      LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+      if (!before_first_write) {
         log.write({.entries = entries_after({}, {1}, 3)});
       }
       raise(SIGKILL);
     });
-    CHECK(recover(path).entries.size() == (at_once ? 0 : 3));
+    CHECK(recover_log(path).entries.size() == (before_first_write ? 0 : 3));
   }
 }
 
 TEST_CASE("D7: a write that fails ends the process, and what was durable stays") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   make_empty_log(path);
-  int reports[2];
-  REQUIRE(pipe(reports) == 0);
-  const ChildEnd child = in_child([&] {
+  int report_pipe[2];
+  REQUIRE(pipe(report_pipe) == 0);
+  const ChildResult child = run_in_child([&] {
     std::signal(SIGXFSZ, SIG_IGN);
     const rlimit limit{200'000, 200'000};
     setrlimit(RLIMIT_FSIZE, &limit);
-    close(reports[0]);
-    write_batches(path, 1, reports[1]);
+    close(report_pipe[0]);
+    write_batches(path, 1, report_pipe[1]);
   });
-  close(reports[1]);
+  close(report_pipe[1]);
   CHECK(child.signal == SIGABRT);
-  CHECK(child.errors.starts_with("graftd: cannot write to " + path + "/raft.db: "));
-  CHECK(child.errors.find("File too large. The node is exiting: a failed write is never retried") !=
+  CHECK(child.stderr_text.starts_with("graftd: cannot write to " + path + "/raft.db: "));
+  CHECK(child.stderr_text.find(
+            "File too large. The node is exiting: a failed write is never retried") !=
         std::string::npos);
-  Model model;
+  LogModel model;
   std::uint64_t durable = 0;
-  for (std::uint64_t number = 0; read(reports[0], &number, sizeof number) == sizeof number;) {
-    model.apply(batch(model, number));
+  for (std::uint64_t number = 0; read(report_pipe[0], &number, sizeof number) == sizeof number;) {
+    model.apply(nth_batch(model, number));
     ++durable;
   }
-  close(reports[0]);
+  close(report_pipe[0]);
   CHECK(durable > 2);
-  CHECK(model_of(recover(path)) == model);
+  CHECK(to_model(recover_log(path)) == model);
 }
 
 TEST_CASE("D8: a start that cannot write is refused with a sentence, and a later one is not") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_empty_log(scratch / "data");
-  const ChildEnd child = in_child([&] {
+  const ChildResult child = run_in_child([&] {
     std::signal(SIGXFSZ, SIG_IGN);
     const rlimit limit{100, 100};
     setrlimit(RLIMIT_FSIZE, &limit);
-    DataDirectory directory(scratch / "data");
+    store::DataDirectory directory(scratch / "data");
     LogStore::open(directory, node0);
   });
   CHECK(child.exit_code == 1);
-  CHECK(child.errors.starts_with("cannot write " + (scratch / "data/raft.db") + ": "));
-  CHECK(child.errors.find("free space or repair the disk, and start again") != std::string::npos);
-  CHECK(recover(scratch / "data").entries.empty());
+  CHECK(child.stderr_text.starts_with("cannot write " + (scratch / "data/raft.db") + ": "));
+  CHECK(child.stderr_text.find("free space or repair the disk, and start again") !=
+        std::string::npos);
+  CHECK(recover_log(scratch / "data").entries.empty());
 }
 
 }  // namespace graftd::test

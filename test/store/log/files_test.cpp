@@ -4,42 +4,45 @@
 
 #include <doctest/doctest.h>
 
+using namespace graftd::store::log;
+
 namespace graftd::test {
 
 namespace {
 
-DirectoryMark example(bool stopped) {
+IdentityFile sample_identity_file(bool clean_shutdown) {
   return {.identity = {.cluster = {""},
                        .node = {"node 0"},
-                       .directory = {0xffffffffffffffffU},
+                       .storage_id = {0xffffffffffffffffU},
                        .incarnation = {12}},
-          .stopped = stopped};
+          .clean_shutdown = clean_shutdown};
 }
 
 }  // namespace
 
 TEST_CASE("a mark says what was written into it") {
-  for (bool stopped : {false, true}) {
-    const auto mark = decode_mark(encode_mark(example(stopped)));
-    REQUIRE(mark.has_value());
-    CHECK(mark->identity.cluster == ClusterId{});
-    CHECK(mark->identity.node == NodeId{"node 0"});
-    CHECK(mark->identity.directory == DirectoryId{0xffffffffffffffffU});
-    CHECK(mark->identity.incarnation == Incarnation{12});
-    CHECK(mark->stopped == stopped);
+  for (bool clean_shutdown : {false, true}) {
+    const auto decoded =
+        decode_identity_file(encode_identity_file(sample_identity_file(clean_shutdown)));
+    REQUIRE(decoded.has_value());
+    CHECK(decoded->identity.cluster == ClusterId{});
+    CHECK(decoded->identity.node == NodeId{"node 0"});
+    CHECK(decoded->identity.storage_id == StorageId{0xffffffffffffffffU});
+    CHECK(decoded->identity.incarnation == Incarnation{12});
+    CHECK(decoded->clean_shutdown == clean_shutdown);
   }
 }
 
 TEST_CASE("a mark with any byte changed, missing or added is none") {
-  const std::string good = encode_mark(example(true));
-  for (std::size_t at = 0; at < good.size(); ++at) {
-    std::string bad = good;
-    bad[at] = static_cast<char>(bad[at] ^ 1);
-    CHECK_FALSE(decode_mark(bad).has_value());
-    CHECK_FALSE(decode_mark(good.substr(0, at)).has_value());
+  const std::string intact = encode_identity_file(sample_identity_file(true));
+  for (std::size_t offset = 0; offset < intact.size(); ++offset) {
+    std::string corrupted = intact;
+    corrupted[offset] = static_cast<char>(corrupted[offset] ^ 1);
+    CHECK_FALSE(decode_identity_file(corrupted).has_value());
+    CHECK_FALSE(decode_identity_file(intact.substr(0, offset)).has_value());
   }
-  CHECK_FALSE(decode_mark(good + "\n").has_value());
-  CHECK_FALSE(decode_mark(std::string(good.size(), '\0')).has_value());
+  CHECK_FALSE(decode_identity_file(intact + "\n").has_value());
+  CHECK_FALSE(decode_identity_file(std::string(intact.size(), '\0')).has_value());
 }
 
 }  // namespace graftd::test

@@ -8,56 +8,58 @@
 
 #include <filesystem>
 
+using namespace graftd::store::log;
+
 namespace graftd::test {
 
 namespace {
 
-const HardState hard_state{{3}, NodeId{"node1"}};
+const raft::HardState stored_hard_state{{3}, NodeId{"node1"}};
 using Files = std::map<std::string, std::string>;
 
 // A log of 200 entries after an orderly stop: everything is in raft.db.
 void make_log(const std::string& path) {
-  DataDirectory directory(path);
-  LogStore log = LogStore::create(directory, new_identity("node0"), RecoveredLog());
-  log.write({.entries = entries_after({}, {3}, 200), .hard_state = hard_state});
+  store::DataDirectory directory(path);
+  LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+  log.write({.entries = entries_after({}, {3}, 200), .hard_state = stored_hard_state});
 }
 
-std::string refusal_at(const std::string& path, RecoveredLog* recovered = nullptr) {
-  return refusal_of([&] {
-    DataDirectory directory(path);
+std::string open_error_at(const std::string& path, raft::RecoveredLog* recovered = nullptr) {
+  return store_error_of([&] {
+    store::DataDirectory directory(path);
     LogStore log = LogStore::open(directory, node0);
     if (recovered != nullptr) {
-      *recovered = log.take_recovered();
+      *recovered = log.release_recovered();
     }
   });
 }
 
-void change(const std::string& path, const std::string& sql) {
-  Database database(path + "/raft.db");
+void execute_sql(const std::string& path, const std::string& sql) {
+  store::Database database(path + "/raft.db");
   database.execute(sql);
-  database.checkpoint_and_empty_wal();
+  database.checkpoint_and_truncate_wal();
 }
 
-void check_refused(const std::string& path, const std::string& file, const std::string& what) {
-  const Files before = files_in(path);
-  const std::string sentence = refusal_at(path);
-  CHECK(sentence ==
-        path + "/" + file + " " + what +
+void check_rejected(const std::string& path, const std::string& file, const std::string& reason) {
+  const Files before = read_files(path);
+  const std::string message = open_error_at(path);
+  CHECK(message ==
+        path + "/" + file + " " + reason +
             ". Nothing was changed. The node cannot start, because it may have lost votes or "
             "acknowledged entries. Restore an intact copy of the whole directory as it was when "
             "the node last stopped, or delete the directory and start the node with -join");
-  CHECK(files_in(path) == before);
+  CHECK(read_files(path) == before);
 }
 
 }  // namespace
 
 TEST_CASE("D3: a flaw in the stored rows is named, and the file stays as it is") {
-  struct Flaw {
+  struct CorruptionCase {
     const char* sql;
-    const char* sentence;
+    const char* message;
   };
 
-  const Flaw flaws[] = {
+  const CorruptionCase cases[] = {
       {"UPDATE entry SET payload = x'00' WHERE idx = 7", "entry 7 does not match its checksum"},
       {"UPDATE entry SET term = 2 WHERE idx = 7", "entry 7 does not match its checksum"},
       {"UPDATE entry SET log_hash = log_hash + 1 WHERE idx = 7",
@@ -86,186 +88,188 @@ TEST_CASE("D3: a flaw in the stored rows is named, and the file stays as it is")
       {"PRAGMA application_id = 1", "it is not a graftd log database"},
       {"PRAGMA user_version = 0", "its schema is not that of a graftd log database"},
   };
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const Files intact = files_in(scratch / "data");
-  for (const Flaw& flaw : flaws) {
-    CAPTURE(flaw.sql);
-    put_files(scratch / "data", intact);
-    change(scratch / "data", flaw.sql);
-    check_refused(scratch / "data", "raft.db", std::string("is damaged: ") + flaw.sentence);
+  const Files intact = read_files(scratch / "data");
+  for (const CorruptionCase& test_case : cases) {
+    CAPTURE(test_case.sql);
+    replace_files(scratch / "data", intact);
+    execute_sql(scratch / "data", test_case.sql);
+    check_rejected(scratch / "data", "raft.db", std::string("is damaged: ") + test_case.message);
   }
 }
 
 TEST_CASE("entries with good checksums of their own must still form one chain") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const auto swap_in = [&](Entry entry) {
-    Database database(scratch / "data/raft.db");
-    Statement(database, "DELETE FROM entry WHERE idx = ?").bind(entry.index.value).run();
-    LogStatements statements{database};
+  const auto replace_entry = [&](Entry entry) {
+    store::Database database(scratch / "data/raft.db");
+    store::Statement(database, "DELETE FROM entry WHERE idx = ?").bind(entry.index.value).run();
+    PreparedStatements statements{database};
     append_entries(statements, {&entry, 1});
-    database.checkpoint_and_empty_wal();
+    database.checkpoint_and_truncate_wal();
   };
-  swap_in({{7}, {3}, {1234}, "from another log"});
-  check_refused(scratch / "data",
-                "raft.db",
-                "is damaged: entry 7 does not follow from entry 6: the hash chain is broken");
+  replace_entry({{7}, {3}, {1234}, "from another log"});
+  check_rejected(scratch / "data",
+                 "raft.db",
+                 "is damaged: entry 7 does not follow from entry 6: the hash chain is broken");
 }
 
 TEST_CASE("a newer format is refused without a word about damage") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  change(scratch / "data", "PRAGMA user_version = 3");
-  const Files before = files_in(scratch / "data");
-  CHECK(refusal_at(scratch / "data") == (scratch / "data/raft.db") +
-                                            " has format 3, but this version of graftd supports "
-                                            "format 2 only; use the graftd version that wrote it");
-  CHECK(files_in(scratch / "data") == before);
+  execute_sql(scratch / "data", "PRAGMA user_version = 3");
+  const Files before = read_files(scratch / "data");
+  CHECK(open_error_at(scratch / "data") ==
+        (scratch / "data/raft.db") +
+            " has format 3, but this version of graftd supports "
+            "format 2 only; use the graftd version that wrote it");
+  CHECK(read_files(scratch / "data") == before);
 }
 
 TEST_CASE("D3: any byte of raft.db that rots is found or harmless") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const Files intact = files_in(scratch / "data");
+  const Files intact = read_files(scratch / "data");
   const std::size_t size = intact.at("raft.db").size();
   REQUIRE(size > 5 * 4096);
   Random random(7);
-  std::size_t refused = 0;
-  for (std::size_t at = 0; at < size; at += at < 100 ? 1 : 1 + random.below(160)) {
+  std::size_t rejected = 0;
+  for (std::size_t offset = 0; offset < size; offset += offset < 100 ? 1 : 1 + random.below(160)) {
     Files files = intact;
-    files["raft.db"][at] = static_cast<char>(files["raft.db"][at] ^ (1 << random.below(8)));
-    put_files(scratch / "data", files);
-    RecoveredLog recovered;
-    if (refusal_at(scratch / "data", &recovered).empty()) {
-      REQUIRE_MESSAGE(recovered.entries == entries_after({}, {3}, 200), "byte ", at);
-      REQUIRE_MESSAGE(recovered.hard_state == hard_state, "byte ", at);
+    files["raft.db"][offset] = static_cast<char>(files["raft.db"][offset] ^ (1 << random.below(8)));
+    replace_files(scratch / "data", files);
+    raft::RecoveredLog recovered;
+    if (open_error_at(scratch / "data", &recovered).empty()) {
+      REQUIRE_MESSAGE(recovered.entries == entries_after({}, {3}, 200), "byte ", offset);
+      REQUIRE_MESSAGE(recovered.hard_state == stored_hard_state, "byte ", offset);
     } else {
-      ++refused;
-      REQUIRE_MESSAGE(files_in(scratch / "data") == files, "byte ", at);
+      ++rejected;
+      REQUIRE_MESSAGE(read_files(scratch / "data") == files, "byte ", offset);
     }
   }
-  CHECK(refused > 100);
+  CHECK(rejected > 100);
 }
 
 TEST_CASE("D3: whole pages of raft.db that are lost, zeroed, swapped or noise are found") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const Files intact = files_in(scratch / "data");
-  const std::string& good = intact.at("raft.db");
-  const std::size_t pages = good.size() / 4096;
-  std::vector<std::string> bad;
+  const Files intact = read_files(scratch / "data");
+  const std::string& intact_bytes = intact.at("raft.db");
+  const std::size_t pages = intact_bytes.size() / 4096;
+  std::vector<std::string> corrupted_copies;
   for (std::size_t page = 0; page < pages; ++page) {
-    bad.push_back(good.substr(0, page * 4096));
-    bad.push_back(good.substr(0, page * 4096 + 777));
-    bad.push_back(good);
-    bad.back().replace(page * 4096, 4096, 4096, '\0');
-    bad.push_back(good);
-    bad.back().replace(page * 4096, 512, 512, '\xa5');
-    bad.push_back(good);
-    bad.back().replace(page * 4096, 4096, good, (page + 1) % pages * 4096, 4096);
+    corrupted_copies.push_back(intact_bytes.substr(0, page * 4096));
+    corrupted_copies.push_back(intact_bytes.substr(0, page * 4096 + 777));
+    corrupted_copies.push_back(intact_bytes);
+    corrupted_copies.back().replace(page * 4096, 4096, 4096, '\0');
+    corrupted_copies.push_back(intact_bytes);
+    corrupted_copies.back().replace(page * 4096, 512, 512, '\xa5');
+    corrupted_copies.push_back(intact_bytes);
+    corrupted_copies.back().replace(
+        page * 4096, 4096, intact_bytes, (page + 1) % pages * 4096, 4096);
   }
-  bad.push_back(std::string(good.size(), '\0'));
-  bad.push_back("not a database at all, but longer than a hundred bytes: " +
-                std::string(good.size(), 'x'));
-  for (const std::string& bytes : bad) {
+  corrupted_copies.push_back(std::string(intact_bytes.size(), '\0'));
+  corrupted_copies.push_back("not a database at all, but longer than a hundred bytes: " +
+                             std::string(intact_bytes.size(), 'x'));
+  for (const std::string& bytes : corrupted_copies) {
     Files files = intact;
     files["raft.db"] = bytes;
-    put_files(scratch / "data", files);
-    const std::string sentence = refusal_at(scratch / "data");
-    CHECK(sentence.starts_with((scratch / "data/raft.db") + " is damaged: "));
-    CHECK(files_in(scratch / "data") == files);
+    replace_files(scratch / "data", files);
+    const std::string message = open_error_at(scratch / "data");
+    CHECK(message.starts_with((scratch / "data/raft.db") + " is damaged: "));
+    CHECK(read_files(scratch / "data") == files);
   }
 }
 
 TEST_CASE("a file that is gone is missed") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const Files intact = files_in(scratch / "data");
+  const Files intact = read_files(scratch / "data");
   std::filesystem::remove(scratch / "data/raft.db");
-  check_refused(scratch / "data", "raft.db", "is missing");
+  check_rejected(scratch / "data", "raft.db", "is missing");
   std::filesystem::remove(scratch / "data/identity");
-  check_refused(scratch / "data", "raft.db", "is missing");
+  check_rejected(scratch / "data", "raft.db", "is missing");
   {
-    const DataDirectory directory(scratch / "data");
+    const store::DataDirectory directory(scratch / "data");
     CHECK(LogStore::exists(directory));
   }
-  put_files(scratch / "data", intact);
+  replace_files(scratch / "data", intact);
   std::filesystem::remove(scratch / "data/identity");
-  check_refused(scratch / "data", "identity", "is missing although raft.db exists");
+  check_rejected(scratch / "data", "identity", "is missing although raft.db exists");
 }
 
 TEST_CASE("D14: a damaged mark, a foreign or old raft.db and a foreign journal are recognised") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const Files intact = files_in(scratch / "data");
+  const Files intact = read_files(scratch / "data");
   Files files = intact;
   files["identity"][60] = 'X';
-  put_files(scratch / "data", files);
-  check_refused(scratch / "data", "identity", "is damaged: it does not match its checksum");
+  replace_files(scratch / "data", files);
+  check_rejected(scratch / "data", "identity", "is damaged: it does not match its checksum");
 
   make_log(scratch / "other");
   files = intact;
-  files["raft.db"] = bytes_of(scratch / "other/raft.db");
-  put_files(scratch / "data", files);
-  check_refused(scratch / "data", "raft.db", "comes from another data directory");
+  files["raft.db"] = read_file_bytes(scratch / "other/raft.db");
+  replace_files(scratch / "data", files);
+  check_rejected(scratch / "data", "raft.db", "comes from another data directory");
 
-  put_files(scratch / "data", intact);
-  CHECK(refusal_at(scratch / "data").empty());
-  CHECK(refusal_at(scratch / "data").empty());
-  put_bytes(scratch / "data/raft.db", intact.at("raft.db"));
-  check_refused(scratch / "data",
-                "raft.db",
-                "is an old copy: its incarnation is 1, but the directory's is 3");
+  replace_files(scratch / "data", intact);
+  CHECK(open_error_at(scratch / "data").empty());
+  CHECK(open_error_at(scratch / "data").empty());
+  write_file_bytes(scratch / "data/raft.db", intact.at("raft.db"));
+  check_rejected(scratch / "data",
+                 "raft.db",
+                 "is an old copy: its incarnation is 1, but the directory's is 3");
 
-  put_files(scratch / "data", intact);
-  put_bytes(scratch / "data/raft.db-journal", "hot");
-  check_refused(scratch / "data",
-                "raft.db-journal",
-                "was not created by graftd: another program wrote to raft.db");
+  replace_files(scratch / "data", intact);
+  write_file_bytes(scratch / "data/raft.db-journal", "hot");
+  check_rejected(scratch / "data",
+                 "raft.db-journal",
+                 "was not created by graftd: another program wrote to raft.db");
 }
 
 TEST_CASE("D14: an old raft.db of the same start is recognised after an orderly stop") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  put_files(scratch / "later", files_in(scratch / "data"));
-  CHECK(refusal_at(scratch / "data").empty());
+  replace_files(scratch / "later", read_files(scratch / "data"));
+  CHECK(open_error_at(scratch / "data").empty());
   {
-    DataDirectory directory(scratch / "later");
+    store::DataDirectory directory(scratch / "later");
     LogStore log = LogStore::open(directory, node0);
-    log.write({.hard_state = HardState{{4}, std::nullopt}});
+    log.write({.hard_state = raft::HardState{{4}, std::nullopt}});
   }
-  put_bytes(scratch / "later/raft.db", bytes_of(scratch / "data/raft.db"));
-  check_refused(scratch / "later",
-                "raft.db",
-                "is an old copy: its term, vote or log differ from those recorded at shutdown");
+  write_file_bytes(scratch / "later/raft.db", read_file_bytes(scratch / "data/raft.db"));
+  check_rejected(scratch / "later",
+                 "raft.db",
+                 "is an old copy: its term, vote or log differ from those recorded at shutdown");
 }
 
 TEST_CASE("D12: raft.db that another program holds open is not damaged") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   make_log(scratch / "data");
-  const ChildEnd child = in_child([&] {
-    Database other(scratch / "data/raft.db");
-    CHECK(other.number_of("SELECT count(*) FROM entry") == 200);
-    const ChildEnd second = in_child([&] {
-      DataDirectory directory(scratch / "data");
+  const ChildResult child = run_in_child([&] {
+    store::Database other(scratch / "data/raft.db");
+    CHECK(other.query_integer("SELECT count(*) FROM entry") == 200);
+    const ChildResult second = run_in_child([&] {
+      store::DataDirectory directory(scratch / "data");
       LogStore::open(directory, node0);
     });
-    throw std::runtime_error(second.errors);
+    throw std::runtime_error(second.stderr_text);
   });
-  CHECK(child.errors.starts_with((scratch / "data/raft.db") +
-                                 " is open in another program; close that"));
-  CHECK(refusal_at(scratch / "data").empty());
+  CHECK(child.stderr_text.starts_with((scratch / "data/raft.db") +
+                                      " is open in another program; close that"));
+  CHECK(open_error_at(scratch / "data").empty());
 }
 
 TEST_CASE("a start that ends between raft.db and the mark does no harm") {
-  const Scratch scratch;
-  const auto fail_to_mark = [&](bool first) {
+  const ScratchDirectory scratch;
+  const auto fail_identity_write = [&](bool is_first_start) {
     std::filesystem::create_directory(scratch / "data/identity.new");
-    CHECK(refusal_of([&] {
-            DataDirectory directory(scratch / "data");
-            if (first) {
-              LogStore::create(directory, new_identity("node0"), RecoveredLog());
+    CHECK(store_error_of([&] {
+            store::DataDirectory directory(scratch / "data");
+            if (is_first_start) {
+              LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
             } else {
               LogStore::open(directory, node0);
             }
@@ -273,24 +277,24 @@ TEST_CASE("a start that ends between raft.db and the mark does no harm") {
     std::filesystem::remove(scratch / "data/identity.new");
   };
   std::filesystem::create_directory(scratch / "data");
-  fail_to_mark(true);
-  CHECK(refusal_at(scratch / "data").empty());
-  fail_to_mark(false);
-  DataDirectory directory(scratch / "data");
+  fail_identity_write(true);
+  CHECK(open_error_at(scratch / "data").empty());
+  fail_identity_write(false);
+  store::DataDirectory directory(scratch / "data");
   CHECK(LogStore::open(directory, node0).identity().incarnation == Incarnation{3});
 }
 
 TEST_CASE("a creation that was cut short is started over") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   {
-    DataDirectory directory(scratch / "data");
-    put_bytes(scratch / "data/raft.db.new", "half");
-    put_bytes(scratch / "data/raft.db.new-wal", "half");
+    store::DataDirectory directory(scratch / "data");
+    write_file_bytes(scratch / "data/raft.db.new", "half");
+    write_file_bytes(scratch / "data/raft.db.new-wal", "half");
     CHECK_FALSE(LogStore::exists(directory));
-    LogStore::create(directory, new_identity("node0"), RecoveredLog());
+    LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
   }
-  CHECK(refusal_at(scratch / "data").empty());
-  CHECK(files_in(scratch / "data").size() == 4);
+  CHECK(open_error_at(scratch / "data").empty());
+  CHECK(read_files(scratch / "data").size() == 4);
 }
 
 }  // namespace graftd::test

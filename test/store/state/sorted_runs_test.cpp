@@ -3,7 +3,7 @@
 #include "core/random.hpp"
 #include "store/sqlite.hpp"
 #include "test/store/scratch.hpp"
-#include "test/store/state/pair.hpp"
+#include "test/store/state/source_state.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,74 +11,77 @@
 #include <optional>
 #include <string>
 
+using namespace graftd::store::state;
+
 namespace graftd::test {
 
 namespace {
 
-const std::string large(5000, 'l');
+const std::string large_value(5000, 'l');
 
-std::uint64_t number_in(const std::string& path, const std::string& sql) {
-  Database database(path + "/state.db");
-  return static_cast<std::uint64_t>(database.number_of(sql));
+std::uint64_t query_count(const std::string& path, const std::string& sql) {
+  store::Database database(path + "/state.db");
+  return static_cast<std::uint64_t>(database.query_integer(sql));
 }
 
 // A node's life with its state: saves, steps of merges, restarts.
-struct Life {
-  explicit Life(const std::string& path_)
-      : path(path_), home(std::in_place, path), store(home->open()) {}
+struct StoreHarness {
+  explicit StoreHarness(const std::string& directory_path)
+      : path(directory_path), node(std::in_place, path), store(node->open_state()) {}
 
-  void start() {
+  void restart() {
     store.reset();
-    home.reset();
-    home.emplace(path);
-    store.emplace(home->open());
-    if (pair.index > 0) {
-      check_same(store->take_recovered(), pair);
+    node.reset();
+    node.emplace(path);
+    store.emplace(node->open_state());
+    if (source.index > 0) {
+      check_matches(store->release_recovered(), source);
     }
   }
 
-  void save() { store->write(pair.changes()); }
+  void save() { store->write(source.drain_delta()); }
 
-  std::uint64_t stored(const std::string& sql) {
+  std::uint64_t query(const std::string& sql) {
     store.reset();
-    const std::uint64_t number = number_in(path, sql);
-    start();
+    const std::uint64_t number = query_count(path, sql);
+    restart();
     return number;
   }
 
   std::string path;
-  Pair pair;
-  std::optional<Home> home;
+  SourceState source;
+  std::optional<NodeDirectory> node;
   std::optional<StateStore> store;
 };
 
-constexpr const char* runs_there = "SELECT count(DISTINCT number) FROM run";
-constexpr const char* cells_there = "SELECT count(*) FROM large_value";
-constexpr const char* writes_there = "SELECT coalesce(sum(writes), 0) FROM run";
+constexpr const char* count_runs_sql = "SELECT count(DISTINCT number) FROM run";
+constexpr const char* count_large_values_sql = "SELECT count(*) FROM large_value";
+constexpr const char* count_writes_sql = "SELECT coalesce(sum(writes), 0) FROM run";
 
-void some_writes(Pair& pair, Random& random, bool with_history = false) {
-  for (std::uint64_t left = random.below(41); left > 0; --left) {
+void write_randomly(SourceState& source, Random& random, bool with_history = false) {
+  for (std::uint64_t remaining = random.below(41); remaining > 0; --remaining) {
     const std::string key = "key" + std::to_string(random.below(100));
     if (with_history && random.below(4) == 0) {
-      KeyTransaction it;
-      it.then = {KeyValue{key, random.below(2) == 0 ? large : "small"},
-                 EraseKeys{beginning_with("key" + std::to_string(random.below(10)))}};
-      pair.apply(it);
+      kv::Txn txn;
+      txn.then_ops = {
+          kv::PutOp{key, random.below(2) == 0 ? large_value : "small"},
+          kv::DeleteRangeOp{kv::prefix_range("key" + std::to_string(random.below(10)))}};
+      source.apply(txn);
       if (random.below(9) == 0) {
-        pair.apply(
-            CompactHistory{Revision{pair.values.revisions().revision.value - random.below(50)}});
+        source.apply(kv::CompactHistory{
+            Revision{source.state.revisions().current.value - random.below(50)}});
       }
       continue;
     }
     switch (random.below(6)) {
       case 0:
-        pair.apply(Delete{key});
+        source.apply(kv::Delete{key});
         break;
       case 1:
-        pair.put(key, large + std::to_string(left));
+        source.put(key, large_value + std::to_string(remaining));
         break;
       default:
-        pair.put(key, "v" + std::to_string(left));
+        source.put(key, "v" + std::to_string(remaining));
     }
   }
 }
@@ -86,258 +89,258 @@ void some_writes(Pair& pair, Random& random, bool with_history = false) {
 }  // namespace
 
 TEST_CASE("D10: the state is the same before, in and after each step of a merge") {
-  const Scratch scratch;
+  const ScratchDirectory scratch;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     Random random(seed);
-    Life life(scratch / std::to_string(seed));
-    for (int turn = 0; turn < 60; ++turn) {
-      const std::uint64_t before = life.pair.index;
-      some_writes(life.pair, random, seed % 2 == 0);
-      if (life.pair.index > before) {
-        life.save();
+    StoreHarness harness(scratch / std::to_string(seed));
+    for (int round = 0; round < 60; ++round) {
+      const std::uint64_t before = harness.source.index;
+      write_randomly(harness.source, random, seed % 2 == 0);
+      if (harness.source.index > before) {
+        harness.save();
       }
       for (std::uint64_t steps = random.below(4); steps > 0; --steps) {
-        life.store->tidy(1 + random.below(6));
+        harness.store->run_maintenance(1 + random.below(6));
       }
       if (random.below(4) == 0) {
-        life.start();
+        harness.restart();
       }
     }
-    life.start();
-    while (life.store->tidy(1)) {
+    harness.restart();
+    while (harness.store->run_maintenance(1)) {
     }
-    CHECK(life.stored(runs_there) == 1);
-    const std::uint64_t small = life.stored(writes_there);
-    CHECK(small > 0);
+    CHECK(harness.query(count_runs_sql) == 1);
+    const std::uint64_t run_writes = harness.query(count_writes_sql);
+    CHECK(run_writes > 0);
     // Keys with large values are cells, and have their counts in the run.
-    CHECK(small <= life.pair.values.size());
-    CHECK(small + life.stored(cells_there) >= life.pair.values.size());
+    CHECK(run_writes <= harness.source.state.size());
+    CHECK(run_writes + harness.query(count_large_values_sql) >= harness.source.state.size());
   }
 }
 
 TEST_CASE("D10: a merge of several steps, with saves and restarts between them") {
-  const Scratch scratch;
-  Life life(scratch / "data");
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
   const std::uint64_t keys = 22'000;
   for (std::uint64_t i = 0; i < keys; ++i) {
-    life.pair.put("key" + std::to_string(i), "first");
+    harness.source.put("key" + std::to_string(i), "first");
   }
-  life.save();
+  harness.save();
   for (std::uint64_t i = 0; i < keys; i += 3) {
-    life.pair.apply(Delete{"key" + std::to_string(i)});
-    life.pair.put("key" + std::to_string(i + 1), "second");
+    harness.source.apply(kv::Delete{"key" + std::to_string(i)});
+    harness.source.put("key" + std::to_string(i + 1), "second");
   }
-  life.save();
+  harness.save();
   Random random(1);
   for (int steps = 0; steps < 4; ++steps) {
-    REQUIRE(life.store->tidy(2));
-    some_writes(life.pair, random);
-    life.save();
-    life.store->tidy(2);
-    life.start();
+    REQUIRE(harness.store->run_maintenance(2));
+    write_randomly(harness.source, random);
+    harness.save();
+    harness.store->run_maintenance(2);
+    harness.restart();
   }
-  while (life.store->tidy(1)) {
+  while (harness.store->run_maintenance(1)) {
   }
-  CHECK(life.stored(runs_there) == 1);
-  CHECK(life.stored(writes_there) ==
-        life.pair.values.size());  // large keys have their counts there
+  CHECK(harness.query(count_runs_sql) == 1);
+  CHECK(harness.query(count_writes_sql) ==
+        harness.source.state.size());  // large keys have their counts there
 }
 
 TEST_CASE("a merge that finds no space goes on where it was") {
-  const Scratch scratch;
-  DataDirectory directory(scratch / "data");
-  Database database = empty_state(directory);
-  StateStatements statements{database};
-  StateRuns runs(database, statements, 1);
-  StateMachine wanted;
-  const auto save = [&](std::uint64_t index, std::uint64_t each, std::string_view value) {
+  const ScratchDirectory scratch;
+  store::DataDirectory directory(scratch / "data");
+  store::Database database = create_empty_state(directory);
+  PreparedStatements statements{database};
+  SortedRuns runs(database, statements, 1);
+  kv::StateMachine expected;
+  const auto save = [&](std::uint64_t index, std::uint64_t stride, std::string_view value) {
     std::vector<std::string> keys;
-    for (std::uint64_t i = 0; i < 30'000; i += each) {
+    for (std::uint64_t i = 0; i < 30'000; i += stride) {
       keys.push_back("key" + std::to_string(100'000 + i));
     }
-    std::vector<KeyWrite> writes;
+    std::vector<kv::KeyWrite> writes;
     for (const std::string& key : keys) {
       writes.push_back({.key = key, .value = value, .revision = {index}});
-      wanted.update(writes.back());
+      expected.update(writes.back());
     }
-    Transaction transaction(database);
+    store::Transaction transaction(database);
     const std::optional<Run> run = runs.write(writes);
     transaction.commit();
     runs.add(*run);
   };
-  const std::string longer(120, 'v');
-  save(1, 1, longer);
-  save(2, 2, longer);
-  CHECK(runs.merge_some(2));
-  database.number_of("PRAGMA max_page_count=1");  // as many as there are
+  const std::string long_value(120, 'v');
+  save(1, 1, long_value);
+  save(2, 2, long_value);
+  CHECK(runs.merge_step(2));
+  database.query_integer("PRAGMA max_page_count=1");  // as many as there are
   int failed = 0;
   for (int steps = 0; steps < 100 && failed < 3; ++steps) {
     try {
-      runs.merge_some(2);
-    } catch (const SqliteError& error) {
-      CHECK(error.is_lack_of_space());
+      runs.merge_step(2);
+    } catch (const store::SqliteError& error) {
+      CHECK(error.is_no_space());
       ++failed;
     }
   }
   CHECK(failed == 3);
   CHECK(runs.size() == 3);  // the two, and what they become
-  database.number_of("PRAGMA max_page_count=1000000");
-  while (runs.merge_some(2)) {
+  database.query_integer("PRAGMA max_page_count=1000000");
+  while (runs.merge_step(2)) {
   }
   CHECK(runs.size() == 1);
-  CHECK(database.number_of(writes_there) == 30'000);
-  StateMachine found;
-  Statement& read = statements.read_parts.bind(std::uint64_t{1});
+  CHECK(database.query_integer(count_writes_sql) == 30'000);
+  kv::StateMachine found;
+  store::Statement& read = statements.read_blocks.bind(std::uint64_t{1});
   while (read.step()) {
-    RunPartReader part(run_part_of(read, 1).bytes);
-    while (const std::optional<KeyWrite> write = part.next()) {
+    BlockReader block(read_run_block(read, 1).bytes);
+    while (const std::optional<kv::KeyWrite> write = block.next()) {
       found.update(*write);
     }
   }
-  CHECK(found.digest() == wanted.digest());
+  CHECK(found.digest() == expected.digest());
 }
 
 TEST_CASE("a large run is left alone until those after it are as large, in bytes or in writes") {
-  const Scratch scratch;
-  Life life(scratch / "data");
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
   for (int i = 0; i < 2000; ++i) {
-    life.pair.put("key" + std::to_string(i), "value");
+    harness.source.put("key" + std::to_string(i), "value");
   }
-  life.save();
+  harness.save();
   const auto merge = [&] {
     for (int i = 0; i < 3; ++i) {
-      while (life.store->tidy(3)) {
+      while (harness.store->run_maintenance(3)) {
       }
-      life.start();
+      harness.restart();
     }
   };
-  life.pair.apply(Delete{"key0"});
-  life.save();
-  life.pair.put("another", "value");
-  life.save();
+  harness.source.apply(kv::Delete{"key0"});
+  harness.save();
+  harness.source.put("another", "value");
+  harness.save();
   merge();
-  CHECK(life.stored(runs_there) == 2);
-  CHECK(life.stored(writes_there) == 2002);  // one of them keeps an erased key away
+  CHECK(harness.query(count_runs_sql) == 2);
+  CHECK(harness.query(count_writes_sql) == 2002);  // one of them keeps an erased key away
   for (int i = 1; i < 1100; ++i) {
-    life.pair.apply(Delete{"key" + std::to_string(i)});
+    harness.source.apply(kv::Delete{"key" + std::to_string(i)});
   }
-  life.save();
+  harness.save();
   merge();
-  CHECK(life.stored(runs_there) == 2);
+  CHECK(harness.query(count_runs_sql) == 2);
   for (int i = 1100; i < 2000; ++i) {
-    life.pair.apply(Delete{"key" + std::to_string(i)});
+    harness.source.apply(kv::Delete{"key" + std::to_string(i)});
   }
-  life.save();
+  harness.save();
   merge();
-  CHECK(life.stored(runs_there) == 1);
-  CHECK(life.stored(writes_there) == 1);
+  CHECK(harness.query(count_runs_sql) == 1);
+  CHECK(harness.query(count_writes_sql) == 1);
 }
 
 TEST_CASE("a few small runs are left alone, and 64 are merged") {
-  const Scratch scratch;
-  Life life(scratch / "data");
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
   for (int i = 0; i < 63; ++i) {
-    life.pair.put("key" + std::to_string(i), "v");
-    life.save();
-    CHECK_FALSE(life.store->tidy());
+    harness.source.put("key" + std::to_string(i), "v");
+    harness.save();
+    CHECK_FALSE(harness.store->run_maintenance());
   }
-  CHECK(life.stored(runs_there) == 63);
-  CHECK(life.stored(cells_there) == 0);
-  life.pair.put("one more", "v");
-  life.save();
-  CHECK(life.store->tidy());
-  while (life.store->tidy()) {
+  CHECK(harness.query(count_runs_sql) == 63);
+  CHECK(harness.query(count_large_values_sql) == 0);
+  harness.source.put("one more", "v");
+  harness.save();
+  CHECK(harness.store->run_maintenance());
+  while (harness.store->run_maintenance()) {
   }
-  CHECK(life.stored(runs_there) == 1);
-  CHECK(life.stored(writes_there) == 64);
+  CHECK(harness.query(count_runs_sql) == 1);
+  CHECK(harness.query(count_writes_sql) == 64);
 }
 
 TEST_CASE("runs that have become as large as the oldest are merged with it, and take its space") {
-  const Scratch scratch;
-  Life life(scratch / "data");
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
   const std::string value(900, 'v');
   int saves = 0;
-  for (; !life.store->tidy(); ++saves) {
+  for (; !harness.store->run_maintenance(); ++saves) {
     for (int i = 0; i < 4000; ++i) {
-      life.pair.put("key" + std::to_string(i), value);
+      harness.source.put("key" + std::to_string(i), value);
     }
-    life.save();
+    harness.save();
   }
   // 3.7 MB each; those after the first have to be 32 MiB.
   CHECK(saves == 11);
-  while (life.store->tidy()) {
+  while (harness.store->run_maintenance()) {
   }
-  CHECK(life.stored(runs_there) == 1);
-  CHECK(life.stored(writes_there) == 4000);
+  CHECK(harness.query(count_runs_sql) == 1);
+  CHECK(harness.query(count_writes_sql) == 4000);
 }
 
 TEST_CASE("there are never more than 128 runs, also when nobody tidies up") {
-  const Scratch scratch;
-  Life life(scratch / "data");
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
   for (int i = 0; i < 300; ++i) {
-    life.pair.put("key" + std::to_string(i % 40), "v" + std::to_string(i));
-    life.save();
+    harness.source.put("key" + std::to_string(i % 40), "v" + std::to_string(i));
+    harness.save();
   }
-  const std::uint64_t runs = life.stored(runs_there);
+  const std::uint64_t runs = harness.query(count_runs_sql);
   CHECK(runs > 0);
-  CHECK(runs <= StateRuns::runs_max);
+  CHECK(runs <= SortedRuns::runs_max);
 }
 
 TEST_CASE("what is large goes to the cells at once, and an older run does not come before it") {
-  const Scratch scratch;
-  Life life(scratch / "data");
-  life.pair.put("key", "small");
-  life.pair.put("other", "small");
-  life.save();
-  life.pair.put("key", large);
-  life.save();
-  CHECK(life.stored(runs_there) == 2);
-  CHECK(life.stored(cells_there) == 1);
-  while (life.store->tidy(1)) {
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
+  harness.source.put("key", "small");
+  harness.source.put("other", "small");
+  harness.save();
+  harness.source.put("key", large_value);
+  harness.save();
+  CHECK(harness.query(count_runs_sql) == 2);
+  CHECK(harness.query(count_large_values_sql) == 1);
+  while (harness.store->run_maintenance(1)) {
   }
-  CHECK(life.stored(writes_there) == 2);  // "other", and the counts of "key"
-  CHECK(life.stored(cells_there) == 1);
-  life.pair.put("key", "small again");
-  life.save();
-  CHECK(life.stored(cells_there) == 0);
+  CHECK(harness.query(count_writes_sql) == 2);  // "other", and the counts of "key"
+  CHECK(harness.query(count_large_values_sql) == 1);
+  harness.source.put("key", "small again");
+  harness.save();
+  CHECK(harness.query(count_large_values_sql) == 0);
 }
 
 TEST_CASE("S5: what is erased goes from the cells at once, and stays away") {
-  const Scratch scratch;
-  Life life(scratch / "data");
-  life.pair.put("large", large);
-  life.save();
-  life.pair.put("small", "1");
-  life.save();
-  life.pair.apply(Delete{"large"});
-  life.pair.apply(Delete{"small"});
-  life.save();
-  CHECK(life.stored(cells_there) == 0);
-  while (life.store->tidy(1)) {
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
+  harness.source.put("large", large_value);
+  harness.save();
+  harness.source.put("small", "1");
+  harness.save();
+  harness.source.apply(kv::Delete{"large"});
+  harness.source.apply(kv::Delete{"small"});
+  harness.save();
+  CHECK(harness.query(count_large_values_sql) == 0);
+  while (harness.store->run_maintenance(1)) {
   }
-  CHECK(life.stored(runs_there) <= 1);
-  CHECK(life.stored(writes_there) == 0);
+  CHECK(harness.query(count_runs_sql) <= 1);
+  CHECK(harness.query(count_writes_sql) == 0);
 }
 
 TEST_CASE("the runs of a state that another one replaces go with it") {
-  const Scratch scratch;
-  Life life(scratch / "data");
-  life.pair.put("old", "1");
-  life.save();
-  Pair sent;
+  const ScratchDirectory scratch;
+  StoreHarness harness(scratch / "data");
+  harness.source.put("old", "1");
+  harness.save();
+  SourceState sent;
   sent.index = 10;
   sent.put("new", "1");
-  for (const SavePart& part : sent.parts(1'000'000)) {
-    life.store->write(part);
+  for (const kv::SnapshotChunk& chunk : sent.snapshot_chunks(1'000'000)) {
+    harness.store->write(chunk);
   }
-  life.pair = std::move(sent);
-  life.pair.changes();
-  life.pair.put("newer", "1");
-  life.save();
-  while (life.store->tidy()) {
+  harness.source = std::move(sent);
+  harness.source.drain_delta();
+  harness.source.put("newer", "1");
+  harness.save();
+  while (harness.store->run_maintenance()) {
   }
-  CHECK(life.stored(runs_there) == 2);
-  CHECK(life.stored("SELECT count(DISTINCT generation) FROM run") == 1);
+  CHECK(harness.query(count_runs_sql) == 2);
+  CHECK(harness.query("SELECT count(DISTINCT generation) FROM run") == 1);
 }
 
 }  // namespace graftd::test

@@ -5,27 +5,27 @@
 
 #include <doctest/doctest.h>
 
+using namespace graftd::store::state;
 using namespace graftd;
-using graftd::test::Scratch;
 
 namespace {
 
-void fill(DataDirectory& directory, std::string_view with) {
+void write_store_files(store::DataDirectory& directory, std::string_view content) {
   for (const char* file : {"raft.db", "state.db", "incarnations", "identity"}) {
-    directory.replace(file, with);
+    directory.replace(file, content);
   }
 }
 
 }  // namespace
 
 TEST_CASE("stores that are set aside keep their names, and make room for others") {
-  const Scratch scratch;
-  DataDirectory directory(scratch / "node");
-  fill(directory, "first");
-  CHECK(set_aside_stores(directory) == "diverged-1");
-  CHECK(!LogStore::exists(directory));
-  fill(directory, "second");
-  CHECK(set_aside_stores(directory) == "diverged-2");
+  const test::ScratchDirectory scratch;
+  store::DataDirectory directory(scratch / "node");
+  write_store_files(directory, "first");
+  CHECK(archive_stores(directory) == "diverged-1");
+  CHECK(!store::log::LogStore::exists(directory));
+  write_store_files(directory, "second");
+  CHECK(archive_stores(directory) == "diverged-2");
   for (const char* file : {"raft.db", "state.db", "incarnations", "identity"}) {
     CHECK(directory.read("diverged-1/" + std::string(file), 10) == "first");
     CHECK(directory.read("diverged-2/" + std::string(file), 10) == "second");
@@ -33,16 +33,16 @@ TEST_CASE("stores that are set aside keep their names, and make room for others"
 }
 
 TEST_CASE("stores that a crash left half set aside follow the others") {
-  const Scratch scratch;
-  DataDirectory directory(scratch / "node");
-  fill(directory, "old");
-  set_aside_stores(directory);
+  const test::ScratchDirectory scratch;
+  store::DataDirectory directory(scratch / "node");
+  write_store_files(directory, "old");
+  archive_stores(directory);
   for (const char* file : {"incarnations", "identity"}) {
     directory.rename("diverged-1/" + std::string(file), file);
   }
-  finish_setting_aside(directory);
-  CHECK(!LogStore::exists(directory));
+  resume_archiving(directory);
+  CHECK(!store::log::LogStore::exists(directory));
   CHECK(directory.read("diverged-1/identity", 10) == "old");
-  finish_setting_aside(directory);
-  CHECK(!directory.holds("diverged-2"));
+  resume_archiving(directory);
+  CHECK(!directory.contains("diverged-2"));
 }

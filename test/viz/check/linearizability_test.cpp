@@ -13,21 +13,18 @@
 #include <sstream>
 #include <string>
 
-namespace graftd::sim {
+namespace graftd::viz::check {
 
 namespace {
 
-using viz::check_linearizability;
-using viz::Linearizability;
-using viz::Operation;
-using Kind = viz::OperationKind;
-using enum viz::Linearizability;
+using Kind = OperationKind;
+using enum Linearizability;
 
-Operation read(std::optional<std::string> value, std::uint64_t from, std::uint64_t to) {
+Operation read_op(std::optional<std::string> value, std::uint64_t from, std::uint64_t to) {
   return {.kind = Kind::read, .value = std::move(value), .called = from, .returned = to};
 }
 
-Operation write(std::string value, std::uint64_t from, std::optional<std::uint64_t> to) {
+Operation write_op(std::string value, std::uint64_t from, std::optional<std::uint64_t> to) {
   return {.kind = Kind::write, .value = std::move(value), .called = from, .returned = to};
 }
 
@@ -35,11 +32,11 @@ Operation write(std::string value, std::uint64_t from, std::optional<std::uint64
 
 struct JepsenHistory {
   std::vector<Operation> operations;
-  std::map<std::string, std::size_t> open;  // by process
+  std::map<std::string, std::size_t> pending;  // by process
   std::uint64_t time = 0;
 };
 
-std::optional<std::string> value_of(const std::string& text) {
+std::optional<std::string> parse_value(const std::string& text) {
   return text == "nil" ? std::nullopt : std::optional(text);
 }
 
@@ -49,18 +46,18 @@ void invoke(JepsenHistory& history,
             const std::string& value) {
   static const std::regex pair(R"(\[(\S+) (\S+)\])");
   Operation operation{.called = history.time};
-  std::smatch parts;
+  std::smatch match;
   if (kind == "read") {
     operation.kind = Kind::read;
-  } else if (std::regex_match(value, parts, pair)) {
+  } else if (std::regex_match(value, match, pair)) {
     operation.kind = Kind::compare_and_set;
-    operation.expected = parts[1];
-    operation.value = parts[2];
+    operation.expected = match[1];
+    operation.value = match[2];
   } else {
     operation.kind = Kind::write;
     operation.value = value;
   }
-  history.open[process] = history.operations.size();
+  history.pending[process] = history.operations.size();
   history.operations.push_back(operation);
 }
 
@@ -68,7 +65,7 @@ void complete(JepsenHistory& history,
               const std::string& process,
               const std::string& type,
               const std::string& value) {
-  const auto found = history.open.extract(process);
+  const auto found = history.pending.extract(process);
   if (found.empty() || type == "info") {
     return;
   }
@@ -80,24 +77,24 @@ void complete(JepsenHistory& history,
   operation.returned = history.time;
   operation.succeeded = !failed;
   if (operation.kind == Kind::read) {
-    operation.value = value_of(value);
+    operation.value = parse_value(value);
   }
 }
 
-std::vector<Operation> read_jepsen(const std::filesystem::path& file) {
-  static const std::regex form(R"(INFO +jepsen\.util - (\d+)\s+:(\w+)\s+:(\w+)\s+(.*))");
+std::vector<Operation> parse_jepsen(const std::filesystem::path& file) {
+  static const std::regex pattern(R"(INFO +jepsen\.util - (\d+)\s+:(\w+)\s+:(\w+)\s+(.*))");
   JepsenHistory history;
   std::ifstream in(file);
   for (std::string line; std::getline(in, line);) {
-    std::smatch parts;
-    if (!std::regex_match(line, parts, form)) {
+    std::smatch match;
+    if (!std::regex_match(line, match, pattern)) {
       continue;
     }
     ++history.time;
-    if (parts[2] == "invoke") {
-      invoke(history, parts[1], parts[3], parts[4]);
+    if (match[2] == "invoke") {
+      invoke(history, match[1], match[3], match[4]);
     } else {
-      complete(history, parts[1], parts[2], parts[4]);
+      complete(history, match[1], match[2], match[4]);
     }
   }
   return history.operations;
@@ -105,29 +102,29 @@ std::vector<Operation> read_jepsen(const std::filesystem::path& file) {
 
 // ---- the key-value histories: {:process 0, :type :invoke, :f :append, :key "0", :value "x"} ----
 
-std::map<std::string, std::vector<Operation>> read_key_values(const std::filesystem::path& file) {
-  static const std::regex form(
+std::map<std::string, std::vector<Operation>> parse_key_values(const std::filesystem::path& file) {
+  static const std::regex pattern(
       R"re(\{:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (nil|"(.*)")\})re");
   std::map<std::string, std::vector<Operation>> histories;
-  std::map<std::string, std::pair<std::string, std::size_t>> open;
+  std::map<std::string, std::pair<std::string, std::size_t>> pending;
   std::uint64_t time = 0;
   std::ifstream in(file);
   for (std::string line; std::getline(in, line);) {
-    std::smatch parts;
-    REQUIRE(std::regex_match(line, parts, form));
+    std::smatch match;
+    REQUIRE(std::regex_match(line, match, pattern));
     ++time;
-    std::vector<Operation>& history = histories[parts[4]];
-    if (parts[2] == "invoke") {
-      const Kind kind = parts[3] == "get"   ? Kind::read
-                        : parts[3] == "put" ? Kind::write
+    std::vector<Operation>& history = histories[match[4]];
+    if (match[2] == "invoke") {
+      const Kind kind = match[3] == "get"   ? Kind::read
+                        : match[3] == "put" ? Kind::write
                                             : Kind::append;
-      open[parts[1]] = {parts[4], history.size()};
-      history.push_back({.kind = kind, .value = std::string(parts[6]), .called = time});
+      pending[match[1]] = {match[4], history.size()};
+      history.push_back({.kind = kind, .value = std::string(match[6]), .called = time});
     } else {
-      Operation& operation = history.at(open.at(parts[1]).second);
+      Operation& operation = history.at(pending.at(match[1]).second);
       operation.returned = time;
       if (operation.kind == Kind::read) {
-        operation.value = std::string(parts[6]);
+        operation.value = std::string(match[6]);
         if (operation.value->empty()) {
           operation.value.reset();  // that store knows no missing keys
         }
@@ -139,7 +136,7 @@ std::map<std::string, std::vector<Operation>> read_key_values(const std::filesys
 
 bool all_linearizable(const std::filesystem::path& file) {
   bool all = true;
-  for (const auto& [key, history] : read_key_values(file)) {
+  for (const auto& [key, history] : parse_key_values(file)) {
     const Linearizability verdict = check_linearizability(history);
     CHECK(verdict != undecided);
     all = all && verdict == yes;
@@ -152,52 +149,56 @@ bool all_linearizable(const std::filesystem::path& file) {
 TEST_CASE("nothing happened: linearizable") { CHECK(check_linearizability({}) == yes); }
 
 TEST_CASE("a read sees the write that ended before it, and no older value") {
-  CHECK(check_linearizability({write("a", 1, 2), read("a", 3, 4)}) == yes);
-  CHECK(check_linearizability({write("a", 1, 2), read({}, 3, 4)}) == no);
-  CHECK(check_linearizability({write("a", 1, 2), write("b", 3, 4), read("a", 5, 6)}) == no);
+  CHECK(check_linearizability({write_op("a", 1, 2), read_op("a", 3, 4)}) == yes);
+  CHECK(check_linearizability({write_op("a", 1, 2), read_op({}, 3, 4)}) == no);
+  CHECK(check_linearizability({write_op("a", 1, 2), write_op("b", 3, 4), read_op("a", 5, 6)}) ==
+        no);
 }
 
 TEST_CASE("a read that overlaps a write may see either value, but time does not go back") {
-  CHECK(check_linearizability({write("a", 1, 6), read({}, 2, 3), read("a", 4, 5)}) == yes);
-  CHECK(check_linearizability({write("a", 1, 6), read("a", 2, 3), read({}, 4, 5)}) == no);
+  CHECK(check_linearizability({write_op("a", 1, 6), read_op({}, 2, 3), read_op("a", 4, 5)}) == yes);
+  CHECK(check_linearizability({write_op("a", 1, 6), read_op("a", 2, 3), read_op({}, 4, 5)}) == no);
 }
 
 TEST_CASE("a write without an answer may take effect late, or never, but only once") {
-  const Operation lost = write("a", 1, {});
-  CHECK(check_linearizability({lost, read({}, 2, 3), read("a", 4, 5)}) == yes);
-  CHECK(check_linearizability({lost, read({}, 2, 3)}) == yes);
-  CHECK(check_linearizability(
-            {lost, read("a", 2, 3), write("b", 4, 5), read("b", 6, 7), read("a", 8, 9)}) == no);
+  const Operation lost = write_op("a", 1, {});
+  CHECK(check_linearizability({lost, read_op({}, 2, 3), read_op("a", 4, 5)}) == yes);
+  CHECK(check_linearizability({lost, read_op({}, 2, 3)}) == yes);
+  CHECK(check_linearizability({lost,
+                               read_op("a", 2, 3),
+                               write_op("b", 4, 5),
+                               read_op("b", 6, 7),
+                               read_op("a", 8, 9)}) == no);
 }
 
 TEST_CASE("nobody reads what nobody wrote") {
-  CHECK(check_linearizability({read("a", 1, 2)}) == no);
+  CHECK(check_linearizability({read_op("a", 1, 2)}) == no);
 }
 
 TEST_CASE("an erased key is missing") {
-  const Operation erase{.kind = Kind::erase, .called = 3, .returned = 4};
-  CHECK(check_linearizability({write("a", 1, 2), erase, read({}, 5, 6)}) == yes);
-  CHECK(check_linearizability({write("a", 1, 2), erase, read("a", 5, 6)}) == no);
+  const Operation delete_op{.kind = Kind::remove, .called = 3, .returned = 4};
+  CHECK(check_linearizability({write_op("a", 1, 2), delete_op, read_op({}, 5, 6)}) == yes);
+  CHECK(check_linearizability({write_op("a", 1, 2), delete_op, read_op("a", 5, 6)}) == no);
 }
 
 TEST_CASE("a search that takes too long says that it does not know") {
   std::vector<Operation> operations;
   for (std::uint64_t i = 0; i < 30; ++i) {
-    operations.push_back(write(std::to_string(i), i, 1000 + i));
+    operations.push_back(write_op(std::to_string(i), i, 1000 + i));
   }
-  operations.push_back(read("none", 2000, 2001));
+  operations.push_back(read_op("none", 2000, 2001));
   CHECK(check_linearizability(operations, 1000) == undecided);
 }
 
 TEST_CASE("writes that nobody answered and nobody read do not lengthen the search") {
   std::vector<Operation> operations;
   for (std::uint64_t i = 0; i < 64; ++i) {
-    operations.push_back(write("lost" + std::to_string(i), i, std::nullopt));
+    operations.push_back(write_op("lost" + std::to_string(i), i, std::nullopt));
   }
-  operations.push_back(write("a", 100, 200));
-  operations.push_back(read("lost7", 300, 400));
+  operations.push_back(write_op("a", 100, 200));
+  operations.push_back(read_op("lost7", 300, 400));
   CHECK(check_linearizability(operations, 10'000) == yes);
-  operations.push_back(read("a", 500, 600));
+  operations.push_back(read_op("a", 500, 600));
   CHECK(check_linearizability(operations, 10'000) == no);
 }
 
@@ -205,7 +206,9 @@ namespace {
 
 // Clients at one key, each with one operation after another; each takes effect at some time between
 // its call and its return, so that there is an order.
-std::vector<Operation> busy_key(std::uint64_t clients, std::uint64_t count, std::uint64_t seed) {
+std::vector<Operation> contended_history(std::uint64_t clients,
+                                         std::uint64_t count,
+                                         std::uint64_t seed) {
   Random random(seed);
   std::vector<Operation> operations;
   std::vector<std::pair<std::uint64_t, std::size_t>> effects;  // when, and of which
@@ -227,8 +230,8 @@ std::vector<Operation> busy_key(std::uint64_t clients, std::uint64_t count, std:
   }
   std::ranges::sort(effects);
   std::optional<std::string> value;
-  for (const auto& [time, which] : effects) {
-    Operation& operation = operations[which];
+  for (const auto& [time, position] : effects) {
+    Operation& operation = operations[position];
     if (operation.kind == Kind::read) {
       operation.value = value;
     } else if (operation.kind == Kind::append) {
@@ -241,8 +244,8 @@ std::vector<Operation> busy_key(std::uint64_t clients, std::uint64_t count, std:
 }
 
 // A read overlooks the second of three appends. False: it saw fewer.
-bool forget_one(Operation& read) {
-  std::string& value = *read.value;
+bool drop_second_append(Operation& operation) {
+  std::string& value = *operation.value;
   const std::size_t second = value.find('y') + 1;
   const std::size_t third = value.find('y', second) + 1;
   if (second == 0 || third == 0 || third == value.size()) {
@@ -255,48 +258,48 @@ bool forget_one(Operation& read) {
 }  // namespace
 
 TEST_CASE("fifty clients who append, read and write at one key are decided") {
-  int forgotten = 0;
+  int corrupted = 0;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
-    std::vector<Operation> operations = busy_key(50, 20, seed);
+    std::vector<Operation> operations = contended_history(50, 20, seed);
     CHECK(check_linearizability(operations) == yes);
     for (Operation& operation : operations) {
-      if (operation.kind == Kind::read && operation.value && forget_one(operation)) {
-        ++forgotten;
+      if (operation.kind == Kind::read && operation.value && drop_second_append(operation)) {
+        ++corrupted;
         CHECK(check_linearizability(operations) == no);
         break;
       }
     }
   }
-  CHECK(forgotten > 5);
+  CHECK(corrupted > 5);
 }
 
 TEST_CASE("Porcupine's verdicts on the Jepsen histories of etcd") {
-  const auto porcupine = test::oracle_folder_or_skip("porcupine");
+  const auto porcupine = test::oracle_directory_or_skip("porcupine");
   if (!porcupine) {
     return;
   }
-  const std::filesystem::path folder = *porcupine / "jepsen";
-  std::ifstream verdicts(folder / "VERDICTS");
+  const std::filesystem::path directory = *porcupine / "jepsen";
+  std::ifstream verdicts(directory / "VERDICTS");
   int checked = 0;
   for (std::string name, verdict; verdicts >> name >> verdict; ++checked) {
     CAPTURE(name);
-    CHECK(check_linearizability(read_jepsen(folder / name)) ==
+    CHECK(check_linearizability(parse_jepsen(directory / name)) ==
           (verdict == "linearizable" ? yes : no));
   }
   CHECK(checked > 50);
 }
 
 TEST_CASE("Porcupine's verdicts on the key-value histories") {
-  const auto porcupine = test::oracle_folder_or_skip("porcupine");
+  const auto porcupine = test::oracle_directory_or_skip("porcupine");
   if (!porcupine) {
     return;
   }
-  const std::filesystem::path folder = *porcupine / "kv";
-  CHECK(all_linearizable(folder / "c01-ok.txt"));
-  CHECK_FALSE(all_linearizable(folder / "c01-bad.txt"));
-  CHECK(all_linearizable(folder / "c10-ok.txt"));
-  CHECK_FALSE(all_linearizable(folder / "c10-bad.txt"));
+  const std::filesystem::path directory = *porcupine / "kv";
+  CHECK(all_linearizable(directory / "c01-ok.txt"));
+  CHECK_FALSE(all_linearizable(directory / "c01-bad.txt"));
+  CHECK(all_linearizable(directory / "c10-ok.txt"));
+  CHECK_FALSE(all_linearizable(directory / "c10-bad.txt"));
 }
 
-}  // namespace graftd::sim
+}  // namespace graftd::viz::check

@@ -15,10 +15,9 @@
 #include <sys/resource.h>
 #include <vector>
 
+using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
-using viz::EventFiles;
-using viz::EventFilesOptions;
 
 namespace {
 
@@ -28,19 +27,19 @@ constexpr std::uint64_t all_bytes = std::uint64_t{1} << 30;
 
 struct Directory {
   Directory() {
-    std::string path = (fs::temp_directory_path() / "event-files-XXXXXX").string();
-    REQUIRE(::mkdtemp(path.data()) != nullptr);
-    text = path;
+    std::string pattern = (fs::temp_directory_path() / "event-files-XXXXXX").string();
+    REQUIRE(::mkdtemp(pattern.data()) != nullptr);
+    path = pattern;
   }
 
-  ~Directory() { fs::remove_all(text); }
+  ~Directory() { fs::remove_all(path); }
 
   Directory(const Directory&) = delete;
   Directory& operator=(const Directory&) = delete;
 
   std::vector<std::string> files() const {
     std::vector<std::string> names;
-    for (const auto& entry : fs::directory_iterator(text)) {
+    for (const auto& entry : fs::directory_iterator(path)) {
       if (entry.path().extension() == ".ndjson") {
         names.push_back(entry.path().string());
       }
@@ -49,15 +48,17 @@ struct Directory {
     return names;
   }
 
-  std::string text;
+  std::string path;
 };
 
 // "time node document" of all that is kept.
-std::vector<std::string> kept(const EventFiles& files, std::uint64_t bytes_max = all_bytes) {
+std::vector<std::string> stored_lines(const EventFiles& files,
+                                      std::uint64_t bytes_max = all_bytes) {
   std::vector<std::string> lines;
-  files.read(bytes_max, [&](std::string_view line, std::string_view node, std::int64_t at_us) {
-    lines.push_back(std::to_string(at_us) + " " + std::string(node) + " " + std::string(line));
-  });
+  files.for_each_line(
+      bytes_max, [&](std::string_view line, std::string_view node, std::int64_t at_us) {
+        lines.push_back(std::to_string(at_us) + " " + std::string(node) + " " + std::string(line));
+      });
   return lines;
 }
 
@@ -65,60 +66,60 @@ std::vector<std::string> kept(const EventFiles& files, std::uint64_t bytes_max =
 class FullDisk {
  public:
   explicit FullDisk(rlim_t bytes) {
-    ::getrlimit(RLIMIT_FSIZE, &before_);
-    handler_ = std::signal(SIGXFSZ, SIG_IGN);
-    const rlimit now{.rlim_cur = bytes, .rlim_max = before_.rlim_max};
-    REQUIRE(::setrlimit(RLIMIT_FSIZE, &now) == 0);
+    ::getrlimit(RLIMIT_FSIZE, &saved_limit_);
+    saved_handler_ = std::signal(SIGXFSZ, SIG_IGN);
+    const rlimit limit{.rlim_cur = bytes, .rlim_max = saved_limit_.rlim_max};
+    REQUIRE(::setrlimit(RLIMIT_FSIZE, &limit) == 0);
   }
 
   ~FullDisk() {
-    ::setrlimit(RLIMIT_FSIZE, &before_);
-    std::signal(SIGXFSZ, handler_);
+    ::setrlimit(RLIMIT_FSIZE, &saved_limit_);
+    std::signal(SIGXFSZ, saved_handler_);
   }
 
   FullDisk(const FullDisk&) = delete;
   FullDisk& operator=(const FullDisk&) = delete;
 
  private:
-  rlimit before_{};
-  void (*handler_)(int) = nullptr;
+  rlimit saved_limit_{};
+  void (*saved_handler_)(int) = nullptr;
 };
 
 // Of each event in the record's order: its node, and its time after the start.
-struct Shown {
+struct ReplayedEvent {
   std::string node;
-  std::int64_t after_us = 0;
-  bool operator==(const Shown&) const = default;
+  std::int64_t offset_us = 0;
+  bool operator==(const ReplayedEvent&) const = default;
 };
 
-std::vector<Shown> shown(const std::string& lines) {
-  viz::Record record;
-  viz::replay_lines(lines, record);
-  std::vector<Shown> all;
-  for (std::uint64_t number = 0; number < record.journal().next(); ++number) {
-    const std::string_view text = record.journal().at(number).json;
+std::vector<ReplayedEvent> replayed_events(const std::string& lines) {
+  EventLog event_log;
+  replay_recording(lines, event_log);
+  std::vector<ReplayedEvent> events;
+  for (std::uint64_t number = 0; number < event_log.journal().next(); ++number) {
+    const std::string_view text = event_log.journal().at(number).json;
     const auto event = parse(text).as_object();
     CHECK(text.find("\"n\":") == text.rfind("\"n\":"));
     CHECK(event.at("n").to_number<std::uint64_t>() == number);
-    all.push_back({std::string(event.at("node").as_string()),
-                   event.at("at").to_number<std::int64_t>() - start_us});
+    events.push_back({std::string(event.at("node").as_string()),
+                      event.at("at").to_number<std::int64_t>() - start_us});
   }
-  return all;
+  return events;
 }
 
 // The clock of b is an hour ahead.
 constexpr std::int64_t hour_us = 3'600'000'000;
 
-std::string line_of(const std::string& node, std::uint64_t seq, std::int64_t after_us) {
+std::string skewed_line(const std::string& node, std::uint64_t seq, std::int64_t offset_us) {
   const std::int64_t skew_us = node == "b" ? hour_us : 0;
-  return event_line({.node = node, .seq = seq, .hlc_us = start_us + after_us + skew_us});
+  return event_line({.node = node, .seq = seq, .hlc_us = start_us + offset_us + skew_us});
 }
 
 // As a record that has put its events in order tells them.
-std::string numbered(std::string line, std::uint64_t number, std::int64_t after_us) {
+std::string numbered_line(std::string line, std::uint64_t number, std::int64_t offset_us) {
   line.resize(line.rfind('}'));
   return line + ",\"n\":" + std::to_string(number) +
-         ",\"at\":" + std::to_string(start_us + after_us) + "}\n";
+         ",\"at\":" + std::to_string(start_us + offset_us) + "}\n";
 }
 
 }  // namespace
@@ -126,7 +127,7 @@ std::string numbered(std::string line, std::uint64_t number, std::int64_t after_
 TEST_CASE("what was kept comes back in its order, with its times and names") {
   const Directory directory;
   {
-    EventFiles files({.directory = directory.text});
+    EventFiles files({.directory = directory.path});
     files.append(R"({"a":1})", "", 10);
     files.append("{\"b\":\n 2}", "", 10);
     files.append(R"({"c":3})", "node\"7", 10);
@@ -134,28 +135,28 @@ TEST_CASE("what was kept comes back in its order, with its times and names") {
     files.append(R"({"d":4})", "node\"7", 12);
     files.close(12);
   }
-  const EventFiles again({.directory = directory.text});
+  const EventFiles reopened({.directory = directory.path});
   const std::vector<std::string> all = {
       "10  {\"a\":1}", "10  {\"b\":  2}", "10 node\"7 {\"c\":3}", "12 node\"7 {\"d\":4}"};
-  CHECK(kept(again) == all);
-  CHECK(again.bytes() == fs::file_size(directory.files().at(0)));
+  CHECK(stored_lines(reopened) == all);
+  CHECK(reopened.bytes() == fs::file_size(directory.files().at(0)));
 }
 
 TEST_CASE("a vizor that ends goes on in a new file, also when the clock went back") {
   const Directory directory;
   for (const std::int64_t now_us : {100, 50, 60}) {
-    EventFiles files({.directory = directory.text});
+    EventFiles files({.directory = directory.path});
     files.append(std::to_string(now_us), "", now_us);
     files.close(now_us);
   }
   CHECK(directory.files().size() == 3);
-  const EventFiles again({.directory = directory.text});
-  CHECK(kept(again) == std::vector<std::string>{"100  100", "50  50", "60  60"});
+  const EventFiles reopened({.directory = directory.path});
+  CHECK(stored_lines(reopened) == std::vector<std::string>{"100  100", "50  50", "60  60"});
 }
 
 TEST_CASE("beyond the limit of bytes whole files go, the oldest first") {
   const Directory directory;
-  EventFiles files({.directory = directory.text, .file_bytes_max = 1000, .bytes_max = 4000});
+  EventFiles files({.directory = directory.path, .file_bytes_max = 1000, .bytes_max = 4000});
   const std::string document = "\"" + std::string(198, 'x') + "\"";
   for (std::int64_t i = 0; i < 100; ++i) {
     files.append(document, "", i);
@@ -165,23 +166,23 @@ TEST_CASE("beyond the limit of bytes whole files go, the oldest first") {
   }
   files.close(100);
   CHECK(files.bytes() <= 4000);
-  const std::vector<std::string> lines = kept(files);
+  const std::vector<std::string> lines = stored_lines(files);
   CHECK(lines.size() >= 10);
   CHECK(lines.size() < 20);
   CHECK(lines.back().starts_with("99 "));
-  CHECK(kept(files, 1500).size() < lines.size());
-  CHECK(kept(files, 1500).back() == lines.back());
+  CHECK(stored_lines(files, 1500).size() < lines.size());
+  CHECK(stored_lines(files, 1500).back() == lines.back());
 }
 
 TEST_CASE("what is too old goes, but not a file that holds something younger") {
   const Directory directory;
   EventFiles files(
-      {.directory = directory.text, .file_bytes_max = 1, .age_us_max = 10 * second_us});
+      {.directory = directory.path, .file_bytes_max = 1, .age_us_max = 10 * second_us});
   for (std::int64_t second = 0; second < 30; ++second) {
     files.append(std::to_string(second), "", second * second_us);
     files.flush(second * second_us);
   }
-  const std::vector<std::string> lines = kept(files);
+  const std::vector<std::string> lines = stored_lines(files);
   REQUIRE(lines.size() == 12);
   CHECK(lines.front() == "18000000  18");
 }
@@ -189,23 +190,23 @@ TEST_CASE("what is too old goes, but not a file that holds something younger") {
 TEST_CASE("a line that was being written when vizor was killed costs only itself") {
   const Directory directory;
   {
-    EventFiles files({.directory = directory.text});
+    EventFiles files({.directory = directory.path});
     files.append(event_line({.seq = 1}), "", start_us);
     files.append(event_line({.seq = 2}), "", start_us);
     files.close(start_us);
   }
   const std::string file = directory.files().at(0);
   fs::resize_file(file, fs::file_size(file) - 10);
-  const EventFiles again({.directory = directory.text});
-  viz::Ingest ingest;
-  viz::Record record;
-  CHECK(viz::restore(again, all_bytes, ingest, record) == 1);
+  const EventFiles reopened({.directory = directory.path});
+  viz::ingest::Ingester ingester;
+  EventLog event_log;
+  CHECK(viz::eventlog::restore(reopened, all_bytes, ingester, event_log) == 1);
 }
 
 TEST_CASE("two vizors do not keep their records in one directory") {
   const Directory directory;
-  const EventFiles files({.directory = directory.text});
-  CHECK_THROWS_WITH_AS(EventFiles({.directory = directory.text}),
+  const EventFiles files({.directory = directory.path});
+  CHECK_THROWS_WITH_AS(EventFiles({.directory = directory.path}),
                        doctest::Contains("another vizor is using"),
                        std::runtime_error);
 }
@@ -218,9 +219,9 @@ TEST_CASE("a directory that cannot be used is named") {
 
 TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten when it is over") {
   const Directory directory;
-  std::vector<std::string> said;
-  EventFiles files({.directory = directory.text, .say = [&](const graftd::viz::LogNotice& notice) {
-                      said.push_back(notice_text(notice));
+  std::vector<std::string> log_lines;
+  EventFiles files({.directory = directory.path, .logger = [&](const viz::LogNotice& notice) {
+                      log_lines.push_back(viz::notice_text(notice));
                     }});
   const std::string document = "\"" + std::string(998, 'x') + "\"";
   {
@@ -230,29 +231,30 @@ TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten w
       files.flush(i);
     }
   }
-  CHECK(files.lost() == 3);
-  REQUIRE(said.size() == 1);
-  CHECK(said[0].find("cannot store events; continuing in memory directory=" + directory.text) == 0);
+  CHECK(files.lost_lines() == 3);
+  REQUIRE(log_lines.size() == 1);
+  CHECK(log_lines[0].find("cannot store events; continuing in memory directory=" +
+                          directory.path) == 0);
   files.append("\"after\"", "", 6);
   files.close(6);
-  REQUIRE(said.size() == 2);
-  CHECK(said[1].ends_with(" lost_lines=3"));
+  REQUIRE(log_lines.size() == 2);
+  CHECK(log_lines[1].ends_with(" lost_lines=3"));
   // Nothing is left of the line that was cut off.
-  CHECK(kept(files) ==
+  CHECK(stored_lines(files) ==
         std::vector<std::string>{"0  " + document, "1  " + document, "6  \"after\""});
 }
 
 TEST_CASE("what follows lines that found no file says again whose it is and when it came") {
   const Directory directory;
-  EventFiles files({.directory = directory.text});
-  fs::remove_all(directory.text);
+  EventFiles files({.directory = directory.path});
+  fs::remove_all(directory.path);
   files.append("\"lost\"", "node7", 5);
   files.flush(5);
-  CHECK(files.lost() == 1);
-  fs::create_directory(directory.text);
+  CHECK(files.lost_lines() == 1);
+  fs::create_directory(directory.path);
   files.append("\"kept\"", "node7", 5);
   files.close(9);
-  CHECK(kept(files) == std::vector<std::string>{"5 node7 \"kept\""});
+  CHECK(stored_lines(files) == std::vector<std::string>{"5 node7 \"kept\""});
 }
 
 TEST_CASE("a restored record is what it was, and knows what comes again") {
@@ -266,51 +268,51 @@ TEST_CASE("a restored record is what it was, and knows what comes again") {
                                  .term = seq / 10 + 1}) +
                      "\n" + log_document("node9", "line " + std::to_string(seq), seq));
   }
-  viz::Record before;
+  EventLog original;
   std::int64_t now_us = start_us;
   {
-    EventFiles files({.directory = directory.text});
-    viz::Ingest ingest;
-    ingest.on_accepted([&](std::string_view document, std::string_view node, std::int64_t at_us) {
+    EventFiles files({.directory = directory.path});
+    viz::ingest::Ingester ingester;
+    ingester.on_accepted([&](std::string_view document, std::string_view node, std::int64_t at_us) {
       files.append(document, node, at_us);
     });
     for (const std::string& body : bodies) {
       now_us += 20'000;
-      viz::Intake in = take(ingest, body, now_us);
-      CHECK(in.accepted == 2);
-      CHECK(take(ingest, body, now_us).accepted == 0);
-      before.settle(now_us);
-      before.take(std::move(in.events), now_us);
+      viz::ingest::IngestResult result = ingest_plain(ingester, body, now_us);
+      CHECK(result.accepted == 2);
+      CHECK(ingest_plain(ingester, body, now_us).accepted == 0);
+      original.flush_ordered(now_us);
+      original.add(std::move(result.events), now_us);
     }
     files.close(now_us);
   }
-  before.settle(now_us + 10 * second_us);
+  original.flush_ordered(now_us + 10 * second_us);
 
-  const EventFiles files({.directory = directory.text});
-  viz::Ingest ingest;
-  viz::Record after;
-  CHECK(viz::restore(files, all_bytes, ingest, after) == 80);
-  after.settle(now_us + 10 * second_us);
-  REQUIRE(after.journal().next() == before.journal().next());
-  for (std::uint64_t n = 0; n < after.journal().next(); ++n) {
-    CHECK(after.journal().at(n).json == before.journal().at(n).json);
+  const EventFiles files({.directory = directory.path});
+  viz::ingest::Ingester ingester;
+  EventLog restored;
+  CHECK(viz::eventlog::restore(files, all_bytes, ingester, restored) == 80);
+  restored.flush_ordered(now_us + 10 * second_us);
+  REQUIRE(restored.journal().next() == original.journal().next());
+  for (std::uint64_t n = 0; n < restored.journal().next(); ++n) {
+    CHECK(restored.journal().at(n).json == original.journal().at(n).json);
   }
   for (const std::string& body : bodies) {
-    CHECK(take(ingest, body, now_us).duplicate == 2);
+    CHECK(ingest_plain(ingester, body, now_us).duplicate == 2);
   }
 }
 
 TEST_CASE("recorded events are shown in the order of their clocks") {
-  const std::string lines = line_of("b", 1, 1) + "\n" + line_of("a", 1, 2) + "\n";
-  CHECK(shown(lines) == std::vector<Shown>{{"a", 2}, {"b", hour_us + 1}});
+  const std::string lines = skewed_line("b", 1, 1) + "\n" + skewed_line("a", 1, 2) + "\n";
+  CHECK(replayed_events(lines) == std::vector<ReplayedEvent>{{"a", 2}, {"b", hour_us + 1}});
 }
 
 TEST_CASE("events that were put in order already keep it, and their times") {
-  const std::string first = numbered(line_of("b", 1, 1), 7, 1);
-  const std::string second = numbered(line_of("a", 1, 2), 9, 2);
-  CHECK(shown(first + second) == std::vector<Shown>{{"b", 1}, {"a", 2}});
+  const std::string first = numbered_line(skewed_line("b", 1, 1), 7, 1);
+  const std::string second = numbered_line(skewed_line("a", 1, 2), 9, 2);
+  CHECK(replayed_events(first + second) == std::vector<ReplayedEvent>{{"b", 1}, {"a", 2}});
   SUBCASE("but not where two such records were joined") {
-    const std::string other = numbered(line_of("a", 2, 3), 8, 3);
-    CHECK(shown(first + second + other).front() == Shown{"a", 2});
+    const std::string other = numbered_line(skewed_line("a", 2, 3), 8, 3);
+    CHECK(replayed_events(first + second + other).front() == ReplayedEvent{"a", 2});
   }
 }

@@ -8,8 +8,7 @@
 #include <string>
 #include <vector>
 
-using graftd::test::second_us;
-using graftd::viz::Journal;
+using namespace graftd::viz::eventlog;
 
 TEST_CASE("events are numbered from 0") {
   Journal journal;
@@ -47,28 +46,28 @@ TEST_CASE("beyond the limit of bytes the oldest are dropped, but never the newes
 
 TEST_CASE("what is old is kept packed and reads as before") {
   Journal journal;
-  const auto text_of = [](std::uint64_t number) {
+  const auto event_text = [](std::uint64_t number) {
     return "{\"n\":" + std::to_string(number) + ",\"text\":\"n" + std::to_string(number % 3) +
            " heard from a quorum of its peers\"" + std::string(number % 97, ' ') + "}";
   };
   constexpr std::uint64_t count = 60'000;
-  std::size_t plain = 0;
+  std::size_t plain_bytes = 0;
   for (std::uint64_t number = 0; number < count; ++number) {
-    journal.append(text_of(number), "log", static_cast<std::int64_t>(number) * 7);
-    plain += text_of(number).size();
+    journal.append(event_text(number), "log", static_cast<std::int64_t>(number) * 7);
+    plain_bytes += event_text(number).size();
   }
   for (std::uint64_t number = 0; number < count; ++number) {
-    REQUIRE(journal.at(number).json == text_of(number));
+    REQUIRE(journal.at(number).json == event_text(number));
     REQUIRE(journal.at(number).arrived_us == static_cast<std::int64_t>(number) * 7);
     REQUIRE(journal.arrived_us(number) == static_cast<std::int64_t>(number) * 7);
   }
   // From block to block and back, as several readers do.
   for (std::uint64_t number = 0; number < count / 2; number += 41) {
-    REQUIRE(journal.at(number).json == text_of(number));
-    REQUIRE(journal.at(count - 1 - number).json == text_of(count - 1 - number));
+    REQUIRE(journal.at(number).json == event_text(number));
+    REQUIRE(journal.at(count - 1 - number).json == event_text(count - 1 - number));
   }
-  MESSAGE(plain, " bytes of events are kept in ", journal.bytes());
-  CHECK(journal.bytes() < plain / 3);
+  MESSAGE(plain_bytes, " bytes of events are kept in ", journal.bytes());
+  CHECK(journal.bytes() < plain_bytes / 3);
 }
 
 TEST_CASE("a journal that drops its oldest events reads the rest as before") {
@@ -85,18 +84,18 @@ TEST_CASE("a journal that drops its oldest events reads the rest as before") {
 
 TEST_CASE("keyframes stand at every 1,024th event and go with their events") {
   Journal journal({.events_max = 3000, .bytes_max = 1 << 24});
-  CHECK(journal.keyframe_before(0) == nullptr);
+  CHECK(journal.find_keyframe(0) == nullptr);
   for (int i = 0; i < 5000; ++i) {
-    if (journal.wants_keyframe()) {
-      journal.put_keyframe("state " + std::to_string(journal.next()));
+    if (journal.needs_keyframe()) {
+      journal.add_keyframe("state " + std::to_string(journal.next()));
     }
     journal.append("x", "log", 0);
   }
-  CHECK(journal.keyframe_before(3500)->state == "state 3072");
-  CHECK(journal.keyframe_before(4096)->number == 4096);
-  CHECK(journal.keyframe_before(4999)->number == 4096);
+  CHECK(journal.find_keyframe(3500)->state == "state 3072");
+  CHECK(journal.find_keyframe(4096)->number == 4096);
+  CHECK(journal.find_keyframe(4999)->number == 4096);
   CHECK(journal.first() == 2000);
-  CHECK(journal.keyframe_before(2000)->number == 2048);
+  CHECK(journal.find_keyframe(2000)->number == 2048);
 }
 
 TEST_CASE("types are counted over a range, and there are only so many") {
@@ -105,24 +104,16 @@ TEST_CASE("types are counted over a range, and there are only so many") {
     journal.append("x", "type" + std::to_string(i), 0);
   }
   journal.append("x", "type1", 0);
-  const auto counts = journal.count_types(0, 1000);
+  const auto counts = journal.count_by_type(0, 1000);
   CHECK(counts.at("type1") == 2);
   CHECK(counts.size() == Journal::types_max);
   CHECK(counts.at("other") == 300 - (Journal::types_max - 1));
-  CHECK(journal.count_types(5, 6).at("type5") == 1);
+  CHECK(journal.count_by_type(5, 6).at("type5") == 1);
 }
-
-using graftd::viz::Histogram;
-using graftd::viz::histogram;
-using graftd::viz::histogram_of_all;
-using graftd::viz::Journal;
-using graftd::viz::Matches;
-using graftd::viz::search;
-using graftd::viz::search_back;
 
 namespace {
 
-constexpr std::size_t all = 1 << 30;
+constexpr std::size_t unlimited_bytes = 1 << 30;
 
 }  // namespace
 
@@ -131,11 +122,13 @@ TEST_CASE("a text is found wherever it stands, in either case") {
   for (const char* event : {"a vote for Node1", "an append", "VOTE", "vot", "xvotex"}) {
     journal.append(event, "log", 0);
   }
-  CHECK(search(journal, "Vote", 0, 100, all).numbers == std::vector<std::uint64_t>{0, 2, 4});
-  CHECK(search(journal, "node1", 0, 100, all).numbers == std::vector<std::uint64_t>{0});
-  CHECK(search(journal, "vote", 1, 100, all).numbers == std::vector<std::uint64_t>{2, 4});
-  CHECK(search(journal, "nothing", 0, 100, all).numbers.empty());
-  CHECK(search(journal, "vote", 77, 100, all).next == 5);
+  CHECK(search(journal, "Vote", 0, 100, unlimited_bytes).numbers ==
+        std::vector<std::uint64_t>{0, 2, 4});
+  CHECK(search(journal, "node1", 0, 100, unlimited_bytes).numbers == std::vector<std::uint64_t>{0});
+  CHECK(search(journal, "vote", 1, 100, unlimited_bytes).numbers ==
+        std::vector<std::uint64_t>{2, 4});
+  CHECK(search(journal, "nothing", 0, 100, unlimited_bytes).numbers.empty());
+  CHECK(search(journal, "vote", 77, 100, unlimited_bytes).next == 5);
 }
 
 TEST_CASE("a search that stops early says where to go on, and misses nothing") {
@@ -145,17 +138,17 @@ TEST_CASE("a search that stops early says where to go on, and misses nothing") {
   }
   std::vector<std::uint64_t> numbers;
   std::uint64_t from = 0;
-  int parts = 0;
+  int searches = 0;
   while (from < journal.next()) {
-    const Matches part = search(journal, "needle", from, 3, 1500);
-    CHECK(part.numbers.size() <= 3);
-    REQUIRE(part.next > from);
-    numbers.insert(numbers.end(), part.numbers.begin(), part.numbers.end());
-    from = part.next;
-    ++parts;
+    const SearchResult result = search(journal, "needle", from, 3, 1500);
+    CHECK(result.numbers.size() <= 3);
+    REQUIRE(result.next > from);
+    numbers.insert(numbers.end(), result.numbers.begin(), result.numbers.end());
+    from = result.next;
+    ++searches;
   }
-  CHECK(parts >= 6);
-  CHECK(numbers == search(journal, "needle", 0, 100, all).numbers);
+  CHECK(searches >= 6);
+  CHECK(numbers == search(journal, "needle", 0, 100, unlimited_bytes).numbers);
   CHECK(numbers.size() == 13);
   CHECK(numbers.front() == 14);
 }
@@ -168,17 +161,19 @@ TEST_CASE("a search backwards finds the same, the nearest first, in parts too") 
   std::vector<std::uint64_t> numbers;
   std::uint64_t before = journal.next();
   while (before > journal.first()) {
-    const Matches part = search_back(journal, "needle", before, 3, 1500);
-    REQUIRE(part.next < before);
-    numbers.insert(numbers.end(), part.numbers.begin(), part.numbers.end());
-    before = part.next;
+    const SearchResult result = search_backward(journal, "needle", before, 3, 1500);
+    REQUIRE(result.next < before);
+    numbers.insert(numbers.end(), result.numbers.begin(), result.numbers.end());
+    before = result.next;
   }
-  std::vector<std::uint64_t> expected = search(journal, "needle", 0, 100, all).numbers;
+  std::vector<std::uint64_t> expected = search(journal, "needle", 0, 100, unlimited_bytes).numbers;
   std::reverse(expected.begin(), expected.end());
   CHECK(numbers == expected);
-  CHECK(search_back(journal, "needle", 14, 1, all).numbers.empty());
-  CHECK(search_back(journal, "needle", 15, 1, all).numbers == std::vector<std::uint64_t>{14});
-  CHECK(search_back(journal, "needle", 999, 1, all).numbers == std::vector<std::uint64_t>{98});
+  CHECK(search_backward(journal, "needle", 14, 1, unlimited_bytes).numbers.empty());
+  CHECK(search_backward(journal, "needle", 15, 1, unlimited_bytes).numbers ==
+        std::vector<std::uint64_t>{14});
+  CHECK(search_backward(journal, "needle", 999, 1, unlimited_bytes).numbers ==
+        std::vector<std::uint64_t>{98});
 }
 
 TEST_CASE("the last of a rare type is found at once, however much came since") {
@@ -187,14 +182,16 @@ TEST_CASE("the last of a rare type is found at once, however much came since") {
     const bool is_rare = i == 1500 || i == 2000 || i == 2001;
     journal.append(is_rare ? "a put" : std::string(100, 'x'), is_rare ? "put" : "message", 0);
   }
-  constexpr std::size_t some = 300'000;  // bytes of more than 700,000
-  const Matches found = search_back(journal, "put", journal.next(), 8, some, "put");
-  CHECK(found.numbers == std::vector<std::uint64_t>{2001, 2000, 1500});
-  CHECK(found.next == journal.first());
-  CHECK(search_back(journal, "put", 2001, 1, some, "put").numbers ==
+  constexpr std::size_t limited_bytes = 300'000;  // bytes of more than 700,000
+  const SearchResult result =
+      search_backward(journal, "put", journal.next(), 8, limited_bytes, "put");
+  CHECK(result.numbers == std::vector<std::uint64_t>{2001, 2000, 1500});
+  CHECK(result.next == journal.first());
+  CHECK(search_backward(journal, "put", 2001, 1, limited_bytes, "put").numbers ==
         std::vector<std::uint64_t>{2000});
-  CHECK(search_back(journal, "put", journal.next(), 8, some).numbers.empty());
-  CHECK(search_back(journal, "put", journal.next(), 8, some, "nothing").next == journal.first());
+  CHECK(search_backward(journal, "put", journal.next(), 8, limited_bytes).numbers.empty());
+  CHECK(search_backward(journal, "put", journal.next(), 8, limited_bytes, "nothing").next ==
+        journal.first());
 }
 
 TEST_CASE("a search for a rare type unpacks no more blocks than it may") {
@@ -202,29 +199,30 @@ TEST_CASE("a search for a rare type unpacks no more blocks than it may") {
   for (int i = 0; i < 20'000; ++i) {
     journal.append(std::string(100, 'x'), i % 500 == 0 ? "rare" : "message", 0);
   }
-  const Matches part = search_back(journal, "needle", journal.next(), 8, 300'000, "rare");
-  CHECK(part.next == 20'000 - 5 * 500);  // 64 KiB each
+  const SearchResult result =
+      search_backward(journal, "needle", journal.next(), 8, 300'000, "rare");
+  CHECK(result.next == 20'000 - 5 * 500);  // 64 KiB each
 }
 
 TEST_CASE("a histogram of all has the whole record, and says where each bin begins") {
   Journal journal;
-  CHECK(histogram_of_all(journal, 10).bins.empty());
+  CHECK(build_full_histogram(journal, 10).bins.empty());
   for (int i = 0; i < 100; ++i) {
     // Nothing for a long time, in the middle.
-    journal.append("x", "vote", (i < 50 ? i : i + 400) * second_us);
+    journal.append("x", "vote", (i < 50 ? i : i + 400) * graftd::test::second_us);
   }
-  const Histogram counted = histogram_of_all(journal, 10);
-  REQUIRE(counted.bins.size() <= 10);
-  REQUIRE(counted.starts.size() == counted.bins.size());
+  const Histogram histogram = build_full_histogram(journal, 10);
+  REQUIRE(histogram.bins.size() <= 10);
+  REQUIRE(histogram.first_numbers.size() == histogram.bins.size());
   std::uint64_t sum = 0;
-  for (std::size_t i = 0; i < counted.bins.size(); ++i) {
-    CHECK(counted.starts[i] == sum);
-    for (const auto& [type, count] : counted.bins[i]) {
+  for (std::size_t i = 0; i < histogram.bins.size(); ++i) {
+    CHECK(histogram.first_numbers[i] == sum);
+    for (const auto& [type, count] : histogram.bins[i]) {
       sum += count;
     }
   }
   CHECK(sum == 100);
-  CHECK(counted.begin_us <= 0);
+  CHECK(histogram.begin_us <= 0);
 }
 
 TEST_CASE("a histogram counts only what the record still has") {
@@ -232,10 +230,10 @@ TEST_CASE("a histogram counts only what the record still has") {
   for (int i = 0; i < 100; ++i) {
     journal.append("x", "vote", i);
   }
-  const Histogram counted = histogram_of_all(journal, 1000);
-  CHECK(counted.starts.front() == 10);
+  const Histogram histogram = build_full_histogram(journal, 1000);
+  CHECK(histogram.first_numbers.front() == 10);
   std::uint64_t sum = 0;
-  for (const auto& bin : counted.bins) {
+  for (const auto& bin : histogram.bins) {
     for (const auto& [type, count] : bin) {
       sum += count;
     }
@@ -245,26 +243,26 @@ TEST_CASE("a histogram counts only what the record still has") {
 
 TEST_CASE("a histogram counts types over time, up to the newest event") {
   Journal journal;
-  CHECK(histogram(journal, second_us, 10).bins.empty());
+  CHECK(build_histogram(journal, graftd::test::second_us, 10).bins.empty());
   for (int i = 0; i < 50; ++i) {
-    journal.append("x", i % 5 == 0 ? "vote" : "append", i * second_us / 10);
+    journal.append("x", i % 5 == 0 ? "vote" : "append", i * graftd::test::second_us / 10);
   }
-  const Histogram counted = histogram(journal, second_us, 10);
-  CHECK(counted.begin_us == 0);
-  REQUIRE(counted.bins.size() == 5);
-  CHECK(counted.bins[4].at("vote") == 2);
-  CHECK(counted.bins[4].at("append") == 8);
-  const Histogram last = histogram(journal, second_us, 2);
-  CHECK(last.begin_us == 3 * second_us);
+  const Histogram histogram = build_histogram(journal, graftd::test::second_us, 10);
+  CHECK(histogram.begin_us == 0);
+  REQUIRE(histogram.bins.size() == 5);
+  CHECK(histogram.bins[4].at("vote") == 2);
+  CHECK(histogram.bins[4].at("append") == 8);
+  const Histogram last = build_histogram(journal, graftd::test::second_us, 2);
+  CHECK(last.begin_us == 3 * graftd::test::second_us);
   REQUIRE(last.bins.size() == 2);
   CHECK(last.bins[0].at("append") == 8);
 }
 
 TEST_CASE("an event that arrived later than the newest one counts with the newest") {
   Journal journal;
-  journal.append("x", "vote", 9 * second_us);
-  journal.append("x", "vote", 1 * second_us);
-  const Histogram counted = histogram(journal, second_us, 10);
-  REQUIRE(counted.bins.size() == 1);
-  CHECK(counted.bins[0].at("vote") == 2);
+  journal.append("x", "vote", 9 * graftd::test::second_us);
+  journal.append("x", "vote", 1 * graftd::test::second_us);
+  const Histogram histogram = build_histogram(journal, graftd::test::second_us, 10);
+  REQUIRE(histogram.bins.size() == 1);
+  CHECK(histogram.bins[0].at("vote") == 2);
 }

@@ -12,36 +12,35 @@
 #include <tuple>
 #include <vector>
 
+using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
-using viz::Order;
-using viz::StoredEvent;
 
 namespace {
 
-StoredEvent at(const std::string& node,
-               std::uint64_t seq,
-               std::int64_t time_us,
-               std::uint32_t counter = 0) {
-  return stored({.node = node, .seq = seq, .hlc_us = time_us, .counter = counter});
+viz::ingest::StoredEvent event_at(const std::string& node,
+                                  std::uint64_t seq,
+                                  std::int64_t time_us,
+                                  std::uint32_t counter = 0) {
+  return stored_event({.node = node, .seq = seq, .hlc_us = time_us, .counter = counter});
 }
 
-std::vector<StoredEvent> settle(Order& order, std::int64_t now_us) {
-  std::vector<StoredEvent> out;
-  order.settle(now_us, out);
+std::vector<viz::ingest::StoredEvent> drain(ReorderBuffer& buffer, std::int64_t now_us) {
+  std::vector<viz::ingest::StoredEvent> out;
+  buffer.drain_ordered(now_us, out);
   return out;
 }
 
-bool in_order(const std::vector<StoredEvent>& events) {
+bool in_order(const std::vector<viz::ingest::StoredEvent>& events) {
   return std::is_sorted(events.begin(), events.end(), [](const auto& a, const auto& b) {
-    return std::tie(a.time_ns, a.counter, a.node, a.seq) <
-           std::tie(b.time_ns, b.counter, b.node, b.seq);
+    return std::tie(a.time_ns, a.hlc_counter, a.node, a.seq) <
+           std::tie(b.time_ns, b.hlc_counter, b.node, b.seq);
   });
 }
 
 struct Arrival {
   std::int64_t at_us = 0;
-  StoredEvent event;
+  viz::ingest::StoredEvent event;
 };
 
 // Three nodes with clocks apart by `skew_us` that send to each other: hybrid clocks, each event
@@ -62,8 +61,9 @@ std::vector<Arrival> simulate(Random& random, std::int64_t skew_us, bool connect
     clock = wall > latest.us ? Hlc{wall, 0} : Hlc{latest.us, latest.counter + 1};
     const std::int64_t delay = static_cast<std::int64_t>(random.below(40'000));
     last_arrival[node] = std::max(last_arrival[node], start_us + now + delay);
-    arrivals.push_back({last_arrival[node],
-                        at("node" + std::to_string(node), ++seqs[node], clock.us, clock.counter)});
+    arrivals.push_back(
+        {last_arrival[node],
+         event_at("node" + std::to_string(node), ++seqs[node], clock.us, clock.counter)});
   }
   std::stable_sort(arrivals.begin(), arrivals.end(), [](const Arrival& a, const Arrival& b) {
     return a.at_us < b.at_us;
@@ -71,17 +71,17 @@ std::vector<Arrival> simulate(Random& random, std::int64_t skew_us, bool connect
   return arrivals;
 }
 
-std::vector<StoredEvent> replay(const std::vector<Arrival>& arrivals) {
-  Order order;
-  std::vector<StoredEvent> out;
+std::vector<viz::ingest::StoredEvent> replay(const std::vector<Arrival>& arrivals) {
+  ReorderBuffer buffer;
+  std::vector<viz::ingest::StoredEvent> out;
   std::int64_t now_us = start_us;
   for (const Arrival& arrival : arrivals) {
     for (; now_us < arrival.at_us; now_us += 8'000) {
-      order.settle(now_us, out);
+      buffer.drain_ordered(now_us, out);
     }
-    order.put(arrival.event, arrival.at_us);
+    buffer.add(arrival.event, arrival.at_us);
   }
-  order.settle(now_us + 3'000'000, out);
+  buffer.drain_ordered(now_us + 3'000'000, out);
   return out;
 }
 
@@ -95,10 +95,11 @@ TEST_CASE("events of skewed clocks that talk leave in causal order, none late") 
     const auto out = replay(arrivals);
     CHECK(out.size() == arrivals.size());
     // The first half second is needed to learn how far the clocks are apart.
-    const auto settled = std::find_if(out.begin(), out.end(), [](const StoredEvent& event) {
-      return event.time_ns > (start_us + 700'000) * 1000;
-    });
-    const std::vector<StoredEvent> rest(settled, out.end());
+    const auto after_warmup =
+        std::find_if(out.begin(), out.end(), [](const viz::ingest::StoredEvent& event) {
+          return event.time_ns > (start_us + 700'000) * 1000;
+        });
+    const std::vector<viz::ingest::StoredEvent> rest(after_warmup, out.end());
     CHECK(rest.size() > 1000);
     CHECK(in_order(rest));
     CHECK(std::none_of(rest.begin(), rest.end(), [](const auto& event) { return event.late; }));
@@ -108,121 +109,122 @@ TEST_CASE("events of skewed clocks that talk leave in causal order, none late") 
 TEST_CASE("clocks that are apart and do not talk make nobody late either") {
   Random random(12);
   const auto out = replay(simulate(random, 400'000, false));
-  const auto late = std::count_if(out.begin(), out.end(), [](const auto& e) { return e.late; });
+  const auto late =
+      std::count_if(out.begin(), out.end(), [](const auto& event) { return event.late; });
   CHECK(late < 200);
-  const std::vector<StoredEvent> rest(out.end() - 1000, out.end());
+  const std::vector<viz::ingest::StoredEvent> rest(out.end() - 1000, out.end());
   CHECK(in_order(rest));
 }
 
 TEST_CASE("an event settles as soon as every live node has passed it") {
-  Order order;
-  order.put(at("a", 1, start_us), start_us);
-  order.put(at("b", 1, start_us + 10), start_us);
-  CHECK(settle(order, start_us).size() == 1);
-  order.put(at("a", 2, start_us + 20), start_us + 20);
-  CHECK(settle(order, start_us + 20).size() == 1);
-  CHECK(order.pending() == 1);
+  ReorderBuffer buffer;
+  buffer.add(event_at("a", 1, start_us), start_us);
+  buffer.add(event_at("b", 1, start_us + 10), start_us);
+  CHECK(drain(buffer, start_us).size() == 1);
+  buffer.add(event_at("a", 2, start_us + 20), start_us + 20);
+  CHECK(drain(buffer, start_us + 20).size() == 1);
+  CHECK(buffer.pending() == 1);
 }
 
 TEST_CASE("a node that says nothing holds others up for 50 ms at most") {
-  Order order;
-  order.put(at("b", 1, start_us), start_us);
-  settle(order, start_us);
-  order.put(at("a", 1, start_us + 1000), start_us + 1000);
-  CHECK(settle(order, start_us + 1000 + Order::hold_us - 1).empty());
-  CHECK(settle(order, start_us + 1000 + Order::hold_us).size() == 1);
+  ReorderBuffer buffer;
+  buffer.add(event_at("b", 1, start_us), start_us);
+  drain(buffer, start_us);
+  buffer.add(event_at("a", 1, start_us + 1000), start_us + 1000);
+  CHECK(drain(buffer, start_us + 1000 + ReorderBuffer::hold_us - 1).empty());
+  CHECK(drain(buffer, start_us + 1000 + ReorderBuffer::hold_us).size() == 1);
 }
 
 TEST_CASE("a silent node is not waited for") {
-  Order order;
-  order.put(at("b", 1, start_us), start_us);
-  const std::int64_t later = start_us + Order::live_us;
-  order.put(at("a", 1, later), later);
-  CHECK(settle(order, later).size() == 2);
+  ReorderBuffer buffer;
+  buffer.add(event_at("b", 1, start_us), start_us);
+  const std::int64_t later = start_us + ReorderBuffer::liveness_timeout_us;
+  buffer.add(event_at("a", 1, later), later);
+  CHECK(drain(buffer, later).size() == 2);
 }
 
 TEST_CASE("an event whose place has passed is marked late and not lost") {
-  Order order;
-  order.put(at("a", 1, start_us), start_us);
-  order.put(at("b", 1, start_us), start_us);
-  order.put(at("a", 2, start_us + 90'000), start_us + 90'000);
-  CHECK(settle(order, start_us + 200'000).size() == 3);
-  order.put(at("b", 2, start_us + 50'000), start_us + 200'000);
-  const auto out = settle(order, start_us + 200'000);
+  ReorderBuffer buffer;
+  buffer.add(event_at("a", 1, start_us), start_us);
+  buffer.add(event_at("b", 1, start_us), start_us);
+  buffer.add(event_at("a", 2, start_us + 90'000), start_us + 90'000);
+  CHECK(drain(buffer, start_us + 200'000).size() == 3);
+  buffer.add(event_at("b", 2, start_us + 50'000), start_us + 200'000);
+  const auto out = drain(buffer, start_us + 200'000);
   REQUIRE(out.size() == 1);
   CHECK(out[0].node == "b");
   CHECK(out[0].late);
 }
 
 TEST_CASE("a clock an hour ahead does not make the others late") {
-  Order order;
-  const std::int64_t hour = 3'600'000'000;
-  std::vector<StoredEvent> out;
+  ReorderBuffer buffer;
+  const std::int64_t hour_us = 3'600'000'000;
+  std::vector<viz::ingest::StoredEvent> out;
   for (std::uint64_t i = 1; i <= 500; ++i) {
     const std::int64_t now = start_us + static_cast<std::int64_t>(i) * 5'000;
-    order.put(at("fast", i, now + hour), now);
+    buffer.add(event_at("fast", i, now + hour_us), now);
     if (i > 100) {
-      order.put(at("slow", i, now), now);
+      buffer.add(event_at("slow", i, now), now);
     }
-    order.settle(now, out);
+    buffer.drain_ordered(now, out);
   }
   CHECK(std::none_of(out.begin(), out.end(), [](const auto& event) { return event.late; }));
   CHECK(out.size() > 800);
 }
 
 TEST_CASE("what waits is bounded") {
-  Order order;
-  order.put(at("slow", 1, start_us), start_us);
-  std::vector<StoredEvent> out;
-  StoredEvent event = at("a", 1, start_us);
-  for (std::size_t i = 0; i < Order::pending_max + 100; ++i) {
+  ReorderBuffer buffer;
+  buffer.add(event_at("slow", 1, start_us), start_us);
+  std::vector<viz::ingest::StoredEvent> out;
+  viz::ingest::StoredEvent event = event_at("a", 1, start_us);
+  for (std::size_t i = 0; i < ReorderBuffer::pending_max + 100; ++i) {
     event.time_ns += 10;
     ++event.seq;
-    order.put(event, start_us);
+    buffer.add(event, start_us);
   }
-  order.settle(start_us, out);
-  CHECK(order.pending() <= Order::pending_max);
+  buffer.drain_ordered(start_us, out);
+  CHECK(buffer.pending() <= ReorderBuffer::pending_max);
   CHECK(in_order(out));
 }
 
 TEST_CASE("a hole in the numbers of a node is told with its exact range") {
-  viz::Gaps gaps;
-  CHECK(gaps.check(at("node1", 30, start_us)).empty());
-  const auto told = gaps.check(at("node1", 43, start_us));
-  REQUIRE(told.size() == 1);
-  CHECK(told[0].text == "node1: 12 events lost (31 to 42)");
-  CHECK(told[0].dropped->from == 31);
-  CHECK(told[0].dropped->to == 42);
-  CHECK(parse(viz::reader_json(told[0], 3)).at("d").at("to") == 42);
-  CHECK(gaps.check(at("node1", 44, start_us)).empty());
-  CHECK(gaps.check(at("node1", 40, start_us)).empty());
+  GapDetector detector;
+  CHECK(detector.detect(event_at("node1", 30, start_us)).empty());
+  const auto gap_events = detector.detect(event_at("node1", 43, start_us));
+  REQUIRE(gap_events.size() == 1);
+  CHECK(gap_events[0].description == "node1: 12 events lost (31 to 42)");
+  CHECK(gap_events[0].dropped->from == 31);
+  CHECK(gap_events[0].dropped->to == 42);
+  CHECK(parse(to_journal_json(gap_events[0], 3)).at("d").at("to") == 42);
+  CHECK(detector.detect(event_at("node1", 44, start_us)).empty());
+  CHECK(detector.detect(event_at("node1", 40, start_us)).empty());
 }
 
 TEST_CASE("a loss that the node told itself is not told again") {
-  viz::Gaps gaps;
-  gaps.check(at("n", 10, start_us));
-  gaps.announce(
-      stored({.node = "n", .seq = 22, .type = "trace.gap", .details = "\"from\":13,\"to\":20"}));
-  const auto told = gaps.check(at("n", 22, start_us));
-  REQUIRE(told.size() == 2);
-  CHECK(told[0].text == "n: 2 events lost (11 to 12)");
-  CHECK(told[1].text == "n: 1 event lost (21 to 21)");
+  GapDetector detector;
+  detector.detect(event_at("n", 10, start_us));
+  detector.record_reported_drop(stored_event(
+      {.node = "n", .seq = 22, .type = "trace.gap", .details = "\"from\":13,\"to\":20"}));
+  const auto gap_events = detector.detect(event_at("n", 22, start_us));
+  REQUIRE(gap_events.size() == 2);
+  CHECK(gap_events[0].description == "n: 2 events lost (11 to 12)");
+  CHECK(gap_events[1].description == "n: 1 event lost (21 to 21)");
 }
 
 TEST_CASE("a new incarnation begins with 1") {
-  viz::Gaps gaps;
-  gaps.check(at("n", 10, start_us));
-  const auto told = gaps.check(stored({.node = "n", .inc = 2, .seq = 3}));
-  REQUIRE(told.size() == 1);
-  CHECK(told[0].text == "n: 2 events lost (1 to 2)");
-  CHECK(gaps.check(at("n", 12, start_us)).empty());
+  GapDetector detector;
+  detector.detect(event_at("n", 10, start_us));
+  const auto gap_events = detector.detect(stored_event({.node = "n", .incarnation = 2, .seq = 3}));
+  REQUIRE(gap_events.size() == 1);
+  CHECK(gap_events[0].description == "n: 2 events lost (1 to 2)");
+  CHECK(detector.detect(event_at("n", 12, start_us)).empty());
 }
 
 TEST_CASE("absurd numbers make one gap and no endless loop") {
-  viz::Gaps gaps;
-  gaps.check(at("n", 1, start_us));
-  StoredEvent event = at("n", 2, start_us);
+  GapDetector detector;
+  detector.detect(event_at("n", 1, start_us));
+  viz::ingest::StoredEvent event = event_at("n", 2, start_us);
   event.seq = ~std::uint64_t{0};
-  CHECK(gaps.check(event).size() == 1);
-  CHECK(gaps.check(event).empty());
+  CHECK(detector.detect(event).size() == 1);
+  CHECK(detector.detect(event).empty());
 }

@@ -7,24 +7,25 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::viz::explain;
 using namespace graftd::test;
 
 namespace {
 
-using Heads = std::vector<std::string>;
+using Titles = std::vector<std::string>;
 
-Heads heads(const ReadLogs& read) {
-  Heads heads;
-  for (const auto& incident : read.story.incidents) {
+Titles titles(const Analysis& analysis) {
+  Titles titles;
+  for (const auto& incident : analysis.timeline.incidents) {
     if (incident.kind != "first-election") {
-      heads.insert(heads.begin(), to_text(incident.head));
+      titles.insert(titles.begin(), graftd::viz::timeline::to_text(incident.title));
     }
   }
-  return heads;
+  return titles;
 }
 
 // "03:00:00 raft: election won" of consul1.
-std::string syslog(const std::string& host, const std::vector<std::string>& lines) {
+std::string syslog_text(const std::string& host, const std::vector<std::string>& lines) {
   std::string log;
   for (const std::string& line : lines) {
     log += "Jan  2 " + line.substr(0, 9) + host + " consul[100]: " + line.substr(9) + "\n";
@@ -40,14 +41,14 @@ std::string text_log(const std::string& module, const std::vector<std::string>& 
   return log;
 }
 
-const std::string begins =
+const std::string initial_configuration =
     "raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:id1 Address:10.0.0.1:8300} "
     "{Suffrage:Voter ID:id2 Address:10.0.0.2:8300} {Suffrage:Voter ID:id3 "
     "Address:10.0.0.3:8300}]\"";
 
 // The server at 10.0.0.1 is elected at once.
 std::vector<std::string> leader_log() {
-  return {"03:00:00.278 " + begins,
+  return {"03:00:00.278 " + initial_configuration,
           "03:00:06.001 raft: entering candidate state: node=\"Node at 10.0.0.1:8300 [Candidate]\" "
           "term=2",
           "03:00:06.020 raft: entering leader state: leader=\"Node at 10.0.0.1:8300 [Leader]\"",
@@ -58,16 +59,16 @@ std::vector<std::string> leader_log() {
 }  // namespace
 
 TEST_CASE("Consul in syslog leaves out time and level, and tells the same") {
-  const std::string one =
-      syslog("consul1",
-             {"03:00:00 agent.server." + begins,
-              "03:00:06 agent.server.raft: entering candidate state: node=\"Node at 10.0.0.1:8300 "
-              "[Candidate]\" term=2",
-              "03:00:06 agent.server.raft: entering leader state: leader=\"Node at 10.0.0.1:8300 "
-              "[Leader]\""});
-  const std::string two = syslog(
+  const std::string consul1_log = syslog_text(
+      "consul1",
+      {"03:00:00 agent.server." + initial_configuration,
+       "03:00:06 agent.server.raft: entering candidate state: node=\"Node at 10.0.0.1:8300 "
+       "[Candidate]\" term=2",
+       "03:00:06 agent.server.raft: entering leader state: leader=\"Node at 10.0.0.1:8300 "
+       "[Leader]\""});
+  const std::string consul2_log = syslog_text(
       "consul2",
-      {"03:00:00 agent.server." + begins,
+      {"03:00:00 agent.server." + initial_configuration,
        "03:00:06 agent.server: New leader elected: payload=consul1",
        "03:10:10 agent.server.raft: heartbeat timeout reached, starting election: "
        "last-leader-addr=10.0.0.1:8300 last-leader-id=id1",
@@ -77,52 +78,56 @@ TEST_CASE("Consul in syslog leaves out time and level, and tells the same") {
        "10.0.0.1:8300}\" error=\"dial tcp <nil>->10.0.0.1:8300: connect: connection refused\"",
        "03:10:10 agent.server.raft: entering leader state: leader=\"Node at 10.0.0.2:8300 "
        "[Leader]\""});
-  const ReadLogs read = read_logs({{"1.log", one}, {"2.log", two}});
-  CHECK(heads(read) == Heads{"consul1 stopped. consul2 took over after up to 2.0 s."});
-  CHECK(read.figures.programs.contains("Consul"));
+  const Analysis analysis = analyze_logs({{"1.log", consul1_log}, {"2.log", consul2_log}});
+  CHECK(titles(analysis) == Titles{"consul1 stopped. consul2 took over after up to 2.0 s."});
+  CHECK(analysis.stats.programs.contains("Consul"));
 }
 
 // hashicorp/consul#4084
 TEST_CASE("a leader that others went on following did not stop when one of them missed it") {
   const std::string log =
-      syslog("c27",
-             {"23:22:24 raft: Heartbeat timeout from \"10.0.0.28:8300\" reached, starting election",
-              "23:22:24 raft: Node at 10.0.0.27:8300 [Candidate] entering Candidate state in term "
-              "2172",
-              "23:22:24 raft: Failed to make RequestVote RPC to {Voter 10.0.0.20:8300 "
-              "10.0.0.20:8300}: read tcp 10.0.0.27:41556->10.0.0.20:8300: read: connection reset "
-              "by peer"}) +
-      syslog("c15",
-             {"23:22:24 raft: Rejecting vote request from 10.0.0.27:8300 since we have a leader: "
-              "10.0.0.28:8300"}) +
-      syslog("c19",
-             {"23:22:24 raft: Rejecting vote request from 10.0.0.27:8300 since we have a leader: "
-              "10.0.0.28:8300"}) +
-      syslog("c28",
-             {"23:22:24 raft: Failed to contact 10.0.0.27:8300 in 500.180874ms",
-              "23:22:25 raft: Failed to contact 10.0.0.27:8300 in 1.377619567s"});
-  const ReadLogs read = read_logs({{"all.log", log}});
-  CHECK(heads(read) == Heads{"c27 was partitioned. c28 remained the leader."});
-  REQUIRE(read.story.incidents.size() == 1);
-  CHECK(to_text(read.story.incidents.front()).find("c15 and c19 refused.") != std::string::npos);
+      syslog_text(
+          "c27",
+          {"23:22:24 raft: Heartbeat timeout from \"10.0.0.28:8300\" reached, starting election",
+           "23:22:24 raft: Node at 10.0.0.27:8300 [Candidate] entering Candidate state in term "
+           "2172",
+           "23:22:24 raft: Failed to make RequestVote RPC to {Voter 10.0.0.20:8300 "
+           "10.0.0.20:8300}: read tcp 10.0.0.27:41556->10.0.0.20:8300: read: connection reset "
+           "by peer"}) +
+      syslog_text(
+          "c15",
+          {"23:22:24 raft: Rejecting vote request from 10.0.0.27:8300 since we have a leader: "
+           "10.0.0.28:8300"}) +
+      syslog_text(
+          "c19",
+          {"23:22:24 raft: Rejecting vote request from 10.0.0.27:8300 since we have a leader: "
+           "10.0.0.28:8300"}) +
+      syslog_text("c28",
+                  {"23:22:24 raft: Failed to contact 10.0.0.27:8300 in 500.180874ms",
+                   "23:22:25 raft: Failed to contact 10.0.0.27:8300 in 1.377619567s"});
+  const Analysis analysis = analyze_logs({{"all.log", log}});
+  CHECK(titles(analysis) == Titles{"c27 was partitioned. c28 remained the leader."});
+  REQUIRE(analysis.timeline.incidents.size() == 1);
+  CHECK(graftd::viz::timeline::to_text(analysis.timeline.incidents.front())
+            .find("c15 and c19 refused.") != std::string::npos);
 }
 
 TEST_CASE("a server that is only told who leads tells of another leader, and of no duration") {
-  const ReadLogs read =
-      read_logs({{"consul3.log",
-                  text_log("agent.server",
-                           {"03:00:00.178." + begins,
-                            "03:00:06.040: New leader elected: payload=consul1",
-                            "03:10:10.540: New leader elected: payload=consul2"})}});
-  CHECK(heads(read) == Heads{"consul2 took over from consul1."});
-  REQUIRE(read.story.incidents.size() == 1);
-  CHECK(read.story.incidents.front().leader == "consul2");
-  CHECK_FALSE(read.story.incidents.front().cost_known);
+  const Analysis analysis =
+      analyze_logs({{"consul3.log",
+                     text_log("agent.server",
+                              {"03:00:00.178." + initial_configuration,
+                               "03:00:06.040: New leader elected: payload=consul1",
+                               "03:10:10.540: New leader elected: payload=consul2"})}});
+  CHECK(titles(analysis) == Titles{"consul2 took over from consul1."});
+  REQUIRE(analysis.timeline.incidents.size() == 1);
+  CHECK(analysis.timeline.incidents.front().leader == "consul2");
+  CHECK_FALSE(analysis.timeline.incidents.front().impact_known);
 }
 
 // hashicorp/vault#8162
 TEST_CASE("a leader alone tells whom it does not reach any more") {
-  const ReadLogs read = read_logs(
+  const Analysis analysis = analyze_logs(
       {{"vault-0.log",
         text_log("storage.",
                  {"18:01:56.349raft: failed to appendEntries to: peer=\"{Voter vault-1 "
@@ -131,7 +136,8 @@ TEST_CASE("a leader alone tells whom it does not reach any more") {
                   "18:02:03.712raft: failed to contact: server-id=vault-1 time=7.432150051s",
                   "18:02:06.597raft: failed to heartbeat to: peer=10.42.1.58:8201 error=\"dial tcp "
                   "10.42.1.58:8201: i/o timeout\""})}});
-  CHECK(heads(read) == Heads{"10.42.1.58:8201 was unreachable. vault-0 remained the leader."});
+  CHECK(titles(analysis) ==
+        Titles{"10.42.1.58:8201 was unreachable. vault-0 remained the leader."});
 }
 
 TEST_CASE("a follower was down from when its leader lost it, and not from its next start on") {
@@ -143,12 +149,13 @@ TEST_CASE("a follower was down from when its leader lost it, and not from its ne
        "03:10:00.900 raft: failed to heartbeat to: peer=10.0.0.3:8300 backoff time=10ms "
        "error=\"dial tcp <nil>->10.0.0.3:8300: connect: connection refused\"",
        "03:10:30.630 raft: pipelining replication: peer=\"{Voter id3 10.0.0.3:8300}\""});
-  const std::string follows =
+  const std::string became_follower =
       "03:00:00.179 raft: entering follower state: follower=\"Node at 10.0.0.3:8300 [Follower]\" "
       "leader-address= leader-id=";
-  const std::vector<std::string> follower = {
-      "03:00:00.178 " + begins, follows, "03:10:30.178 " + begins};
-  const ReadLogs read =
-      read_logs({{"a.log", text_log("", leader)}, {"c.log", text_log("", follower)}});
-  CHECK(heads(read) == Heads{"c was down for 30 s. a remained the leader."});
+  const std::vector<std::string> follower = {"03:00:00.178 " + initial_configuration,
+                                             became_follower,
+                                             "03:10:30.178 " + initial_configuration};
+  const Analysis analysis =
+      analyze_logs({{"a.log", text_log("", leader)}, {"c.log", text_log("", follower)}});
+  CHECK(titles(analysis) == Titles{"c was down for 30 s. a remained the leader."});
 }

@@ -12,18 +12,19 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::viz::explain;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
 // A member's line in another form. `time`: when it was written, "2026-12-18T21:17:37.350Z".
-using Wrap = std::function<std::string(
+using WrapLine = std::function<std::string(
     const std::string& member, const std::string& time, const std::string& line)>;
 
 std::string member_of(const LogFile& file) { return file.name.substr(0, file.name.find('.')); }
 
-std::string as_one_text(const std::vector<std::string>& lines) {
+std::string join_lines(const std::vector<std::string>& lines) {
   std::string text;
   for (const std::string& line : lines) {
     text += line + "\n";
@@ -38,10 +39,10 @@ std::string quoted(const std::string& text) {
 }
 
 // All members in one file, one after the other, as `kubectl logs -l` does it.
-std::vector<LogFile> wrapped(const std::string& run, const Wrap& wrap) {
+std::vector<LogFile> wrapped_logs(const std::string& run, const WrapLine& wrap) {
   LogFile all{"all.log", ""};
   for (const LogFile& file : recorded_logs(run)) {
-    for (const std::string& line : lines_of(file.text)) {
+    for (const std::string& line : split_lines(file.text)) {
       const std::size_t at = line.find("\"ts\":\"");
       const std::string time = at == std::string::npos ? "" : line.substr(at + 6, 24);
       all.text += wrap(member_of(file), time, line);
@@ -50,7 +51,7 @@ std::vector<LogFile> wrapped(const std::string& run, const Wrap& wrap) {
   return {all};
 }
 
-std::string packed(const std::string& text) {
+std::string gzip_compress(const std::string& text) {
   z_stream stream = {};
   REQUIRE(deflateInit2(&stream, 6, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY) == Z_OK);
   std::string out(text.size() + 1024, '\0');
@@ -65,13 +66,13 @@ std::string packed(const std::string& text) {
   return out;
 }
 
-struct Wrapping {
+struct EnvelopeFormat {
   const char* name;
-  Wrap wrap;
+  WrapLine wrap;
 };
 
-const std::vector<Wrapping>& forms() {
-  static const std::vector<Wrapping> all = {
+const std::vector<EnvelopeFormat>& envelope_formats() {
+  static const std::vector<EnvelopeFormat> all = {
       {"as they are, one after the other", [](auto&, auto&, auto& line) { return line + "\n"; }},
       {"kubectl logs --prefix",
        [](auto& member, auto&, auto& line) { return "[pod/" + member + "/etcd] " + line + "\n"; }},
@@ -128,13 +129,13 @@ TEST_CASE("whatever was put around log lines, they tell the same") {
       continue;  // those without times that can be put around them
     }
     CAPTURE(run);
-    const std::vector<std::string> told = told_by(read_logs(plain));
-    for (const Wrapping& form : forms()) {
-      const std::string name = form.name;
+    const std::vector<std::string> original = describe_observations(analyze_logs(plain));
+    for (const EnvelopeFormat& format : envelope_formats()) {
+      const std::string name = format.name;
       CAPTURE(name);
-      const ReadLogs logs = read_logs(wrapped(run, form.wrap));
-      CHECK(logs.figures.not_understood == 0);
-      CHECK(as_one_text(told_by(logs)) == as_one_text(told));
+      const Analysis analysis = analyze_logs(wrapped_logs(run, format.wrap));
+      CHECK(analysis.stats.unparsed == 0);
+      CHECK(join_lines(describe_observations(analysis)) == join_lines(original));
     }
   }
 }
@@ -143,15 +144,15 @@ TEST_CASE("packed files are read, also when their end is missing") {
   for (const std::string& run : recorded_runs()) {
     CAPTURE(run);
     std::vector<LogFile> files = recorded_logs(run);
-    const std::vector<std::string> told = told_by(read_logs(files));
+    const std::vector<std::string> original = describe_observations(analyze_logs(files));
     for (LogFile& file : files) {
-      file = {file.name + ".gz", packed(file.text)};
+      file = {file.name + ".gz", gzip_compress(file.text)};
     }
-    CHECK(as_one_text(told_by(read_logs(files))) == as_one_text(told));
+    CHECK(join_lines(describe_observations(analyze_logs(files))) == join_lines(original));
     files.front().text.resize(files.front().text.size() / 2);
-    const ReadLogs cut = read_logs(files);
-    CHECK(cut.figures.broken == std::vector<std::string>{files.front().name});
-    CHECK(cut.figures.lines > 0);
+    const Analysis truncated = analyze_logs(files);
+    CHECK(truncated.stats.corrupt_files == std::vector<std::string>{files.front().name});
+    CHECK(truncated.stats.lines > 0);
   }
 }
 
@@ -162,12 +163,13 @@ TEST_CASE("a clock that is hours off, and one that is by seconds, are put right 
       continue;
     }
     CAPTURE(run);
-    const ReadLogs right = read_logs(files);
+    const Analysis original = analyze_logs(files);
     std::string& text = files.at(0).text;
     for (std::size_t at = text.find("T21:1"); at != std::string::npos;
          at = text.find("T21:1", at)) {
       text.replace(at, 4, "T04:");  // node0 is 17 hours behind
     }
-    CHECK(as_one_text(told_by(read_logs(files))) == as_one_text(told_by(right)));
+    CHECK(join_lines(describe_observations(analyze_logs(files))) ==
+          join_lines(describe_observations(original)));
   }
 }

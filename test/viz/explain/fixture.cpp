@@ -12,9 +12,9 @@ namespace graftd::test {
 
 namespace {
 
-using namespace viz::story;
+using namespace viz::timeline;
 
-std::string joined(const std::vector<std::string>& names) {
+std::string join_names(const std::vector<std::string>& names) {
   std::string text;
   for (const std::string& name : names) {
     text += name + ",";
@@ -22,35 +22,41 @@ std::string joined(const std::vector<std::string>& names) {
   return text;
 }
 
-std::string number(auto value) { return std::to_string(static_cast<std::uint64_t>(value)); }
+std::string format_number(auto value) { return std::to_string(static_cast<std::uint64_t>(value)); }
 
-struct Written {
-  std::string operator()(const Started& it) const {
-    return "started " + number(it.had_data) + " " + joined(it.voters);
+struct BodyFormatter {
+  std::string operator()(const Started& body) const {
+    return "started " + format_number(body.had_data) + " " + join_names(body.voters);
   }
 
-  std::string operator()(const Ended& it) const { return "ended " + number(it.why) + it.error; }
-
-  std::string operator()(const RoleTaken& it) const {
-    return "role " + number(it.role) + " why " + number(it.why) + " " + it.by + joined(it.votes);
+  std::string operator()(const Exited& body) const {
+    return "ended " + format_number(body.reason) + body.error;
   }
 
-  std::string operator()(const Follows& it) const { return "follows " + it.leader; }
-
-  std::string operator()(const VoteAnswered& it) const {
-    return "vote " + it.candidate + " " + number(it.refusal) + " " + number(it.lacks);
+  std::string operator()(const RoleChanged& body) const {
+    return "role " + format_number(body.role) + " why " + format_number(body.reason) + " " +
+           body.term_source + join_names(body.votes);
   }
 
-  std::string operator()(const Connection& it) const {
-    return "connection " + it.peer + " " + number(it.up) + " " + number(it.loss);
+  std::string operator()(const Following& body) const { return "follows " + body.leader; }
+
+  std::string operator()(const VoteCast& body) const {
+    return "vote " + body.candidate + " " + format_number(body.reject_reason) + " " +
+           format_number(body.missing_entries);
   }
 
-  std::string operator()(const Transfer& it) const {
-    return "transfer " + it.to + " " + number(it.phase);
+  std::string operator()(const Connection& body) const {
+    return "connection " + body.peer + " " + format_number(body.up) + " " +
+           format_number(body.loss);
   }
 
-  std::string operator()(const MembersChanged& it) const {
-    return "members " + joined(it.added) + "-" + joined(it.removed) + " " + joined(it.voters);
+  std::string operator()(const LeadershipTransfer& body) const {
+    return "transfer " + body.to + " " + format_number(body.phase);
+  }
+
+  std::string operator()(const MembershipChanged& body) const {
+    return "members " + join_names(body.added) + "-" + join_names(body.removed) + " " +
+           join_names(body.voters);
   }
 
   template <class Other>
@@ -61,33 +67,34 @@ struct Written {
 
 }  // namespace
 
-ReadLogs read_logs(const std::vector<LogFile>& files) {
-  viz::foreign::Logs logs({.now_us = log_now_us});
+Analysis analyze_logs(const std::vector<LogFile>& files) {
+  viz::explain::LogAnalyzer analyzer({.now_us = log_now_us});
   for (const LogFile& file : files) {
-    logs.open(file.name);
-    logs.put(file.text);
+    analyzer.open_file(file.name);
+    analyzer.feed(file.text);
   }
-  logs.finish();
-  ReadLogs read;
-  Teller teller;
-  logs.each_sign([&](const Sign& sign) {
-    teller.take(sign);
-    read.signs.push_back(sign);
+  analyzer.finish();
+  Analysis analysis;
+  Builder builder;
+  analyzer.for_each_observation([&](const Observation& observation) {
+    builder.add(observation);
+    analysis.observations.push_back(observation);
   });
-  read.figures = logs.figures();
-  read.story = teller.ended();
-  read.missing = logs.missing();
-  read.broken_rules = logs.broken_rules();
-  return read;
+  analysis.stats = analyzer.stats();
+  analysis.timeline = builder.build_final();
+  analysis.members_without_logs = analyzer.members_without_logs();
+  analysis.violations = analyzer.total_violations();
+  return analysis;
 }
 
-std::vector<std::string> told_by(const ReadLogs& logs) {
-  std::vector<std::string> told;
-  for (const Sign& sign : logs.signs) {
-    told.push_back(viz::foreign::time_text(sign.when.from_us) + " " + sign.member + " t" +
-                   std::to_string(sign.term) + " " + std::visit(Written(), sign.body));
+std::vector<std::string> describe_observations(const Analysis& analysis) {
+  std::vector<std::string> descriptions;
+  for (const Observation& observation : analysis.observations) {
+    descriptions.push_back(viz::explain::format_time_us(observation.when.from_us) + " " +
+                           observation.member + " t" + std::to_string(observation.term) + " " +
+                           std::visit(BodyFormatter(), observation.body));
   }
-  return told;
+  return descriptions;
 }
 
 std::vector<std::string> recorded_runs() {
@@ -102,11 +109,11 @@ std::vector<std::string> recorded_runs() {
 
 std::vector<LogFile> recorded_logs(const std::string& run) {
   std::vector<LogFile> files;
-  const std::string folder = "etcd-logs/" + run + "/";
+  const std::string directory = "etcd-logs/" + run + "/";
   for (const char* member : {"node0", "node1", "node2", "node3"}) {
     const std::string name = std::string(member) + ".log";
     if (name != "node3.log" || run == "member-changed") {
-      files.push_back({name, reference_file(folder + name)});
+      files.push_back({name, read_fixture(directory + name)});
     }
   }
   return files;

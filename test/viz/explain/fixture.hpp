@@ -18,19 +18,19 @@ struct LogFile {
 
 inline constexpr std::int64_t log_now_us = 1'797'800'000'000'000;  // 2026-12-20T20:53:20Z
 
-struct ReadLogs {
-  viz::foreign::Figures figures;
-  std::vector<viz::story::Sign> signs;
-  viz::story::Story story;
-  std::vector<std::string> missing;
-  std::uint64_t broken_rules = 0;
+struct Analysis {
+  viz::explain::ParseStats stats;
+  std::vector<viz::timeline::Observation> observations;
+  viz::timeline::Timeline timeline;
+  std::vector<std::string> members_without_logs;
+  std::uint64_t violations = 0;
 };
 
-ReadLogs read_logs(const std::vector<LogFile>& files);
+Analysis analyze_logs(const std::vector<LogFile>& files);
 
 // Without where they stand: "21:17:37.350 node0 t3 leader ...", to compare one way of writing logs
 // with another.
-std::vector<std::string> told_by(const ReadLogs& logs);
+std::vector<std::string> describe_observations(const Analysis& analysis);
 
 // The runs that were recorded with real members of etcd; empty, with a loud line, without them.
 std::vector<std::string> recorded_runs();

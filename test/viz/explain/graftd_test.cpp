@@ -8,18 +8,19 @@
 #include <utility>
 #include <vector>
 
+using namespace graftd::viz::explain;
 using namespace graftd::test;
 
 namespace {
 
-struct Told {
+struct OperatorLogLine {
   const char* at;
   const char* level;
   const char* message;
   std::vector<std::pair<std::string, std::string>> fields{};
 };
 
-const std::vector<Told> node2 = {
+const std::vector<OperatorLogLine> node2 = {
     {"33.272",
      "info",
      "started graftd",
@@ -68,9 +69,9 @@ const std::vector<Told> node2 = {
      {{"leader", "node0"}, {"term", "5"}, {"previous_leader", "node2"}}},
     {"50.187", "info", "stopped", {{"exit_code", "0"}}}};
 
-std::string as_text(const std::vector<Told>& lines) {
+std::string as_text(const std::vector<OperatorLogLine>& lines) {
   std::string log;
-  for (const Told& line : lines) {
+  for (const OperatorLogLine& line : lines) {
     log +=
         std::string("2026-12-20T19:56:") + line.at + "Z node2 " + line.level + ": " + line.message;
     for (const auto& [key, value] : line.fields) {
@@ -81,9 +82,9 @@ std::string as_text(const std::vector<Told>& lines) {
   return log;
 }
 
-std::string as_json(const std::vector<Told>& lines) {
+std::string as_json(const std::vector<OperatorLogLine>& lines) {
   std::string log;
-  for (const Told& line : lines) {
+  for (const OperatorLogLine& line : lines) {
     log += std::string(R"({"time":"2026-12-20T19:56:)") + line.at + R"(Z","level":")" + line.level +
            R"(","node":"node2","msg":")" + line.message + "\"";
     for (const auto& [key, value] : line.fields) {
@@ -98,21 +99,22 @@ std::string as_json(const std::vector<Told>& lines) {
 }  // namespace
 
 TEST_CASE("the log of a node of graftd tells who led, who was lost, and who was told to end") {
-  const ReadLogs read = read_logs({{"node2.err", as_text(node2)}});
-  CHECK(read.figures.not_understood == 0);
-  CHECK(read.figures.programs.contains("graftd"));
-  std::string story;
-  for (auto it = read.story.incidents.rbegin(); it != read.story.incidents.rend(); ++it) {
-    story += it->kind + ": " + to_text(it->head) + "\n";
+  const Analysis analysis = analyze_logs({{"node2.err", as_text(node2)}});
+  CHECK(analysis.stats.unparsed == 0);
+  CHECK(analysis.stats.programs.contains("graftd"));
+  std::string incidents_text;
+  for (auto it = analysis.timeline.incidents.rbegin(); it != analysis.timeline.incidents.rend();
+       ++it) {
+    incidents_text += it->kind + ": " + graftd::viz::timeline::to_text(it->title) + "\n";
   }
-  CHECK(story.find("leader-stopped: node0 stopped. Meanwhile node1 took over.\n") !=
+  CHECK(incidents_text.find("leader-stopped: node0 stopped. Meanwhile node1 took over.\n") !=
         std::string::npos);
-  CHECK(story.find("leader-shutdown: node2 was shut down. ") != std::string::npos);
+  CHECK(incidents_text.find("leader-shutdown: node2 was shut down. ") != std::string::npos);
 }
 
 TEST_CASE("with -log-format json it is the same") {
-  CHECK(told_by(read_logs({{"node2.err", as_json(node2)}})) ==
-        told_by(read_logs({{"node2.err", as_text(node2)}})));
+  CHECK(describe_observations(analyze_logs({{"node2.err", as_json(node2)}})) ==
+        describe_observations(analyze_logs({{"node2.err", as_text(node2)}})));
 }
 
 TEST_CASE("a log of graftd tells who founded the cluster, and no duration that it does not know") {
@@ -125,9 +127,11 @@ TEST_CASE("a log of graftd tells who founded the cluster, and no duration that i
       "previous_leader=node0\n"
       "2026-12-21T12:28:49.246Z node0 info: elected leader term=4 votes=2/3 voted_by=node0,node2 "
       "reason=election previous_leader=node1\n";
-  const ReadLogs read = read_logs({{"node0.err", log}});
-  REQUIRE(read.story.incidents.size() == 3);
-  CHECK(to_text(read.story.incidents.back().head) == "node0 bootstrapped the cluster.");
-  CHECK_FALSE(read.story.incidents.front().cost_known);
-  CHECK(to_text(read.story.incidents.front().head).ends_with(" node0 took over."));
+  const Analysis analysis = analyze_logs({{"node0.err", log}});
+  REQUIRE(analysis.timeline.incidents.size() == 3);
+  CHECK(graftd::viz::timeline::to_text(analysis.timeline.incidents.back().title) ==
+        "node0 bootstrapped the cluster.");
+  CHECK_FALSE(analysis.timeline.incidents.front().impact_known);
+  CHECK(graftd::viz::timeline::to_text(analysis.timeline.incidents.front().title)
+            .ends_with(" node0 took over."));
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::viz::explain;
 using namespace graftd::test;
 
 namespace {
@@ -20,8 +21,8 @@ const std::vector<std::string> expected = {"2026-12-18T21:00:00.000Z a t0 starte
                                            "2026-12-18T21:00:21.000Z a t0 connection c 0 1"};
 
 // "10.0.0.1:8300" is a server called "a" in the files, "10.0.0.2:8300" is b.
-std::vector<std::string> named(std::vector<std::string> told) {
-  for (std::string& line : told) {
+std::vector<std::string> replace_addresses(std::vector<std::string> lines) {
+  for (std::string& line : lines) {
     for (const char* name : {"1a", "2b", "3c"}) {
       const std::string address = std::string("10.0.0.") + name[0] + ":8300";
       for (std::size_t at = line.find(address); at != std::string::npos; at = line.find(address)) {
@@ -29,7 +30,7 @@ std::vector<std::string> named(std::vector<std::string> told) {
       }
     }
   }
-  return told;
+  return lines;
 }
 
 }  // namespace
@@ -59,17 +60,18 @@ TEST_CASE("a server of Consul is followed through an election and the loss of it
       "2026-12-18T21:00:21.000Z [ERROR] agent.server.raft: failed to appendEntries to: "
       "peer=\"{Voter id-c 10.0.0.3:8300}\" error=\"dial tcp 10.0.0.1:0->10.0.0.3:8300: "
       "connect: connection refused\"\n";
-  const ReadLogs read = read_logs({{"a.log", log}});
-  CHECK(read.figures.not_understood == 0);
-  CHECK(read.figures.programs.contains("Consul"));
-  CHECK(read.missing == std::vector<std::string>{"10.0.0.2:8300", "10.0.0.3:8300"});
-  std::vector<std::string> told = named(told_by(read));
-  for (std::string& line : told) {
+  const Analysis analysis = analyze_logs({{"a.log", log}});
+  CHECK(analysis.stats.unparsed == 0);
+  CHECK(analysis.stats.programs.contains("Consul"));
+  CHECK(analysis.members_without_logs ==
+        std::vector<std::string>{"10.0.0.2:8300", "10.0.0.3:8300"});
+  std::vector<std::string> lines = replace_addresses(describe_observations(analysis));
+  for (std::string& line : lines) {
     if (const std::size_t at = line.find("20.500Z"); at != std::string::npos) {
       line.replace(at, 7, "20.000Z");  // the words of before 2020 know no more
     }
   }
-  CHECK(told == expected);
+  CHECK(lines == expected);
 }
 
 TEST_CASE("the prose of before 2020 says the same") {
@@ -93,24 +95,24 @@ TEST_CASE("the prose of before 2020 says the same") {
       "Follower state (Leader: \"\")\n"
       "2026/12/18 21:00:21 [ERR] raft: Failed to AppendEntries to {Voter id-c "
       "10.0.0.3:8300}: dial tcp 10.0.0.3:8300: connect: connection refused\n";
-  const ReadLogs read = read_logs({{"a.log", log}});
-  CHECK(read.figures.not_understood == 0);
-  CHECK(read.figures.zoneless);
-  std::vector<std::string> told = named(told_by(read));
-  std::sort(told.begin(), told.end());  // within one second their order is open
+  const Analysis analysis = analyze_logs({{"a.log", log}});
+  CHECK(analysis.stats.unparsed == 0);
+  CHECK(analysis.stats.assumed_utc);
+  std::vector<std::string> lines = replace_addresses(describe_observations(analysis));
+  std::sort(lines.begin(), lines.end());  // within one second their order is open
   std::vector<std::string> sorted = expected;
   std::sort(sorted.begin(), sorted.end());
-  CHECK(told == sorted);
+  CHECK(lines == sorted);
 }
 
 TEST_CASE("a log of Vault as JSON says the same as its text") {
-  const ReadLogs text =
-      read_logs({{"a.log",
-                  "2026-12-18T21:00:10.000Z [INFO]  storage.raft: entering candidate state: "
-                  "node=\"Node at 10.0.0.1:8201 [Candidate]\" term=7\n"
-                  "2026-12-18T21:00:11.000Z [INFO]  storage.raft: entering leader state: "
-                  "leader=\"Node at 10.0.0.1:8201 [Leader]\"\n"}});
-  const ReadLogs json = read_logs(
+  const Analysis text =
+      analyze_logs({{"a.log",
+                     "2026-12-18T21:00:10.000Z [INFO]  storage.raft: entering candidate state: "
+                     "node=\"Node at 10.0.0.1:8201 [Candidate]\" term=7\n"
+                     "2026-12-18T21:00:11.000Z [INFO]  storage.raft: entering leader state: "
+                     "leader=\"Node at 10.0.0.1:8201 [Leader]\"\n"}});
+  const Analysis json = analyze_logs(
       {{"a.log",
         R"({"@level":"info","@message":"entering candidate state","@module":"storage.raft",)"
         R"("@timestamp":"2026-12-18T21:00:10.000000Z","node":"Node at 10.0.0.1:8201 [Candidate]",)"
@@ -119,7 +121,7 @@ TEST_CASE("a log of Vault as JSON says the same as its text") {
         R"({"@level":"info","@message":"entering leader state","@module":"storage.raft",)"
         R"("@timestamp":"2026-12-18T21:00:11.000000Z","leader":"Node at 10.0.0.1:8201 [Leader]"})"
         "\n"}});
-  CHECK(text.signs.size() == 2);
-  CHECK(told_by(text) == told_by(json));
-  CHECK(text.figures.programs.contains("Vault"));
+  CHECK(text.observations.size() == 2);
+  CHECK(describe_observations(text) == describe_observations(json));
+  CHECK(text.stats.programs.contains("Vault"));
 }

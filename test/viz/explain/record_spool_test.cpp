@@ -7,27 +7,27 @@
 #include <string>
 #include <vector>
 
-using namespace graftd::viz::foreign;
+using namespace graftd::viz::explain;
 
 namespace {
 
-Fact fact_at(std::int64_t told_us, Key speaker) {
-  Fact fact;
-  fact.told_us = told_us;
-  fact.speaker = speaker;
-  fact.text = std::string(static_cast<std::size_t>(told_us % 50), 'x');
-  return fact;
+LogRecord record_at(std::int64_t logged_us, MemberKey source) {
+  LogRecord record;
+  record.logged_us = logged_us;
+  record.source = source;
+  record.text = std::string(static_cast<std::size_t>(logged_us % 50), 'x');
+  return record;
 }
 
-std::vector<std::int64_t> merged(FactStore& store, std::int64_t shift_of_second_us) {
+std::vector<std::int64_t> merged_times(RecordSpool& spool, std::int64_t second_source_shift_us) {
   std::vector<std::int64_t> times;
-  store.each([&](Key speaker) { return speaker == 2 ? shift_of_second_us : 0; },
-             [&](const Fact& fact) {
-               const std::int64_t own_us =
-                   fact.told_us - (fact.speaker == 2 ? shift_of_second_us : 0);
-               CHECK(fact.text.size() == static_cast<std::size_t>(own_us % 50));
-               times.push_back(fact.told_us);
-             });
+  spool.for_each([&](MemberKey source) { return source == 2 ? second_source_shift_us : 0; },
+                 [&](const LogRecord& record) {
+                   const std::int64_t unshifted_us =
+                       record.logged_us - (record.source == 2 ? second_source_shift_us : 0);
+                   CHECK(record.text.size() == static_cast<std::size_t>(unshifted_us % 50));
+                   times.push_back(record.logged_us);
+                 });
   return times;
 }
 
@@ -36,32 +36,32 @@ std::vector<std::int64_t> merged(FactStore& store, std::int64_t shift_of_second_
 TEST_CASE("runs are merged by time, also when most of them had to go to a file") {
   constexpr std::int64_t count = 20'000;
   constexpr std::size_t memory_max = 256 << 10;
-  FactStore store(memory_max);
-  const std::uint32_t one = store.begin_run();
-  const std::uint32_t other = store.begin_run();
+  RecordSpool spool(memory_max);
+  const std::uint32_t first_run = spool.begin_run();
+  const std::uint32_t second_run = spool.begin_run();
   for (std::int64_t i = 0; i < count; ++i) {
-    store.put(one, fact_at(2 * i, 1));
-    store.put(other, fact_at(2 * i + 1, 2));
+    spool.add(first_run, record_at(2 * i, 1));
+    spool.add(second_run, record_at(2 * i + 1, 2));
   }
-  CHECK(store.memory_bytes() < memory_max + 4 * FactStore::block_bytes);
-  const std::vector<std::int64_t> times = merged(store, 0);
+  CHECK(spool.memory_bytes() < memory_max + 4 * RecordSpool::block_bytes);
+  const std::vector<std::int64_t> times = merged_times(spool, 0);
   REQUIRE(times.size() == 2 * count);
   for (std::size_t i = 0; i < times.size(); ++i) {
     REQUIRE(times[i] == static_cast<std::int64_t>(i));
   }
   // A clock that is behind: the second one's come later than they say.
-  const std::vector<std::int64_t> moved = merged(store, 1001);
-  CHECK(std::is_sorted(moved.begin(), moved.end()));
-  CHECK(moved.back() == 2 * count + 1000);
+  const std::vector<std::int64_t> shifted = merged_times(spool, 1001);
+  CHECK(std::is_sorted(shifted.begin(), shifted.end()));
+  CHECK(shifted.back() == 2 * count + 1000);
 }
 
 TEST_CASE("more runs than there may be share the last one") {
-  FactStore store;
+  RecordSpool spool;
   std::uint32_t last = 0;
-  for (std::size_t i = 0; i < FactStore::runs_max + 10; ++i) {
-    last = store.begin_run();
-    store.put(last, fact_at(static_cast<std::int64_t>(i), 1));
+  for (std::size_t i = 0; i < RecordSpool::runs_max + 10; ++i) {
+    last = spool.begin_run();
+    spool.add(last, record_at(static_cast<std::int64_t>(i), 1));
   }
-  CHECK(last == FactStore::runs_max - 1);
-  CHECK(merged(store, 0).size() == FactStore::runs_max + 10);
+  CHECK(last == RecordSpool::runs_max - 1);
+  CHECK(merged_times(spool, 0).size() == RecordSpool::runs_max + 10);
 }

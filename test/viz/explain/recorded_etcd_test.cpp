@@ -11,41 +11,41 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::viz::explain;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
 namespace json = boost::json;
-using viz::story::Incident;
 
-constexpr std::int64_t near_us = 1'000'000;
+constexpr std::int64_t tolerance_us = 1'000'000;
 
-std::string text_of(const json::object& object, const char* name) {
+std::string string_field(const json::object& object, const char* name) {
   const json::value* value = object.if_contains(name);
   return value == nullptr ? "" : std::string(value->as_string());
 }
 
-std::int64_t time_of(const json::object& object, const char* name) {
+std::int64_t time_field_us(const json::object& object, const char* name) {
   return object.at(name).to_number<std::int64_t>() * 1000;
 }
 
-bool holds(const std::vector<std::string>& names, const std::string& name) {
+bool contains_name(const std::vector<std::string>& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-bool is_beginning(const Incident& incident) {
+bool is_bootstrap(const viz::timeline::Incident& incident) {
   return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
 
 // What was done, and the kinds of incident that it may be told as.
-struct Deed {
-  std::string what;
+struct Action {
+  std::string description;
   std::vector<std::string> kinds;
 };
 
-const std::vector<Deed>& deeds() {
-  static const std::vector<Deed> all = {
+const std::vector<Action>& known_actions() {
+  static const std::vector<Action> all = {
       {"killed with SIGKILL", {"leader-stopped", "follower-unavailable", "quorum-lost"}},
       {"stopped with SIGSTOP", {"leader-paused"}},
       {"asked to add as a member", {"member-added"}},
@@ -55,76 +55,88 @@ const std::vector<Deed>& deeds() {
   return all;
 }
 
-const Deed* deed_of(const json::object& done) {
-  const auto found = std::find_if(deeds().begin(), deeds().end(), [&](const Deed& it) {
-    return it.what == text_of(done, "what");
-  });
-  return found == deeds().end() ? nullptr : &*found;
+const Action* find_action(const json::object& performed) {
+  const auto found =
+      std::find_if(known_actions().begin(), known_actions().end(), [&](const Action& action) {
+        return action.description == string_field(performed, "what");
+      });
+  return found == known_actions().end() ? nullptr : &*found;
 }
 
 // The incident that tells of it: of this kind, about this member, at this time.
-const Incident* told_of(const viz::story::Story& story,
-                        const json::object& done,
-                        const Deed& deed) {
-  const auto found =
-      std::find_if(story.incidents.begin(), story.incidents.end(), [&](const Incident& it) {
-        return holds(deed.kinds, it.kind) && holds(it.members, text_of(done, "node")) &&
-               std::abs(it.from.from_us - time_of(done, "at_ms")) <= near_us;
+const viz::timeline::Incident* find_incident(const viz::timeline::Timeline& timeline,
+                                             const json::object& performed,
+                                             const Action& action) {
+  const auto found = std::find_if(
+      timeline.incidents.begin(),
+      timeline.incidents.end(),
+      [&](const viz::timeline::Incident& incident) {
+        return contains_name(action.kinds, incident.kind) &&
+               contains_name(incident.members, string_field(performed, "node")) &&
+               std::abs(incident.from.from_us - time_field_us(performed, "at_ms")) <= tolerance_us;
       });
-  return found == story.incidents.end() ? nullptr : &*found;
+  return found == timeline.incidents.end() ? nullptr : &*found;
 }
 
 // A member that was started again is back in some incident.
-bool is_told_back(const viz::story::Story& story, const json::object& done) {
-  return std::any_of(story.incidents.begin(), story.incidents.end(), [&](const Incident& it) {
-    return std::any_of(it.rows.begin(), it.rows.end(), [&](const viz::story::Row& row) {
-      return row.mark == viz::story::Mark::back && row.member == text_of(done, "node") &&
-             std::abs(row.at.from_us - time_of(done, "at_ms")) <= near_us;
-    });
-  });
+bool reports_recovery(const viz::timeline::Timeline& timeline, const json::object& performed) {
+  return std::any_of(
+      timeline.incidents.begin(),
+      timeline.incidents.end(),
+      [&](const viz::timeline::Incident& incident) {
+        return std::any_of(
+            incident.steps.begin(), incident.steps.end(), [&](const viz::timeline::Step& step) {
+              return step.icon == viz::timeline::Icon::recovered &&
+                     step.member == string_field(performed, "node") &&
+                     std::abs(step.at.from_us - time_field_us(performed, "at_ms")) <= tolerance_us;
+            });
+      });
 }
 
-void check_deeds(const viz::story::Story& story, const json::object& truth) {
+void check_actions(const viz::timeline::Timeline& timeline, const json::object& truth) {
   std::size_t expected = 0;
   for (const json::value& value : truth.at("done").as_array()) {
-    const json::object& done = value.as_object();
+    const json::object& performed = value.as_object();
     CAPTURE(json::serialize(value));
-    if (const Deed* deed = deed_of(done)) {
+    if (const Action* action = find_action(performed)) {
       ++expected;
-      CHECK(told_of(story, done, *deed) != nullptr);
-    } else if (text_of(done, "what") == "started again") {
-      CHECK(is_told_back(story, done));
+      CHECK(find_incident(timeline, performed, *action) != nullptr);
+    } else if (string_field(performed, "what") == "started again") {
+      CHECK(reports_recovery(timeline, performed));
     }
   }
-  const auto told = std::count_if(
-      story.incidents.begin(), story.incidents.end(), [](auto& it) { return !is_beginning(it); });
-  CHECK(static_cast<std::size_t>(told) == expected);
+  const auto reported = std::count_if(timeline.incidents.begin(),
+                                      timeline.incidents.end(),
+                                      [](auto& incident) { return !is_bootstrap(incident); });
+  CHECK(static_cast<std::size_t>(reported) == expected);
 }
 
 // Who led after the first one, and in which term.
-void check_leaders(const viz::story::Story& story, const json::object& truth) {
+void check_leaders(const viz::timeline::Timeline& timeline, const json::object& truth) {
   const json::array& leaders = truth.at("leaders").as_array();
   for (std::size_t i = 1; i < leaders.size(); ++i) {
     const json::object& leader = leaders[i].as_object();
-    CHECK(std::any_of(story.incidents.begin(), story.incidents.end(), [&](const Incident& it) {
-      return it.leader == text_of(leader, "leader") &&
-             it.term == leader.at("term").to_number<std::uint64_t>();
-    }));
+    CHECK(std::any_of(timeline.incidents.begin(),
+                      timeline.incidents.end(),
+                      [&](const viz::timeline::Incident& incident) {
+                        return incident.leader == string_field(leader, "leader") &&
+                               incident.term == leader.at("term").to_number<std::uint64_t>();
+                      }));
   }
 }
 
 // Small writes were tried every 100 ms, and waited up to 500 ms.
-void check_cost(const viz::story::Story& story, const json::object& truth) {
+void check_impact(const viz::timeline::Timeline& timeline, const json::object& truth) {
   std::int64_t measured_ms = 0;
   for (const json::value& gap : truth.at("no_write_succeeded").as_array()) {
     measured_ms += gap.at("ms").to_number<std::int64_t>();
   }
-  std::int64_t told_ms = 0;
-  for (const Incident& incident : story.incidents) {
-    told_ms += incident.no_writes_us.value_or(0) / 1000;
+  std::int64_t reported_ms = 0;
+  for (const viz::timeline::Incident& incident : timeline.incidents) {
+    reported_ms += incident.no_writes_us.value_or(0) / 1000;
   }
-  CHECK(told_ms <= measured_ms + 500);
-  CHECK(told_ms >= measured_ms - 600);
+  CHECK(reported_ms <= measured_ms + 500);
+  CHECK(reported_ms >= measured_ms - 600);
 }
 
 }  // namespace
@@ -132,18 +144,18 @@ void check_cost(const viz::story::Story& story, const json::object& truth) {
 TEST_CASE("explain tells what was done to real members of etcd, and nothing else") {
   for (const std::string& run : recorded_runs()) {
     CAPTURE(run);
-    const json::value truth = parse(reference_file("etcd-logs/" + run + "/truth.json"));
-    const ReadLogs logs = read_logs(recorded_logs(run));
-    std::string story;
-    for (const Incident& incident : logs.story.incidents) {
-      story += incident.kind + ": " + to_text(incident);
+    const json::value truth = parse(read_fixture("etcd-logs/" + run + "/truth.json"));
+    const Analysis analysis = analyze_logs(recorded_logs(run));
+    std::string incidents_text;
+    for (const viz::timeline::Incident& incident : analysis.timeline.incidents) {
+      incidents_text += incident.kind + ": " + viz::timeline::to_text(incident);
     }
-    CAPTURE(story);
-    CHECK(logs.figures.not_understood == 0);
-    CHECK(logs.broken_rules == 0);
-    CHECK(logs.missing.empty());
-    check_deeds(logs.story, truth.as_object());
-    check_leaders(logs.story, truth.as_object());
-    check_cost(logs.story, truth.as_object());
+    CAPTURE(incidents_text);
+    CHECK(analysis.stats.unparsed == 0);
+    CHECK(analysis.violations == 0);
+    CHECK(analysis.members_without_logs.empty());
+    check_actions(analysis.timeline, truth.as_object());
+    check_leaders(analysis.timeline, truth.as_object());
+    check_impact(analysis.timeline, truth.as_object());
   }
 }

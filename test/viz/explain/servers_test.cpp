@@ -7,19 +7,21 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::viz::explain;
 using namespace graftd::test;
 
 namespace {
 
 // All but how it began.
-std::vector<std::string> heads_of_servers(const ReadLogs& read) {
-  std::vector<std::string> told;
-  for (auto it = read.story.incidents.rbegin(); it != read.story.incidents.rend(); ++it) {
+std::vector<std::string> server_titles(const Analysis& analysis) {
+  std::vector<std::string> result;
+  for (auto it = analysis.timeline.incidents.rbegin(); it != analysis.timeline.incidents.rend();
+       ++it) {
     if (it->kind != "first-election") {
-      told.push_back(to_text(it->head));
+      result.push_back(graftd::viz::timeline::to_text(it->title));
     }
   }
-  return told;
+  return result;
 }
 
 // "34.747 WARN heartbeat timeout ...": the second within 19:21, the level, and the rest.
@@ -47,14 +49,14 @@ std::string json_log(const std::vector<std::string>& lines) {
 const std::string servers =
     R"("[{Suffrage:Voter ID:srv-a Address:10.9.0.10:8300} {Suffrage:Voter ID:srv-b )"
     R"(Address:10.9.0.11:8300} {Suffrage:Voter ID:srv-c Address:10.9.0.12:8300}]")";
-const std::string servers_begin = "INFO initial configuration: index=1 servers=" + servers;
+const std::string configuration_message = "INFO initial configuration: index=1 servers=" + servers;
 
 }  // namespace
 
 // c was killed at 33.623.
 TEST_CASE("the log of the server that took over names the leader that was killed") {
   const std::string log = text_log(
-      {"27.323 " + servers_begin,
+      {"27.323 " + configuration_message,
        "27.324 INFO entering follower state: follower=\"Node at 10.9.0.11:8300 [Follower]\" "
        "leader=",
        "34.782 WARN rejecting vote request since we have a leader: from=10.9.0.10:8300 "
@@ -67,8 +69,8 @@ TEST_CASE("the log of the server that took over names the leader that was killed
        "36.368 INFO entering candidate state: node=\"Node at 10.9.0.11:8300 [Candidate]\" term=4",
        "36.406 INFO election won: tally=2",
        "36.407 INFO entering leader state: leader=\"Node at 10.9.0.11:8300 [Leader]\""});
-  const ReadLogs read = read_logs({{"b.log", log}});
-  CHECK(heads_of_servers(read) ==
+  const Analysis analysis = analyze_logs({{"b.log", log}});
+  CHECK(server_titles(analysis) ==
         std::vector<std::string>{"10.9.0.12:8300 stopped. b took over after 2.1 s."});
 }
 
@@ -85,7 +87,7 @@ TEST_CASE("a leader that heard too few did not stand still, and is elected again
        "56.812 INFO entering candidate state: node=\"Node at 10.9.0.10:8300 [Candidate]\" term=92",
        "56.840 INFO election won: term=92 tally=2",
        "56.840 INFO entering leader state: leader=\"Node at 10.9.0.10:8300 [Leader]\""});
-  CHECK(heads_of_servers(read_logs({{"a.log", log}})) ==
+  CHECK(server_titles(analyze_logs({{"a.log", log}})) ==
         std::vector<std::string>{
             "a lost contact with the other nodes. a was elected again after 2.1 s."});
 }
@@ -94,40 +96,42 @@ TEST_CASE("a leader that heard too few did not stand still, and is elected again
 TEST_CASE("servers that never say their address are told apart, and a leader that stood still") {
   const std::string configuration =
       R"("@message":"initial configuration","index":1,"servers":)" + servers;
-  const std::string misses = R"("@message":"heartbeat timeout reached, starting election",)";
-  const std::string stands = R"("@message":"entering candidate state","node":{},"term":)";
-  const std::string leads = R"("@message":"entering leader state","leader":{})";
-  const std::string reaches = R"("@message":"pipelining replication","peer":)";
+  const std::string heartbeat_timeout =
+      R"("@message":"heartbeat timeout reached, starting election",)";
+  const std::string became_candidate = R"("@message":"entering candidate state","node":{},"term":)";
+  const std::string became_leader = R"("@message":"entering leader state","leader":{})";
+  const std::string pipelining = R"("@message":"pipelining replication","peer":)";
   const std::string a = R"({"Suffrage":0,"ID":"srv-a","Address":"10.9.0.10:8300"})";
   const std::string b = R"({"Suffrage":0,"ID":"srv-b","Address":"10.9.0.11:8300"})";
   const std::string c = R"({"Suffrage":0,"ID":"srv-c","Address":"10.9.0.12:8300"})";
-  const std::string later = R"("@message":"peer has newer term, stopping replication","peer":)";
-  const ReadLogs read = read_logs(
+  const std::string newer_term =
+      R"("@message":"peer has newer term, stopping replication","peer":)";
+  const Analysis analysis = analyze_logs(
       {{"a.log",
         json_log(
             {"00.659 " + configuration,
-             "06.162 " + misses + R"("last-leader":"10.9.0.12:8300")",
-             "06.163 " + stands + "3",
+             "06.162 " + heartbeat_timeout + R"("last-leader":"10.9.0.12:8300")",
+             "06.163 " + became_candidate + "3",
              "09.104 \"@message\":\"entering follower state\",\"follower\":{},\"leader\":\"\""})},
        {"b.log",
         json_log({"00.651 " + configuration,
-                  "07.631 " + misses + R"("last-leader":"10.9.0.12:8300")",
-                  "07.631 " + stands + "4",
-                  "09.122 " + leads,
-                  "09.124 " + reaches + a,
-                  "10.991 " + reaches + c})},
+                  "07.631 " + heartbeat_timeout + R"("last-leader":"10.9.0.12:8300")",
+                  "07.631 " + became_candidate + "4",
+                  "09.122 " + became_leader,
+                  "09.124 " + pipelining + a,
+                  "10.991 " + pipelining + c})},
        {"c.log",
         json_log({"00.714 " + configuration,
-                  "01.137 " + misses + R"("last-leader":"")",
-                  "01.137 " + stands + "2",
-                  "01.195 " + leads,
-                  "01.196 " + reaches + b,
-                  "01.207 " + reaches + a,
-                  "10.962 " + later + a,
+                  "01.137 " + heartbeat_timeout + R"("last-leader":"")",
+                  "01.137 " + became_candidate + "2",
+                  "01.195 " + became_leader,
+                  "01.196 " + pipelining + b,
+                  "01.207 " + pipelining + a,
+                  "10.962 " + newer_term + a,
                   "10.990 \"@message\":\"entering follower state\",\"follower\":{},"
                   "\"leader\":\"10.9.0.11:8300\""})}});
-  CHECK(read.missing.empty());
-  CHECK(read.story.members.size() == 3);
-  CHECK(heads_of_servers(read) ==
+  CHECK(analysis.members_without_logs.empty());
+  CHECK(analysis.timeline.members.size() == 3);
+  CHECK(server_titles(analysis) ==
         std::vector<std::string>{"c was paused. b took over after 4.0 s."});
 }

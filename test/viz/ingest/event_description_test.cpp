@@ -7,67 +7,78 @@
 
 #include <string>
 
+using namespace graftd::viz::ingest;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-std::string said(const std::string& node, const std::string& type, const std::string& details) {
+std::string description_of(const std::string& node,
+                           const std::string& type,
+                           const std::string& details) {
   const boost::json::value d = boost::json::parse("{" + details + "}");
-  return viz::sentence_of(d.as_object(), stored({.node = node, .seq = 1, .type = type, .term = 1}));
+  return describe_event(d.as_object(),
+                        stored_event({.node = node, .seq = 1, .type = type, .term = 1}));
 }
 
 }  // namespace
 
 TEST_CASE("clients say what they call and hear") {
-  CHECK(said("client3", "op.invoke", R"("op":"7","kind":"put","key":"k","val":"v")") ==
+  CHECK(description_of("client3", "op.invoke", R"("op":"7","kind":"put","key":"k","val":"v")") ==
         "client3 calls put k = v");
-  CHECK(said("client3", "op.invoke", R"("op":"8","kind":"get","key":"k")") ==
+  CHECK(description_of("client3", "op.invoke", R"("op":"8","kind":"get","key":"k")") ==
         "client3 calls get k");
-  CHECK(said("client3", "op.return", R"("op":"8","status":"ok","val":"v")") ==
+  CHECK(description_of("client3", "op.return", R"("op":"8","status":"ok","val":"v")") ==
         "client3 receives ok = v");
-  CHECK(said("client3", "op.return", R"("op":"7","status":"unknown")") ==
+  CHECK(description_of("client3", "op.return", R"("op":"7","status":"unknown")") ==
         "client3 receives unknown");
 }
 
 TEST_CASE("a read asks first, and is confirmed by names") {
-  CHECK(said("n1", "read.index", R"("index":9,"acks":[])") ==
+  CHECK(description_of("n1", "read.index", R"("index":9,"acks":[])") ==
         "n1 confirms its leadership for a read at 9");
-  CHECK(said("n1", "read.index", R"("index":9,"acks":["n2","n3"])") ==
+  CHECK(description_of("n1", "read.index", R"("index":9,"acks":["n2","n3"])") ==
         "n1 may read at 9: n2, n3 confirmed it");
 }
 
 TEST_CASE("what is not told is a question mark, and an unknown type is named") {
-  CHECK(said("n1", "op.return", "") == "n1 receives ?");
-  CHECK(said("n1", "read.index", "") == "n1 confirms its leadership for a read at ?");
-  CHECK(said("n1", "new.thing", "") == "n1 emits new.thing");
+  CHECK(description_of("n1", "op.return", "") == "n1 receives ?");
+  CHECK(description_of("n1", "read.index", "") == "n1 confirms its leadership for a read at ?");
+  CHECK(description_of("n1", "new.thing", "") == "n1 emits new.thing");
 }
 
 TEST_CASE("what snapshots do is told, and times are as exact as people need them") {
-  CHECK(said("n1", "snap.begin", R"("index":9)") == "n1 begins a snapshot up to 9");
-  CHECK(said("n1", "snap.end", R"("index":9,"us":1234)") ==
+  CHECK(description_of("n1", "snap.begin", R"("index":9)") == "n1 begins a snapshot up to 9");
+  CHECK(description_of("n1", "snap.end", R"("index":9,"us":1234)") ==
         "n1 completes a snapshot up to 9, after 1.2 ms");
-  CHECK(said("n1", "snap.install", R"("index":9,"from":"n2")") ==
+  CHECK(description_of("n1", "snap.install", R"("index":9,"from":"n2")") ==
         "n1 installs a snapshot up to 9 from n2");
-  CHECK(said("n1", "log.compact", R"("to":7)") ==
+  CHECK(description_of("n1", "log.compact", R"("to":7)") ==
         "n1 compacts its log up to 7, covered by a snapshot");
-  CHECK(said("n1", "client.resp", R"("status":"ok","us":245987)") == "n1 responds ok in 245 ms");
-  CHECK(said("n1", "client.resp", R"("status":"ok","us":40)") == "n1 responds ok in 40 us");
-  CHECK(said("n1", "client.resp", R"("status":"ok","us":12345678)") == "n1 responds ok in 12.3 s");
+  CHECK(description_of("n1", "client.resp", R"("status":"ok","us":245987)") ==
+        "n1 responds ok in 245 ms");
+  CHECK(description_of("n1", "client.resp", R"("status":"ok","us":40)") ==
+        "n1 responds ok in 40 us");
+  CHECK(description_of("n1", "client.resp", R"("status":"ok","us":12345678)") ==
+        "n1 responds ok in 12.3 s");
 }
 
 TEST_CASE("entries and the answers to them are told by what they say, not by their kind") {
-  CHECK(said("n1", "msg.send", R"("to":"n2","kind":"AppendEntries","n":1,"prev_index":9)") ==
+  CHECK(description_of(
+            "n1", "msg.send", R"("to":"n2","kind":"AppendEntries","n":1,"prev_index":9)") ==
         "n1 sends to n2: 1 entry after 9");
-  CHECK(said("n1", "msg.recv", R"("from":"n2","kind":"AppendEntriesReply","ok":true,"match":9)") ==
+  CHECK(description_of(
+            "n1", "msg.recv", R"("from":"n2","kind":"AppendEntriesReply","ok":true,"match":9)") ==
         "n1 receives from n2: matches up to 9");
-  CHECK(said("n1", "msg.recv", R"("from":"n2","kind":"AppendEntriesReply","ok":false,"hint":3)") ==
+  CHECK(description_of(
+            "n1", "msg.recv", R"("from":"n2","kind":"AppendEntriesReply","ok":false,"hint":3)") ==
         "n1 receives from n2: rejects entries, retry from 3");
 }
 
 TEST_CASE("a fault is told with whom it is done to, and how much") {
   const auto fault = [](const std::string& kind, const std::string& params) {
-    return said("chaos", "fault.begin", "\"kind\":\"" + kind + "\",\"params\":{" + params + "}");
+    return description_of(
+        "chaos", "fault.begin", "\"kind\":\"" + kind + "\",\"params\":{" + params + "}");
   };
   CHECK(fault("partition", R"("node":"n1","peer":"n2")") ==
         "chaos fault begins: n1 partitioned from n2");
@@ -83,9 +94,10 @@ TEST_CASE("a fault is told with whom it is done to, and how much") {
         "chaos fault begins: votes from n1 to n2 30% lost");
   CHECK(fault("rate", R"("text":"rate 1mbit on eth0")") ==
         "chaos fault begins: rate 1mbit on eth0");
-  CHECK(said("chaos", "fault.end", R"("kind":"kill","params":{"node":"n1","peer":"*"})") ==
-        "chaos fault ends: n1 killed");
-  CHECK(said("n1", "fault.begin", R"("kind":"disk-full","params":{"space":"low"})") ==
+  CHECK(
+      description_of("chaos", "fault.end", R"("kind":"kill","params":{"node":"n1","peer":"*"})") ==
+      "chaos fault ends: n1 killed");
+  CHECK(description_of("n1", "fault.begin", R"("kind":"disk-full","params":{"space":"low"})") ==
         "n1 fault begins: disk of n1 nearly full");
-  CHECK(said("n1", "fault.end", R"("kind":"delay")") == "n1 fault ends: delay");
+  CHECK(description_of("n1", "fault.end", R"("kind":"delay")") == "n1 fault ends: delay");
 }

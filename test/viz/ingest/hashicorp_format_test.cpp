@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace graftd::viz {
+namespace graftd::viz::ingest {
 
 TEST_CASE("every hashicorp/raft message is identified by its own text") {
   for (int i = 1; i <= static_cast<int>(HashicorpMessage::adding_server); ++i) {
@@ -36,4 +36,4 @@ TEST_CASE("a hashicorp/raft configuration distinguishes voters from nonvoters") 
   CHECK(std::string(servers[1].address) == "h:2");
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::viz::ingest

@@ -12,10 +12,9 @@
 
 // The reference vectors, each understood as it says, and the shapes that they leave out.
 
+using namespace graftd::viz::ingest;
 using namespace graftd;
 using namespace graftd::test;
-using viz::Ingest;
-using viz::Intake;
 
 namespace {
 
@@ -24,20 +23,20 @@ namespace json = boost::json;
 constexpr const char* container_id =
     "4e6dca76f3e38fb8b39631e9bb3a19f9150cc82b1dab84f71d4622a08db20bfb";
 
-viz::StoredEvent only_event(const std::string& body) {
-  Ingest ingest;
-  const Intake intake = take(ingest, body);
+StoredEvent only_event(const std::string& body) {
+  Ingester ingester;
+  const IngestResult result = ingest_plain(ingester, body);
   CAPTURE(body);
-  REQUIRE(intake.events.size() == 1);
-  CHECK(intake.accepted == 1);
-  return intake.events.front();
+  REQUIRE(result.events.size() == 1);
+  CHECK(result.accepted == 1);
+  return result.events.front();
 }
 
-std::string text_of(const json::value& value) {
+std::string json_text(const json::value& value) {
   return {value.as_string().data(), value.as_string().size()};
 }
 
-void check_details(const viz::StoredEvent& event, const json::object& expect) {
+void check_details(const StoredEvent& event, const json::object& expect) {
   const json::object d = parse(event.json).at("d").as_object();
   for (const auto& [name, value] : expect) {
     const std::string key(name);
@@ -53,47 +52,45 @@ void check_details(const viz::StoredEvent& event, const json::object& expect) {
   }
 }
 
-void check_event(const viz::StoredEvent& event,
-                 const json::object& expect,
-                 const json::object& body) {
+void check_event(const StoredEvent& event, const json::object& expect, const json::object& body) {
   for (const auto& [name, value] : expect) {
     if (name == "node") {
-      CHECK(event.node == text_of(value));
+      CHECK(event.node == json_text(value));
     } else if (name == "level") {
-      CHECK(event.level == text_of(value));
+      CHECK(event.level == json_text(value));
     } else if (name == "module") {
-      CHECK(event.module == (value.is_null() ? "" : text_of(value)));
+      CHECK(event.module == (value.is_null() ? "" : json_text(value)));
     } else if (name == "ts_ns") {
       CHECK(event.time_ns == value.as_int64());
     } else if (name == "ts") {
-      CHECK(event.time_ns == viz::parse_timestamp(text_of(body.at("@timestamp"))));
+      CHECK(event.time_ns == viz::parse_timestamp(json_text(body.at("@timestamp"))));
     } else if (name == "message") {
-      CHECK(event.message == text_of(value));
+      CHECK(event.message == json_text(value));
     } else if (name == "kind") {
-      CHECK(event.origin == viz::Origin::text);
+      CHECK(event.origin == Origin::text);
     }
   }
   check_details(event, expect);
 }
 
-void check_batch(const viz::Intake& intake, const json::object& expect) {
+void check_batch(const IngestResult& result, const json::object& expect) {
   if (expect.contains("counted_as")) {
-    CHECK(intake.malformed == 1);
-    CHECK(intake.events.empty());
+    CHECK(result.malformed == 1);
+    CHECK(result.events.empty());
     return;
   }
   const auto unique = static_cast<std::uint64_t>(expect.at("unique").as_int64());
-  const auto all = static_cast<std::uint64_t>(expect.at("events").as_int64());
-  CHECK(intake.accepted == unique);
-  CHECK(intake.duplicate == all - unique);
-  viz::Order order;
-  for (const viz::StoredEvent& event : intake.events) {
-    order.put(event, start_us);
+  const auto total = static_cast<std::uint64_t>(expect.at("events").as_int64());
+  CHECK(result.accepted == unique);
+  CHECK(result.duplicate == total - unique);
+  viz::eventlog::ReorderBuffer buffer;
+  for (const StoredEvent& event : result.events) {
+    buffer.add(event, start_us);
   }
-  std::vector<viz::StoredEvent> settled;
-  order.settle(start_us + 3'000'000, settled);
+  std::vector<StoredEvent> ordered;
+  buffer.drain_ordered(start_us + 3'000'000, ordered);
   json::array nodes;
-  for (const viz::StoredEvent& event : settled) {
+  for (const StoredEvent& event : ordered) {
     nodes.emplace_back(event.node);
   }
   CHECK(nodes == expect.at("order").as_array());
@@ -160,8 +157,9 @@ TEST_CASE("a document without a name goes by its container") {
   CHECK(only_event(R"({"message":"x"})").node == "unknown");
   CHECK(only_event(R"({"message":"x","node":true})").node == "true");
   CHECK(only_event(R"({"message":"x","node":1e3})").node == "1000");
-  Ingest ingest;
-  CHECK(ingest.take(R"({"message":"x"})", "", "node7", start_us).events.at(0).node == "node7");
+  Ingester ingester;
+  CHECK(ingester.ingest_body(R"({"message":"x"})", "", "node7", start_us).events.at(0).node ==
+        "node7");
 }
 
 TEST_CASE("one key has many types in real logs") {
@@ -194,87 +192,88 @@ TEST_CASE("terminal remnants are stripped in front of a line and nowhere else") 
 }
 
 TEST_CASE("an event of our own inside a document is that event, and the pushed one its duplicate") {
-  Ingest ingest;
+  Ingester ingester;
   const std::string line = event_line({.node = "node0", .seq = 5});
-  const Intake through_docker = take(ingest, log_document("graftd-node0-1", line, 1));
+  const IngestResult through_docker =
+      ingest_plain(ingester, log_document("graftd-node0-1", line, 1));
   REQUIRE(through_docker.events.size() == 1);
   CHECK(through_docker.events[0].node == "node0");
-  CHECK(through_docker.events[0].origin == viz::Origin::native);
-  const Intake direct = take(ingest, line + "\n");
+  CHECK(through_docker.events[0].origin == Origin::native);
+  const IngestResult direct = ingest_plain(ingester, line + "\n");
   CHECK(direct.duplicate == 1);
   CHECK(direct.events.empty());
-  CHECK(take(ingest, log_document("graftd-node0-1", line, 2)).duplicate == 1);
+  CHECK(ingest_plain(ingester, log_document("graftd-node0-1", line, 2)).duplicate == 1);
 }
 
 TEST_CASE("an event of a newer version is kept as it is") {
   const auto event =
       only_event(R"({"v":9,"node":"n","inc":1,"seq":1,"type":"future.thing","d":{"x":1}})");
   CHECK(event.type == "future.thing");
-  CHECK(event.text == "n emits future.thing");
+  CHECK(event.description == "n emits future.thing");
 }
 
 TEST_CASE("members beyond the limit are refused and counted") {
-  Ingest ingest;
+  Ingester ingester;
   std::string body;
   for (int i = 0; i < 20; ++i) {
     body += event_line({.node = "node" + std::to_string(i)}) + "\n";
   }
-  const Intake intake = take(ingest, body);
-  CHECK(intake.accepted == Ingest::members_max);
-  CHECK(intake.refused == 20 - Ingest::members_max);
-  CHECK(take(ingest, R"({"message":"text","node":"other"})").accepted == 1);
+  const IngestResult result = ingest_plain(ingester, body);
+  CHECK(result.accepted == Ingester::members_max);
+  CHECK(result.rejected == 20 - Ingester::members_max);
+  CHECK(ingest_plain(ingester, R"({"message":"text","node":"other"})").accepted == 1);
 }
 
 TEST_CASE("invented members that say no more give way to real ones") {
-  Ingest ingest;
-  const auto tell = [&](int number, std::int64_t now_us) {
-    return ingest.take(
+  Ingester ingester;
+  const auto ingest_from = [&](int number, std::int64_t now_us) {
+    return ingester.ingest_body(
         event_line({.node = "node" + std::to_string(number)}), "", "", start_us + now_us);
   };
   for (int i = 0; i < 16; ++i) {
-    CHECK(tell(i, i).accepted == 1);
+    CHECK(ingest_from(i, i).accepted == 1);
   }
-  CHECK(tell(16, Ingest::gives_way_after_us - 1).refused == 1);
-  CHECK(tell(17, Ingest::gives_way_after_us).accepted == 1);
-  CHECK(tell(18, Ingest::gives_way_after_us).refused == 1);
+  CHECK(ingest_from(16, Ingester::evict_after_us - 1).rejected == 1);
+  CHECK(ingest_from(17, Ingester::evict_after_us).accepted == 1);
+  CHECK(ingest_from(18, Ingester::evict_after_us).rejected == 1);
 }
 
 TEST_CASE("every reference document is understood as it says") {
-  viz::Ingest ingest;
+  Ingester ingester;
   std::size_t checked = 0;
-  for (const std::string& line : lines_of(reference_file("pipeline/vectors.jsonl"))) {
+  for (const std::string& line : split_lines(read_fixture("pipeline/vectors.jsonl"))) {
     const json::object vector = parse(line).as_object();
-    CAPTURE(text_of(vector.at("id")));
+    CAPTURE(json_text(vector.at("id")));
     const json::array& expect = vector.at("expect").as_array();
-    const viz::Intake intake = take(ingest, json::serialize(vector.at("body")));
+    const IngestResult result = ingest_plain(ingester, json::serialize(vector.at("body")));
     const json::object& first = expect.at(0).as_object();
     ++checked;
     if (first.contains("events")) {
-      check_batch(intake, first);
+      check_batch(result, first);
       continue;
     }
-    CHECK(intake.accepted == 1);
-    CHECK(intake.malformed == 0);
+    CHECK(result.accepted == 1);
+    CHECK(result.malformed == 0);
     if (first.contains("hold")) {
-      CHECK(intake.events.empty());
+      CHECK(result.events.empty());
       continue;
     }
-    REQUIRE(intake.events.size() == expect.size());
+    REQUIRE(result.events.size() == expect.size());
     for (std::size_t i = 0; i < expect.size(); ++i) {
-      check_event(intake.events[i], expect[i].as_object(), vector.at("body").as_object());
+      check_event(result.events[i], expect[i].as_object(), vector.at("body").as_object());
     }
   }
   CHECK(checked > 0);
 }
 
 TEST_CASE("every reference document that comes again is a duplicate") {
-  viz::Ingest ingest;
-  for (const std::string& line : lines_of(reference_file("pipeline/vectors.jsonl"))) {
+  Ingester ingester;
+  for (const std::string& line : split_lines(read_fixture("pipeline/vectors.jsonl"))) {
     const json::object vector = parse(line).as_object();
-    CAPTURE(text_of(vector.at("id")));
+    CAPTURE(json_text(vector.at("id")));
     const std::string body = json::serialize(vector.at("body"));
-    const viz::Intake first = take(ingest, body);
-    const viz::Intake second = take(ingest, body);
+    const IngestResult first = ingest_plain(ingester, body);
+    const IngestResult second = ingest_plain(ingester, body);
     CHECK(second.accepted == 0);
     CHECK(second.duplicate == first.accepted + first.duplicate);
     CHECK(second.malformed == first.malformed);

@@ -15,9 +15,9 @@
 namespace graftd::test {
 
 // A vizor on a free port, with a thread of its own.
-class Vizor {
+class TestServer {
  public:
-  explicit Vizor(viz::VizorOptions options = {}) {
+  explicit TestServer(viz::server::Options options = {}) {
     options.host = "127.0.0.1";
     options.port = 0;
     server_.emplace(thread_.loop(), options);
@@ -26,23 +26,23 @@ class Vizor {
     thread_.start();
   }
 
-  ~Vizor() {
-    thread_.on_loop([this] { server_.reset(); });
+  ~TestServer() {
+    thread_.run_on_loop([this] { server_.reset(); });
   }
 
   std::string get(const std::string& target, const std::string& headers = "") const {
     RawClient client(port);
     client.send("GET " + target + " HTTP/1.1\r\nHost: localhost\r\n" + headers + "\r\n");
-    return client.answer();
+    return client.read_response();
   }
 
   std::string post(const std::string& target, const std::string& body) const {
     RawClient client(port);
-    client.send(request(target, body));
-    return client.answer();
+    client.send(post_request(target, body));
+    return client.read_response();
   }
 
-  static std::string request(const std::string& target, const std::string& body) {
+  static std::string post_request(const std::string& target, const std::string& body) {
     return "POST " + target + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n" +
            "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
   }
@@ -51,13 +51,15 @@ class Vizor {
 
  private:
   LoopThread thread_;
-  std::optional<viz::VizorServer> server_;
+  std::optional<viz::server::Server> server_;
 };
 
 // Events of a node, all of now.
-inline std::string batch(const std::string& node, std::uint64_t from, std::uint64_t count) {
+inline std::string event_batch(const std::string& node,
+                               std::uint64_t first_seq,
+                               std::uint64_t count) {
   std::string body;
-  for (std::uint64_t seq = from; seq < from + count; ++seq) {
+  for (std::uint64_t seq = first_seq; seq < first_seq + count; ++seq) {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     body +=
         event_line({.node = node,
@@ -70,10 +72,10 @@ inline std::string batch(const std::string& node, std::uint64_t from, std::uint6
 }
 
 // Asks until the record holds so many events.
-inline bool holds(const Vizor& vizor, std::int64_t count) {
+inline bool wait_for_events(const TestServer& server, std::int64_t count) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   while (std::chrono::steady_clock::now() < deadline) {
-    const auto status = parse(body_of(vizor.get("/api/status"))).as_object();
+    const auto status = parse(body_of(server.get("/api/status"))).as_object();
     if (status.at("journal").at("next").to_number<std::int64_t>() >= count) {
       return true;
     }

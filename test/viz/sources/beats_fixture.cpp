@@ -6,7 +6,7 @@
 namespace graftd::test {
 namespace {
 
-std::string number(std::uint32_t value) {
+std::string big_endian(std::uint32_t value) {
   std::string out;
   for (int shift = 24; shift >= 0; shift -= 8) {
     out += static_cast<char>(value >> static_cast<unsigned>(shift) & 0xffU);
@@ -16,26 +16,26 @@ std::string number(std::uint32_t value) {
 
 }  // namespace
 
-std::string beats_window(std::uint32_t count) { return "2W" + number(count); }
+std::string beats_window(std::uint32_t count) { return "2W" + big_endian(count); }
 
 std::string beats_document(std::uint32_t sequence, std::string_view json) {
-  return "2J" + number(sequence) + number(static_cast<std::uint32_t>(json.size())) +
+  return "2J" + big_endian(sequence) + big_endian(static_cast<std::uint32_t>(json.size())) +
          std::string(json);
 }
 
 std::string beats_compressed(std::string_view frames) {
   uLongf size = ::compressBound(static_cast<uLong>(frames.size()));
-  std::string packed(size, '\0');
+  std::string compressed(size, '\0');
   constexpr int level = 3;  // what Filebeat uses
-  REQUIRE(::compress2(reinterpret_cast<Bytef*>(packed.data()),
+  REQUIRE(::compress2(reinterpret_cast<Bytef*>(compressed.data()),
                       &size,
                       reinterpret_cast<const Bytef*>(frames.data()),
                       static_cast<uLong>(frames.size()),
                       level) == Z_OK);
-  packed.resize(size);
-  return "2C" + number(static_cast<std::uint32_t>(size)) + packed;
+  compressed.resize(size);
+  return "2C" + big_endian(static_cast<std::uint32_t>(size)) + compressed;
 }
 
-std::string beats_acknowledgement(std::uint32_t sequence) { return "2A" + number(sequence); }
+std::string beats_ack(std::uint32_t sequence) { return "2A" + big_endian(sequence); }
 
 }  // namespace graftd::test

@@ -7,36 +7,35 @@
 #include <string>
 #include <vector>
 
+using namespace graftd::viz::sources;
 using namespace graftd::test;
-using graftd::viz::BeatsDocument;
-using graftd::viz::BeatsFrame;
-using graftd::viz::BeatsReader;
-using graftd::viz::BeatsWindow;
 
 namespace {
 
-struct Outcome {
+struct BeatsResult {
   std::vector<BeatsFrame> frames;
   std::string error;
 };
 
-Outcome read_in_pieces(const std::string& bytes, std::size_t size) {
+BeatsResult parse_in_chunks(const std::string& bytes, std::size_t chunk_size) {
   BeatsReader reader;
-  Outcome outcome;
-  for (std::size_t at = 0; at < bytes.size() && outcome.error.empty(); at += size) {
-    reader.take(std::string_view(bytes).substr(at, size));
+  BeatsResult result;
+  for (std::size_t at = 0; at < bytes.size() && result.error.empty(); at += chunk_size) {
+    reader.feed(std::string_view(bytes).substr(at, chunk_size));
     while (auto frame = reader.next()) {
-      outcome.frames.push_back(std::move(*frame));
+      result.frames.push_back(std::move(*frame));
     }
-    outcome.error = reader.error();
+    result.error = reader.error();
   }
-  return outcome;
+  return result;
 }
 
-std::string error_of(const std::string& bytes) { return read_in_pieces(bytes, bytes.size()).error; }
+std::string parse_error_of(const std::string& bytes) {
+  return parse_in_chunks(bytes, bytes.size()).error;
+}
 
-bool says(const std::string& error, const std::string& words) {
-  return error.find(words) != std::string::npos;
+bool mentions(const std::string& error, const std::string& needle) {
+  return error.find(needle) != std::string::npos;
 }
 
 }  // namespace
@@ -53,10 +52,10 @@ TEST_CASE("windows, documents and compressed frames are read however they are cu
                                             BeatsWindow{0},
                                             BeatsWindow{1},
                                             BeatsDocument{1, "{}"}};
-  for (std::size_t size = 1; size <= bytes.size(); ++size) {
-    const Outcome outcome = read_in_pieces(bytes, size);
-    CHECK(outcome.error.empty());
-    CHECK(outcome.frames == expected);
+  for (std::size_t chunk_size = 1; chunk_size <= bytes.size(); ++chunk_size) {
+    const BeatsResult result = parse_in_chunks(bytes, chunk_size);
+    CHECK(result.error.empty());
+    CHECK(result.frames == expected);
   }
 }
 
@@ -66,39 +65,40 @@ TEST_CASE("a window as Filebeat sends it, byte by byte") {
       "2W\0\0\0\1"
       "2J\0\0\0\1\0\0\0\2{}",
       18);
-  const Outcome outcome = read_in_pieces(bytes, 1);
-  CHECK(outcome.frames == std::vector<BeatsFrame>{BeatsWindow{1}, BeatsDocument{1, "{}"}});
+  const BeatsResult result = parse_in_chunks(bytes, 1);
+  CHECK(result.frames == std::vector<BeatsFrame>{BeatsWindow{1}, BeatsDocument{1, "{}"}});
 }
 
 TEST_CASE("what is hostile or of another protocol ends with a sentence") {
-  CHECK(says(error_of("GET / HTTP/1.1\r\n\r\n"), "not in the Lumberjack protocol"));
-  CHECK(says(error_of("\x16\x03\x01\x02"), "not in the Lumberjack protocol"));
-  CHECK(says(error_of(std::string("1D\0\0\0\1\0\0\0\1", 10)), "version 1"));
-  CHECK(says(error_of("2X0000"), "unknown Lumberjack frame"));
-  CHECK(says(error_of("2W\xff\xff\xff\xff"), "exceeds the limit"));
-  CHECK(
-      says(error_of("2J" + std::string("\0\0\0\1", 4) + "\x7f\xff\xff\xff"), "exceeds the limit"));
-  CHECK(says(error_of("2C\x7f\xff\xff\xff"), "exceeds the limit"));
-  CHECK(says(error_of("2C" + std::string("\0\0\0\5", 4) + "hello"), "corrupt"));
+  CHECK(mentions(parse_error_of("GET / HTTP/1.1\r\n\r\n"), "not in the Lumberjack protocol"));
+  CHECK(mentions(parse_error_of("\x16\x03\x01\x02"), "not in the Lumberjack protocol"));
+  CHECK(mentions(parse_error_of(std::string("1D\0\0\0\1\0\0\0\1", 10)), "version 1"));
+  CHECK(mentions(parse_error_of("2X0000"), "unknown Lumberjack frame"));
+  CHECK(mentions(parse_error_of("2W\xff\xff\xff\xff"), "exceeds the limit"));
+  CHECK(mentions(parse_error_of("2J" + std::string("\0\0\0\1", 4) + "\x7f\xff\xff\xff"),
+                 "exceeds the limit"));
+  CHECK(mentions(parse_error_of("2C\x7f\xff\xff\xff"), "exceeds the limit"));
+  CHECK(mentions(parse_error_of("2C" + std::string("\0\0\0\5", 4) + "hello"), "corrupt"));
 }
 
 TEST_CASE("a compressed frame holds whole frames, and no compressed ones") {
-  CHECK(says(error_of(beats_compressed(beats_document(1, "{}").substr(0, 9))), "in the middle"));
-  CHECK(says(error_of(beats_compressed(beats_compressed(beats_document(1, "{}")))),
-             "within a compressed frame"));
-  CHECK(error_of(beats_compressed("")).empty());
+  CHECK(mentions(parse_error_of(beats_compressed(beats_document(1, "{}").substr(0, 9))),
+                 "in the middle"));
+  CHECK(mentions(parse_error_of(beats_compressed(beats_compressed(beats_document(1, "{}")))),
+                 "within a compressed frame"));
+  CHECK(parse_error_of(beats_compressed("")).empty());
 }
 
 TEST_CASE("a small frame that would become huge is refused") {
   const std::string bomb = beats_compressed(std::string(BeatsReader::inflated_bytes_max + 1, '2'));
   CHECK(bomb.size() < 1 << 20);
-  CHECK(says(error_of(bomb), "too large"));
+  CHECK(mentions(parse_error_of(bomb), "too large"));
 }
 
 TEST_CASE("limits hold at their edge") {
-  CHECK(error_of(beats_window(BeatsReader::window_max)).empty());
-  CHECK_FALSE(error_of(beats_window(BeatsReader::window_max + 1)).empty());
+  CHECK(parse_error_of(beats_window(BeatsReader::window_max)).empty());
+  CHECK_FALSE(parse_error_of(beats_window(BeatsReader::window_max + 1)).empty());
   const std::string largest(BeatsReader::frame_bytes_max, ' ');
-  CHECK(read_in_pieces(beats_document(1, largest), 1 << 20).frames.size() == 1);
-  CHECK_FALSE(error_of(beats_document(1, largest + " ")).empty());
+  CHECK(parse_in_chunks(beats_document(1, largest), 1 << 20).frames.size() == 1);
+  CHECK_FALSE(parse_error_of(beats_document(1, largest + " ")).empty());
 }

@@ -16,9 +16,9 @@
 #include <thread>
 #include <vector>
 
+using namespace graftd::viz::sources;
 using namespace graftd;
 using namespace graftd::test;
-using viz::BeatsServer;
 
 namespace {
 
@@ -26,25 +26,24 @@ namespace {
 class Receiver {
  public:
   explicit Receiver(std::size_t connections_max = 32) {
-    server_.emplace(
-        thread_.loop(),
-        viz::BeatsOptions{.address = {"127.0.0.1", 0}, .connections_max = connections_max},
-        viz::SourceWorld{.deliver =
-                             [this](const std::string& documents, std::function<void()> done) {
-                               return take(documents, std::move(done));
-                             },
-                         .say =
-                             [this](const graftd::viz::LogNotice& notice) {
-                               const std::lock_guard lock(mutex_);
-                               said_ += notice_text(notice) + "\n";
-                             },
-                         .now_us = {}});
+    server_.emplace(thread_.loop(),
+                    BeatsOptions{.address = {"127.0.0.1", 0}, .connections_max = connections_max},
+                    Env{.deliver =
+                            [this](const std::string& documents, std::function<void()> done) {
+                              return deliver(documents, std::move(done));
+                            },
+                        .logger =
+                            [this](const viz::LogNotice& notice) {
+                              const std::lock_guard lock(mutex_);
+                              log_text_ += viz::notice_text(notice) + "\n";
+                            },
+                        .now_us = {}});
     port = server_->port();
     thread_.start();
   }
 
   ~Receiver() {
-    thread_.on_loop([this] { server_.reset(); });
+    thread_.run_on_loop([this] { server_.reset(); });
   }
 
   std::string documents() const {
@@ -52,36 +51,36 @@ class Receiver {
     return documents_;
   }
 
-  std::string said() const {
+  std::string log_text() const {
     const std::lock_guard lock(mutex_);
-    return said_;
+    return log_text_;
   }
 
   // What was handed over but not read yet is read now.
-  void finish_reading() {
+  void complete_pending() {
     boost::asio::post(thread_.loop(), [this] {
-      for (auto& done : std::exchange(unread_, {})) {
+      for (auto& done : std::exchange(pending_callbacks_, {})) {
         done();
       }
     });
   }
 
   std::uint16_t port = 0;
-  std::atomic<int> refusals_left = 0;
-  std::atomic<bool> slow = false;
+  std::atomic<int> rejections_left = 0;
+  std::atomic<bool> defer_completion = false;
 
  private:
-  bool take(const std::string& documents, std::function<void()> done) {
-    if (refusals_left > 0) {
-      --refusals_left;
+  bool deliver(const std::string& documents, std::function<void()> done) {
+    if (rejections_left > 0) {
+      --rejections_left;
       return false;
     }
     {
       const std::lock_guard lock(mutex_);
       documents_ += documents;
     }
-    if (slow) {
-      unread_.push_back(std::move(done));
+    if (defer_completion) {
+      pending_callbacks_.push_back(std::move(done));
     } else {
       boost::asio::post(thread_.loop(), std::move(done));
     }
@@ -92,8 +91,8 @@ class Receiver {
   std::optional<BeatsServer> server_;
   mutable std::mutex mutex_;
   std::string documents_;
-  std::string said_;
-  std::vector<std::function<void()>> unread_;
+  std::string log_text_;
+  std::vector<std::function<void()>> pending_callbacks_;
 };
 
 }  // namespace
@@ -103,7 +102,7 @@ TEST_CASE("a window is handed on and acknowledged") {
   RawClient agent(receiver.port);
   agent.send(beats_window(2) +
              beats_compressed(beats_document(1, "{\"a\":1}") + beats_document(2, "{\n\"b\":2}")));
-  CHECK(agent.receive(6) == beats_acknowledgement(2));
+  CHECK(agent.receive(6) == beats_ack(2));
   CHECK(receiver.documents() == "{\"a\":1}\n{ \"b\":2}\n");
 }
 
@@ -112,28 +111,27 @@ TEST_CASE("windows that come at once are answered in turn, an empty one at once"
   RawClient agent(receiver.port);
   agent.send(beats_window(0) + beats_window(1) + beats_document(1, "{}") + beats_window(2) +
              beats_document(1, "{}") + beats_document(2, "{}"));
-  CHECK(agent.receive(18) ==
-        beats_acknowledgement(0) + beats_acknowledgement(1) + beats_acknowledgement(2));
+  CHECK(agent.receive(18) == beats_ack(0) + beats_ack(1) + beats_ack(2));
 }
 
 TEST_CASE("nothing is acknowledged before it was read, and the agent hears that vizor lives" *
           doctest::test_suite("slow")) {
   Receiver receiver;
-  receiver.slow = true;
+  receiver.defer_completion = true;
   RawClient agent(receiver.port);
   agent.send(beats_window(1) + beats_document(1, "{}"));
-  CHECK(agent.receive(6) == beats_acknowledgement(0));  // the sign of life, after 3 s
-  receiver.slow = false;
-  receiver.finish_reading();
-  CHECK(agent.receive(6) == beats_acknowledgement(1));
+  CHECK(agent.receive(6) == beats_ack(0));  // the sign of life, after 3 s
+  receiver.defer_completion = false;
+  receiver.complete_pending();
+  CHECK(agent.receive(6) == beats_ack(1));
 }
 
 TEST_CASE("without room at vizor the documents wait and are not lost") {
   Receiver receiver;
-  receiver.refusals_left = 3;
+  receiver.rejections_left = 3;
   RawClient agent(receiver.port);
   agent.send(beats_window(1) + beats_document(1, "{\"a\":1}"));
-  CHECK(agent.receive(6) == beats_acknowledgement(1));
+  CHECK(agent.receive(6) == beats_ack(1));
   CHECK(receiver.documents() == "{\"a\":1}\n");
 }
 
@@ -146,8 +144,8 @@ TEST_CASE("a large window is handed on in parts, each acknowledged") {
     frames += beats_document(i, large);
   }
   std::thread sender([&] { agent.send(frames); });
-  CHECK(agent.receive(6) == beats_acknowledgement(3));
-  CHECK(agent.receive(12) == beats_acknowledgement(6) + beats_acknowledgement(8));
+  CHECK(agent.receive(6) == beats_ack(3));
+  CHECK(agent.receive(12) == beats_ack(6) + beats_ack(8));
   sender.join();
   CHECK(receiver.documents().size() == 8 * (large.size() + 1));
 }
@@ -163,8 +161,8 @@ TEST_CASE("what breaks the protocol is cut off with a sentence") {
     agent.send(bytes);
     while (!agent.receive(6).empty()) {
     }
-    CHECK(agent.at_end());
-    CHECK(receiver.said().find("disconnected Beats agent") != std::string::npos);
+    CHECK(agent.at_eof());
+    CHECK(receiver.log_text().find("disconnected Beats agent") != std::string::npos);
   }
 }
 
@@ -173,15 +171,15 @@ TEST_CASE("connections beyond the limit are closed, and places become free again
   {
     RawClient first(receiver.port);
     first.send(beats_window(0));
-    CHECK(first.receive(6) == beats_acknowledgement(0));
+    CHECK(first.receive(6) == beats_ack(0));
     RawClient second(receiver.port);
-    CHECK(second.at_end());
+    CHECK(second.at_eof());
   }
   bool served = false;
   for (int i = 0; i < 1000 && !served; ++i) {
     RawClient third(receiver.port);
     third.send(beats_window(0));
-    served = third.receive(6) == beats_acknowledgement(0);
+    served = third.receive(6) == beats_ack(0);
   }
   CHECK(served);
 }

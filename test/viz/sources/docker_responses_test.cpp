@@ -4,23 +4,24 @@
 
 #include <string>
 
+using namespace graftd::viz::sources;
 using namespace graftd::viz;
 
 namespace {
 
-std::string version_answer(const std::string& newest, const std::string& oldest) {
-  return R"({"ApiVersion":")" + newest + R"(","MinAPIVersion":")" + oldest + R"("})";
+std::string version_response(const std::string& max_version, const std::string& min_version) {
+  return R"({"ApiVersion":")" + max_version + R"(","MinAPIVersion":")" + min_version + R"("})";
 }
 
 // What is said of a container with these labels and variables, as JSON.
 InspectedContainer inspect(const std::string& labels,
                            const std::string& variables = "[]",
-                           const DockerSelection& selection = {}) {
-  const auto container = read_inspection(
+                           const ContainerSelector& selector = {}) {
+  const auto container = parse_inspection(
       R"({"Name":"/node0","State":{"Running":true,"StartedAt":"2026-11-23T06:49:32Z"},)"
       R"("Config":{"Tty":true,"Labels":)" +
           labels + R"(,"Env":)" + variables + "}}",
-      selection);
+      selector);
   REQUIRE(container);
   return *container;
 }
@@ -28,47 +29,48 @@ InspectedContainer inspect(const std::string& labels,
 }  // namespace
 
 TEST_CASE("the version is the newest that both know") {
-  struct Pair {
-    const char* newest;
-    const char* oldest;
+  struct VersionCase {
+    const char* max_version;
+    const char* min_version;
     const char* chosen;
   };
 
-  for (const auto& [newest, oldest, chosen] : {Pair{"1.24", "1.12", "1.24"},
-                                               Pair{"1.41", "1.12", "1.41"},
-                                               Pair{"1.52", "1.44", "1.52"},
-                                               Pair{"1.55", "1.40", "1.52"}}) {
-    const DockerChoice choice = choose_version(version_answer(newest, oldest));
-    CHECK(choice.wrong.empty());
-    CHECK(to_string(choice.version) == chosen);
+  for (const auto& [max_version, min_version, chosen] : {VersionCase{"1.24", "1.12", "1.24"},
+                                                         VersionCase{"1.41", "1.12", "1.41"},
+                                                         VersionCase{"1.52", "1.44", "1.52"},
+                                                         VersionCase{"1.55", "1.40", "1.52"}}) {
+    const NegotiatedVersion negotiated =
+        negotiate_version(version_response(max_version, min_version));
+    CHECK(negotiated.error.empty());
+    CHECK(sources::to_string(negotiated.version) == chosen);
   }
 }
 
 TEST_CASE("an engine too old or too new is named with both numbers") {
-  const std::string old = choose_version(version_answer("1.23", "1.12")).wrong;
-  CHECK(old.find("1.23") != std::string::npos);
-  CHECK(old.find("1.24") != std::string::npos);
-  const std::string young = choose_version(version_answer("1.70", "1.60")).wrong;
-  CHECK(young.find("1.60") != std::string::npos);
-  CHECK(young.find("1.52") != std::string::npos);
-  for (const char* answer : {"", "[]", "{}", R"({"ApiVersion":17})", R"({"ApiVersion":"x.y"})"}) {
-    CHECK_FALSE(choose_version(answer).wrong.empty());
+  const std::string too_old = negotiate_version(version_response("1.23", "1.12")).error;
+  CHECK(too_old.find("1.23") != std::string::npos);
+  CHECK(too_old.find("1.24") != std::string::npos);
+  const std::string too_new = negotiate_version(version_response("1.70", "1.60")).error;
+  CHECK(too_new.find("1.60") != std::string::npos);
+  CHECK(too_new.find("1.52") != std::string::npos);
+  for (const char* response : {"", "[]", "{}", R"({"ApiVersion":17})", R"({"ApiVersion":"x.y"})"}) {
+    CHECK_FALSE(negotiate_version(response).error.empty());
   }
 }
 
 TEST_CASE("labels and variables select as log-pilot does") {
-  const InspectedContainer labelled = inspect(R"({"aliyun.logs.catalina":"stdout"})");
-  CHECK(labelled.selected);
-  CHECK(labelled.topic == "catalina");
-  CHECK(labelled.name == "node0");
-  CHECK(labelled.terminal);
-  CHECK(labelled.running);
-  CHECK(labelled.started == "2026-11-23T06:49:32Z");
+  const InspectedContainer labeled = inspect(R"({"aliyun.logs.catalina":"stdout"})");
+  CHECK(labeled.selected);
+  CHECK(labeled.topic == "catalina");
+  CHECK(labeled.name == "node0");
+  CHECK(labeled.tty);
+  CHECK(labeled.running);
+  CHECK(labeled.started_at == "2026-11-23T06:49:32Z");
   CHECK(inspect("{}", R"(["PATH=/bin","aliyun_logs_app=stdout"])").topic == "app");
   CHECK_FALSE(inspect(R"({"aliyun.logs.catalina.tags":"stdout"})").selected);
   CHECK_FALSE(inspect(R"({"aliyun.logs.catalina":"/var/log/x"})").selected);
   CHECK_FALSE(inspect("null", "null").selected);
-  CHECK(inspect(R"({"acme.logs.x":"stdout"})", "[]", {.prefix = "acme"}).selected);
+  CHECK(inspect(R"({"acme.logs.x":"stdout"})", "[]", {.label_prefix = "acme"}).selected);
   CHECK(inspect("{}", "[]", {.all = true}).selected);
   // Two matching labels are one container.
   CHECK(inspect(R"({"aliyun.logs.a":"stdout","aliyun.logs.b":"stdout"})").topic == "a");
@@ -84,17 +86,17 @@ TEST_CASE("a service of Compose goes by its own name") {
 }
 
 TEST_CASE("a list is read leniently") {
-  const auto list =
-      read_list(R"([{"Id":"abc","Names":["/node0"]},{"Id":"def","Names":null},{"no":"id"},7])");
+  const auto list = parse_container_list(
+      R"([{"Id":"abc","Names":["/node0"]},{"Id":"def","Names":null},{"no":"id"},7])");
   REQUIRE(list);
   REQUIRE(list->size() == 2);
   CHECK(list->at(0).name == "node0");
   CHECK(list->at(1).name.empty());
-  CHECK_FALSE(read_list(R"({"message":"no"})"));
-  CHECK_FALSE(read_list("nonsense"));
+  CHECK_FALSE(parse_container_list(R"({"message":"no"})"));
+  CHECK_FALSE(parse_container_list("nonsense"));
 }
 
 TEST_CASE("what the engine complains about is passed on") {
-  CHECK(message_of(R"({"message":"no such container"})") == "no such container");
-  CHECK(message_of("plain words") == "plain words");
+  CHECK(parse_error_message(R"({"message":"no such container"})") == "no such container");
+  CHECK(parse_error_message("plain words") == "plain words");
 }

@@ -11,6 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+using namespace graftd::viz::sources;
+
 namespace graftd::test {
 
 namespace {
@@ -26,23 +28,25 @@ bool send_all(int socket, std::string_view bytes) {
   return true;
 }
 
-bool send_whole(int socket, unsigned status, const std::string& body) {
+bool send_response(int socket, unsigned status, const std::string& body) {
   return send_all(socket,
                   "HTTP/1.1 " + std::to_string(status) +
                       " X\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
 }
 
-std::string after(const std::string& text, const std::string& mark, const std::string& end) {
-  const std::size_t at = text.find(mark);
+std::string extract_after(const std::string& text,
+                          const std::string& prefix,
+                          const std::string& terminators) {
+  const std::size_t at = text.find(prefix);
   if (at == std::string::npos) {
     return {};
   }
-  const std::size_t begin = at + mark.size();
-  return text.substr(begin, text.find_first_of(end, begin) - begin);
+  const std::size_t begin = at + prefix.size();
+  return text.substr(begin, text.find_first_of(terminators, begin) - begin);
 }
 
 // "1700000001.900000000"
-std::int64_t since_of(const std::string& query) {
+std::int64_t parse_since_ns(const std::string& query) {
   const std::size_t at = query.find("since=");
   const std::string text = query.substr(at + 6);
   const std::size_t dot = text.find('.');
@@ -60,15 +64,15 @@ FakeDocker::FakeDocker() {
   }
   directory_ = pattern;
   path_ = directory_ + "/docker.sock";
-  open();
+  start();
 }
 
 FakeDocker::~FakeDocker() {
-  shut();
+  stop();
   std::filesystem::remove_all(directory_);
 }
 
-void FakeDocker::open() {
+void FakeDocker::start() {
   listener_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -79,18 +83,18 @@ void FakeDocker::open() {
   }
   {
     const std::lock_guard lock(mutex_);
-    open_ = true;
+    running_ = true;
   }
-  acceptor_ = std::thread([this, listener = listener_] { accept_all(listener); });
+  acceptor_ = std::thread([this, listener = listener_] { accept_loop(listener); });
 }
 
-void FakeDocker::shut() {
+void FakeDocker::stop() {
   {
     const std::lock_guard lock(mutex_);
-    if (!open_) {
+    if (!running_) {
       return;
     }
-    open_ = false;
+    running_ = false;
     for (const Connection& connection : connections_) {
       ::shutdown(connection.socket, SHUT_RDWR);
     }
@@ -107,14 +111,14 @@ void FakeDocker::shut() {
   std::filesystem::remove(path_);
 }
 
-void FakeDocker::accept_all(int listener) {
+void FakeDocker::accept_loop(int listener) {
   while (true) {
     const int socket = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
     if (socket < 0) {
       return;
     }
     const std::lock_guard lock(mutex_);
-    if (!open_) {
+    if (!running_) {
       ::close(socket);
       return;
     }
@@ -124,36 +128,36 @@ void FakeDocker::accept_all(int listener) {
 }
 
 void FakeDocker::serve(int socket) {
-  std::string head;
+  std::string header;
   std::array<char, 4096> bytes{};
-  while (head.find("\r\n\r\n") == std::string::npos) {
+  while (header.find("\r\n\r\n") == std::string::npos) {
     const ssize_t size = ::recv(socket, bytes.data(), bytes.size(), 0);
     if (size <= 0) {
       return;
     }
-    head.append(bytes.data(), static_cast<std::size_t>(size));
+    header.append(bytes.data(), static_cast<std::size_t>(size));
   }
-  const std::string target = after(head, "GET ", " \r");
-  const std::size_t question = std::min(target.find('?'), target.size());
+  const std::string target = extract_after(header, "GET ", " \r");
+  const std::size_t query_start = std::min(target.find('?'), target.size());
   {
     const std::lock_guard lock(mutex_);
     requests_.push_back(target);
   }
-  answer(socket, target.substr(0, question), target.substr(question));
+  handle_request(socket, target.substr(0, query_start), target.substr(query_start));
   ::shutdown(socket, SHUT_RDWR);
 }
 
-void FakeDocker::answer(int socket, const std::string& path, const std::string& query) {
+void FakeDocker::handle_request(int socket, const std::string& path, const std::string& query) {
   if (path == "/version") {
     std::unique_lock lock(mutex_);
     const std::string body =
-        R"({"ApiVersion":")" + newest_ + R"(","MinAPIVersion":")" + oldest_ + R"("})";
+        R"({"ApiVersion":")" + max_version_ + R"(","MinAPIVersion":")" + min_version_ + R"("})";
     lock.unlock();
-    send_whole(socket, 200, body);
+    send_response(socket, 200, body);
     return;
   }
   const std::string rest = path.substr(std::min(path.find('/', 1), path.size()));
-  const std::string id = after(rest, "/containers/", "/");
+  const std::string id = extract_after(rest, "/containers/", "/");
   std::unique_lock lock(mutex_);
   if (rest == "/events") {
     lock.unlock();
@@ -161,37 +165,37 @@ void FakeDocker::answer(int socket, const std::string& path, const std::string& 
   } else if (rest == "/containers/json") {
     const std::string body = list_json();
     lock.unlock();
-    send_whole(socket, 200, body);
+    send_response(socket, 200, body);
   } else if (!containers_.contains(id)) {
     lock.unlock();
-    send_whole(socket, 404, R"({"message":"No such container"})");
+    send_response(socket, 404, R"({"message":"No such container"})");
   } else if (rest.ends_with("/json")) {
     const std::string body = inspect_json(id);
     lock.unlock();
-    send_whole(socket, 200, body);
+    send_response(socket, 200, body);
   } else if (const Container& container = containers_.at(id).container;
-             container.refused_with != 0) {
-    const unsigned status = container.refused_with;
-    const std::string body = R"({"message":")" + container.refusal + R"("})";
+             container.error_status != 0) {
+    const unsigned status = container.error_status;
+    const std::string body = R"({"message":")" + container.error_message + R"("})";
     lock.unlock();
-    send_whole(socket, status, body);
+    send_response(socket, status, body);
   } else {
     lock.unlock();
-    send_log(socket, id, since_of(query));
+    send_log(socket, id, parse_since_ns(query));
   }
 }
 
 bool FakeDocker::send_chunks(int socket, const std::string& bytes, std::size_t& budget) {
-  std::size_t chunk = 0;
+  std::size_t chunk_size = 0;
   {
     const std::lock_guard lock(mutex_);
-    chunk = chunk_;
+    chunk_size = chunk_size_;
   }
-  for (std::size_t at = 0; at < bytes.size(); at += chunk) {
-    const std::size_t size = std::min({chunk, bytes.size() - at, budget});
-    std::array<char, 20> head{};
-    std::snprintf(head.data(), head.size(), "%zx\r\n", size);
-    if (size == 0 || !send_all(socket, head.data() + bytes.substr(at, size) + "\r\n")) {
+  for (std::size_t at = 0; at < bytes.size(); at += chunk_size) {
+    const std::size_t size = std::min({chunk_size, bytes.size() - at, budget});
+    std::array<char, 20> header{};
+    std::snprintf(header.data(), header.size(), "%zx\r\n", size);
+    if (size == 0 || !send_all(socket, header.data() + bytes.substr(at, size) + "\r\n")) {
       return false;
     }
     budget -= size;
@@ -203,15 +207,15 @@ void FakeDocker::send_events(int socket) {
   send_all(socket, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
   std::unique_lock lock(mutex_);
   std::size_t next = events_.size();
-  std::size_t endless = std::numeric_limits<std::size_t>::max();
+  std::size_t unlimited = std::numeric_limits<std::size_t>::max();
   while (true) {
-    wake_.wait(lock, [&] { return !open_ || next < events_.size(); });
-    if (!open_) {
+    wake_.wait(lock, [&] { return !running_ || next < events_.size(); });
+    if (!running_) {
       return;
     }
     const std::string event = events_[next++];
     lock.unlock();
-    if (!send_chunks(socket, event, endless)) {
+    if (!send_chunks(socket, event, unlimited)) {
       return;
     }
     lock.lock();
@@ -221,19 +225,20 @@ void FakeDocker::send_events(int socket) {
 void FakeDocker::send_log(int socket, const std::string& id, std::int64_t since_ns) {
   send_all(socket, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
   std::unique_lock lock(mutex_);
-  std::size_t budget = break_after_ == 0 ? std::numeric_limits<std::size_t>::max() : break_after_;
-  const int run = containers_.at(id).container.run;
-  bool newer = since_ns == 0;
+  std::size_t budget =
+      break_after_bytes_ == 0 ? std::numeric_limits<std::size_t>::max() : break_after_bytes_;
+  const int start_count = containers_.at(id).container.start_count;
+  bool reached_since = since_ns == 0;
   std::size_t next = 0;
   while (true) {
-    const auto more = [&] {
+    const auto has_update = [&] {
       const auto found = containers_.find(id);
-      return !open_ || found == containers_.end() || next < found->second.log.size() ||
-             !found->second.container.running || found->second.container.run != run;
+      return !running_ || found == containers_.end() || next < found->second.log.size() ||
+             !found->second.container.running || found->second.container.start_count != start_count;
     };
-    wake_.wait(lock, more);
+    wake_.wait(lock, has_update);
     const auto found = containers_.find(id);
-    if (!open_) {
+    if (!running_) {
       return;
     }
     if (found == containers_.end() || next >= found->second.log.size()) {
@@ -241,16 +246,16 @@ void FakeDocker::send_log(int socket, const std::string& id, std::int64_t since_
       send_all(socket, "0\r\n\r\n");
       return;
     }
-    const Piece piece = found->second.log[next++];
-    const bool terminal = found->second.container.terminal;
+    const LogChunk chunk = found->second.log[next++];
+    const bool tty = found->second.container.tty;
     // As the engine does it: after the first line that is new enough all count.
-    newer = newer || piece.time_ns >= since_ns;
-    if (!newer) {
+    reached_since = reached_since || chunk.time_ns >= since_ns;
+    if (!reached_since) {
       continue;
     }
     lock.unlock();
-    const std::string bytes = terminal ? stamp(piece.time_ns) + " " + piece.text
-                                       : frame(piece.stream, piece.time_ns, piece.text);
+    const std::string bytes = tty ? docker_timestamp(chunk.time_ns) + " " + chunk.text
+                                  : docker_frame(chunk.stream, chunk.time_ns, chunk.text);
     if (!send_chunks(socket, bytes, budget)) {
       return;
     }
@@ -260,9 +265,9 @@ void FakeDocker::send_log(int socket, const std::string& id, std::int64_t since_
 
 std::string FakeDocker::list_json() const {
   std::string out = "[";
-  for (const auto& [id, stored] : containers_) {
+  for (const auto& [id, state] : containers_) {
     out += out.size() > 1 ? "," : "";
-    out += R"({"Id":")" + id + R"(","Names":["/)" + stored.container.name + R"("]})";
+    out += R"({"Id":")" + id + R"(","Names":["/)" + state.container.name + R"("]})";
   }
   return out + "]";
 }
@@ -271,28 +276,28 @@ std::string FakeDocker::inspect_json(const std::string& id) const {
   const Container& container = containers_.at(id).container;
   return R"({"Name":"/)" + container.name + R"(","State":{"Running":)" +
          (container.running ? "true" : "false") + R"(,"StartedAt":"run )" +
-         std::to_string(container.run) + R"("},"Config":{"Tty":)" +
-         (container.terminal ? "true" : "false") + R"(,"Labels":)" + container.labels +
+         std::to_string(container.start_count) + R"("},"Config":{"Tty":)" +
+         (container.tty ? "true" : "false") + R"(,"Labels":)" + container.labels +
          R"(,"Env":null}})";
 }
 
-void FakeDocker::changed(const std::string& event) {
+void FakeDocker::emit_event(const std::string& action) {
   if (!muted_) {
-    events_.push_back(R"({"Type":"container","Action":")" + event + "\"}\n");
+    events_.push_back(R"({"Type":"container","Action":")" + action + "\"}\n");
   }
   wake_.notify_all();
 }
 
-void FakeDocker::put(const std::string& id, Container container) {
+void FakeDocker::add_container(const std::string& id, Container container) {
   const std::lock_guard lock(mutex_);
   containers_[id].container = std::move(container);
-  changed("start");
+  emit_event("start");
 }
 
-void FakeDocker::write(const std::string& id,
-                       std::int64_t time_ns,
-                       const std::string& text,
-                       int stream) {
+void FakeDocker::write_log(const std::string& id,
+                           std::int64_t time_ns,
+                           const std::string& text,
+                           int stream) {
   const std::lock_guard lock(mutex_);
   containers_.at(id).log.push_back({.time_ns = time_ns, .stream = stream, .text = text});
   wake_.notify_all();
@@ -301,26 +306,26 @@ void FakeDocker::write(const std::string& id,
 void FakeDocker::stop_container(const std::string& id) {
   const std::lock_guard lock(mutex_);
   containers_.at(id).container.running = false;
-  changed("die");
+  emit_event("die");
 }
 
 void FakeDocker::start_container(const std::string& id) {
   const std::lock_guard lock(mutex_);
   containers_.at(id).container.running = true;
-  ++containers_.at(id).container.run;
-  changed("start");
+  ++containers_.at(id).container.start_count;
+  emit_event("start");
 }
 
-void FakeDocker::remove(const std::string& id) {
+void FakeDocker::remove_container(const std::string& id) {
   const std::lock_guard lock(mutex_);
   containers_.erase(id);
-  changed("destroy");
+  emit_event("destroy");
 }
 
-void FakeDocker::set_version(const std::string& newest, const std::string& oldest) {
+void FakeDocker::set_version(const std::string& max_version, const std::string& min_version) {
   const std::lock_guard lock(mutex_);
-  newest_ = newest;
-  oldest_ = oldest;
+  max_version_ = max_version;
+  min_version_ = min_version;
 }
 
 void FakeDocker::mute_events() {
@@ -330,12 +335,12 @@ void FakeDocker::mute_events() {
 
 void FakeDocker::break_logs_after(std::size_t bytes) {
   const std::lock_guard lock(mutex_);
-  break_after_ = bytes;
+  break_after_bytes_ = bytes;
 }
 
-void FakeDocker::set_chunk(std::size_t bytes) {
+void FakeDocker::set_chunk_size(std::size_t bytes) {
   const std::lock_guard lock(mutex_);
-  chunk_ = bytes;
+  chunk_size_ = bytes;
 }
 
 std::vector<std::string> FakeDocker::requests() const {
@@ -343,7 +348,7 @@ std::vector<std::string> FakeDocker::requests() const {
   return requests_;
 }
 
-std::string stamp(std::int64_t time_ns) {
+std::string docker_timestamp(std::int64_t time_ns) {
   constexpr std::int64_t ns_per_s = 1'000'000'000;
   const std::time_t seconds = time_ns / ns_per_s;
   std::tm parts{};
@@ -355,7 +360,7 @@ std::string stamp(std::int64_t time_ns) {
   return std::string(text.data(), size) + fraction + "Z";
 }
 
-std::string bare_frame(int type, std::string_view payload) {
+std::string raw_docker_frame(int type, std::string_view payload) {
   std::string out(1, static_cast<char>(type));
   out += std::string(3, '\0');
   for (int shift = 24; shift >= 0; shift -= 8) {
@@ -364,8 +369,8 @@ std::string bare_frame(int type, std::string_view payload) {
   return out += payload;
 }
 
-std::string frame(int type, std::int64_t time_ns, std::string_view text) {
-  return bare_frame(type, stamp(time_ns) + " " + std::string(text));
+std::string docker_frame(int type, std::int64_t time_ns, std::string_view text) {
+  return raw_docker_frame(type, docker_timestamp(time_ns) + " " + std::string(text));
 }
 
 }  // namespace graftd::test

@@ -17,8 +17,6 @@
 #include <utility>
 #include <vector>
 
-using graftd::viz::TailCollector;
-
 namespace {
 
 namespace files = std::filesystem;
@@ -32,14 +30,14 @@ std::string line(int ago_ms) {
 }
 
 // Files that are followed, and what is handed on of them.
-class Collected {
+class TailFixture {
  public:
-  Collected() {
+  TailFixture() {
     std::string pattern = (files::temp_directory_path() / "graftd-tails-XXXXXX").string();
     directory_ = ::mkdtemp(pattern.data());
   }
 
-  ~Collected() { files::remove_all(directory_); }
+  ~TailFixture() { files::remove_all(directory_); }
 
   std::string path(const std::string& name) const { return directory_ / name; }
 
@@ -49,29 +47,30 @@ class Collected {
 
   // Runs until so many documents have come; the words of their lines.
   std::string follow(std::size_t count) {
-    TailCollector collector(
-        loop_,
-        {{path("a"), "a"}, {path("b"), "b"}},
-        4 << 20,
-        {.deliver = [this](std::string documents,
-                           std::function<void()> done) { return take(documents, std::move(done)); },
-         .say = [](const graftd::viz::LogNotice&) {},
-         .now_us = [] { return now_us; }});
+    TailCollector collector(loop_,
+                            {{path("a"), "a"}, {path("b"), "b"}},
+                            4 << 20,
+                            {.deliver =
+                                 [this](std::string documents, std::function<void()> done) {
+                                   return deliver(documents, std::move(done));
+                                 },
+                             .logger = [](const viz::LogNotice&) {},
+                             .now_us = [] { return now_us; }});
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-    const auto came = [&] {
+    const auto received_count = [&] {
       return static_cast<std::size_t>(std::count(documents_.begin(), documents_.end(), '\n'));
     };
-    while (came() < count && std::chrono::steady_clock::now() < deadline) {
+    while (received_count() < count && std::chrono::steady_clock::now() < deadline) {
       loop_.run_one_for(std::chrono::milliseconds(100));
     }
-    return words();
+    return messages();
   }
 
-  int refusals = 0;
+  int rejections_left = 0;
 
  private:
-  bool take(const std::string& documents, std::function<void()> done) {
-    if (refusals-- > 0) {
+  bool deliver(const std::string& documents, std::function<void()> done) {
+    if (rejections_left-- > 0) {
       return false;
     }
     documents_ += documents;
@@ -79,12 +78,12 @@ class Collected {
     return true;
   }
 
-  std::string words() const {
-    constexpr std::string_view before = R"(@message\":\")";
+  std::string messages() const {
+    constexpr std::string_view prefix = R"(@message\":\")";
     std::string out;
-    for (std::size_t at = documents_.find(before); at != std::string::npos;
-         at = documents_.find(before, at)) {
-      at += before.size();
+    for (std::size_t at = documents_.find(prefix); at != std::string::npos;
+         at = documents_.find(prefix, at)) {
+      at += prefix.size();
       out += documents_.substr(at, documents_.find('\\', at) - at) + " ";
     }
     return out;
@@ -98,29 +97,29 @@ class Collected {
 }  // namespace
 
 TEST_CASE("the past of several files comes in the order of time") {
-  Collected logs;
+  TailFixture logs;
   logs.write("a", line(50) + line(30) + line(10));
   logs.write("b", line(40) + line(20));
   CHECK(logs.follow(5) == "50 40 30 20 10 ");
 }
 
 TEST_CASE("while there is no room nothing is lost, nor handed on twice") {
-  Collected logs;
-  std::string many;
+  TailFixture logs;
+  std::string text;
   std::string expected;
   for (int ago_ms = 20'000; ago_ms > 0; --ago_ms) {
-    many += line(ago_ms);
+    text += line(ago_ms);
     expected += std::to_string(ago_ms) + " ";
   }
-  logs.write("b", many);
-  logs.refusals = 5;
-  const bool all_came = logs.follow(20'000) == expected;
-  CHECK(all_came);  // without printing them
+  logs.write("b", text);
+  logs.rejections_left = 5;
+  const bool all_received = logs.follow(20'000) == expected;
+  CHECK(all_received);  // without printing them
 }
 
+using namespace graftd::viz::sources;
 using namespace graftd;
 using namespace graftd::test;
-using viz::TailLine;
 
 namespace {
 
@@ -131,61 +130,61 @@ std::string hclog(const std::string& message, const std::string& time) {
          time + "\"}";
 }
 
-std::vector<viz::StoredEvent> events_of(const std::vector<TailLine>& lines,
-                                        viz::Ingest& ingest,
-                                        std::uint64_t begun = 0) {
-  viz::TailDocuments documents("node0", "/logs/node0.log");
+std::vector<viz::ingest::StoredEvent> ingest_lines(const std::vector<TailLine>& lines,
+                                                   viz::ingest::Ingester& ingester,
+                                                   std::uint64_t generation = 0) {
+  TailDocumentBuilder builder("node0", "/logs/node0.log");
   std::string body;
-  for (const viz::TailDocument& document : documents.take(lines, begun, later_us)) {
+  for (const TailDocument& document : builder.build(lines, generation, later_us)) {
     body += document.text;
   }
-  return take(ingest, body, later_us).events;
+  return ingest_plain(ingester, body, later_us).events;
 }
 
 }  // namespace
 
 TEST_CASE("a line's own time is found, of hclog and of the event stream") {
-  CHECK(viz::time_of_line(hclog("x", "2023-11-14T22:13:20.000001Z")) == start_us * 1000 + 1000);
-  CHECK(viz::time_of_line(R"({"@timestamp": "1700000000000000001"})") == start_us * 1000 + 1);
-  CHECK(viz::time_of_line(event_line({})) == start_us * 1000);
-  CHECK_FALSE(viz::time_of_line("panic: nothing"));
-  CHECK_FALSE(viz::time_of_line(R"({"@timestamp":"yesterday"})"));
-  CHECK_FALSE(viz::time_of_line(R"({"wall":)"));
+  CHECK(parse_line_time_ns(hclog("x", "2023-11-14T22:13:20.000001Z")) == start_us * 1000 + 1000);
+  CHECK(parse_line_time_ns(R"({"@timestamp": "1700000000000000001"})") == start_us * 1000 + 1);
+  CHECK(parse_line_time_ns(event_line({})) == start_us * 1000);
+  CHECK_FALSE(parse_line_time_ns("panic: nothing"));
+  CHECK_FALSE(parse_line_time_ns(R"({"@timestamp":"yesterday"})"));
+  CHECK_FALSE(parse_line_time_ns(R"({"wall":)"));
 }
 
 TEST_CASE("lines of a file are events of its node, native ones of their own") {
-  viz::Ingest ingest;
-  const auto events = events_of({{hclog("entering leader state", "2023-11-14T22:13:20Z"), 0},
-                                 {event_line({.node = "n7"}), 200}},
-                                ingest);
+  viz::ingest::Ingester ingester;
+  const auto events = ingest_lines({{hclog("entering leader state", "2023-11-14T22:13:20Z"), 0},
+                                    {event_line({.node = "n7"}), 200}},
+                                   ingester);
   REQUIRE(events.size() == 2);
   CHECK(events[0].node == "node0");
   CHECK(events[0].inferred);
   CHECK(events[0].change.role == "leader");
   CHECK(events[1].node == "n7");
-  CHECK(events[1].origin == viz::Origin::native);
+  CHECK(events[1].origin == viz::ingest::Origin::native);
 }
 
 TEST_CASE("a line without a time stands where it was written, not where it was read") {
-  viz::Ingest ingest;
-  const auto events = events_of({{"==> banner", 0},
-                                 {hclog("x", "2023-11-14T22:13:20Z"), 11},
-                                 {"panic: nothing", 200},
-                                 {hclog("y", "2023-11-14T22:13:21Z"), 300}},
-                                ingest);
+  viz::ingest::Ingester ingester;
+  const auto events = ingest_lines({{"==> banner", 0},
+                                    {hclog("x", "2023-11-14T22:13:20Z"), 11},
+                                    {"panic: nothing", 200},
+                                    {hclog("y", "2023-11-14T22:13:21Z"), 300}},
+                                   ingester);
   REQUIRE(events.size() == 4);
   CHECK(events[0].time_ns == start_us * 1000);
   CHECK(events[2].time_ns == start_us * 1000);
-  viz::Ingest other;
-  CHECK(events_of({{"panic: nothing", 0}}, other).at(0).time_ns == later_us * 1000);
+  viz::ingest::Ingester other;
+  CHECK(ingest_lines({{"panic: nothing", 0}}, other).at(0).time_ns == later_us * 1000);
 }
 
 TEST_CASE("a file that is read again brings nothing new, unless it began anew") {
-  viz::Ingest ingest;
+  viz::ingest::Ingester ingester;
   const std::vector<TailLine> lines{{"==> banner", 0}, {hclog("x", "2023-11-14T22:13:20Z"), 11}};
-  CHECK(events_of(lines, ingest).size() == 2);
-  CHECK(events_of(lines, ingest).empty());
-  const auto again = events_of(lines, ingest, 1);
+  CHECK(ingest_lines(lines, ingester).size() == 2);
+  CHECK(ingest_lines(lines, ingester).empty());
+  const auto again = ingest_lines(lines, ingester, 1);
   REQUIRE(again.size() == 1);
   CHECK(again[0].message == "==> banner");
 }

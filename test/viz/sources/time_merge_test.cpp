@@ -4,17 +4,17 @@
 
 #include <string>
 
-using graftd::viz::DockerMerge;
+using namespace graftd::viz::sources;
 
 namespace {
 
 constexpr std::int64_t merged_at_us = 1'000'000'000;
 
-std::int64_t before(std::int64_t us) { return (merged_at_us - us) * 1000; }
+std::int64_t ns_ago(std::int64_t us) { return (merged_at_us - us) * 1000; }
 
-std::string all(DockerMerge& merge, std::int64_t at_us = merged_at_us) {
+std::string pop_all(TimeMerger& merger, std::int64_t at_us = merged_at_us) {
   std::string out;
-  while (auto document = merge.take(at_us)) {
+  while (auto document = merger.pop(at_us)) {
     out += *document;
   }
   return out;
@@ -23,52 +23,52 @@ std::string all(DockerMerge& merge, std::int64_t at_us = merged_at_us) {
 }  // namespace
 
 TEST_CASE("the past of several logs comes in the order of time") {
-  DockerMerge merge;
+  TimeMerger merger;
   for (const char* log : {"a", "b"}) {
-    merge.open(log, merged_at_us);
+    merger.open(log, merged_at_us);
   }
-  merge.put("a", before(50), "1", merged_at_us);
-  merge.put("a", before(30), "3", merged_at_us);
-  merge.put("a", before(10), "5", merged_at_us);
-  CHECK(all(merge).empty());  // an older one of b may still come
-  merge.put("b", before(40), "2", merged_at_us);
-  merge.put("b", before(20), "4", merged_at_us);
-  CHECK(all(merge) == "1234");
-  merge.close("b");
-  CHECK(all(merge) == "5");
-  CHECK(merge.empty());
+  merger.push("a", ns_ago(50), "1", merged_at_us);
+  merger.push("a", ns_ago(30), "3", merged_at_us);
+  merger.push("a", ns_ago(10), "5", merged_at_us);
+  CHECK(pop_all(merger).empty());  // an older one of b may still come
+  merger.push("b", ns_ago(40), "2", merged_at_us);
+  merger.push("b", ns_ago(20), "4", merged_at_us);
+  CHECK(pop_all(merger) == "1234");
+  merger.close("b");
+  CHECK(pop_all(merger) == "5");
+  CHECK(merger.empty());
 }
 
 TEST_CASE("a log that is in the present, or quiet, holds up nobody") {
-  DockerMerge merge;
-  merge.open("a", merged_at_us);
-  merge.open("b", merged_at_us);
-  merge.put("b", before(-1), "new", merged_at_us);
-  merge.put("b", before(-2), "newer", merged_at_us);
-  CHECK(all(merge).empty());
-  CHECK(all(merge, merged_at_us + DockerMerge::quiet_us) == "newnewer");
-  merge.put("a", before(100), "old", merged_at_us + DockerMerge::quiet_us);
-  CHECK(all(merge, merged_at_us + DockerMerge::quiet_us) == "old");
+  TimeMerger merger;
+  merger.open("a", merged_at_us);
+  merger.open("b", merged_at_us);
+  merger.push("b", ns_ago(-1), "new", merged_at_us);
+  merger.push("b", ns_ago(-2), "newer", merged_at_us);
+  CHECK(pop_all(merger).empty());
+  CHECK(pop_all(merger, merged_at_us + TimeMerger::idle_timeout_us) == "newnewer");
+  merger.push("a", ns_ago(100), "old", merged_at_us + TimeMerger::idle_timeout_us);
+  CHECK(pop_all(merger, merged_at_us + TimeMerger::idle_timeout_us) == "old");
 }
 
 TEST_CASE("the lines of one log keep their order, whatever their times") {
-  DockerMerge merge;
-  merge.open("a", merged_at_us);
-  merge.put("a", before(10), "1", merged_at_us);
-  merge.put("a", before(11), "2", merged_at_us);
-  merge.close("a");
-  CHECK(all(merge) == "12");
+  TimeMerger merger;
+  merger.open("a", merged_at_us);
+  merger.push("a", ns_ago(10), "1", merged_at_us);
+  merger.push("a", ns_ago(11), "2", merged_at_us);
+  merger.close("a");
+  CHECK(pop_all(merger) == "12");
 }
 
 TEST_CASE("a log that runs ahead is told to wait") {
-  DockerMerge merge;
-  merge.open("a", merged_at_us);
-  merge.open("b", merged_at_us);
-  CHECK_FALSE(merge.is_full("a"));
-  merge.put("a", before(10), std::string(DockerMerge::bytes_max + 1, 'x'), merged_at_us);
-  CHECK(merge.is_full("a"));
-  CHECK_FALSE(merge.is_full("b"));
-  merge.close("b");
-  CHECK(all(merge).size() == DockerMerge::bytes_max + 1);
-  CHECK_FALSE(merge.is_full("a"));
+  TimeMerger merger;
+  merger.open("a", merged_at_us);
+  merger.open("b", merged_at_us);
+  CHECK_FALSE(merger.is_full("a"));
+  merger.push("a", ns_ago(10), std::string(TimeMerger::bytes_max + 1, 'x'), merged_at_us);
+  CHECK(merger.is_full("a"));
+  CHECK_FALSE(merger.is_full("b"));
+  merger.close("b");
+  CHECK(pop_all(merger).size() == TimeMerger::bytes_max + 1);
+  CHECK_FALSE(merger.is_full("a"));
 }

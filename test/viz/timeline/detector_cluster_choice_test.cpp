@@ -2,33 +2,40 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
-const std::vector<std::string> all = {"node0", "node1", "node2"};
+const std::vector<std::string> all_members = {"node0", "node1", "node2"};
 
 // Founds another cluster, which is a cluster of one.
-void found(Tale& tale, std::int64_t ms, const std::string& run) {
-  tale.run = run;
-  tale.say(ms, "node0", 1, Started{.had_data = false, .voters = {"node0"}});
-  tale.lead(ms + 100, "node0", 2, {});
+void bootstrap_cluster(ObservationBuilder& cluster,
+                       std::int64_t ms,
+                       const std::string& cluster_id) {
+  cluster.cluster_id = cluster_id;
+  cluster.observe(ms, "node0", 1, Started{.had_data = false, .voters = {"node0"}});
+  cluster.elect(ms + 100, "node0", 2, {});
 }
 
-void join(Tale& tale, std::int64_t ms, const std::string& run, const std::string& member) {
-  tale.run = run;
-  tale.say(ms, member, 0, Started{.had_data = false, .voters = {}});
-  tale.say(ms + 10, member, 2, Follows{"node0"});
+void join_cluster(ObservationBuilder& cluster,
+                  std::int64_t ms,
+                  const std::string& cluster_id,
+                  const std::string& member) {
+  cluster.cluster_id = cluster_id;
+  cluster.observe(ms, member, 0, Started{.had_data = false, .voters = {}});
+  cluster.observe(ms + 10, member, 2, Following{"node0"});
 }
 
-using Runs = std::vector<std::pair<std::string, std::string>>;
+using ClusterIds = std::vector<std::pair<std::string, std::string>>;
 
 // Who has nothing to say in its cluster still speaks once a second.
-void wait(Tale& tale, std::int64_t until_ms, const Runs& runs) {
+void report_alive_until(ObservationBuilder& cluster,
+                        std::int64_t until_ms,
+                        const ClusterIds& cluster_ids) {
   for (std::int64_t ms = until_ms - 3'000; ms < until_ms; ms += 1'000) {
-    for (const auto& [member, run] : runs) {
-      tale.run = run;
-      tale.say(ms, member, 0, Spoke{});
+    for (const auto& [member, cluster_id] : cluster_ids) {
+      cluster.cluster_id = cluster_id;
+      cluster.observe(ms, member, 0, Alive{});
     }
   }
 }
@@ -36,94 +43,100 @@ void wait(Tale& tale, std::int64_t until_ms, const Runs& runs) {
 }  // namespace
 
 TEST_CASE("After a fresh start, the terms and members of the old cluster do not count") {
-  Tale tale;
-  tale.run = "old";
-  tale.three_nodes().wait(8'000).lead(8'500, "node1", 9, {"node0", "node2"});
-  for (const std::string& member : all) {
-    tale.say(9'000, member, 9, Ended{.why = Ended::Why::asked, .error = {}});
+  ObservationBuilder cluster;
+  cluster.cluster_id = "old";
+  cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
+  for (const std::string& member : all_members) {
+    cluster.observe(9'000, member, 9, Exited{.reason = Exited::Reason::requested, .error = {}});
   }
-  found(tale, 12'000, "new");
-  CHECK(Tale::head(tale.live(12'200).now) == "All is well. node0 is the leader.");
-  const Story story = tale.live(12'200);
-  CHECK(story.now.level == Level::ok);
-  CHECK(to_text(story.incidents.front().head) == "node0 bootstrapped the cluster.");
-  CHECK(story.incidents.at(1).to);
-  CHECK(story.reign.back().term == 2);
+  bootstrap_cluster(cluster, 12'000, "new");
+  CHECK(ObservationBuilder::title(cluster.build_live(12'200).now) ==
+        "All is well. node0 is the leader.");
+  const Timeline timeline = cluster.build_live(12'200);
+  CHECK(timeline.now.level == Level::ok);
+  CHECK(to_text(timeline.incidents.front().title) == "node0 bootstrapped the cluster.");
+  CHECK(timeline.incidents.at(1).to);
+  CHECK(timeline.leaders.back().term == 2);
 }
 
 TEST_CASE("The same after a crash of all, as soon as the old ones are missed") {
-  Tale tale;
-  tale.run = "old";
-  tale.three_nodes().wait(8'000).lead(8'500, "node1", 9, {"node0", "node2"});
-  found(tale, 9'000, "new");
-  wait(tale, 13'000, {{"node0", "new"}});
-  const Story story = tale.live(13'000);
-  CHECK(Tale::head(story.now) == "All is well. node0 is the leader.");
-  CHECK(to_text(story.incidents.at(0).head) == "node0 was restarted.");
-  CHECK(to_text(story.incidents.at(1).head) == "node0 bootstrapped the cluster.");
+  ObservationBuilder cluster;
+  cluster.cluster_id = "old";
+  cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
+  bootstrap_cluster(cluster, 9'000, "new");
+  report_alive_until(cluster, 13'000, {{"node0", "new"}});
+  const Timeline timeline = cluster.build_live(13'000);
+  CHECK(ObservationBuilder::title(timeline.now) == "All is well. node0 is the leader.");
+  CHECK(to_text(timeline.incidents.at(0).title) == "node0 was restarted.");
+  CHECK(to_text(timeline.incidents.at(1).title) == "node0 bootstrapped the cluster.");
 }
 
 TEST_CASE("A server that founds another cluster is missed in its own, and comes back to that") {
-  Tale tale;
-  tale.run = "old";
-  tale.three_nodes().wait(8'000).lead(8'500, "node1", 9, {"node0", "node2"});
-  found(tale, 9'000, "new");
-  const Runs runs = {{"node0", "new"}, {"node1", "old"}, {"node2", "old"}};
-  wait(tale, 12'000, runs);
-  CHECK(Tale::head(tale.live(12'000).now) == "node0 is down. node1 is the leader.");
-  tale.run = "old";
-  tale.say(12'100, "node0", 9, Started{.had_data = false, .voters = {}});
-  tale.say(12'200, "node0", 9, Follows{"node1"});
-  CHECK(Tale::head(tale.live(12'300).now) == "All is well. node1 is the leader.");
+  ObservationBuilder cluster;
+  cluster.cluster_id = "old";
+  cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
+  bootstrap_cluster(cluster, 9'000, "new");
+  const ClusterIds cluster_ids = {{"node0", "new"}, {"node1", "old"}, {"node2", "old"}};
+  report_alive_until(cluster, 12'000, cluster_ids);
+  CHECK(ObservationBuilder::title(cluster.build_live(12'000).now) ==
+        "node0 is down. node1 is the leader.");
+  cluster.cluster_id = "old";
+  cluster.observe(12'100, "node0", 9, Started{.had_data = false, .voters = {}});
+  cluster.observe(12'200, "node0", 9, Following{"node1"});
+  CHECK(ObservationBuilder::title(cluster.build_live(12'300).now) ==
+        "All is well. node1 is the leader.");
 }
 
 TEST_CASE("Who only stood still is missed no longer than that, in whatever cluster") {
-  Tale tale;
-  tale.run = "old";
-  tale.three_nodes().wait(8'000).lead(8'500, "node1", 9, {"node0", "node2"});
-  found(tale, 9'000, "new");
-  wait(tale, 13'000, {{"node0", "new"}});
-  CHECK(Tale::head(tale.live(13'000).now) == "All is well. node0 is the leader.");
-  wait(tale, 16'000, {{"node0", "new"}, {"node1", "old"}, {"node2", "old"}});
-  CHECK(Tale::head(tale.live(16'000).now) == "node0 is down. node1 is the leader.");
+  ObservationBuilder cluster;
+  cluster.cluster_id = "old";
+  cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
+  bootstrap_cluster(cluster, 9'000, "new");
+  report_alive_until(cluster, 13'000, {{"node0", "new"}});
+  CHECK(ObservationBuilder::title(cluster.build_live(13'000).now) ==
+        "All is well. node0 is the leader.");
+  report_alive_until(cluster, 16'000, {{"node0", "new"}, {"node1", "old"}, {"node2", "old"}});
+  CHECK(ObservationBuilder::title(cluster.build_live(16'000).now) ==
+        "node0 is down. node1 is the leader.");
 }
 
 TEST_CASE("The old cluster is told of again when most of its members are back") {
-  Tale tale;
-  tale.run = "old";
-  tale.three_nodes().wait(8'000);
-  for (const std::string& member : all) {
-    tale.say(9'000, member, 2, Ended{.why = Ended::Why::asked, .error = {}});
+  ObservationBuilder cluster;
+  cluster.cluster_id = "old";
+  cluster.start_three_nodes().advance_to(8'000);
+  for (const std::string& member : all_members) {
+    cluster.observe(9'000, member, 2, Exited{.reason = Exited::Reason::requested, .error = {}});
   }
-  found(tale, 12'000, "new");
-  tale.run = "old";
+  bootstrap_cluster(cluster, 12'000, "new");
+  cluster.cluster_id = "old";
   for (const char* member : {"node1", "node2"}) {
-    tale.say(20'000, member, 2, Started{.had_data = true, .voters = all});
+    cluster.observe(20'000, member, 2, Started{.had_data = true, .voters = all_members});
   }
-  tale.lead(21'000, "node1", 3, {"node2"});
-  CHECK(Tale::head(tale.live(21'100).now) == "node0 is down. node1 is the leader.");
+  cluster.elect(21'000, "node1", 3, {"node2"});
+  CHECK(ObservationBuilder::title(cluster.build_live(21'100).now) ==
+        "node0 is down. node1 is the leader.");
 }
 
 TEST_CASE("Who joins the new cluster is one of its members") {
-  Tale tale;
-  tale.run = "old";
-  tale.three_nodes().wait(8'000);
-  found(tale, 8'500, "new");
-  join(tale, 8'700, "new", "node1");
-  tale.say(8'800,
-           "node0",
-           2,
-           MembersChanged{.added = {},
-                          .promoted = {},
-                          .removed = {},
-                          .voters = {"node0", "node1"},
-                          .members = {"node0", "node1"},
-                          .index = 4});
-  wait(tale, 12'000, {{"node0", "new"}, {"node1", "new"}});
-  const Story story = tale.live(12'000);
-  CHECK(Tale::head(story.now) == "All is well. node0 is the leader.");
-  CHECK(story.members == all);
-  CHECK(story.now.states.at(2).is == MemberState::Is::absent);
+  ObservationBuilder cluster;
+  cluster.cluster_id = "old";
+  cluster.start_three_nodes().advance_to(8'000);
+  bootstrap_cluster(cluster, 8'500, "new");
+  join_cluster(cluster, 8'700, "new", "node1");
+  cluster.observe(8'800,
+                  "node0",
+                  2,
+                  MembershipChanged{.added = {},
+                                    .promoted = {},
+                                    .removed = {},
+                                    .voters = {"node0", "node1"},
+                                    .members = {"node0", "node1"},
+                                    .index = 4});
+  report_alive_until(cluster, 12'000, {{"node0", "new"}, {"node1", "new"}});
+  const Timeline timeline = cluster.build_live(12'000);
+  CHECK(ObservationBuilder::title(timeline.now) == "All is well. node0 is the leader.");
+  CHECK(timeline.members == all_members);
+  CHECK(timeline.now.states.at(2).role == MemberState::Role::absent);
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

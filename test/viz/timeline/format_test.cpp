@@ -2,11 +2,11 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 TEST_CASE("Durations have as many digits as people need") {
   const auto text = [](double seconds) {
-    return duration_text(static_cast<std::int64_t>(seconds * 1e6));
+    return format_duration(static_cast<std::int64_t>(seconds * 1e6));
   };
   CHECK(text(0.0001) == "less than 1 ms");
   CHECK(text(0.036) == "36 ms");
@@ -24,7 +24,7 @@ TEST_CASE("Durations have as many digits as people need") {
 }
 
 TEST_CASE("Clocks that tell whole seconds leave a duration open") {
-  const auto text = [](When from, When to) { return duration_text(between(from, to)); };
+  const auto text = [](TimeRange from, TimeRange to) { return format_duration(elapsed(from, to)); };
   CHECK(text({7'915'000, 7'915'000}, {13'000'000, 14'000'000}) == "5 to 6 s");
   CHECK(text({44'700'000, 44'700'000}, {46'000'000, 47'000'000}) == "1.3 to 2.3 s");
   CHECK(text({46'000'000, 47'000'000}, {46'000'000, 47'000'000}) == "up to 1.0 s");
@@ -32,18 +32,18 @@ TEST_CASE("Clocks that tell whole seconds leave a duration open") {
 }
 
 TEST_CASE("Sentences are put together of parts that lead somewhere") {
-  const Text text =
-      phrase("{} leads {}.", {proved("node1", {"node1/1/7", "", "node1/1/7"}), named_term(4)});
+  const Text text = format_text(
+      "{} leads {}.", {with_evidence("node1", {"node1/1/7", "", "node1/1/7"}), term_span(4)});
   REQUIRE(text.size() == 4);
   CHECK(to_text(text) == "node1 leads term 4.");
-  CHECK(text.at(0).proof == std::vector<std::string>{"node1/1/7"});
+  CHECK(text.at(0).evidence == std::vector<std::string>{"node1/1/7"});
   CHECK(text.at(2).term == 4);
-  CHECK(list_text({"a", "b", "c"}) == "a, b and c");
-  CHECK(list_text({"a", "b", "c", "d", "e"}) == "a, b, c, d and e");
-  CHECK(list_text({"a", "b", "c", "d", "e", "f"}) == "a, b, c and three others");
-  CHECK(list_text(std::vector<std::string>(20, "a")) == "a, a, a and 17 others");
-  CHECK(capital(count_text(2, "entry", "entries")) == "Two entries");
-  CHECK(count_text(112, "entry", "entries") == "112 entries");
+  CHECK(format_list({"a", "b", "c"}) == "a, b and c");
+  CHECK(format_list({"a", "b", "c", "d", "e"}) == "a, b, c, d and e");
+  CHECK(format_list({"a", "b", "c", "d", "e", "f"}) == "a, b, c and three others");
+  CHECK(format_list(std::vector<std::string>(20, "a")) == "a, a, a and 17 others");
+  CHECK(capitalize(format_count(2, "entry", "entries")) == "Two entries");
+  CHECK(format_count(112, "entry", "entries") == "112 entries");
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

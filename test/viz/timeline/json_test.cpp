@@ -4,33 +4,33 @@
 #include <boost/json/value.hpp>
 #include <doctest/doctest.h>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 TEST_CASE("In JSON plain text is a string, and what leads somewhere an object") {
   const Incident incident{
       .id = "node0/1/52",
       .from = {1'000'000, 1'000'000},
-      .to = When{1'036'000, 1'036'000},
+      .to = TimeRange{1'036'000, 1'036'000},
       .kind = "leader-stopped",
-      .head = {{.text = "node0", .proof = {"node0/1/52"}}, {.text = " \"stopped\"."}},
+      .title = {{.text = "node0", .evidence = {"node0/1/52"}}, {.text = " \"stopped\"."}},
       .members = {"node0"},
       .leader = "node2",
       .term = 3,
       .no_writes_us = 36'000,
-      .before = {{.is = MemberState::Is::leads, .term = 2}},
-      .rows = {{.at = {1'036'000, 1'036'000},
-                .mark = Mark::crown,
-                .member = "node2",
-                .votes = {{"node1", true}},
-                .states = {{.is = MemberState::Is::down, .cut_off = true}}}}};
-  const Story story{.members = {"node0", "node2"},
-                    .now = {.at_us = 2'000'000, .head = {{{.text = "All is well."}}}},
-                    .reign = {{1'000'000, 1'036'000, "", 0}},
-                    .incidents = {incident}};
-  const boost::json::value told = boost::json::parse(to_json(story));
-  CHECK(told.at_pointer("/leaders/0/leader").is_null());
-  CHECK(told.at_pointer("/now/title/0/0") == "All is well.");
-  const boost::json::value& first = told.at_pointer("/incidents/0");
+      .states_before = {{.role = MemberState::Role::leader, .term = 2}},
+      .steps = {{.at = {1'036'000, 1'036'000},
+                 .icon = Icon::elected,
+                 .member = "node2",
+                 .votes = {{"node1", true}},
+                 .states = {{.role = MemberState::Role::down, .partitioned = true}}}}};
+  const Timeline timeline{.members = {"node0", "node2"},
+                          .now = {.at_us = 2'000'000, .title = {{{.text = "All is well."}}}},
+                          .leaders = {{1'000'000, 1'036'000, "", 0}},
+                          .incidents = {incident}};
+  const boost::json::value parsed = boost::json::parse(to_json(timeline));
+  CHECK(parsed.at_pointer("/leaders/0/leader").is_null());
+  CHECK(parsed.at_pointer("/now/title/0/0") == "All is well.");
+  const boost::json::value& first = parsed.at_pointer("/incidents/0");
   CHECK(first == boost::json::parse(to_json(incident)));
   CHECK(first.at_pointer("/title/0/ids/0") == "node0/1/52");
   CHECK(first.at_pointer("/title/1") == " \"stopped\".");
@@ -41,11 +41,11 @@ TEST_CASE("In JSON plain text is a string, and what leads somewhere an object") 
 }
 
 TEST_CASE("JSON keeps the order of its keys and replaces invalid UTF-8") {
-  const Story story{.members = {"a\xff"}, .now = {.at_us = 1}};
-  CHECK(to_json(story) ==
+  const Timeline timeline{.members = {"a\xff"}, .now = {.at_us = 1}};
+  CHECK(to_json(timeline) ==
         "{\"members\":[\"a\xef\xbf\xbd\"],"
         R"("now":{"at":1,"level":"ok","title":[],"states":[]},)"
         R"("leaders":[],"incidents":[],"healthy_periods":[]})");
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

@@ -4,90 +4,96 @@
 
 #include <random>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 namespace {
 
 // Anything that a log can say, in any order.
-Body any_body(std::mt19937& random, const std::string& other) {
-  const auto below = [&](unsigned limit) { return random() % limit; };
-  switch (below(12)) {
+Body random_body(std::mt19937& random, const std::string& other) {
+  const auto random_below = [&](unsigned limit) { return random() % limit; };
+  switch (random_below(12)) {
     case 0:
-      return Started{.had_data = below(2) == 0, .voters = {other}};
+      return Started{.had_data = random_below(2) == 0, .voters = {other}};
     case 1:
-      return Ended{};
+      return Exited{};
     case 2:
-      return Follows{below(3) == 0 ? "" : other};
+      return Following{random_below(3) == 0 ? "" : other};
     case 3:
-      return VoteAnswered{.candidate = other, .granted = below(2) == 0};
+      return VoteCast{.candidate = other, .granted = random_below(2) == 0};
     case 4:
-      return Connection{
-          .peer = other, .up = below(2) == 0, .loss = static_cast<Connection::Loss>(below(5))};
+      return Connection{.peer = other,
+                        .up = random_below(2) == 0,
+                        .loss = static_cast<Connection::Loss>(random_below(5))};
     case 5:
-      return Transfer{.to = other};
+      return LeadershipTransfer{.to = other};
     case 6:
-      return MembersChanged{.added = {other}, .removed = {"node" + std::to_string(below(30))}};
+      return MembershipChanged{.added = {other},
+                               .removed = {"node" + std::to_string(random_below(30))}};
     case 7:
-      return ThrownAway{.first = 1, .count = below(9)};
+      return LogTruncated{.first_index = 1, .count = random_below(9)};
     case 8:
-      return SlowDisk{static_cast<std::int64_t>(below(3'000'000))};
+      return SlowDisk{static_cast<std::int64_t>(random_below(3'000'000))};
     case 9:
-      return Fault{.begins = below(2) == 0,
-                   .id = std::to_string(below(99)),
-                   .kind = below(2) == 0 ? "isolate" : "pause",
+      return Fault{.active = random_below(2) == 0,
+                   .id = std::to_string(random_below(99)),
+                   .kind = random_below(2) == 0 ? "isolate" : "pause",
                    .members = {other}};
     case 10:
-      return Missing{below(1000)};
+      return EventGap{random_below(1000)};
     default:
-      return RoleTaken{.role = static_cast<Role>(below(5)),
-                       .why = static_cast<RoleTaken::Why>(below(8))};
+      return RoleChanged{.role = static_cast<Role>(random_below(5)),
+                         .reason = static_cast<RoleChanged::Reason>(random_below(8))};
   }
 }
 
 }  // namespace
 
 TEST_CASE("Whatever comes, the story stays within its limits and fits together") {
-  const Limits limits{.members = 5, .incidents = 20, .rows = 8};
+  const Limits limits{.members = 5, .incidents = 20, .steps = 8};
   std::mt19937 random(7);
-  for (int run = 0; run < 20; ++run) {
-    Tale tale(limits);
+  for (int round = 0; round < 20; ++round) {
+    ObservationBuilder cluster(limits);
     std::int64_t ms = 0;
     for (int i = 0; i < 3000; ++i) {
       ms += static_cast<std::int64_t>(random() % 2 == 0 ? random() % 20 : random() % 2000);
-      const auto late = static_cast<std::int64_t>(random() % 5 == 0 ? random() % 15'000 : 0);
-      const auto name = [&] { return "node" + std::to_string(random() % 9); };
-      tale.inferred = run % 2 == 0;
-      tale.say(
-          std::max<std::int64_t>(0, ms - late), name(), random() % 50, any_body(random, name()));
+      const auto delay_ms = static_cast<std::int64_t>(random() % 5 == 0 ? random() % 15'000 : 0);
+      const auto random_name = [&] { return "node" + std::to_string(random() % 9); };
+      cluster.inferred = round % 2 == 0;
+      cluster.observe(std::max<std::int64_t>(0, ms - delay_ms),
+                      random_name(),
+                      random() % 50,
+                      random_body(random, random_name()));
     }
-    for (const Story& story : {tale.live(ms + 1000), tale.teller.ended()}) {
-      CHECK(story.members.size() <= limits.members);
-      CHECK(story.incidents.size() <= limits.incidents);
-      CHECK(story.now.states.size() == story.members.size());
-      for (const Incident& incident : story.incidents) {
-        CHECK(incident.rows.size() <= limits.rows);
-        CHECK(incident.before.size() == story.members.size());
-        CHECK_FALSE(to_text(incident.head).empty());
-        for (const Row& row : incident.rows) {
-          CHECK(row.states.size() == story.members.size());
+    for (const Timeline& timeline :
+         {cluster.build_live(ms + 1000), cluster.builder.build_final()}) {
+      CHECK(timeline.members.size() <= limits.members);
+      CHECK(timeline.incidents.size() <= limits.incidents);
+      CHECK(timeline.now.states.size() == timeline.members.size());
+      for (const Incident& incident : timeline.incidents) {
+        CHECK(incident.steps.size() <= limits.steps);
+        CHECK(incident.states_before.size() == timeline.members.size());
+        CHECK_FALSE(to_text(incident.title).empty());
+        for (const Step& step : incident.steps) {
+          CHECK(step.states.size() == timeline.members.size());
         }
       }
-      CHECK_FALSE(to_json(story).empty());
+      CHECK_FALSE(to_json(timeline).empty());
     }
   }
 }
 
 TEST_CASE("Members that were removed make room for others") {
-  Tale tale({.members = 3});
-  tale.three_nodes().wait(10'000);
-  const std::vector<std::string> later = {"node0", "node1", "node3"};
-  tale.say(10'000,
-           "node0",
-           2,
-           MembersChanged{.added = {}, .voters = later, .members = later, .index = 5});
-  tale.wait(60'000, later);
-  tale.say(60'001, "node3", 2, Follows{"node0"}).wait(90'000, later);
-  CHECK(tale.live(90'000).members == later);
+  ObservationBuilder cluster({.members = 3});
+  cluster.start_three_nodes().advance_to(10'000);
+  const std::vector<std::string> new_members = {"node0", "node1", "node3"};
+  cluster.observe(
+      10'000,
+      "node0",
+      2,
+      MembershipChanged{.added = {}, .voters = new_members, .members = new_members, .index = 5});
+  cluster.advance_to(60'000, new_members);
+  cluster.observe(60'001, "node3", 2, Following{"node0"}).advance_to(90'000, new_members);
+  CHECK(cluster.build_live(90'000).members == new_members);
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

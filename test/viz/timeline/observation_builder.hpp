@@ -7,122 +7,130 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
-inline RoleTaken becomes(Role role, RoleTaken::Why why) {
-  return {.role = role, .why = why, .votes = {}, .by = {}};
+inline RoleChanged role_change(Role role, RoleChanged::Reason reason) {
+  return {.role = role, .reason = reason, .votes = {}, .term_source = {}};
 }
 
-inline Fault full_disk(bool begins, const std::string& member) {
-  return {.begins = begins,
+inline Fault full_disk(bool active, const std::string& member) {
+  return {.active = active,
           .id = "disk-space of " + member,
           .kind = "disk-full",
-          .text = "none",
+          .detail = "none",
           .members = {member}};
 }
 
 // Signs of a cluster, as a test tells them: at so many milliseconds after midnight.
-class Tale {
+class ObservationBuilder {
  public:
   static constexpr std::int64_t midnight_us = 1'797'552'000'000'000;
 
-  explicit Tale(Limits limits = {}) : teller(limits) {}
+  explicit ObservationBuilder(Limits limits = {}) : builder(limits) {}
 
-  Tale& say(std::int64_t ms, const std::string& member, std::uint64_t term, Body body) {
-    Sign sign;
-    sign.when = {midnight_us + ms * 1000, midnight_us + ms * 1000};
-    sign.member = member;
-    sign.run = run;
-    sign.term = term;
-    sign.proof = member + "/1/" + std::to_string(++told_);
-    sign.inferred = inferred;
-    sign.body = std::move(body);
-    teller.take(sign);
+  ObservationBuilder& observe(std::int64_t ms,
+                              const std::string& member,
+                              std::uint64_t term,
+                              Body body) {
+    Observation observation;
+    observation.when = {midnight_us + ms * 1000, midnight_us + ms * 1000};
+    observation.member = member;
+    observation.cluster_id = cluster_id;
+    observation.term = term;
+    observation.evidence = member + "/1/" + std::to_string(++observation_count_);
+    observation.inferred = inferred;
+    observation.body = std::move(body);
+    builder.add(observation);
     return *this;
   }
 
   // By a clock that tells whole seconds.
-  Tale& say_in_second(std::int64_t s, const std::string& member, std::uint64_t term, Body body) {
-    Sign sign;
-    sign.when = {midnight_us + s * 1'000'000, midnight_us + (s + 1) * 1'000'000};
-    sign.member = member;
-    sign.term = term;
-    sign.proof = member + ".log:" + std::to_string(++told_);
-    sign.inferred = true;
-    sign.body = std::move(body);
-    teller.take(sign);
+  ObservationBuilder& observe_in_second(std::int64_t at_s,
+                                        const std::string& member,
+                                        std::uint64_t term,
+                                        Body body) {
+    Observation observation;
+    observation.when = {midnight_us + at_s * 1'000'000, midnight_us + (at_s + 1) * 1'000'000};
+    observation.member = member;
+    observation.term = term;
+    observation.evidence = member + ".log:" + std::to_string(++observation_count_);
+    observation.inferred = true;
+    observation.body = std::move(body);
+    builder.add(observation);
     return *this;
   }
 
   // Nodes that have nothing to say still speak once a second.
-  Tale& wait(std::int64_t until_ms,
-             const std::vector<std::string>& members = {"node0", "node1", "node2"}) {
+  ObservationBuilder& advance_to(std::int64_t until_ms,
+                                 const std::vector<std::string>& members = {
+                                     "node0", "node1", "node2"}) {
     for (; now_ms_ <= until_ms; now_ms_ += 1000) {
       for (const std::string& member : members) {
-        say(now_ms_, member, 0, Spoke{});
+        observe(now_ms_, member, 0, Alive{});
       }
     }
     return *this;
   }
 
   // node0 leads term 2 after 0.2 s; the others follow it.
-  Tale& three_nodes() {
+  ObservationBuilder& start_three_nodes() {
     const std::vector<std::string> all = {"node0", "node1", "node2"};
     for (const std::string& member : all) {
-      say(0, member, 1, Started{.had_data = false, .voters = all});
+      observe(0, member, 1, Started{.had_data = false, .voters = all});
     }
-    lead(200, "node0", 2, {"node1", "node2"});
+    elect(200, "node0", 2, {"node1", "node2"});
     return *this;
   }
 
-  Tale& ask(std::int64_t ms, const std::string& member, std::uint64_t term) {
-    return say(ms, member, term, RoleTaken{.role = Role::candidate, .votes = {}, .by = {}});
+  ObservationBuilder& campaign(std::int64_t ms, const std::string& member, std::uint64_t term) {
+    return observe(
+        ms, member, term, RoleChanged{.role = Role::candidate, .votes = {}, .term_source = {}});
   }
 
-  Tale& lead(std::int64_t ms,
-             const std::string& member,
-             std::uint64_t term,
-             const std::vector<std::string>& others) {
-    std::vector<std::string> votes = others;
+  ObservationBuilder& elect(std::int64_t ms,
+                            const std::string& member,
+                            std::uint64_t term,
+                            const std::vector<std::string>& voters) {
+    std::vector<std::string> votes = voters;
     votes.push_back(member);
-    say(ms, member, term, RoleTaken{.role = Role::leader, .votes = votes, .by = {}});
-    for (const std::string& other : others) {
-      say(ms + 1, other, term, Follows{member});
+    observe(ms, member, term, RoleChanged{.role = Role::leader, .votes = votes, .term_source = {}});
+    for (const std::string& other : voters) {
+      observe(ms + 1, other, term, Following{member});
     }
     return *this;
   }
 
-  Tale& loses(std::int64_t ms,
-              const std::string& member,
-              const std::string& peer,
-              Connection::Loss how = Connection::Loss::refused) {
-    return say(ms, member, 0, Connection{.peer = peer, .up = false, .loss = how});
+  ObservationBuilder& lose_connection(std::int64_t ms,
+                                      const std::string& member,
+                                      const std::string& peer,
+                                      Connection::Loss loss = Connection::Loss::refused) {
+    return observe(ms, member, 0, Connection{.peer = peer, .up = false, .loss = loss});
   }
 
-  Story live(std::int64_t ms) const { return teller.live(midnight_us + ms * 1000); }
+  Timeline build_live(std::int64_t ms) const { return builder.build_live(midnight_us + ms * 1000); }
 
   // The newest incident of the record, as text.
-  std::string last() const { return text_of_last(teller.ended()); }
+  std::string last_incident_text() const { return format_last_incident(builder.build_final()); }
 
-  static std::string text_of_last(const Story& story) {
-    return story.incidents.empty() ? "" : to_text(story.incidents.front());
+  static std::string format_last_incident(const Timeline& timeline) {
+    return timeline.incidents.empty() ? "" : to_text(timeline.incidents.front());
   }
 
-  static std::string head(const Now& now) {
+  static std::string title(const Health& health) {
     std::string text;
-    for (const Text& sentence : now.head) {
-      text += (text.empty() ? "" : " ") + to_text(sentence);
+    for (const Text& part : health.title) {
+      text += (text.empty() ? "" : " ") + to_text(part);
     }
     return text;
   }
 
-  Teller teller;
+  Builder builder;
   bool inferred = false;
-  std::string run;
+  std::string cluster_id;
 
  private:
-  std::uint64_t told_ = 0;
+  std::uint64_t observation_count_ = 0;
   std::int64_t now_ms_ = 1000;
 };
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

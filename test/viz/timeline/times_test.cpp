@@ -3,75 +3,78 @@
 
 #include <doctest/doctest.h>
 
-namespace graftd::viz::story {
+namespace graftd::viz::timeline {
 
 TEST_CASE("A leader stood still from when it was missed until it spoke again") {
-  Tale tale;
-  tale.three_nodes().wait(9'000);
-  tale.wait(18'000, {"node1", "node2"});
-  tale.say(9'900, "node1", 2, Follows{});
-  tale.ask(10'398, "node1", 3).lead(10'400, "node1", 3, {"node2"});
-  tale.say(18'900, "node0", 3, Follows{"node1"});
-  CHECK(tale.last().find("node0 was paused for 9.0 s. node1 took over after 0.50 s.") !=
-        std::string::npos);
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(9'000);
+  cluster.advance_to(18'000, {"node1", "node2"});
+  cluster.observe(9'900, "node1", 2, Following{});
+  cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
+  cluster.observe(18'900, "node0", 3, Following{"node1"});
+  CHECK(cluster.last_incident_text().find(
+            "node0 was paused for 9.0 s. node1 took over after 0.50 s.") != std::string::npos);
 }
 
 TEST_CASE("Since when a follower stood still is known to a second") {
-  Tale tale;
-  tale.three_nodes().wait(9'000);
-  tale.wait(12'000, {"node0", "node1"});
-  tale.say(12'700, "node2", 2, Spoke{}).say(12'701, "node2", 2, Follows{"node0"});
-  tale.wait(20'000);
-  CHECK(tale.last().find("node2 was paused for 2.7 to 3.7 s. node0 remained the leader.") !=
-        std::string::npos);
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(9'000);
+  cluster.advance_to(12'000, {"node0", "node1"});
+  cluster.observe(12'700, "node2", 2, Alive{}).observe(12'701, "node2", 2, Following{"node0"});
+  cluster.advance_to(20'000);
+  CHECK(cluster.last_incident_text().find(
+            "node2 was paused for 2.7 to 3.7 s. node0 remained the leader.") != std::string::npos);
 }
 
 TEST_CASE("An entry that was thrown away belongs to one incident") {
-  Tale tale;
-  tale.three_nodes().wait(9'000);
-  const auto cut_off = [&](std::int64_t ms, const std::string& id, bool begins) {
-    tale.say(
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(9'000);
+  const auto isolate = [&](std::int64_t ms, const std::string& id, bool active) {
+    cluster.observe(
         ms,
         "",
         0,
-        Fault{.begins = begins, .id = id, .kind = "isolate", .text = {}, .members = {"node2"}});
+        Fault{.active = active, .id = id, .kind = "isolate", .detail = {}, .members = {"node2"}});
   };
-  cut_off(10'000, "f1", true);
-  cut_off(11'000, "f1", false);
-  cut_off(13'000, "f2", true);
-  cut_off(15'000, "f2", false);
-  tale.say(15'100, "node2", 2, ThrownAway{.first = 7, .count = 1});
-  tale.wait(20'000);
-  const Story story = tale.teller.ended();
-  REQUIRE(story.incidents.size() == 3);  // with the first election
-  CHECK(to_text(story.incidents.at(0).cost).find("truncated") != std::string::npos);
-  CHECK(to_text(story.incidents.at(1).cost).find("truncated") == std::string::npos);
+  isolate(10'000, "f1", true);
+  isolate(11'000, "f1", false);
+  isolate(13'000, "f2", true);
+  isolate(15'000, "f2", false);
+  cluster.observe(15'100, "node2", 2, LogTruncated{.first_index = 7, .count = 1});
+  cluster.advance_to(20'000);
+  const Timeline timeline = cluster.builder.build_final();
+  REQUIRE(timeline.incidents.size() == 3);  // with the first election
+  CHECK(to_text(timeline.incidents.at(0).impact).find("truncated") != std::string::npos);
+  CHECK(to_text(timeline.incidents.at(1).impact).find("truncated") == std::string::npos);
 }
 
 TEST_CASE("Without a majority the leader leads on for a moment") {
-  Tale tale;
-  tale.three_nodes().wait(9'000);
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(9'000);
   for (const char* peer : {"node1", "node2"}) {
-    tale.loses(10'000, "node0", peer);
+    cluster.lose_connection(10'000, "node0", peer);
   }
-  tale.say(10'970, "node0", 2, becomes(Role::follower, RoleTaken::Why::no_majority));
-  tale.wait(14'000, {"node0"});
-  const Incident incident = tale.live(14'000).incidents.front();
-  CHECK(to_text(incident.head) == "Two of three nodes are down.");
-  CHECK(to_text(incident.cost) == "Writes have been unavailable for 4.0 s.");
+  cluster.observe(
+      10'970, "node0", 2, role_change(Role::follower, RoleChanged::Reason::quorum_lost));
+  cluster.advance_to(14'000, {"node0"});
+  const Incident incident = cluster.build_live(14'000).incidents.front();
+  CHECK(to_text(incident.title) == "Two of three nodes are down.");
+  CHECK(to_text(incident.impact) == "Writes have been unavailable for 4.0 s.");
 }
 
 TEST_CASE("Who joins is known by the first list that is heard") {
-  Tale tale;
-  tale.say(0, "node0", 2, Follows{"node0"}).say(0, "node1", 2, Follows{"node0"});
+  ObservationBuilder cluster;
+  cluster.observe(0, "node0", 2, Following{"node0"}).observe(0, "node1", 2, Following{"node0"});
   const std::vector<std::string> two = {"node0", "node1"};
-  MembersChanged joins;
-  joins.members = {"node2", "node0", "node1"};
-  joins.voters = two;
-  joins.index = 9;
-  joins.adds = true;
-  tale.wait(5'000, two).say(5'000, "node0", 2, joins).say(5'001, "node1", 2, joins);
-  CHECK(to_text(tale.live(5'100).incidents.front().head) == "node2 joined.");
+  MembershipChanged addition;
+  addition.members = {"node2", "node0", "node1"};
+  addition.voters = two;
+  addition.index = 9;
+  addition.is_add = true;
+  cluster.advance_to(5'000, two)
+      .observe(5'000, "node0", 2, addition)
+      .observe(5'001, "node1", 2, addition);
+  CHECK(to_text(cluster.build_live(5'100).incidents.front().title) == "node2 joined.");
 }
 
-}  // namespace graftd::viz::story
+}  // namespace graftd::viz::timeline

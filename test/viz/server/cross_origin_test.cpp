@@ -4,17 +4,18 @@
 
 #include <string>
 
+using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
 
 TEST_CASE("a page of another site gets nothing from any path of vizor") {
-  viz::VizorOptions options;
-  options.carry_out = [](const viz::CommandLine&) { return viz::CommandOutcome{}; };
-  const Vizor vizor(options);
+  Options options;
+  options.run_command = [](const CommandLine&) { return CommandResult{}; };
+  const TestServer server(options);
   const auto status_for = [&](const std::string& method_and_path, const std::string& headers) {
-    RawClient client(vizor.port);
+    RawClient client(server.port);
     client.send(method_and_path + " HTTP/1.1\r\nContent-Length: 0\r\n" + headers + "\r\n");
-    return status_of(client.answer());
+    return status_of(client.read_response());
   };
   for (const char* request : {"GET /",
                               "GET /app.js",
@@ -42,15 +43,15 @@ TEST_CASE("a page of another site gets nothing from any path of vizor") {
 }
 
 TEST_CASE("a page under a foreign name cannot connect, one under a name that was given can") {
-  viz::VizorOptions options;
+  Options options;
   options.hosts = {"vizor.example"};
-  const Vizor vizor(options);
-  const auto status_for = [&](const std::string& name) {
-    RawClient client(vizor.port);
-    client.send("GET /ws HTTP/1.1\r\nHost: " + name + "\r\nOrigin: http://" + name +
+  const TestServer server(options);
+  const auto status_for = [&](const std::string& host) {
+    RawClient client(server.port);
+    client.send("GET /ws HTTP/1.1\r\nHost: " + host + "\r\nOrigin: http://" + host +
                 "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                 "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
-    return status_of(client.answer(true));
+    return status_of(client.read_response(true));
   };
   CHECK(status_for("localhost:18090") == 101);
   CHECK(status_for("vizor.example") == 101);

@@ -1,0 +1,35 @@
+#include "cmd/node/request_stats.hpp"
+
+#include "net/api/responses.hpp"
+
+#include <variant>
+
+namespace graftd::node {
+
+RequestKind classify_request(const kv::Request& request) {
+  const auto kind_of_read = [](kv::ReadConsistency consistency) {
+    return consistency == kv::ReadConsistency::local ? RequestKind::local_read : RequestKind::read;
+  };
+  if (const auto* get = std::get_if<kv::GetRequest>(&request)) {
+    return kind_of_read(get->consistency);
+  }
+  if (const auto* range = std::get_if<kv::RangeRequest>(&request)) {
+    return kind_of_read(range->consistency);
+  }
+  const bool is_write = std::holds_alternative<kv::PutRequest>(request) ||
+                        std::holds_alternative<kv::DeleteRequest>(request) ||
+                        std::holds_alternative<kv::TxnRequest>(request);
+  return is_write ? RequestKind::write : RequestKind::other;
+}
+
+void RequestStats::record(RequestKind kind, const kv::Response& response, Duration elapsed) {
+  if (const auto* error = std::get_if<kv::Error>(&response)) {
+    ++failures_[api::name_of(error->code)];
+  } else if (std::holds_alternative<kv::UnknownOutcome>(response)) {
+    ++failures_[api::outcome_unknown_code];
+  } else {
+    latencies_.at(static_cast<std::size_t>(kind)).observe(elapsed);
+  }
+}
+
+}  // namespace graftd::node

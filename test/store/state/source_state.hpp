@@ -1,0 +1,117 @@
+#pragma once
+
+#include "core/kv/snapshot.hpp"
+#include "store/database_file.hpp"
+#include "store/log/log.hpp"
+#include "store/state/state.hpp"
+#include "store/state/tables.hpp"
+#include "test/store/scratch.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace graftd::test {
+
+// A state machine, and the store that follows it.
+struct SourceState {
+  kv::StateMachine state;
+  kv::Sessions sessions;
+  std::uint64_t index = 0;
+
+  void apply(const kv::Command& command) { state.apply({++index}, kv::encode_command(command)); }
+
+  void put(const std::string& key, const std::string& value) { apply(kv::Put{{{key, value}}}); }
+
+  kv::Sessions::CheckResult put_in_session(std::uint64_t sequence,
+                                           const std::string& client = "client",
+                                           std::uint64_t sessions_max = 10) {
+    const kv::SessionStamp stamp{.time_us = 1, .ttl_us = 1'000'000, .sessions_max = sessions_max};
+    return sessions.register_write({++index}, {{client, sequence}, stamp, kv::Put{{{"k", "v"}}}});
+  }
+
+  kv::SnapshotMetadata metadata() const {
+    kv::SnapshotMetadata metadata{.position = {{index}, {2}, {index * 7}},
+                                  .configuration_index = {1},
+                                  .configuration = {},
+                                  .state_hash = kv::compute_state_hash(state, sessions),
+                                  .revisions = state.revisions()};
+    metadata.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};
+    return metadata;
+  }
+
+  kv::SnapshotDelta drain_delta() {
+    kv::StateMachine::Unsaved unsaved = state.drain_unsaved();
+    return {metadata(),
+            std::move(unsaved.commands),
+            kv::drain_record_changes(state, sessions),
+            std::move(unsaved.put_metadata)};
+  }
+
+  // As a leader sends it.
+  std::vector<kv::SnapshotChunk> snapshot_chunks(std::uint64_t bytes_max) {
+    std::vector<kv::SnapshotChunk> chunks;
+    for (const auto& [name, bytes] : kv::collect_records(state, sessions)) {
+      chunks.push_back(
+          {.first = chunks.empty(), .records = {{name, bytes}}, .kvs = {}, .metadata = {}});
+    }
+    kv::History::Reader reader = state.history().open_reader(state.revisions().current);
+    while (std::optional<kv::History::Page> page = state.history().read_page(reader)) {
+      chunks.push_back({.first = chunks.empty(),
+                        .records = {kv::to_record(std::move(*page))},
+                        .kvs = {},
+                        .metadata = {}});
+    }
+    state.open_view(node0);
+    while (!state.is_view_finished(node0)) {
+      kv::SnapshotChunk chunk{.first = chunks.empty(), .records = {}, .kvs = {}, .metadata = {}};
+      for (auto& [key, versioned] : state.read_view(node0, bytes_max)) {
+        chunk.kvs.push_back({key, *versioned});
+      }
+      chunks.push_back(std::move(chunk));
+    }
+    chunks.back().metadata = metadata();
+    state.close_view(node0);
+    return chunks;
+  }
+};
+
+// A directory with an identity in its log.
+struct NodeDirectory {
+  explicit NodeDirectory(const std::string& path) : directory(path) {
+    identity = new_identity("node0");
+    if (store::log::LogStore::exists(directory)) {
+      identity = store::log::LogStore::open(directory, node0).identity();
+    } else {
+      identity = store::log::LogStore::create(directory, identity, raft::RecoveredLog()).identity();
+    }
+  }
+
+  store::state::StateStore open_state(Position base = {}) {
+    return store::state::StateStore::open(directory, identity, base);
+  }
+
+  store::DataDirectory directory;
+  raft::Identity identity;
+};
+
+// The tables of a state without a store around them.
+inline store::Database create_empty_state(store::DataDirectory& directory) {
+  store::create_database(directory, "state.db", [](store::Database& database) {
+    store::state::create_tables(database, node0, {1});
+  });
+  return store::Database(directory.real_path_of("state.db"));
+}
+
+inline void check_matches(const kv::Snapshot& found, const SourceState& expected) {
+  CHECK(found.metadata == expected.metadata());
+  CHECK(found.state_machine.digest() == expected.state.digest());
+  CHECK(found.sessions == expected.sessions);
+  CHECK(found.state_machine.size() == expected.state.size());
+  CHECK(found.state_machine.revisions() == expected.state.revisions());
+  CHECK(found.state_machine.history() == expected.state.history());
+}
+
+}  // namespace graftd::test

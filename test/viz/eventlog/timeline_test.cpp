@@ -1,0 +1,146 @@
+#include "test/viz/fixture.hpp"
+#include "viz/eventlog/event_log.hpp"
+
+#include <doctest/doctest.h>
+
+#include <map>
+#include <string>
+
+using namespace graftd::viz::eventlog;
+using namespace graftd;
+using namespace graftd::test;
+
+namespace {
+
+constexpr std::int64_t ms = 1000;
+
+// Three nodes that report once a second to a record; the clock on vizor's wall is `behind_us`
+// behind theirs.
+struct ReportingCluster {
+  explicit ReportingCluster(std::int64_t clock_skew_us = 0) : skew_us(clock_skew_us) {
+    for (const char* node : {"node0", "node1", "node2"}) {
+      emit(node, "node.start", R"("config":{"voters":["node0","node1","node2"]})");
+    }
+    emit("node0", "role.change", R"("to":"leader","votes":["node0","node1"])");
+    emit("node1", "leader.seen", R"("leader":"node0")");
+    emit("node2", "leader.seen", R"("leader":"node0")");
+  }
+
+  void emit(const std::string& node, const std::string& type, const std::string& details = "") {
+    now_us += ms;
+    event_log.add({stored_event({.node = node,
+                                 .seq = ++seqs[node],
+                                 .hlc_us = now_us + skew_us,
+                                 .type = type,
+                                 .term = 2,
+                                 .details = details})},
+                  now_us);
+  }
+
+  void advance(std::int64_t us, const std::string& down_node = "") {
+    for (const std::int64_t until_us = now_us + us; now_us < until_us;) {
+      now_us += 1000 * ms - 3 * ms;
+      for (const char* node : {"node0", "node1", "node2"}) {
+        if (node != down_node) {
+          emit(node, "node.stat", R"("commit":3,"last":3,"applied":3)");
+        }
+      }
+      event_log.flush_ordered(now_us);
+    }
+  }
+
+  std::string title() {
+    event_log.flush_ordered(now_us + 60 * ms);
+    std::string text;
+    for (const auto& part : event_log.timeline(now_us + 60 * ms).now.title) {
+      text += (text.empty() ? "" : " ") + viz::timeline::to_text(part);
+    }
+    return text;
+  }
+
+  std::int64_t skew_us;
+  std::int64_t now_us = start_us;
+  std::map<std::string, std::uint64_t> seqs;
+  EventLog event_log;
+};
+
+}  // namespace
+
+TEST_CASE("what the others say of a killed node counts at once") {
+  ReportingCluster cluster;
+  cluster.advance(3000 * ms);
+  CHECK(cluster.title() == "All is well. node0 is the leader.");
+  for (const char* node : {"node1", "node2"}) {
+    cluster.emit(node, "peer.conn", R"("peer":"node0","state":"down")");
+    cluster.emit(
+        node,
+        "peer.conn",
+        R"("peer":"node0","state":"unreachable","error":"10.0.0.1:12000: Connection refused")");
+  }
+  CHECK(cluster.title().starts_with("node0 is down."));
+  const auto state = parse(cluster.event_log.health_json_at(cluster.now_us)).as_object();
+  CHECK(state.at("nodes").at("node0").at("alive") == "silent");
+  CHECK(state.at("leader").is_null());
+}
+
+TEST_CASE("silence is counted by the clocks of the nodes, whatever vizor's shows") {
+  for (const std::int64_t skew_us : {std::int64_t{0}, 3'600'000 * ms, -3'600'000 * ms}) {
+    CAPTURE(skew_us);
+    ReportingCluster cluster(skew_us);
+    cluster.advance(3000 * ms);
+    CHECK(cluster.title() == "All is well. node0 is the leader.");
+    cluster.advance(3000 * ms, "node2");
+    CHECK(cluster.title() == "node2 is not responding. node0 is the leader.");
+  }
+}
+
+TEST_CASE("a record that has ended tells no silence") {
+  EventLog event_log;
+  std::uint64_t seq = 0;
+  for (const char* node : {"node0", "node1", "node2"}) {
+    event_log.replay(stored_event({.node = node,
+                                   .hlc_us = start_us + static_cast<std::int64_t>(++seq) * ms,
+                                   .type = "node.start",
+                                   .details = R"("config":{"voters":["node0","node1","node2"]})"}));
+  }
+  event_log.replay(stored_event({.node = "node1",
+                                 .seq = 2,
+                                 .hlc_us = start_us + 9 * ms,
+                                 .type = "role.change",
+                                 .term = 2,
+                                 .details = R"("to":"leader","votes":["node0","node1"])"}));
+  event_log.finish_replay();
+  const auto state = parse(event_log.health_json_at(start_us + 3'600'000 * ms)).as_object();
+  CHECK(state.at("verdict").at("text") ==
+        "All was well. node1 was the leader · 3 of 3 up · 0 committed");
+}
+
+TEST_CASE("log lines of another program tell who leads, and what is new in them once") {
+  viz::ingest::Ingester ingester;
+  EventLog event_log;
+  std::int64_t now_us = start_us;
+  const auto emit = [&](const std::string& node, const std::string& fields) {
+    now_us += 10 * ms;
+    event_log.add(
+        ingest_plain(ingester,
+                     log_document(node,
+                                  R"({"@module":"raft","@timestamp":")" +
+                                      std::to_string(now_us * 1000) + "\"," + fields + "}",
+                                  static_cast<std::uint64_t>(now_us)),
+                     now_us)
+            .events,
+        now_us);
+    event_log.flush_ordered(now_us + 100 * ms);
+  };
+  emit("a", R"("@message":"entering candidate state","term":2)");
+  emit("a", R"("@message":"entering leader state","leader":{})");
+  for (int i = 0; i < 5; ++i) {
+    emit("a", R"("@message":"failed to contact","server-id":"b")");
+  }
+  const viz::timeline::Timeline timeline = event_log.timeline(now_us + 3'600'000 * ms);
+  REQUIRE(timeline.members == std::vector<std::string>{"a"});
+  REQUIRE(timeline.leaders.size() == 1);
+  CHECK(timeline.leaders[0].leader == "a");
+  CHECK(timeline.leaders[0].term == 2);
+  CHECK(timeline.now.level == viz::timeline::Level::ok);
+}
