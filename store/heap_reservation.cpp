@@ -74,13 +74,13 @@ void HugePageHeap::update() {
 
 #else
 
-RoomyHeap::RoomyHeap(std::size_t) {}
+HeapReservation::HeapReservation(std::size_t) {}
 
-RoomyHeap::~RoomyHeap() = default;
+HeapReservation::~HeapReservation() = default;
 
-GrowingHeap::GrowingHeap() = default;
+HugePageHeap::HugePageHeap() = default;
 
-void GrowingHeap::tend() {}
+void HugePageHeap::update() {}
 
 #endif
 

@@ -78,10 +78,10 @@ void skip(std::string_view reason) {
   std::cout << "SKIPPED: " << current_case->m_name << ": " << reason << std::endl;
 }
 
-std::optional<std::filesystem::path> oracle_folder_or_skip(std::string_view name) {
+std::optional<std::filesystem::path> oracle_directory_or_skip(std::string_view name) {
   const char* configured = std::getenv("GRAFTD_ORACLES");
   const std::filesystem::path parent =
-      configured != nullptr ? configured : source_folder() / "../shared/oracles";
+      configured != nullptr ? configured : source_directory() / "../shared/oracles";
   if (std::filesystem::exists(parent / name)) {
     return parent / name;
   }
@@ -89,7 +89,7 @@ std::optional<std::filesystem::path> oracle_folder_or_skip(std::string_view name
   return std::nullopt;
 }
 
-std::filesystem::path source_folder() { return GRAFTD_SOURCE_DIR; }
+std::filesystem::path source_directory() { return GRAFTD_SOURCE_DIR; }
 
 }  // namespace graftd::test
 
