@@ -9,7 +9,7 @@ namespace graftd::sim {
 
 namespace {
 
-constexpr std::uint64_t seed_count = 200;
+constexpr std::uint64_t disk_seed_count = 200;
 
 void append(MemoryDisk& disk, const std::string& bytes) {
   MemoryFile& file = *disk.find("file");
@@ -21,7 +21,7 @@ void append(MemoryDisk& disk, const std::string& bytes) {
 template <class Work>
 std::set<std::string> contents_after_crash(const Work& work) {
   std::set<std::string> outcomes;
-  for (std::uint64_t seed = 0; seed < seed_count; ++seed) {
+  for (std::uint64_t seed = 0; seed < disk_seed_count; ++seed) {
     MemoryDisk disk(seed);
     disk.create("file");
     append(disk, "old");
@@ -55,7 +55,7 @@ TEST_CASE("D1, D4: of what was not synced any sectors may be there") {
 
 TEST_CASE("D5: of two files that were not synced either may have got further") {
   std::set<std::pair<std::string, std::string>> outcomes;
-  for (std::uint64_t seed = 0; seed < seed_count; ++seed) {
+  for (std::uint64_t seed = 0; seed < disk_seed_count; ++seed) {
     MemoryDisk disk(seed);
     for (const char* name : {"a", "b"}) {
       disk.create(name);
