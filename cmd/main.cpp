@@ -9,6 +9,24 @@
 #include <filesystem>
 #include <iostream>
 
+// The entry point of the graftd executable, which contains the node, the client, vizor (the web UI)
+// and all tools as subcommands.
+//
+// main() builds one tree of commands (cmd/cli/command.hpp), parses the command line and runs the
+// selected command. Each command lives in its own directory under cmd/ and adds itself through a
+// function declared in cmd/subcommands.hpp:
+//
+//   graftd node         cmd/node      runs a cluster member
+//   graftd client       cmd/client    reads and writes keys, and administers a cluster
+//   graftd vizor        cmd/vizor     serves the web UI
+//   graftd chaos        cmd/chaos     injects faults
+//   graftd restore      cmd/restore   creates a new cluster from a backup
+//   graftd cert         cmd/cert      creates and renews TLS certificates
+//   graftd help, ...    cmd/help      help, the man page, shell completion and the version
+//
+// A command returns its exit code or throws. A cli::UsageError exits with code 2 and points to
+// --help; any other exception exits with code 1. Credentials in URLs are redacted from the message.
+
 namespace graftd {
 namespace {
 
@@ -17,8 +35,9 @@ constexpr int exit_usage = 2;
 
 using Arguments = std::vector<std::string>;
 
-// Accepts --version after at most two words ("client bench --version") and -v after at most one, so
-// that `client put key --version` writes a value.
+// Returns true if the arguments ask for the version. Accepts --version as the last argument of
+// node, vizor and chaos. Otherwise accepts --version after at most two words ("client bench
+// --version") and -v after at most one, so that `client put key --version` writes a value.
 bool is_version_request(const Arguments& arguments) {
   if (arguments.empty()) {
     return false;
@@ -42,7 +61,7 @@ Arguments expand_shorthands(const cli::Command& graftd,
   } else if (is_version_request(arguments)) {
     arguments = {"version"};
   } else if (executable == "raftnode" || executable == "vizor") {
-    // The original demo had separate programs with these names, which are now links to graftd.
+    // The original Go demo had separate programs with these names, which are links to graftd.
     arguments.insert(arguments.begin(), executable == "raftnode" ? "node" : "vizor");
   } else if (arguments.size() > 1 && arguments[1] == "help" &&
              graftd.find_command(arguments[0]) != nullptr &&

@@ -8,37 +8,47 @@ class Command;
 }
 
 namespace graftd::node {
+// Adds `graftd node`, which runs a cluster member, and `graftd node check` to the root command.
 void add_node_command(cli::Command& graftd);
-}
+}  // namespace graftd::node
 
 namespace graftd::client {
+// Adds `graftd client`, the command-line client, and its subcommands to the root command.
 void add_client_command(cli::Command& graftd);
-}
+}  // namespace graftd::client
 
 namespace graftd::restore {
+// Adds `graftd restore`, which creates a new cluster from a backup, to the root command.
 void add_restore_command(cli::Command& graftd);
-}
+}  // namespace graftd::restore
 
 namespace graftd::cert {
+// Adds `graftd cert`, which creates and renews TLS certificates, to the root command.
 void add_cert_command(cli::Command& graftd);
-}
+}  // namespace graftd::cert
 
 namespace graftd::vizor {
-// Returns the new command, to which main() adds `lessons`.
+// Adds `graftd vizor`, which serves the web UI, to the root command. Returns the new command, to
+// which main() adds `lessons`.
 cli::Command& add_vizor_command(cli::Command& graftd);
 }  // namespace graftd::vizor
 
 namespace graftd::lessons {
+// Adds `lessons`, which serves interactive Raft lessons on a simulated cluster, to the `graftd
+// vizor` command.
 void add_lessons_command(cli::Command& vizor);
-}
+}  // namespace graftd::lessons
 
 namespace graftd::chaos {
-// Returns the new command, to which main() adds `sim`.
+// Adds `graftd chaos`, which injects faults, to the root command. Returns the new command, to which
+// main() adds `sim`.
 cli::Command& add_chaos_command(cli::Command& graftd);
+// Adds `sim`, which runs the deterministic cluster simulator, to the `graftd chaos` command.
 void add_sim_command(cli::Command& chaos);
 }  // namespace graftd::chaos
 
 namespace graftd::help {
-// Adds completion, man, help, version and the hidden __complete.
+// Adds the commands `completion`, `man`, `help`, `version` and the hidden `__complete` to the root
+// command.
 void add_help_commands(cli::Command& graftd);
 }  // namespace graftd::help

@@ -6,25 +6,29 @@
 #include <string>
 #include <string_view>
 
+// The binary encoding shared by log entries, snapshots, backups and peer messages.
+
 namespace graftd {
 
-// Whatever is stored, sent or hashed has the same bytes on every machine.
+// Converts between host byte order and little-endian, in either direction. Stored, sent and hashed
+// integers are little-endian, so their bytes are the same on every machine.
 inline std::uint64_t little_endian(std::uint64_t value) {
   return std::endian::native == std::endian::little ? value : __builtin_bswap64(value);
 }
 
-// Of eight bytes.
+// Reads a little-endian 64-bit integer from the eight bytes at `bytes`, which need not be aligned.
 inline std::uint64_t load_fixed64(const char* bytes) {
   std::uint64_t word = 0;
   std::memcpy(&word, bytes, sizeof word);
   return little_endian(word);
 }
 
-// What a number takes at most.
+// The maximum size of a 64-bit integer encoded as a varint.
 constexpr std::size_t varint_bytes_max = 10;
 
-// For runs of short things, which are gathered first and appended at once: both write at `at`, and
-// return where the next one goes.
+// Writes `value` as a LEB128 varint at `out` and returns the position after it. `out` must have
+// space for varint_bytes_max bytes. Use it to collect many small fields in a buffer that is then
+// appended at once.
 inline char* put_varint(char* out, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7) {
     *out++ = static_cast<char>(static_cast<std::uint8_t>(value | 0x80));
@@ -33,21 +37,25 @@ inline char* put_varint(char* out, std::uint64_t value) {
   return out;
 }
 
+// Writes `value` as eight little-endian bytes at `out` and returns the position after them.
 inline char* put_fixed64(char* out, std::uint64_t value) {
   const std::uint64_t bytes = little_endian(value);
   std::memcpy(out, &bytes, sizeof bytes);
   return out + sizeof bytes;
 }
 
-// Appends to a string. Integers are LEB128 varints, texts are preceded by their length.
+// Appends binary-encoded values to a string, which must outlive the writer. The encoding has no
+// tags, so a ByteReader must read the same types in the same order.
 class ByteWriter {
  public:
   explicit ByteWriter(std::string& out) : out_(out) {}
 
   void byte(std::uint8_t value) { out_.push_back(static_cast<char>(value)); }
 
+  // Appends one byte, 1 for true or 0 for false.
   void boolean(bool value) { byte(value ? 1 : 0); }
 
+  // Appends `value` as a LEB128 varint of 1 to 10 bytes.
   void varint(std::uint64_t value) {
     if (value < 0x80) {
       return byte(static_cast<std::uint8_t>(value));
@@ -56,21 +64,23 @@ class ByteWriter {
     raw(bytes, put_varint(bytes, value));
   }
 
-  // As it is.
+  // Appends the bytes in [begin, end) unchanged, without a length prefix.
   void raw(const char* begin, const char* end) {
     out_.append(begin, static_cast<std::size_t>(end - begin));
   }
 
-  // Zigzag, so that small negative numbers stay short.
+  // Appends `value` as a zigzag-encoded varint, so that small negative numbers stay short.
   void signed_varint(std::int64_t value) {
     varint((static_cast<std::uint64_t>(value) << 1) ^ static_cast<std::uint64_t>(value >> 63));
   }
 
+  // Appends `value` as eight little-endian bytes.
   void fixed64(std::uint64_t value) {
     char bytes[sizeof value];
     raw(bytes, put_fixed64(bytes, value));
   }
 
+  // Appends the length of `value` as a varint, followed by its bytes. Any bytes are allowed.
   void text(std::string_view value) {
     varint(value.size());
     out_.append(value);
@@ -80,24 +90,30 @@ class ByteWriter {
   std::string& out_;
 };
 
-// Reads what ByteWriter wrote. After the first read past the end or of a malformed number, ok() is
-// false and every further read gives zeros: check once, at the end.
+// Decodes the values that a ByteWriter wrote. It is safe on untrusted input. After a read past the
+// end or of a malformed value, ok() is false and every further read returns zero or an empty
+// string, so the caller needs to check only once, at the end. The input must outlive the reader.
 class ByteReader {
  public:
-  // Of all lists together. An empty item takes a byte or two here and up to 200 in memory, so the
-  // size of a frame is no bound. The longest list that a member sends has a quarter of it.
+  // The default limit on the total number of items in all lists of one input. An empty item takes a
+  // byte or two when encoded but up to 200 bytes in memory, so the input size alone does not bound
+  // memory use. The longest list that a member sends has a quarter of this many items.
   static constexpr std::uint64_t items_max = 1 << 20;
 
+  // Creates a reader of `bytes` whose lists may have at most `items` items in total.
   explicit ByteReader(std::string_view bytes, std::uint64_t items = items_max)
       : input_(bytes), items_left_(items) {}
 
+  // Returns true if no read has failed so far.
   bool ok() const { return ok_; }
 
-  // True when everything was read and nothing was wrong.
+  // Returns true if the whole input has been read and no read has failed.
   bool finished() const { return ok_ && input_.empty(); }
 
+  // Returns the number of unread bytes, which is 0 after a failure.
   std::size_t remaining() const { return input_.size(); }
 
+  // Reads one byte. Fails the reader and returns 0 at the end of the input.
   std::uint8_t byte() {
     if (input_.empty()) {
       return fail();
@@ -107,6 +123,7 @@ class ByteReader {
     return value;
   }
 
+  // Reads one byte as a bool. Fails the reader unless the byte is 0 or 1.
   bool boolean() {
     const std::uint8_t value = byte();
     if (value > 1) {
@@ -115,6 +132,7 @@ class ByteReader {
     return value == 1;
   }
 
+  // Reads a LEB128 varint. Fails the reader if the varint is truncated or exceeds 64 bits.
   std::uint64_t varint() {
     if (!input_.empty() && static_cast<unsigned char>(input_.front()) < 0x80) {
       return byte();
@@ -133,11 +151,13 @@ class ByteReader {
     return fail();
   }
 
+  // Reads a zigzag-encoded varint, as written by ByteWriter::signed_varint().
   std::int64_t signed_varint() {
     const std::uint64_t value = varint();
     return static_cast<std::int64_t>((value >> 1) ^ (~(value & 1) + 1));
   }
 
+  // Reads eight bytes as a little-endian integer. Fails the reader if fewer remain.
   std::uint64_t fixed64() {
     if (input_.size() < 8) {
       return fail();
@@ -147,6 +167,8 @@ class ByteReader {
     return value;
   }
 
+  // Reads a length-prefixed string and returns a view into the input. Fails the reader if the
+  // length exceeds the remaining input.
   std::string_view text() {
     const std::uint64_t size = varint();
     if (size > input_.size()) {
@@ -158,8 +180,10 @@ class ByteReader {
     return value;
   }
 
-  // The length of a list whose items take at least `item_bytes_min` bytes each: a length that the
-  // rest cannot hold, or beyond `items_max`, is an error, so that nobody allocates for it.
+  // Reads the length of a list whose encoded items take at least `item_bytes_min` (> 0) bytes each.
+  // Fails the reader and returns 0 if the remaining input cannot hold that many items or the
+  // reader's item limit is exceeded. The caller can therefore safely allocate for the returned
+  // length.
   std::uint64_t list_size(std::size_t item_bytes_min) {
     const std::uint64_t items = varint();
     if (items > input_.size() / item_bytes_min || items > items_left_) {
@@ -169,7 +193,8 @@ class ByteReader {
     return items;
   }
 
-  // For values that are well-formed but make no sense.
+  // Marks the input as invalid, discards the rest of it, and returns 0. Decoders call this to
+  // reject a value that is well-formed but out of range.
   std::uint8_t fail() {
     ok_ = false;
     input_ = {};

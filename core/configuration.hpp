@@ -9,45 +9,56 @@
 
 namespace graftd {
 
+// A voter takes part in elections and counts toward quorums. A learner only receives the log
+// (thesis §4.2.1).
 enum class MemberRole : std::uint8_t { voter, learner };
 
-// A server as the configuration knows it. Addresses are "host:port"; names are resolved at each
-// connect.
+// The record of one server in the cluster's Configuration.
 struct Member {
   MemberRole role = MemberRole::learner;
-  std::string raft_address;
-  std::string http_address;
-  StorageId storage_id;
-  // A learner that joined on its own is promoted by the leader once it has caught up.
+  std::string raft_address;  // "host:port" for peer traffic; resolved on every connect.
+  std::string http_address;  // "host:port" for clients.
+  StorageId storage_id;      // Identifies the member's data directory; 0 if not known yet.
+  // If true, the leader promotes this learner to a voter once the learner has caught up.
   bool auto_promote = false;
-  // What it promised in earlier starts counts no more: it had forgotten it
-  // (core/raft/incarnations.cpp).
+  // The member's votes and acknowledgments from incarnations before this one are void, because its
+  // data directory was rolled back or replaced (core/raft/incarnations.cpp). 0 if all count.
   Incarnation min_incarnation{};
   bool operator==(const Member&) const = default;
 };
 
-// The set of servers (thesis §4.1). Empty in a server that has not joined yet.
+// The cluster membership: all voters and learners (thesis §4.1). It is empty on a server that has
+// not joined a cluster yet.
 struct Configuration {
   std::map<NodeId, Member> members;
   bool operator==(const Configuration&) const = default;
 
+  // Returns true if `id` is a member, either a voter or a learner.
   bool contains(const NodeId& id) const { return members.contains(id); }
 
+  // Returns true if `id` is a voter; false for a learner or a non-member.
   bool is_voter(const NodeId& id) const;
+  // Returns the member with this ID, or null if there is none.
   const Member* find(const NodeId& id) const;
+  // Returns the IDs of the voters in ascending order.
   std::vector<NodeId> voters() const;
+  // Returns the IDs of the learners in ascending order.
   std::vector<NodeId> learners() const;
-  // Of the voters, in their order, as the event stream prints them.
+  // Returns the storage IDs of the voters, in the order of voters(). They are converted to Digest
+  // because the event stream prints them in the same hexadecimal form.
   std::vector<Digest> voter_storage_ids() const;
 };
 
 class ByteReader;
 class ByteWriter;
 
-// The encoding used in log entries, snapshots and messages. Malformed input fails the reader.
+// Encodes a configuration in the format used in log entries, snapshots and peer messages.
 void write_configuration(ByteWriter& out, const Configuration& configuration);
+// Decodes a configuration written by write_configuration(). Malformed input fails the reader.
 Configuration read_configuration(ByteReader& in);
+// Encodes a member's role, flags, addresses, storage ID and minimum incarnation.
 void write_member(ByteWriter& out, const Member& member);
+// Decodes a member written by write_member(). Malformed input or an unknown flag fails the reader.
 Member read_member(ByteReader& in);
 
 }  // namespace graftd

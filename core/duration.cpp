@@ -35,7 +35,7 @@ class DurationParser {
     return consumed;
   }
 
-  // A number and its unit.
+  // Consumes one number and its unit, and adds their value to the total.
   std::optional<DurationError> parse_component() {
     if (input_.starts_with('-')) {
       return DurationError::negative;
@@ -59,6 +59,7 @@ class DurationParser {
                                     : add(integer, fraction, unit->ns);
   }
 
+  // Adds the decimal number `integer`.`fraction`, in a unit of `ns` nanoseconds, to the total.
   std::optional<DurationError> add(std::string_view integer,
                                    std::string_view fraction,
                                    std::int64_t ns) {
@@ -86,7 +87,7 @@ class DurationParser {
   }
 
   std::string_view input_;
-  std::int64_t total_ns_ = 0;  // nanoseconds
+  std::int64_t total_ns_ = 0;
 };
 
 }  // namespace

@@ -8,26 +8,29 @@
 
 namespace graftd {
 
+// The reason why parse_duration() rejected its input.
 enum class DurationError : std::uint8_t {
   empty,
   negative,
-  no_number,
-  no_unit,
+  no_number,  // A component does not begin with a number, as in "ms".
+  no_unit,    // A number has no unit, as in "15".
   unknown_unit,
-  too_precise,  // for whole nanoseconds
-  overflow,     // more than 292 years
+  too_precise,  // The value is not an integral number of nanoseconds.
+  overflow,     // The value exceeds 64-bit nanoseconds, about 292 years.
 };
 
-// "150ms", "1s", "1.5s", "1m30s", "500us": numbers with units ns, us, ms, s, m, h. A bare number
-// has no unit, since nobody agrees on it; "0" is no exception.
+// Parses a duration such as "150ms", "1.5s" or "1m30s": one or more decimal numbers, each followed
+// by a unit (ns, us, µs, ms, s, m or h). Returns the sum, or the reason why the text is invalid. A
+// number without a unit is ambiguous and is rejected, even "0".
 std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string_view text);
 
+// A unit suffix of a duration, such as "ms", and the length of that unit in nanoseconds.
 struct TimeUnit {
   std::string_view name;
   std::int64_t ns;
 };
 
-// From hours down; µs has two names.
+// The units that parse_duration() accepts, from longest to shortest. Microseconds have two names.
 constexpr std::array<TimeUnit, 7> time_units = {{{"h", 3'600'000'000'000},
                                                  {"m", 60'000'000'000},
                                                  {"s", 1'000'000'000},

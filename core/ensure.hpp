@@ -4,13 +4,15 @@
 
 namespace graftd {
 
-// Stops the process with the broken rule on stderr. An invariant that does not hold means that the
-// next step could lose data, so there is nothing to catch. On in every build.
+// Prints the violated invariant and its source location to stderr and aborts the process.
+// Continuing after a violation could lose data, so there is no exception to catch.
 [[noreturn]] void abort_on_invariant_violation(std::string_view invariant,
                                                const char* file,
                                                int line);
 
-// One condition per call; `rule` says what must hold.
+// Aborts the process if `condition` is false. Unlike assert(), it is active in every build.
+// `invariant` states what must hold; check one condition per call. Use it only for graftd's own
+// invariants, never to validate external input.
 inline void ensure(bool condition,
                    std::string_view invariant,
                    const char* file = __builtin_FILE(),

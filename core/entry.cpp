@@ -6,8 +6,8 @@ namespace graftd {
 
 namespace {
 
-// A bijection of 64 bits in which each bit of the input reaches each bit of the output: two rounds
-// of multiply and xor-shift, with the constants of SplitMix64.
+// The finalizer of SplitMix64: a bijection on 64-bit values in which every input bit affects every
+// output bit.
 std::uint64_t mix(std::uint64_t x) {
   x ^= x >> 30;
   x *= 0xbf58476d1ce4e5b9U;
@@ -17,7 +17,7 @@ std::uint64_t mix(std::uint64_t x) {
   return x;
 }
 
-// Fewer than eight bytes, as if zeros followed.
+// Reads fewer than eight bytes as a little-endian integer, padded with zeros.
 std::uint64_t load_tail(std::string_view bytes) {
   std::uint64_t word = 0;
   for (std::size_t i = 0; i < bytes.size(); ++i) {
@@ -28,7 +28,8 @@ std::uint64_t load_tail(std::string_view bytes) {
 
 }  // namespace
 
-// Eight bytes at a time through mix(); the length goes in first, so that padding cannot collide.
+// Mixes in eight bytes at a time. The length is mixed in first, so that the zero padding of the
+// last word cannot cause collisions.
 Digest digest_of(std::string_view bytes, Digest seed) {
   std::uint64_t hash = mix(seed.value ^ (bytes.size() * 0x9e3779b97f4a7c15U));
   while (bytes.size() >= 8) {

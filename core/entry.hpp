@@ -11,10 +11,14 @@
 #include <string>
 #include <string_view>
 
+// Raft log entries, and the cumulative hash that lets members compare their logs.
+
 namespace graftd {
 
-// Bytes that never change, which copies share. Those of an entry are in the log, on their way to
-// every follower and to the disk, and wait for the next save of the state: they are in memory once.
+// An immutable, reference-counted byte string that holds the content of a log entry. Constructing a
+// Payload copies the bytes, and copies of a Payload share them. An entry is therefore in memory
+// only once, although the log, the messages to each follower, the disk write and the next snapshot
+// all refer to it.
 class Payload {
  public:
   Payload() = default;
@@ -28,6 +32,7 @@ class Payload {
 
   Payload(const char* bytes) : Payload(std::string_view(bytes)) {}
 
+  // Returns the bytes. The view is valid as long as this Payload or a copy of it holds them.
   std::string_view view() const { return {bytes_.get(), size_}; }
 
   operator std::string_view() const { return view(); }
@@ -41,17 +46,19 @@ class Payload {
   std::size_t size_ = 0;
 };
 
-// One entry of the replicated log. `payload` is encoded once, when it is proposed, and the same
+// One entry of the Raft log. Its payload is encoded once, when the entry is proposed, and the same
 // bytes are hashed, stored, sent and applied.
 struct Entry {
   Index index;
   Term term;
-  Digest log_hash;  // over the previous entry's chain, the term and the payload
+  Digest log_hash;  // Covers the previous entry's log_hash, `term` and `payload`.
   Payload payload;
   bool operator==(const Entry&) const = default;
 };
 
-// Names an entry and, through the chain, everything before it.
+// Identifies a log entry by index, term and cumulative log hash. Two logs that contain the same
+// position are identical up to that entry. All fields are 0 for the position before the first
+// entry.
 struct Position {
   Index index;
   Term term;
@@ -59,26 +66,37 @@ struct Position {
   bool operator==(const Position&) const = default;
 };
 
+// Returns the index, term and log hash of `entry`.
 inline Position position_of(const Entry& entry) {
   return {entry.index, entry.term, entry.log_hash};
 }
 
-// Bytes an entry takes in memory, on disk and on the wire, near enough for limits.
+// Returns an estimate of the entry's size in memory, on disk and on the wire, for enforcing limits.
 inline std::size_t approximate_bytes(const Entry& entry) { return entry.payload.size() + 48; }
 
-// 64-bit hash of some bytes (core/entry.cpp says which).
+// Returns a fast, non-cryptographic 64-bit hash of `bytes`. Pass an earlier result as `seed` to
+// chain hashes. The results are stored and compared between members, so the algorithm must not
+// change.
 Digest digest_of(std::string_view bytes, Digest seed = {});
+// Returns the cumulative log hash of an entry with this term and payload. `previous` is the log
+// hash of the preceding entry, or 0 for the first entry.
 Digest next_log_hash(Digest previous, Term term, std::string_view payload);
 
+// Encodes a position in the format used in snapshots and peer messages.
 void write_position(ByteWriter& out, const Position& position);
+// Decodes a position written by write_position(). Malformed input fails the reader.
 Position read_position(ByteReader& in);
 
-// Raft creates two kinds of entries itself, and the first byte of the payload identifies them. Any
-// other payload is a command of the state machine (core/kv/command.hpp), which is opaque to Raft.
+// The first payload byte of the no-op entry that a new leader appends. Raft creates only no-op and
+// configuration entries itself. Any other payload is a state machine command (core/kv/command.hpp),
+// which is opaque to Raft.
 constexpr std::uint8_t noop_entry_tag = 0;
+// The first payload byte of an entry that holds a cluster configuration.
 constexpr std::uint8_t configuration_entry_tag = 3;
 
+// Returns the payload of the no-op entry that a leader appends at the start of its term.
 Payload encode_noop_entry();
+// Returns the payload of a log entry that changes the cluster membership to `configuration`.
 Payload encode_configuration_entry(const Configuration& configuration);
 
 // Returns true if the payload is tagged as a configuration entry. Does not validate the rest.
@@ -86,7 +104,8 @@ inline bool is_configuration_entry(std::string_view payload) {
   return payload.starts_with(static_cast<char>(configuration_entry_tag));
 }
 
-// Returns nullopt if the payload is not a well-formed configuration entry.
+// Returns the configuration in an entry's payload, or nullopt if the payload is not a well-formed
+// configuration entry.
 std::optional<Configuration> decode_configuration_entry(std::string_view payload);
 
 }  // namespace graftd

@@ -13,7 +13,7 @@ bool is_letter_or_digit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-// What is wrong, in words that go on from the quoted text; empty when all is right.
+// Returns the part of an error message that follows the quoted address, or "" if `name` is valid.
 std::string_view validate_host_name(std::string_view name) {
   if (name.empty()) {
     return "has no host";
@@ -21,14 +21,14 @@ std::string_view validate_host_name(std::string_view name) {
   if (name.size() > host_name_bytes_max) {
     return "has a host name longer than 253 characters";
   }
-  // No host name has an underscore, but the names of containers do.
+  // Underscores are not valid in host names, but container names have them.
   const bool valid = std::ranges::all_of(
       name, [](char c) { return is_letter_or_digit(c) || c == '.' || c == '-' || c == '_'; });
   return valid ? "" : "has an invalid character in the host name";
 }
 
-// Digits and, behind a '%', the name of an interface. Whether they are an address, connecting
-// tells.
+// Checks only the characters, allowing a zone such as "%eth0". A malformed address that passes this
+// check fails on connect.
 std::string_view validate_ipv6(std::string_view address) {
   const bool valid =
       address.find(':') != std::string_view::npos && std::ranges::all_of(address, [](char c) {
@@ -45,9 +45,10 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
   return valid ? std::optional(port) : std::nullopt;
 }
 
-// Cuts "host:port" in two and tells what is wrong with the host.
+// The parts of "host:port". `error` describes a problem with the host, and is empty if there is
+// none.
 struct SplitAddress {
-  std::string_view host;  // without brackets
+  std::string_view host;  // Without brackets.
   std::optional<std::string_view> port;
   std::string_view error;
 };
@@ -78,7 +79,7 @@ SplitAddress split_host_port(std::string_view text) {
   return split;
 }
 
-// `quoted` is the text as it was written, for its writer.
+// Parses `address`. Error messages quote `original`, the text as the user wrote it.
 std::variant<HostPort, AddressError> parse_address(std::string_view address,
                                                    std::string_view original,
                                                    std::uint16_t default_port) {

@@ -8,8 +8,8 @@
 
 namespace graftd {
 
-// Where something listens. The host is a name or an address, without brackets; names are resolved
-// at each connect.
+// A network address: a host and a port. The host is a name, an IPv4 address, or an IPv6 address
+// without brackets. A name is resolved on every connect.
 struct HostPort {
   std::string host;
   std::uint16_t port = 0;
@@ -17,21 +17,24 @@ struct HostPort {
   bool operator==(const HostPort&) const = default;
 };
 
-// With brackets around an IPv6 address.
+// Returns "host:port", with brackets around an IPv6 address: "[::1]:11000".
 std::string to_string(const HostPort& address);
 
-// Why a text is no address: a sentence that quotes it, says what is wrong and what would be right.
+// The reason why a text is not a valid address. The message is for users: it quotes the text, says
+// what is wrong and gives valid examples.
 struct AddressError {
   std::string message;
 };
 
-// "node0:11000", "10.0.0.1:12000" or "[::1]:11000". A missing port is `port_default`; 0 there means
-// that the port must be given.
+// Parses an address such as "node0:11000", "10.0.0.1:12000" or "[::1]:11000", without resolving the
+// host. If the port is missing, `default_port` is used; if that is 0, a missing port is an error.
+// URLs are rejected.
 std::variant<HostPort, AddressError> parse_host_port(std::string_view text,
                                                      std::uint16_t default_port = 0);
 
-// The same for who is asked by HTTP. People copy such addresses from browsers, so
-// "http://node0:11000/" will do, too.
+// Parses the "host:port" address of an HTTP server. Users copy such addresses from browsers, so an
+// "http://" or "https://" prefix and a trailing slash are accepted and dropped. If the port is
+// missing, `default_port` is used; if that is 0, a missing port is an error.
 std::variant<HostPort, AddressError> parse_endpoint(std::string_view text,
                                                     std::uint16_t default_port = 0);
 

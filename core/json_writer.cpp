@@ -19,14 +19,15 @@ void append_digits(std::string& out, Number value) {
   out.append(digits.data(), end);
 }
 
-// One character of UTF-8, or a byte that begins none.
+// One decoded UTF-8 character. The default value stands for a single invalid byte.
 struct Character {
   std::uint32_t code = 0xfffd;
   std::size_t size = 1;
   bool valid = false;
 };
 
-// RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF. `text` is not empty.
+// Decodes the first character of `text`, which must not be empty. Overlong forms, surrogates and
+// code points above U+10FFFF are invalid (RFC 3629).
 Character first_character(std::string_view text) {
   const auto byte = [&](std::size_t pos) {
     return static_cast<std::uint32_t>(static_cast<unsigned char>(text[pos]));
@@ -54,7 +55,8 @@ Character first_character(std::string_view text) {
   return {code, size, true};
 }
 
-// Appends what `is_plain` at once, as it is; `append(character, bytes)` does it for all else.
+// Copies runs of bytes that satisfy `is_plain` to `out` in bulk, and calls `append(character,
+// bytes)` for every other character.
 template <class IsPlain, class Append>
 void append_runs(std::string& out, std::string_view text, IsPlain is_plain, Append append) {
   std::size_t pos = 0;
@@ -73,7 +75,8 @@ void append_runs(std::string& out, std::string_view text, IsPlain is_plain, Appe
   }
 }
 
-// No function: it is asked for each byte, and only a type of its own is sure to be inlined.
+// This is a lambda and not a function because it is called for every byte, and only a callable with
+// its own type is reliably inlined.
 constexpr auto needs_no_escape = [](char c) {
   return c >= ' ' && c <= '~' && c != '"' && c != '\\';
 };
@@ -85,6 +88,7 @@ void append_utf16_escape(std::string& out, std::uint32_t unit, const char* digit
   }
 }
 
+// Appends the JSON escape of a code point, using a surrogate pair above U+FFFF.
 void append_escaped(std::string& out, std::uint32_t code, const char* digits) {
   if (code == '"' || code == '\\') {
     out += '\\';
@@ -170,7 +174,8 @@ std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) {
     return (static_cast<unsigned char>(text[pos]) & 0xc0U) == 0x80;
   };
   std::size_t end = bytes_max;
-  // A run of stray continuation bytes is no character: then the cut stays where it is.
+  // Back up to the start of the character. A longer run of continuation bytes is not a character,
+  // so it is cut at `bytes_max`.
   for (int back = 0; back < 4 && end > 0 && is_continuation(end); ++back) {
     --end;
   }

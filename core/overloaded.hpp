@@ -2,7 +2,8 @@
 
 namespace graftd {
 
-// One lambda per alternative for std::visit.
+// Combines several lambdas into one overloaded callable, so that std::visit can be given one lambda
+// per alternative of a variant.
 template <class... Fs>
 struct overloaded : Fs... {
   using Fs::operator()...;

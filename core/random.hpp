@@ -6,11 +6,13 @@
 
 namespace graftd {
 
-// SplitMix64 (Steele et al. 2014): the same numbers from the same seed, in every build.
+// A seeded pseudorandom number generator (SplitMix64, Steele et al. 2014). A seed produces the same
+// sequence in every build, which makes simulations reproducible. Not suitable for secrets.
 class Random {
  public:
   explicit Random(std::uint64_t seed) : state_(seed) {}
 
+  // Returns the next 64 random bits.
   std::uint64_t next() {
     state_ += 0x9e3779b97f4a7c15U;
     std::uint64_t x = state_;
@@ -19,10 +21,11 @@ class Random {
     return x ^ (x >> 31);
   }
 
-  // 0 <= result < limit; limit > 0. The bias is below limit / 2^64.
+  // Returns a random number in [0, limit). Requires: `limit` > 0. The modulo bias is less than
+  // limit / 2^64.
   std::uint64_t below(std::uint64_t limit) { return next() % limit; }
 
-  // min <= result <= max.
+  // Returns a random duration from `min` to `max`, both inclusive. Requires: `min` <= `max`.
   Duration between(Duration min, Duration max) {
     return min + Duration(below(static_cast<std::uint64_t>((max - min).count()) + 1));
   }

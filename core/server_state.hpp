@@ -9,22 +9,29 @@
 
 namespace graftd {
 
+// A server's current role in Raft (thesis §3.3). A pre-candidate is asking for pre-votes and has
+// not incremented its term yet (thesis §9.6).
 enum class RaftRole : std::uint8_t { follower, pre_candidate, candidate, leader };
 
-// As people and event lines call it: "pre-candidate".
+// Returns the role's name as shown in logs and events, for example "pre-candidate".
 constexpr std::string_view name_of(RaftRole role) {
   constexpr std::array<std::string_view, 4> names = {
       "follower", "pre-candidate", "candidate", "leader"};
   return names.at(static_cast<std::size_t>(role));
 }
 
-// Room on the disk for what a server has to write.
+// How much free space a server's disk has, which determines the writes that the server accepts.
 enum class DiskSpace : std::uint8_t {
   enough,
-  low,   // what is left is for votes, and for what others commit: no writes of our own clients
-  none,  // a write was refused for lack of space, and waits; nothing can be promised
+  // Only a reserve is left, for votes and for entries from other leaders. As leader, this server
+  // rejects client writes.
+  low,
+  // A write failed for lack of space and is waiting to be retried. The server cannot persist votes
+  // or entries, so it acknowledges none.
+  none,
 };
 
+// Returns "enough", "low" or "none".
 constexpr std::string_view name_of(DiskSpace space) {
   constexpr std::array<std::string_view, 3> names = {"enough", "low", "none"};
   return names.at(static_cast<std::size_t>(space));

@@ -6,9 +6,10 @@
 
 namespace graftd::net {
 
-// RFC 4648 §4, with its padding: for bytes that are no text, in JSON.
+// Returns `bytes` in base64 with padding (RFC 4648 §4). Used for binary data in JSON.
 std::string encode_base64(std::string_view bytes);
-// Nothing for what encode_base64() has not written.
+// Decodes base64 (RFC 4648 §4). Returns nullopt unless `text` is in canonical form: padded, with no
+// whitespace and no unused bits set.
 std::optional<std::string> decode_base64(std::string_view text);
 
 }  // namespace graftd::net

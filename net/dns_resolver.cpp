@@ -16,7 +16,7 @@ namespace graftd::net {
 
 namespace {
 
-// Those that nobody waits for any more count too.
+// The limit on lookup threads in the process, including those whose callers have given up.
 constexpr int lookups_max = 32;
 
 std::atomic<int>& lookups_in_progress() {
@@ -33,6 +33,7 @@ addrinfo make_hints(int flags) {
 
 using Result = AsyncResolver::Result;
 
+// Converts `host` without a DNS lookup. Returns nullopt if it is not an IP address.
 std::optional<AddressList> resolve_numeric(const std::string& host, const std::string& port) {
   const addrinfo numeric = make_hints(AI_NUMERICHOST | AI_NUMERICSERV);
   addrinfo* first = nullptr;
@@ -53,7 +54,8 @@ Result resolve_blocking(const ResolveFunction& resolver,
   return AddressList(first);
 }
 
-// `ended` is called on a thread of its own. It may outlive who asks, and even main().
+// Starts a lookup on a detached thread, or returns why that is impossible. `on_done` runs on that
+// thread, which may outlive the caller and even main().
 std::optional<ResolveError> start_lookup_thread(const std::string& host,
                                                 const std::string& port,
                                                 ResolveFunction resolver,
@@ -75,7 +77,7 @@ std::optional<ResolveError> start_lookup_thread(const std::string& host,
   return std::nullopt;
 }
 
-// Shared with the thread that asks.
+// Shared between resolve_host() and its lookup thread.
 struct SharedResult {
   std::mutex mutex;
   std::condition_variable ready;
@@ -109,12 +111,12 @@ Result resolve_host(const std::string& host,
   return *std::move(shared->result);
 }
 
-// Shared with the thread that asks, which holds the lock while it uses the loop.
+// Shared with the lookup thread, which holds `mutex` while it posts to the loop.
 struct AsyncResolver::Lookup {
   std::mutex mutex;
-  boost::asio::io_context* loop = nullptr;  // none: nobody is there any more
-  Callback callback;                        // only on the loop
-  bool is_done = false;                     // only on the loop
+  boost::asio::io_context* loop = nullptr;  // Null once the resolver is destroyed.
+  Callback callback;                        // Accessed only on the loop.
+  bool is_done = false;                     // Accessed only on the loop.
 };
 
 AsyncResolver::AsyncResolver(boost::asio::io_context& loop, ResolveFunction resolver)
@@ -133,7 +135,8 @@ void AsyncResolver::cancel() {
     if (!entry.second->is_done) {
       return false;
     }
-    // Its thread may still be on its way out of the loop, which nobody may end before.
+    // The lookup thread may still be inside post(). Wait for it, because the loop may be destroyed
+    // once this lookup is no longer tracked.
     const std::lock_guard lock(entry.second->mutex);
     return true;
   });

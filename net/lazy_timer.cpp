@@ -19,8 +19,8 @@ void LazyTimer::arm() {
   armed_deadline_ = deadline_;
   timer_.expires_at(std::chrono::steady_clock::time_point(deadline_.time_since_epoch()));
   timer_.async_wait([this, deadline = deadline_](boost::system::error_code error) {
-    if (error ||
-        deadline != armed_deadline_) {  // its time may have come just before it was cancelled
+    // The deadlines differ if this wait completed just before arm() canceled it.
+    if (error || deadline != armed_deadline_) {
       return;
     }
     armed_deadline_ = Instant::max();

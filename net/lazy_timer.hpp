@@ -9,13 +9,15 @@
 
 namespace graftd::net {
 
-// A timer that costs nothing to put off, as each message of a leader does: the kernel's timer is
-// left as it is, and set anew when it comes too early. For the loop's thread.
+// A one-shot timer that is cheap to postpone, such as the election timer, which every message from
+// the leader resets. Postponing leaves the kernel timer unchanged; when that fires too early, it is
+// armed again for the current deadline. Use the object only on the event loop's thread.
 class LazyTimer {
  public:
+  // Creates a timer that is not set. `on_expiry` runs on `loop` whenever a deadline is reached.
   LazyTimer(boost::asio::io_context& loop, std::function<void()> on_expiry);
 
-  // It rings once, at the time that was set last.
+  // Schedules the expiry callback to run once at `deadline`, replacing any earlier deadline.
   void set(Instant deadline);
 
  private:
@@ -24,7 +26,7 @@ class LazyTimer {
   boost::asio::steady_timer timer_;
   std::function<void()> on_expiry_;
   Instant deadline_;
-  Instant armed_deadline_ = Instant::max();
+  Instant armed_deadline_ = Instant::max();  // Instant::max() while `timer_` is not armed.
 };
 
 }  // namespace graftd::net

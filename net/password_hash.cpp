@@ -48,7 +48,7 @@ std::string hash_with_salt(std::string_view secret, std::string_view salt) {
                                     bytes_max,
                                     hash.data(),
                                     hash.size());
-  ensure(status == 1, "there is memory for scrypt");
+  ensure(status == 1, "scrypt has enough memory");
   return fmt::format("{}{}${}", scheme, salt, to_hex(hash));
 }
 
@@ -56,7 +56,7 @@ std::string hash_with_salt(std::string_view secret, std::string_view salt) {
 
 std::string random_secret() {
   std::array<unsigned char, random_secret_bytes> bytes{};
-  ensure(RAND_bytes(bytes.data(), bytes.size()) == 1, "the system gives random numbers");
+  ensure(RAND_bytes(bytes.data(), bytes.size()) == 1, "OpenSSL generates random bytes");
   return to_hex(bytes);
 }
 
@@ -72,7 +72,7 @@ std::string sha256(std::string_view text) {
   Hash hash{};
   const int status =
       EVP_Digest(text.data(), text.size(), hash.data(), nullptr, EVP_sha256(), nullptr);
-  ensure(status == 1, "OpenSSL has SHA-256");
+  ensure(status == 1, "OpenSSL computes SHA-256");
   return to_hex(hash);
 }
 
@@ -81,7 +81,8 @@ std::string hash_password(std::string_view secret) {
 }
 
 bool verify_password(std::string_view secret, std::string_view hash) {
-  // As slow where there is none: the time does not tell who is a user.
+  // Hash with a dummy salt if there is no valid hash, so that timing does not reveal which users
+  // exist.
   const std::string_view salt =
       hash.starts_with(scheme) ? hash.substr(scheme.size(), 2 * random_secret_bytes) : scheme;
   return constant_time_equal(hash_with_salt(secret, salt), hash);

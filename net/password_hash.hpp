@@ -4,25 +4,29 @@
 #include <string>
 #include <string_view>
 
-// Passwords, and the secrets of tokens. Any thread may call these.
+// Generation and hashing of passwords and token secrets. All functions are thread-safe.
 
 namespace graftd::net {
 
-// 128 bits that nobody can guess, as 32 hex digits.
+// Returns 128 cryptographically secure random bits as 32 lowercase hex digits.
 std::string random_secret();
 
-// Returns 64 bits from the same cryptographic generator.
+// Returns 64 cryptographically secure random bits.
 std::uint64_t secure_random_number();
 
-// Takes as long wherever they differ.
+// Returns true if `a` and `b` are equal. For strings of equal length, the running time does not
+// depend on where they differ, so it is safe for comparing secrets.
 bool constant_time_equal(std::string_view a, std::string_view b);
 
-// FIPS 180-4, as 64 hex digits.
+// Returns the SHA-256 digest (FIPS 180-4) of `text` as 64 lowercase hex digits.
 std::string sha256(std::string_view text);
 
-// What is kept of a secret: "scrypt$SALT$HASH" (RFC 7914; N = 2^15, r = 8, p = 1). Both take 32 MiB
-// and a tenth of a second, and so does each guess of who has stolen one.
+// Hashes `secret` for storage, with scrypt and a random salt (RFC 7914; N = 2^15, r = 8, p = 1).
+// Returns "scrypt$SALT$HASH". Takes 32 MiB and about 100 ms to slow down guessing, so do not call
+// it on an event loop.
 std::string hash_password(std::string_view secret);
+// Returns true if `secret` matches `hash`, a result of hash_password(). Takes 32 MiB and about 100
+// ms even if `hash` is empty or malformed, so that timing does not reveal whether a user exists.
 bool verify_password(std::string_view secret, std::string_view hash);
 
 }  // namespace graftd::net

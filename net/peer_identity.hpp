@@ -4,12 +4,13 @@
 
 namespace graftd::net {
 
-// What a certificate says of who showed it, once it is known to be of a trusted authority and in
-// its time.
+// The identity of the remote end of a TLS connection, taken from its certificate after that was
+// verified as unexpired and issued by a trusted CA.
 struct PeerIdentity {
-  std::string name;        // its common name: of a user, or the id of a node
-  bool is_member = false;  // it was made for a node of the cluster
-  bool is_server = false;  // it was made for another server, such as vizor
+  std::string name;        // The common name (CN): a user name or a node ID.
+  bool is_member = false;  // The certificate was issued to a member of the cluster.
+  // The certificate was issued to a server that is no member, such as vizor.
+  bool is_server = false;
 };
 
 }  // namespace graftd::net

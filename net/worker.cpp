@@ -33,7 +33,7 @@ void Worker::stop() {
     stopping_ = true;
   }
   wakeup_.notify_one();
-  // submit() no longer touches `thread_`, so the lock is not needed.
+  // submit() does not touch `thread_` once `stopping_` is set, so the lock is not needed.
   if (thread_.joinable()) {
     thread_.join();
   }

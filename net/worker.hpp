@@ -28,6 +28,7 @@ class Worker {
   // A task must not throw.
   using Task = std::function<void()>;
 
+  // The queue that a task joins. Options::scheduling decides how the two queues share the thread.
   enum class Priority : std::uint8_t { normal, high };
 
   // Selects the next task while tasks of both priorities are queued.
@@ -36,10 +37,12 @@ class Worker {
     alternating,  // The priorities take turns, so that neither can starve the other.
   };
 
+  // The value of a limit in Options that disables the limit.
   static constexpr std::size_t unlimited = std::numeric_limits<std::size_t>::max();
 
+  // The thread name, queue limits and scheduling policy of a Worker.
   struct Options {
-    std::string thread_name;
+    std::string thread_name;  // At most 15 characters.
     // The limit on queued tasks of each priority. The running task does not count.
     std::size_t max_queued = unlimited;
     // The limit on all queued tasks plus the running one.
@@ -47,6 +50,7 @@ class Worker {
     Scheduling scheduling = Scheduling::strict;
   };
 
+  // Creates an idle worker. Its thread starts with the first submit().
   explicit Worker(Options options);
   // Calls stop(), then destroys the tasks that never ran.
   ~Worker();

@@ -12,7 +12,7 @@ namespace graftd::store {
 
 namespace {
 
-// SQLite's own files take less than 128 KiB at a time.
+// Must stay below 128 KiB, the limit on one write in SQLite's default VFS.
 constexpr std::size_t buffer_bytes_max = 64 << 10;
 
 class CoalescingFile : public FileShim {
@@ -31,7 +31,7 @@ class CoalescingFile : public FileShim {
     return SQLITE_OK;
   }
 
-  // What failed is not tried again: its transaction or checkpoint has failed with it.
+  // A failed write is discarded and not retried, because its transaction or checkpoint fails too.
   int flush() override {
     const int code = buffer_.empty() ? SQLITE_OK : FileShim::write(buffer_, offset_);
     buffer_.clear();

@@ -2,11 +2,13 @@
 
 namespace graftd::store {
 
-// The name of a VFS of SQLite: the files of the default one, but writes that follow each other in a
-// file reach it as one, at the latest when it is synced or read.
+// Returns the name of a SQLite VFS that wraps the default one and combines contiguous writes to a
+// file into one system call of up to 64 KiB. Pass the name to the Database constructor. The first
+// call registers the VFS.
 //
-// SQLite writes each page of a WAL, and its header, by a call of its own. Nothing is promised of
-// them before the sync, which fails with the code of the write if that does.
+// SQLite writes each WAL page and each frame header with a separate call. Buffering them is safe,
+// because they need not be durable before the fsync. The buffer is written before the file is read
+// or synced; if that write fails, the read or sync fails with its error code.
 const char* coalescing_vfs();
 
 }  // namespace graftd::store

@@ -36,6 +36,7 @@ std::string parent_path(const std::string& path) {
 
 std::string current_user() { return fmt::format("user {}", geteuid()); }
 
+// Returns the cause of a file system error and its remedy, worded for the operator.
 std::string describe_errno(int error) {
   switch (error) {
     case EACCES:
@@ -64,7 +65,7 @@ std::string describe_errno(int error) {
   throw StoreError(message);
 }
 
-// fsync may be interrupted before it began; any other failure means that data may be gone.
+// Retries fsync only after EINTR. Any other failure means that data may have been lost.
 int fsync_no_eintr(int descriptor) {
   int result = fsync(descriptor);
   while (result != 0 && errno == EINTR) {
@@ -101,7 +102,8 @@ std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
   return bytes;
 }
 
-// Durably, with those above it that are missing; one that is there is left as it is.
+// Durably creates the directory `path` with `mode`, and any missing parents with 0755. An existing
+// directory is left unchanged.
 void create_directories(const std::string& path, mode_t mode) {
   const std::string parent = parent_path(path);
   int result = mkdir(path.c_str(), mode);
@@ -161,7 +163,7 @@ void DataDirectory::open_or_create() {
   real_path_ = resolved.get();
 }
 
-// flock, not fcntl: a lock that goes when *any* descriptor of the file is closed protects nothing.
+// Uses flock, because an fcntl lock is released when the process closes any descriptor of the file.
 void DataDirectory::acquire_lock() {
   lock_ = open_file("lock", O_RDWR | O_CREAT);
   if (!lock_) {
@@ -185,9 +187,10 @@ void DataDirectory::acquire_lock() {
   }
 }
 
-// A directory that the user made himself has mode 0755 as a rule. One that holds foreign files is
-// no place of ours to close: /tmp, say. A volume may belong to root and be open to a group of ours
-// (fsGroup of Kubernetes): it cannot be closed, and there is no other.
+// Sets the mode to 0700, because a directory that the user created usually has 0755. A directory
+// with unrelated files, such as /tmp, keeps its mode, and is rejected if other users can write to
+// it. A failed chmod is only a warning: a volume may belong to root and be accessible through a
+// group (fsGroup in Kubernetes), and the node has no other place for its data.
 void DataDirectory::restrict_permissions() {
   struct stat info {};
 
@@ -262,7 +265,7 @@ std::size_t DataDirectory::file_size(const std::string& name) const {
 
 std::optional<std::string> DataDirectory::read(const std::string& name,
                                                std::size_t bytes_max) const {
-  // O_NONBLOCK: a pipe in place of the file must not hold us up.
+  // O_NONBLOCK keeps the call from hanging if the file is a named pipe.
   const FileDescriptor file = open_file(name, O_RDONLY | O_NONBLOCK);
   if (!file && errno == ENOENT) {
     return std::nullopt;

@@ -7,9 +7,39 @@
 #include <string_view>
 #include <utility>
 
+// The store module holds the building blocks of a node's persistent storage. A node keeps all its
+// data in one directory, in two SQLite databases:
+//
+//   raft.db    the Raft log, term and vote (store/log/log.hpp)
+//   state.db   the snapshot of the state machine (store/state/state.hpp)
+//
+// Clients are served from memory, so the databases are read mainly at startup. The files of this
+// directory are what the two have in common:
+//
+//   data_directory.hpp     the locked directory, durable file operations and the exception types
+//   sqlite.hpp             RAII wrappers for SQLite, configured to fsync at every commit
+//   database_file.hpp      atomic creation of a database and translation of read errors
+//   vfs_shim.hpp           a hook between SQLite and its files, used by the next two
+//   coalescing_vfs.hpp     combines the small writes of a log commit
+//   throttled_vfs.hpp      keeps snapshot writes from delaying the fsyncs of the log
+//   failed_write.hpp       aborts the process after a failed write
+//   heap_reservation.hpp   malloc tuning for a large state machine
+//
+// All storage code handles errors in the same way:
+//
+//   * At startup, data that fails verification is left unchanged, and a StoreError gives the
+//     operator the cause and the remedy.
+//   * Later, a failed write or fsync aborts the process. Linux drops the dirty pages after a failed
+//     fsync, so a retry could report success without having written them.
+//   * The exception is a write that finds the disk full. It fails before the fsync and is rolled
+//     back, so the caller may retry it.
+//
+// All calls block. The caller provides the threads and decides when to write. See
+// docs/internals/storage.md for the file formats and the startup checks.
+
 namespace graftd::store {
 
-// A file descriptor that is closed with its owner.
+// Owns a POSIX file descriptor and closes it on destruction. A negative value means no descriptor.
 class FileDescriptor {
  public:
   explicit FileDescriptor(int get = -1) : descriptor_(get) {}
@@ -26,54 +56,76 @@ class FileDescriptor {
   int descriptor_;
 };
 
-// What a data directory keeps of a node that has begun anew in it, with a number behind it.
+// The name prefix of the subdirectories "diverged-1", "diverged-2" and so on. A node whose log has
+// diverged from the cluster's moves its files into one before it starts over
+// (store/state/wipe.hpp).
 constexpr std::string_view diverged_directory_prefix = "diverged-";
 
-// The directory of one node: nobody else reads it (0700 where that can be had, files 0600), no
-// other process uses it while this object lives (the file `lock` names the owner), and no symbolic
-// link leads out of it. Every refusal is a StoreError. What touches the file system can be replaced
-// by a test.
+// The data directory of one node, locked against other processes for the lifetime of this object.
+// The lock is an flock on the file `lock`, which contains the owner's PID.
+//
+// The directory gets mode 0700 where possible, and its files get mode 0600. Neither the directory
+// nor a file in it may be a symbolic link. Every `name` parameter is relative to the directory.
+// Failures throw StoreError, or its subclass NoSpaceError if the disk is full. The file operations
+// are virtual so that tests can replace them.
 class DataDirectory {
  public:
-  // Makes the directory, and those above it, if there is none.
+  // Opens and locks the directory at `path`, creating it and its parents if they are missing.
+  // Throws StoreError if the directory is inaccessible, is locked by another process, or contains
+  // unrelated files and is writable by other users.
   explicit DataDirectory(const std::string& path);
   virtual ~DataDirectory() = default;
   DataDirectory(const DataDirectory&) = delete;
   DataDirectory& operator=(const DataDirectory&) = delete;
 
-  // As the user wrote it, for sentences.
+  // Returns the directory's path as the user gave it, without trailing slashes, for use in
+  // messages.
   const std::string& path() const { return path_; }
 
-  // What people should know of it; empty: nothing.
+  // Returns a warning for the operator if the directory's mode could not be restricted to 0700,
+  // otherwise an empty string.
   const std::string& warning() const { return warning_; }
 
-  // For sentences, too.
+  // Returns "path()/name", the path of a file in the directory, for use in messages.
   std::string path_of(std::string_view name) const;
-  // Without symbolic links, for SQLite.
+  // Returns the absolute path of the file `name`, with the symbolic links in the directory's path
+  // resolved. Use it to open a Database, which rejects paths with symbolic links.
   std::string real_path_of(std::string_view name) const;
 
+  // Returns true if a file, subdirectory or symbolic link called `name` exists.
   virtual bool contains(const std::string& name) const;
+  // Returns the size of the file `name` in bytes, or 0 if it does not exist or cannot be examined.
   virtual std::size_t file_size(const std::string& name) const;
-  // Nothing when there is no such file. At most `bytes_max` bytes are read.
+  // Returns the contents of the file `name`, cut off after `bytes_max` bytes, or nullopt if the
+  // file does not exist. Throws StoreError if the file cannot be read.
   virtual std::optional<std::string> read(const std::string& name, std::size_t bytes_max) const;
 
-  // All of these are durable on return.
+  // Creates the empty file `name`; durable on return. Throws StoreError if the file already exists.
   virtual void create_empty(const std::string& name);
+  // Atomically creates or replaces the file `name` with the contents `bytes`, by writing "NAME.new"
+  // and renaming it. Durable on return.
   virtual void replace(const std::string& name, std::string_view bytes);
+  // Renames the file `from` to `to`, replacing any existing file of that name. Durable on return.
   virtual void rename(const std::string& from, const std::string& to);
+  // Deletes the file `name` if it exists. Durable on return.
   virtual void remove(const std::string& name);
 
  protected:
+  // Selects the constructor that does not touch the file system.
   struct InMemoryTag {};
 
-  // Of files that are not in a file system.
+  // For test subclasses that keep their files in memory and override all file operations. Opens and
+  // locks nothing.
   DataDirectory(InMemoryTag, std::string path) : path_(path), real_path_(std::move(path)) {}
 
  private:
   void open_or_create();
   void acquire_lock();
   void restrict_permissions();
+  // Returns true if the directory holds a node's data, or no files unrelated to graftd.
   bool is_empty_or_initialized() const;
+  // Opens a file without following a symbolic link. On failure, returns an invalid descriptor and
+  // leaves errno set.
   FileDescriptor open_file(const std::string& name, int flags) const;
   void sync_directory();
 
@@ -84,26 +136,30 @@ class DataDirectory {
   FileDescriptor lock_;
 };
 
-// The node cannot start with this data directory. what() is one sentence for the user: what is
-// wrong, why, and what to do.
+// Thrown when the data directory or a file in it cannot be used, which at startup means that the
+// node cannot start. what() is a message for the operator: what is wrong, why, and what to do.
 class StoreError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
-// There was no space for what was to be written, and all is as before.
+// Thrown when a write fails because the disk or the quota is full. The existing data is unchanged,
+// so the write may be retried.
 class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;
 };
 
-// What was found wrong with stored data: "entry 7 does not match its checksum".
+// Thrown when stored data fails verification. what() names only the defect, for example "entry 7
+// does not match its checksum"; at startup it is wrapped in a StoreError that adds the file name
+// and advice.
 class CorruptionError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
-// A format of another graftd.
+// Thrown when a database has a format version that this version of graftd does not support. what()
+// is worded to follow the file name: "has format 3, but ...".
 class UnsupportedFormatError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;

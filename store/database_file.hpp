@@ -7,29 +7,34 @@
 #include <string>
 #include <string_view>
 
+// File-level operations that raft.db and state.db share: creation, checks and error reporting.
+
 namespace graftd::store {
 
-// What raft.db and state.db have in common as files: how one comes to be, and what is told of one
-// that cannot be read.
-
-// A database that is complete and durable, or none: it gets its name last.
+// Creates the database file `name` in `directory` and calls `initialize` to fill it. The database
+// is built under a temporary name and renamed last, so after a crash it is either complete or
+// absent. Durable on return. Throws StoreError.
 void create_database(DataDirectory& directory,
                      const std::string& name,
                      const std::function<void(Database&)>& initialize);
 
-// Whether a file that begins so is a database as graftd makes them. SQLite would take an empty one
-// for a new database.
+// Returns true if `header`, the first 100 bytes of a file, is the header of a SQLite database as
+// graftd creates them (4 KiB pages, WAL mode). Check this before opening a file, because SQLite
+// treats an empty file as a new database.
 bool has_valid_header(std::string_view header);
 
-// Calls `read`, and makes a StoreError of what is wrong; `refuse` throws the one for damage.
+// Runs `read`, which reads the database file `name`, and converts its storage exceptions into a
+// StoreError for the operator. If the error indicates corruption, calls `on_corruption` with a text
+// such as "is damaged: ..."; that callback must throw the StoreError itself.
 void with_read_errors_translated(
     const DataDirectory& directory,
     const std::string& name,
     const std::function<void()>& read,
     const std::function<void(const std::string& problem)>& on_corruption);
 
-// Of what is read already: SQLite's own look at all pages. LogDamage for a flaw where no row is:
-// the next write would find it.
+// Runs SQLite's quick_check and throws CorruptionError if the structure of any page is invalid.
+// Call it after the rows have been verified: it finds corruption outside the rows, which otherwise
+// only a later write would hit.
 void check_page_integrity(Database& database);
 
 }  // namespace graftd::store

@@ -16,11 +16,11 @@ namespace graftd::store {
 namespace {
 
 constexpr std::uintptr_t huge_page_bytes = 2 << 20;
-constexpr int default_pad_bytes = 128 << 10;  // mallopt(3)
+constexpr int default_pad_bytes = 128 << 10;  // The default of M_TOP_PAD; see mallopt(3).
 constexpr std::size_t pad_bytes_max = std::size_t{1} << 30;
-// Buffers of messages are smaller.
+// Larger than message buffers, so that they come from the heap and not from mmap.
 constexpr int mmap_threshold_bytes = 4 << 20;
-// Less than malloc maps by itself.
+// Below malloc's default mmap threshold, so that a block comes from the heap.
 constexpr std::size_t block_bytes = 64 << 10;
 constexpr std::size_t blocks_max = 64;
 
@@ -30,14 +30,15 @@ std::uintptr_t align_to_huge_page(std::uintptr_t address) {
   return (address + huge_page_bytes - 1) & ~(huge_page_bytes - 1);
 }
 
-// Refused where there are none: then it is as it would be without.
+// If the system has no huge pages, madvise fails harmlessly.
 void advise_huge_pages(std::uintptr_t from, std::uintptr_t to) {
   if (const std::uintptr_t first = align_to_huge_page(from); first < to) {
     madvise(reinterpret_cast<void*>(first), to - first, MADV_HUGEPAGE);
   }
 }
 
-// The heap grows, by the pad as well, when there is no room for a block in it any more.
+// Allocates blocks until malloc has to extend the heap, which it does by the request plus
+// M_TOP_PAD.
 void force_heap_growth() {
   const std::uintptr_t old_end = heap_end();
   std::vector<void*> blocks;

@@ -3,42 +3,52 @@
 #include <cstddef>
 #include <cstdint>
 
+// Tuning of glibc's malloc for a large in-memory state machine. Both classes do nothing with other
+// C libraries and in sanitizer builds.
+
 namespace graftd::store {
 
-// While it lives, the heap of this thread's arena has room for so many bytes, in huge pages where
-// the system gives them on request. A state of a million keys is two million small allocations;
-// first touching their 60,000 pages one by one takes longer than reading and checking the file.
-// What is not used of it costs address space alone, and goes back with the next large free().
+// Speeds up the loading of a large state machine by growing the malloc heap in advance and
+// requesting transparent huge pages for it. A million keys need two million small allocations, and
+// faulting in their 60,000 pages one by one takes longer than reading and verifying the file.
 //
-// For the main thread: other threads have arenas of another kind, where it does nothing. From then
-// on malloc does not move the size from which it maps blocks by themselves (mallopt(3)).
+// The reservation lasts for the lifetime of the object. Unused space costs only address space and
+// is released by the next large free(). Use this class on the main thread, because other threads
+// allocate from arenas that it does not affect. As a side effect, malloc permanently stops
+// adjusting its mmap threshold (see mallopt(3)).
 class HeapReservation {
  public:
+  // Grows the heap by about `bytes`, but at most 1 GiB.
   explicit HeapReservation(std::size_t bytes);
   ~HeapReservation();
   HeapReservation(const HeapReservation&) = delete;
   HeapReservation& operator=(const HeapReservation&) = delete;
 };
 
-// The heap of a program that gathers a large state while it runs. To find one of a million keys,
-// the tables of small pages cost more than what they lead to: from `large_bytes` on it grows in
-// steps, and in huge pages where the system gives them on request; what there was before, the
-// system makes huge in its own time. A small program stays as small as it is.
+// Moves the malloc heap to transparent huge pages once it has become large. With small pages, page
+// table lookups dominate the cost of finding one key among a million.
 //
-// For the main thread, which calls tend() each second or so; mallopt() as above.
+// After the heap has grown by `threshold_bytes`, it grows in steps of `step_bytes` and uses huge
+// pages where the kernel provides them on request; the kernel converts the existing pages in the
+// background. A small process is unaffected. Use this class on the main thread, and call update()
+// about once per second. It changes process-wide malloc settings (see mallopt(3)).
 class HugePageHeap {
  public:
+  // The heap growth since construction at which huge pages are enabled.
   static constexpr std::size_t threshold_bytes = 64 << 20;
+  // The amount by which the heap grows at a time once huge pages are enabled.
   static constexpr std::size_t step_bytes = 16 << 20;
 
+  // Records the current end of the heap, from which growth is measured.
   HugePageHeap();
 
+  // Requests huge pages for the heap if its size has changed since the last call and it has grown
+  // by `threshold_bytes` in total. Call it about once per second.
   void update();
 
  private:
-  // Addresses.
-  std::uintptr_t begin_ = 0;
-  std::uintptr_t end_ = 0;  // when it was looked at last
+  std::uintptr_t begin_ = 0;  // The address of the end of the heap at construction.
+  std::uintptr_t end_ = 0;    // The address of the end of the heap at the last update().
 };
 
 }  // namespace graftd::store

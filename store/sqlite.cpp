@@ -24,8 +24,8 @@ int last_errno(sqlite3_file* file) {
   return error;
 }
 
-// The system's error behind SQLite's. sqlite3_system_errno() forgets it for a failed COMMIT; the
-// files, raft.db and its WAL, remember.
+// Returns the errno value behind the last SQLite error, or 0. sqlite3_system_errno() loses it after
+// a failed COMMIT, but the file objects of the database and its WAL still have it.
 int system_errno(sqlite3* handle) {
   int error = sqlite3_system_errno(handle);
   for (int opcode : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
@@ -61,6 +61,8 @@ SqliteError make_error(sqlite3* handle, int code) {
 
 [[noreturn]] void throw_sqlite_error(sqlite3* handle, int code) { throw make_error(handle, code); }
 
+// Records the size of the WAL after each commit. Installing this hook also disables SQLite's
+// automatic checkpoints.
 int on_wal_commit(void* pages, sqlite3*, const char*, int count) {
   *static_cast<int*>(pages) = count;
   return SQLITE_OK;
@@ -99,8 +101,8 @@ Database::Database(const std::string& path, OpenMode mode, const char* vfs) {
   enable_option(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close");
   sqlite3_wal_hook(handle, on_wal_commit, wal_pages_.get());
   set_pragma("trusted_schema", "OFF", "0");
-  // Debian's SQLite overwrites what is deleted: each page that a compacted entry or an old value
-  // held would be written twice more, to the WAL and to the file.
+  // Debian's SQLite overwrites deleted data by default. Each page of a compacted entry or an old
+  // value would be written two more times, to the WAL and to the database file.
   set_pragma("secure_delete", "OFF", "0");
   set_pragma("cell_size_check", "ON", "1");
   set_pragma("mmap_size", "0", "0");
@@ -113,7 +115,7 @@ Database::Database(const std::string& path, OpenMode mode, const char* vfs) {
   }
   set_pragma("journal_mode", "WAL", "wal");
   set_pragma("synchronous", "FULL", "2");
-  // One large transaction makes a large WAL; the next one gives the space back.
+  // A large transaction enlarges the WAL. This limit shrinks the file again when the WAL restarts.
   set_pragma("journal_size_limit", journal_size_limit, journal_size_limit);
 }
 
@@ -201,14 +203,14 @@ bool Statement::step() {
   }
   if (code != SQLITE_DONE) {
     const SqliteError error = make_error(sqlite3_db_handle(handle_.get()), code);
-    reset();  // it may be run again
+    reset();  // Allows the statement to be executed again.
     throw SqliteError(error);
   }
   check(sqlite3_reset(handle_.get()));
   return false;
 }
 
-void Statement::run() { ensure(!step(), "a statement that is run gives no rows"); }
+void Statement::run() { ensure(!step(), "a statement passed to run() returns no rows"); }
 
 void Statement::reset() { sqlite3_reset(handle_.get()); }
 
@@ -235,7 +237,7 @@ void Statement::bind_one(int parameter, std::uint64_t value) {
 }
 
 void Statement::bind_one(int parameter, std::string_view value) {
-  // An empty view may point nowhere, which SQLite would take for NULL.
+  // An empty view may have a null pointer, which SQLite would bind as NULL.
   const char* bytes = value.empty() ? "" : value.data();
   check(sqlite3_bind_text64(
       handle_.get(), parameter, bytes, value.size(), SQLITE_STATIC, SQLITE_UTF8));

@@ -8,25 +8,31 @@
 #include <string>
 #include <string_view>
 
+// RAII wrappers for the SQLite C API. Their functions throw SqliteError on failure.
+
 struct sqlite3;
 struct sqlite3_stmt;
 
 namespace graftd::store {
 
-// What SQLite refused, in its words: "disk I/O error (SQLite 778), No space left on device".
+// Thrown when a SQLite call fails. what() combines SQLite's message with the operating system's,
+// for example "disk I/O error (SQLite 778), No space left on device".
 class SqliteError : public std::runtime_error {
  public:
+  // `code` is SQLite's extended result code, and `system_error` the underlying errno value or 0.
   SqliteError(int code, const std::string& message, int system_error = 0)
       : std::runtime_error(message), code_(code), system_error_(system_error) {}
 
-  // Extended result code.
+  // Returns SQLite's extended result code, such as SQLITE_IOERR_WRITE.
   int code() const { return code_; }
 
+  // Returns true if another connection or process has locked the database (SQLITE_BUSY).
   bool is_busy() const;
-  // The file is at fault, and not the disk or the system.
+  // Returns true if the contents of the file caused the error, and not the disk or the operating
+  // system. This includes the generic SQLITE_ERROR, which a missing table produces.
   bool is_corruption() const;
-  // A write was refused because the file system or the quota is full. Nothing had been synced yet,
-  // so nothing can have been dropped, and the transaction is undone.
+  // Returns true if a write failed because the file system or the quota is full. Such a write fails
+  // before the fsync and its transaction is rolled back, so it is safe to retry.
   bool is_no_space() const;
 
  private:
@@ -34,48 +40,60 @@ class SqliteError : public std::runtime_error {
   int system_error_;
 };
 
-// Binds as a blob; a plain string_view binds as text.
+// Marks bytes that Statement::bind() should bind as a BLOB. A plain string_view binds as TEXT.
 struct Blob {
   std::string_view bytes;
 };
 
-// A connection to a file in WAL mode that survives power loss at every commit and belongs to this
-// connection alone. The settings are read back: one that did not take effect is an error.
-// Used by one thread at a time.
+// An exclusive connection to a SQLite database in WAL mode. Every commit is fsynced and survives a
+// power failure. There are no automatic checkpoints, not even on close; the owner calls
+// checkpoint().
+//
+// Opening an existing database, reading it and closing it change neither the file nor its WAL, so a
+// database that turns out to be corrupt stays as it was found. Methods throw SqliteError on
+// failure. Only one thread at a time may use the connection.
 class Database {
  public:
-  // The file must exist, so that its mode is the caller's. Opening and reading change no byte of
-  // the file or of its WAL, and neither does closing: a database found damaged stays as it is.
+  // Whether the file to open holds an `existing` database, or is an empty file in which to `create`
+  // one. A new database is set up for incremental vacuum, so that it can shrink later.
   enum class OpenMode : std::uint8_t { existing, create };
 
-  // `fresh`: of an empty file, which will be able to give space back. `vfs`: SQLite's name of
-  // another way to the files than the default one.
+  // Opens the file at `path`, which must exist even with OpenMode::create, so that the caller
+  // controls its permissions. `path` must not contain symbolic links. `vfs` is the name of a
+  // registered SQLite VFS, or null for the default. Throws SqliteError, also if a setting does not
+  // take effect.
   explicit Database(const std::string& path,
                     OpenMode mode = OpenMode::existing,
                     const char* vfs = nullptr);
 
-  // Statements without parameters and results.
+  // Executes one or more SQL statements without parameters and discards any result rows.
   void execute(const std::string& sql);
-  // The only column of the only row.
+  // Runs the query `sql` and returns the first column of its first row as text, or an empty string
+  // if there is no row.
   std::string query_text(const std::string& sql);
+  // Runs the query `sql` and returns the first column of its first row as an integer, or 0 if there
+  // is no row.
   std::int64_t query_integer(const std::string& sql);
 
-  // Pages in the WAL after the last commit of this connection.
+  // Returns the number of pages in the WAL as of this connection's last commit. Returns 0 before
+  // the first commit and after a checkpoint.
   int wal_pages() const { return *wal_pages_; }
 
-  // Copies the WAL into the file and syncs it; the next commit starts the WAL anew. SQLite would
-  // do so by itself every 1,000 pages, but would swallow a failed sync and try again.
+  // Copies the WAL into the database file and fsyncs it; the next commit overwrites the WAL from
+  // its beginning. SQLite's automatic checkpoints are disabled, because they ignore a failed fsync
+  // and retry.
   void checkpoint();
-  // The same, and leaves the WAL empty.
+  // Copies the WAL into the database file, fsyncs it, and truncates the WAL to zero bytes.
   void checkpoint_and_truncate_wal();
 
-  // SQLite's own look at all pages: the first flaw in their structure, or nothing. It knows nothing
-  // of what is in the rows.
+  // Checks the structure of all pages with PRAGMA quick_check. Returns a description of the first
+  // problem, or nullopt if there is none. It does not detect altered row contents.
   std::optional<std::string> quick_check();
 
-  // Rows that the last statement has changed.
+  // Returns the number of rows that the most recent INSERT, UPDATE or DELETE changed.
   std::int64_t changes() const;
 
+  // Returns the underlying SQLite connection, which this object continues to own.
   sqlite3* handle() const { return handle_.get(); }
 
  private:
@@ -84,25 +102,32 @@ class Database {
   };
 
   void enable_option(int option, const char* name);
+  // Sets a pragma and throws SqliteError unless reading it back yields `expected`.
   void set_pragma(const char* pragma, const char* value, std::string_view expected);
   void checkpoint_in_mode(int mode);
 
+  // On the heap so that the pointer that SQLite's WAL hook holds survives a move.
   std::unique_ptr<int> wal_pages_ = std::make_unique<int>(0);
   std::unique_ptr<sqlite3, Close> handle_;
 };
 
-// A prepared statement. What is bound must live until the run is over.
+// A reusable prepared SQL statement. Call bind(), then step() or run(). Strings and blobs are bound
+// without being copied, so they must stay valid until the execution has finished. Methods throw
+// SqliteError on failure.
 class Statement {
  public:
+  // Compiles `sql`, which must be a single statement. `database` must outlive this object.
   Statement(Database& database, std::string_view sql);
 
-  // From the first parameter on, each by its type.
+  // Binds `values` to the statement's parameters in order and returns *this. A uint64_t binds as
+  // INTEGER, a string_view as TEXT, a Blob as BLOB, and an optional string as TEXT or NULL.
   template <class... Values>
   Statement& bind(const Values&... values) {
     return bind_row(0, values...);
   }
 
-  // The same for one of several rows of as many parameters, counted from 0.
+  // Binds `values` to the parameters of one row of a multi-row INSERT and returns *this. `row`
+  // counts from 0, and every row must have as many parameters as there are `values`.
   template <class... Values>
   Statement& bind_row(std::size_t row, const Values&... values) {
     auto parameter = static_cast<int>(row * sizeof...(values));
@@ -110,16 +135,23 @@ class Statement {
     return *this;
   }
 
-  // True: a row is there to be read. False: it is over, and ready for another run.
+  // Advances to the next result row and returns true if there is one. Otherwise returns false and
+  // resets the statement, so that it can be executed again.
   bool step();
-  // For statements without rows.
+  // Executes the statement to completion and resets it. Requires: the statement returns no rows.
   void run();
-  // Ends a run early.
+  // Abandons the remaining result rows, so that the statement can be executed again.
   void reset();
 
+  // Returns `column` (counted from 0) of the current row as an unsigned integer; 0 for NULL.
   std::uint64_t integer(int column) const;
+  // Returns `column` (counted from 0) of the current row as text; empty for NULL. The view is valid
+  // until the next step() or reset().
   std::string_view text(int column) const;
+  // Returns `column` (counted from 0) of the current row as bytes; empty for NULL. The view is
+  // valid until the next step() or reset().
   std::string_view blob(int column) const;
+  // Returns true if `column` (counted from 0) of the current row is NULL.
   bool is_null(int column) const;
 
  private:
@@ -127,7 +159,7 @@ class Statement {
     void operator()(sqlite3_stmt* handle) const;
   };
 
-  // 64-bit numbers keep their bits: SQLite knows signed ones only.
+  // SQLite has only signed integers, so `value` is stored as the int64 with the same bits.
   void bind_one(int parameter, std::uint64_t value);
   void bind_one(int parameter, std::string_view value);
   void bind_one(int parameter, Blob value);
@@ -137,14 +169,16 @@ class Statement {
   std::unique_ptr<sqlite3_stmt, Finalize> handle_;
 };
 
-// Rolled back unless committed.
+// A scoped SQLite write transaction. The destructor rolls it back unless commit() has succeeded.
 class Transaction {
  public:
+  // Begins the transaction. `database` must outlive this object and have no open transaction.
   explicit Transaction(Database& database);
   ~Transaction();
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
+  // Commits the transaction; durable on return. Throws SqliteError on failure.
   void commit();
 
  private:

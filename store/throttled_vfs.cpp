@@ -16,7 +16,8 @@ namespace {
 using std::chrono::nanoseconds;
 using std::chrono::steady_clock;
 
-// Of this thread, while it is unhurried. SQLite hands no word to a VFS with what it writes.
+// Nonzero only within a ScopedThrottle. It is thread-local because SQLite passes no context from
+// the caller to a VFS.
 thread_local nanoseconds sleep_budget_left{};
 
 class ThrottledFile : public FileShim {
@@ -60,7 +61,7 @@ class ThrottledFile : public FileShim {
   }
 
   std::int64_t unsynced_bytes_ = 0;
-  std::int64_t written_bytes_ = 0;  // since SQLite itself has synced it
+  std::int64_t written_bytes_ = 0;  // Since the last sync that SQLite itself requested.
 };
 
 }  // namespace

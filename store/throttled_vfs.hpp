@@ -4,32 +4,39 @@
 
 namespace graftd::store {
 
-// The name of a VFS of SQLite: the files of the default one, but what is written to a file is
-// synced each `paced_bytes`, and not all of it at the end; a large write in larger steps.
+// Returns the name of a SQLite VFS that wraps the default one and fsyncs a file after every
+// `sync_step_bytes` written, instead of only at the end. The step grows during a very large write.
+// Pass the name to the Database constructor. The first call registers the VFS.
 //
-// A large write in the background would fill the disk's queue for as long as its sync takes, and
-// each sync of the log, on which clients wait, would stand behind it. In steps it stands behind
-// one of them at most. To sync more often than SQLite asks for is always safe; a sync that fails
-// fails the write.
+// One large fsync of a snapshot would fill the disk's queue and delay the fsyncs of the Raft log,
+// for which clients wait. With small steps, the log waits for one step at most. Additional fsyncs
+// are always safe; if one fails, the write fails.
 const char* throttled_vfs();
 
+// The number of bytes after which the throttled VFS fsyncs a file, unless the write is very large.
 constexpr int sync_step_bytes = 64 * 1024;
-// Small steps take several times as long for the same bytes. Who is behind has much to write, and
-// must catch up: the log waits for it, and is full some day.
+// The most bytes that the throttled VFS writes between two fsyncs. The step grows toward this limit
+// once a write exceeds 4 MiB. Small steps are several times slower, so a node with a large backlog
+// would otherwise fall behind until its Raft log is full.
 constexpr int sync_step_bytes_max = 1024 * 1024;
 
-// While one lives, its thread rests after each step, `rest_factor` times as long as the step's sync
-// took: what waits for the disk has it to itself for most of the time. All rests together are
-// `at_most`, so that a write of everything, or a stop that waits for one, is not much longer.
+// Slows down the current thread's writes through throttled_vfs() for the lifetime of the object.
+// After each intermediate fsync, the thread sleeps `sleep_factor` times as long as that fsync took,
+// which leaves the disk to the Raft log most of the time. Instances must not be nested.
 class ScopedThrottle {
  public:
+  // `sleep_budget` limits the total time slept, so that a very large write, or a shutdown that
+  // waits for it, is not delayed much. Once the budget is used up, writes continue without pauses.
   explicit ScopedThrottle(std::chrono::nanoseconds sleep_budget = std::chrono::seconds(1));
   ~ScopedThrottle();
   ScopedThrottle(const ScopedThrottle&) = delete;
   ScopedThrottle& operator=(const ScopedThrottle&) = delete;
 
+  // Returns how much of the sleep budget has been used. Call it on the thread that created the
+  // object.
   std::chrono::nanoseconds time_slept() const;
 
+  // The ratio of each sleep to the duration of the fsync before it.
   static constexpr int sleep_factor = 2;
 
  private:

@@ -11,7 +11,7 @@ namespace graftd::store {
 
 namespace {
 
-// How large the real file is depends on the VFS that is the default when it is opened.
+// The shim of one open file and the underlying sqlite3_file, whose size depends on the wrapped VFS.
 struct ShimState {
   std::vector<std::max_align_t> real_file_storage;
   std::unique_ptr<FileShim> shim;
@@ -19,7 +19,7 @@ struct ShimState {
   sqlite3_file* real() { return reinterpret_cast<sqlite3_file*>(real_file_storage.data()); }
 };
 
-// What SQLite allocates.
+// The file object that SQLite allocates for the shim VFS.
 struct ShimmedFile {
   sqlite3_file base;
   ShimState* state;
@@ -27,7 +27,7 @@ struct ShimmedFile {
 
 ShimState& shim_state(sqlite3_file* base) { return *reinterpret_cast<ShimmedFile*>(base)->state; }
 
-// A method that the real file does as it is.
+// Forwards one of the sqlite3_io_methods to the underlying file.
 template <auto Method>
 struct Forward;
 
@@ -62,7 +62,8 @@ int write_file(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 of
       {static_cast<const char*>(bytes), static_cast<std::size_t>(size)}, offset);
 }
 
-// Version 1: without shared memory and mapped files, which a connection of its own does not use.
+// Version 1 of the interface lacks shared memory and mmap, which an exclusive connection does not
+// use.
 constexpr sqlite3_io_methods make_methods() {
   using Io = sqlite3_io_methods;
   sqlite3_io_methods io_methods = {};
@@ -84,7 +85,8 @@ constexpr sqlite3_io_methods make_methods() {
 
 constexpr sqlite3_io_methods methods = make_methods();
 
-// What SQLite knows is the first member. All that it does not do itself it has from the real one.
+// `base` must be the first member, because SQLite passes a pointer to it. It is a copy of the
+// wrapped VFS, so it inherits every method except xOpen.
 struct ShimVfs {
   sqlite3_vfs base;
   sqlite3_vfs* real;
@@ -101,14 +103,15 @@ int open_file(
   state->shim = vfs.factory(*state->real());
   auto* file = new (out_file) ShimmedFile{};
   const int code = vfs.real->xOpen(vfs.real, name, state->real(), flags, out_flags);
-  if (state->real()->pMethods != nullptr) {  // then SQLite closes it, whatever the code is
+  // If pMethods is set, the file must be closed even if xOpen has failed.
+  if (state->real()->pMethods != nullptr) {
     *file = {{&methods}, state.release()};
   }
   return code;
 }
 
 const char* register_vfs(sqlite3_vfs* real, const std::string& name, FileShimFactory factory) {
-  auto* vfs = new ShimVfs{*real, real, name, factory};  // SQLite keeps it for good
+  auto* vfs = new ShimVfs{*real, real, name, factory};  // Never freed: it stays registered.
   vfs->base.pNext = nullptr;
   vfs->base.zName = vfs->name.c_str();
   vfs->base.szOsFile = sizeof(ShimmedFile);

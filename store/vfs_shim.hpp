@@ -9,26 +9,37 @@ struct sqlite3_file;
 
 namespace graftd::store {
 
-// What stands between SQLite and one of its files, and decides when bytes are written and synced.
-// Only SQLite calls it, and gets its own codes back.
+// Intercepts the writes and syncs of one file that SQLite has opened. A subclass overrides the
+// methods to change when bytes are written and fsynced, and is installed with register_shim_vfs().
+// Only SQLite calls the methods, and they return SQLite result codes.
 class FileShim {
  public:
+  // `real` is the underlying file of the default VFS. It outlives the shim, but is not open yet.
   explicit FileShim(sqlite3_file& real) : real_(real) {}
 
   virtual ~FileShim() = default;
 
+  // Writes `bytes` at byte `offset` of the file and returns a SQLite result code. The default
+  // implementation writes directly to the underlying file.
   virtual int write(std::string_view bytes, std::int64_t offset);
+  // Fsyncs the underlying file and returns a SQLite result code. `flags` are SQLITE_SYNC_* flags.
   virtual int sync(int flags);
-  // Before the file is read, measured, cut, synced or closed; if this fails, so does that.
+  // Writes any data that the shim has buffered; by default there is none. Called before the file is
+  // read, truncated, synced or closed, or its size is queried. An error code fails that operation
+  // too.
   virtual int flush();
 
  private:
   sqlite3_file& real_;
 };
 
+// Creates the FileShim for a file that SQLite is about to open. `real` is the underlying file.
 using FileShimFactory = std::unique_ptr<FileShim> (*)(sqlite3_file& real);
 
-// The name of a VFS of SQLite: the files of the default one, each behind a layer of this `kind`.
+// Registers a SQLite VFS that opens files through the current default VFS and wraps each in a shim
+// from `factory`. Returns the VFS's name, which stays valid until the process exits. `kind`
+// identifies the type of shim: a repeated call with the same `kind` and default VFS returns the
+// existing VFS.
 const char* register_shim_vfs(const std::string& kind, FileShimFactory factory);
 
 }  // namespace graftd::store

@@ -94,7 +94,7 @@ std::string zlib_compress(std::string_view bytes) {
                                reinterpret_cast<const Bytef*>(bytes.data()),
                                bytes.size(),
                                Z_BEST_SPEED);
-  ensure(result == Z_OK, "bytes are packed unless there is no memory");
+  ensure(result == Z_OK, "zlib compression succeeds unless memory is exhausted");
   compressed.resize(size);
   compressed.shrink_to_fit();
   return compressed;
@@ -107,7 +107,8 @@ std::string zlib_decompress(std::string_view compressed, std::size_t size) {
                                 &actual_size,
                                 reinterpret_cast<const Bytef*>(compressed.data()),
                                 compressed.size());
-  ensure(result == Z_OK && actual_size == size, "what was packed here is unpacked here");
+  ensure(result == Z_OK && actual_size == size,
+         "data from zlib_compress() decompresses to its original size");
   return bytes;
 }
 

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <variant>
 
+// Compression and decompression in the gzip and zlib formats, with limits for untrusted input.
+
 struct z_stream_s;
 
 namespace graftd::viz {
@@ -16,6 +18,7 @@ namespace graftd::viz {
 // Decompresses one or more concatenated streams that arrive in pieces of any size.
 class Inflater {
  public:
+  // The container format around the DEFLATE data.
   enum class Format : std::uint8_t {
     gzip,  // RFC 1952
     zlib,  // RFC 1950
@@ -24,6 +27,8 @@ class Inflater {
   // Receives decompressed bytes, which are valid only during the call. Returns false to abort.
   using Sink = std::function<bool(std::string_view bytes)>;
 
+  // Creates a decompressor for `format`. If zlib cannot be initialized, every write() returns
+  // false.
   explicit Inflater(Format format);
   ~Inflater();
   Inflater(const Inflater&) = delete;
@@ -43,32 +48,40 @@ class Inflater {
   bool at_end_ = false;
 };
 
-// Whether a body begins as a gzip member does.
+// Returns true if `body` starts with the gzip magic bytes 0x1f 0x8b.
 bool looks_like_gzip(std::string_view body);
 
-// What so many packed bytes of events may become. They are packed to a tenth or a thirtieth; what
-// grows more was made to do harm, but for a little that does none.
+// Returns the largest decompressed size to accept for `compressed_bytes` of untrusted input: 100
+// times the input plus 1 MiB. Real events compress by a factor of 10 to 30, so a larger result is
+// taken for a decompression bomb. The extra MiB admits small inputs, which are harmless at any
+// ratio.
 constexpr std::size_t decompressed_bytes_max(std::size_t compressed_bytes) {
   constexpr std::size_t ratio_max = 100;
   constexpr std::size_t allowance_bytes = 1 << 20;
   return allowance_bytes + ratio_max * compressed_bytes;
 }
 
+// The reason why decompress_gzip() failed.
 enum class GzipError : std::uint8_t {
-  corrupt,    // or cut off
-  too_large,  // it holds more than `bytes_max`; the rest was not looked at
+  corrupt,    // The input is not valid gzip data or is truncated.
+  too_large,  // The output exceeds `bytes_max`. The remaining input was not checked.
 };
 
-// One or more gzip members.
+// Decompresses `body`, which holds one or more concatenated gzip members (RFC 1952). Returns the
+// output, or an error if the input is corrupt or the output would exceed `bytes_max` bytes.
 std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std::size_t bytes_max);
-// Nothing when they are bad.
+// Decompresses the gzip data in `body`. Returns nullopt if the data is corrupt or truncated, or if
+// the output would exceed `bytes_max` bytes. Use decompress_gzip() to distinguish these cases.
 std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max);
-// The same for zlib's own format (RFC 1950).
+// Decompresses the zlib data (RFC 1950) in `body`. Returns nullopt if the data is corrupt or
+// truncated, or if the output would exceed `bytes_max` bytes.
 std::optional<std::string> inflate_zlib(std::string_view body, std::size_t bytes_max);
 
-// For memory of our own: quick rather than small, and what was packed is unpacked again.
+// Compresses `bytes` into the zlib format, favoring speed over size. Intended for data that vizor
+// keeps in memory and later restores with zlib_decompress().
 std::string zlib_compress(std::string_view bytes);
-// `size`: of what was packed.
+// Restores data that zlib_compress() produced. `size` is the exact length of the original in bytes.
+// Not for untrusted input: corrupt data or a wrong size fails an ensure().
 std::string zlib_decompress(std::string_view compressed, std::size_t size);
 
 }  // namespace graftd::viz

@@ -12,6 +12,7 @@ namespace {
 
 namespace json = boost::json;
 
+// Boost.JSON reports invalid UTF-8 as a general syntax error.
 bool may_be_utf8_error(const json::error_code& error) { return error == json::error::syntax; }
 
 }  // namespace

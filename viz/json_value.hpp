@@ -10,39 +10,72 @@
 #include <string>
 #include <string_view>
 
-// Helpers for reading untrusted JSON, which never throw on unexpected types, and for building JSON.
+// vizor is graftd's observability server and log analyzer. It receives the events of graftd nodes
+// and the logs of other Raft systems, checks them against Raft's invariants, and presents them in a
+// web UI. The code is split into these modules:
+//
+//   sources/    collects input from files, Docker and the Beats protocol
+//   ingest/     parses request bodies and lines into events
+//   logformat/  splits log lines and parses their envelopes, fields and times
+//   explain/    analyzes the logs of etcd, hashicorp/raft and graftd
+//   eventlog/   orders and stores events, and tracks the state of the cluster
+//   check/      checks safety invariants and linearizability
+//   timeline/   groups events into incidents and describes them in English
+//   compare/    compares recordings
+//   server/     serves the HTTP API and the web UI (ui/)
+//
+// The files directly in viz/ are utilities that these modules share: gzip.hpp (decompression),
+// scanner.hpp (parsing of log messages), timestamp.hpp (dates and times), log_notice.hpp (vizor's
+// own log) and this file. The parsers among them accept untrusted input and report malformed data
+// through their return values.
+//
+// This file has helpers for reading untrusted JSON, which never throw on unexpected types, and for
+// building JSON. Returned pointers and string views point into the JSON object that was passed in.
 
 namespace graftd::viz {
 
+// The maximum nesting depth of arrays and objects that parse_json() accepts.
 inline constexpr std::size_t json_depth_max = 32;
 
-// Invalid UTF-8 becomes U+FFFD first. Nothing when it is not one JSON value, or nested too deeply.
-// The value must not outlive `storage`.
+// Parses `text` as one JSON value, replacing invalid UTF-8 with U+FFFD. Returns nullopt if the text
+// is not exactly one JSON value or is nested deeper than json_depth_max. The result is allocated
+// from `storage` and must not outlive that memory resource.
 std::optional<boost::json::value> parse_json(std::string_view text,
                                              boost::json::storage_ptr storage);
 
-// Null when `name` is missing.
+// Returns the field `name` of `object`, or null if there is no such field.
 const boost::json::value* find_field(const boost::json::object& object, std::string_view name);
-// The first of "a.b" as an object in an object and as a key with a dot in it.
+// Returns the field at a dotted `path`, or null if there is none. "a.b" matches both {"a.b": 1} and
+// {"a": {"b": 1}}; the key that contains the dot takes precedence.
 const boost::json::value* find_path(const boost::json::object& object, std::string_view path);
+// Returns the field `name` of `object`, or null if the field is missing or is not an object.
 const boost::json::object* find_object(const boost::json::object& object, std::string_view name);
+// Returns the field `name` of `object`, or null if the field is missing or is not an array.
 const boost::json::array* find_array(const boost::json::object& object, std::string_view name);
 
-// Empty when it is no string.
+// Returns the field `name` of `object`, or an empty view if the field is missing or is not a
+// string.
 std::string_view get_string(const boost::json::object& object, std::string_view name);
-// Nothing when it is no whole number from 0.
+// Returns `value` as a non-negative integer, or nullopt if `value` is null or is not such a number.
+// Accepts a floating-point number that has no fraction and is at most 2^53.
 std::optional<std::uint64_t> get_uint(const boost::json::value* value);
+// Returns the field `name` of `object`, or nullopt if the field is missing or is not a non-negative
+// integer.
 std::optional<std::uint64_t> get_uint(const boost::json::object& object, std::string_view name);
+// Returns true if `object` has a field `name` with the JSON value true. Returns false if the field
+// is missing or has another type.
 bool get_bool(const boost::json::object& object, std::string_view name);
 
-// Strings as they are, numbers and booleans as text, anything else empty.
+// Returns a JSON string without quotes, and a number or boolean as its JSON text. Returns an empty
+// string for a null pointer, a JSON null, an array or an object.
 std::string scalar_to_string(const boost::json::value* value);
 
-// Boost.JSON serializes invalid UTF-8 unchanged, and a browser closes a WebSocket that delivers it.
-// Pass all text from logs and requests through these functions, which replace invalid bytes with
-// U+FFFD.
+// Returns `text` as a JSON string, with invalid UTF-8 replaced by U+FFFD. Use it for all text from
+// logs and requests: Boost.JSON serializes invalid UTF-8 unchanged, and a browser closes a
+// WebSocket that delivers it.
 boost::json::value string_value(std::string_view text);
-// Returns null if `text` is empty.
+// Returns `text` as a JSON string with invalid UTF-8 replaced by U+FFFD, or a JSON null if `text`
+// is empty.
 boost::json::value string_or_null(std::string_view text);
 
 // Returns an array of `convert(item)` for each of `items`.

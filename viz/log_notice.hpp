@@ -13,6 +13,7 @@ namespace graftd::viz {
 struct LogNotice {
   enum class Level : std::uint8_t { info, warn, error };
 
+  // A key-value pair that is appended to the log line, such as `port=8080`.
   struct Field {
     Field(std::string name, std::string text) : key(std::move(name)), value(std::move(text)) {}
 
@@ -21,26 +22,30 @@ struct LogNotice {
 
     std::string key;
     std::string value;
-    bool is_number = false;
+    bool is_number = false;  // True if `value` is a decimal number rather than text.
   };
 
+  // Returns a notice of level info with a constant `message` and the fields `values`.
   static LogNotice info(std::string message, std::vector<Field> values = {}) {
     return {Level::info, std::move(message), std::move(values)};
   }
 
+  // Returns a notice of level warn with a constant `message` and the fields `values`.
   static LogNotice warning(std::string message, std::vector<Field> values = {}) {
     return {Level::warn, std::move(message), std::move(values)};
   }
 
+  // Returns a notice of level error with a constant `message` and the fields `values`.
   static LogNotice error(std::string message, std::vector<Field> values = {}) {
     return {Level::error, std::move(message), std::move(values)};
   }
 
   Level level = Level::info;
-  std::string text;
+  std::string text;  // The constant message.
   std::vector<Field> fields;
 };
 
+// A callback that writes one line to vizor's own log.
 using NoticeLogger = std::function<void(const LogNotice&)>;
 
 }  // namespace graftd::viz

@@ -39,7 +39,8 @@ std::optional<std::int64_t> parse_epoch_digits(std::string_view text) {
   }
 }
 
-// Returns the number that the `count` characters at `at` form, or -1 unless all of them are digits.
+// Returns the number that the `count` characters at `pos` form, or -1 unless all of them are
+// digits.
 int digits_at(std::string_view text, std::size_t pos, std::size_t count) {
   if (pos + count > text.size()) {
     return -1;

@@ -5,8 +5,11 @@
 #include <optional>
 #include <string_view>
 
+// Parsers for the dates, times and numeric timestamps that occur in logs and events.
+
 namespace graftd::viz {
 
+// A clock time parsed from text such as "21:18:06.123", with the precision to which it was written.
 struct TimeOfDay {
   std::chrono::nanoseconds since_midnight{};
   // The value of the last digit: one second if the text has no fraction.
@@ -23,20 +26,24 @@ struct DateTime {
   std::chrono::nanoseconds since_epoch() const;
 };
 
-// The consume functions parse a prefix of `text` and remove it. If the prefix does not match, they
-// return nullopt and leave `text` unchanged.
-
-// Parses "21:18:06" and an optional fraction after '.' or ','. Digits after the ninth are ignored.
+// Parses a time such as "21:18:06", with an optional fraction after '.' or ',', and removes it from
+// the front of `text`. Digits after the ninth are ignored. Returns nullopt and leaves `text`
+// unchanged if `text` does not start with a valid time.
 std::optional<TimeOfDay> consume_time_of_day(std::string_view& text);
 
-// Parses RFC 3339 and the variants found in logs: "2026-12-18" or "2026/12/18", 'T' or a space, a
+// Parses a date and time and removes them from the front of `text`. Returns nullopt and leaves
+// `text` unchanged if there is no match.
+//
+// Accepts RFC 3339 and the variants found in logs: "2026-12-18" or "2026/12/18", 'T' or a space, a
 // time of day, and optionally "Z", "+08:00" or "+0800" (or "+08" at the end of the text). The year
 // must be from 1700 to 2260, so that the time fits into 64 bits of nanoseconds.
 std::optional<DateTime> consume_date_time(std::string_view& text);
 
-// Nanoseconds since 1970. Digits only: 19 are nanoseconds, 16 micro-, 13 milliseconds, 10 seconds.
-// Else RFC 3339 with up to nine digits of fraction and "Z", "+08:00" or "+0800". Nothing for
-// anything else; times stay as integers, because a string does not sort and a double is not exact.
+// Parses all of `text` as a timestamp and returns nanoseconds since the Unix epoch, or nullopt if
+// the format is not recognized. The result is an integer because a double cannot hold it exactly.
+//
+// Accepts RFC 3339 with a zone ("Z", "+08:00" or "+0800"), or a plain number whose length gives the
+// unit: 10 digits are seconds, 13 milliseconds, 16 microseconds and 19 nanoseconds.
 std::optional<std::int64_t> parse_timestamp(std::string_view text);
 
 }  // namespace graftd::viz

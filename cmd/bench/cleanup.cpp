@@ -17,10 +17,11 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// So many deletes share a write to the disk.
+// Concurrent deletes let the server batch many of them into one disk write.
 constexpr std::size_t threads_max = 64;
 constexpr Duration delete_retry_delay = std::chrono::milliseconds(50);
 
+// Deletes keys from a shared list on several threads, each with its own blocking connection.
 class KeyDeleter {
  public:
   KeyDeleter(std::vector<std::uint64_t> keys,
@@ -43,7 +44,7 @@ class KeyDeleter {
  private:
   struct Task {
     std::uint64_t key = 0;
-    std::uint64_t operation_id = 0;  // as vizor knows it
+    std::uint64_t operation_id = 0;  // From OperationReporter; 0 if not reported.
   };
 
   void run_worker(std::size_t target) {
@@ -95,8 +96,8 @@ class KeyDeleter {
     }
   }
 
-  std::mutex mutex_;
-  std::vector<std::uint64_t> keys_;  // still to be deleted
+  std::mutex mutex_;                 // Guards keys_ and the calls to env_.reporter.
+  std::vector<std::uint64_t> keys_;  // The keys that remain to be deleted.
   const Options& options_;
   const Env& env_;
   Clock::time_point deadline_;

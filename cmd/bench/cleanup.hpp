@@ -8,8 +8,10 @@
 
 namespace graftd::bench {
 
-// Deletes the keys of these numbers, which a run has written, and tells world.events of it. What is
-// refused is asked again until all are gone or `longest` is over; returns how many are left.
+// Deletes the benchmark keys with the given numbers (see Result::written_keys), using up to 64
+// threads, and reports each delete to env.reporter if there is one. A failed delete is retried on
+// the next target. Blocks until all keys are deleted or `timeout` has passed, and returns the
+// number of keys that remain.
 std::size_t delete_keys(std::vector<std::uint64_t> keys,
                         const Options& options,
                         const Env& env,

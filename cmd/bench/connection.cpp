@@ -128,7 +128,7 @@ void Connection::fail(const error_code& ec, std::string_view error_class) {
   target_index_ = (target_index_ + 1) % targets_.size();
   const bool timed_out = std::exchange(timed_out_, false);
   if (ec == boost::asio::error::operation_aborted && !timed_out) {
-    return;  // the run is over
+    return;  // The benchmark is shutting down.
   }
   on_complete_(timed_out ? "timed out" : error_class);
 }

@@ -21,52 +21,67 @@
 
 namespace graftd::bench {
 
-// A server to load: where it is, and how it is called in a Host header.
+// A server to benchmark, with its resolved address.
 struct Target {
   boost::asio::ip::tcp::endpoint address;
-  std::string host_header;
-  std::string server_name{};  // without the port, as its certificate has it
+  std::string host_header;    // "host:port", for the HTTP Host header.
+  std::string server_name{};  // The host name, for TLS certificate verification.
 };
 
-// Throws std::runtime_error when a name cannot be resolved.
+// Resolves each endpoint to a Target with its first address, keeping the order. Blocks during the
+// lookups. Throws std::runtime_error if a name cannot be resolved.
 std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints);
 
-// One keep-alive connection with one request under way at a time. It connects when there is
-// something to send; after a failure it goes to the next target. Not to be moved while it works.
+// An asynchronous HTTP keep-alive connection with at most one request in flight. It connects on
+// demand, with TLS if the process has certificates, and switches to the next target after a
+// transport failure. Use it only on the event loop's thread, and do not move it while a request is
+// in flight.
 //
-// The load generator does not use the blocking HttpConnection, which would need a thread for each
-// connection and calls poll(2) at least twice for each request. That CPU time would be
-// taken from the server under test. This class has no HTTP code of its own: Beast reads the
-// response.
+// The load generator does not use the blocking http::Client, which would need a thread for each
+// connection and calls poll(2) at least twice for each request. That CPU time would be taken from
+// the server under test. This class has no HTTP code of its own: Beast reads the response.
 class Connection {
  public:
-  // Why there is no answer, as a class of errors: "refused", "timed out", "broken"; empty when
-  // there is one.
+  // Called when a request finishes. `failure` is empty if a response with any status arrived.
+  // Otherwise it is "refused" (the connect or TLS handshake failed), "timed out" or "broken" (a
+  // read or write failed).
   using CompletionHandler = std::function<void(std::string_view failure)>;
 
+  // Does not connect yet. The first request goes to targets[first_target % targets.size()].
+  // `targets` must not be empty and must outlive this object. `timeout` applies to each request and
+  // is enforced by check_deadline().
   Connection(boost::asio::io_context& loop,
              const std::vector<Target>& targets,
              std::size_t first_target,
              Duration timeout,
              CompletionHandler on_complete);
 
+  // Returns the Host header value of the server that the next request goes to.
   const std::string& host() const { return targets_[target_index_].host_header; }
 
-  // What `send` sends; to be written between two requests.
+  // Returns the buffer in which the caller places the complete HTTP request for send(). Do not
+  // modify it while a request is in flight.
   std::string& request() { return request_; }
 
+  // Starts sending the contents of request(), connecting first if necessary. The completion handler
+  // runs when the request finishes. Requires: no request is in flight.
   void send();
 
-  // Ends what has taken longer than the timeout. One look at all connections now and then costs
-  // less than a timer for each request.
+  // Aborts the request in flight if it has exceeded the timeout at `now`; the request then
+  // completes with "timed out". The owner must call this periodically, which is cheaper than a
+  // timer per request.
   void check_deadline(std::chrono::steady_clock::time_point now);
 
+  // Returns the HTTP status of the last response. Requires: the last request received a response.
   unsigned status() const { return parser_->get().result_int(); }
 
+  // Returns true if the last response has the header that graftd nodes add, and false if it came
+  // from a proxy or another server. Requires: the last request received a response.
   bool is_from_node() const {
     return parser_->get().find(http::served_by_header) != parser_->get().end();
   }
 
+  // Returns the body of the last response. Requires: the last request received a response.
   const std::string& body() const { return parser_->get().body(); }
 
  private:
@@ -75,6 +90,7 @@ class Connection {
   void write();
   void read();
   void on_response();
+  // Closes the socket, advances to the next target and reports the failure.
   void fail(const boost::system::error_code& ec, std::string_view error_class);
 
   const std::vector<Target>& targets_;
@@ -85,7 +101,7 @@ class Connection {
   http::Socket socket_;
   std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
   bool connected_ = false;
-  bool timed_out_ = false;  // closed by check_deadline()
+  bool timed_out_ = false;  // check_deadline() has closed the socket.
   std::string request_;
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::response_parser<boost::beast::http::string_body>> parser_;

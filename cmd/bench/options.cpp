@@ -16,7 +16,7 @@ constexpr std::int64_t keys_max = 1'000'000'000;
 constexpr std::int64_t value_bytes_max = 1 << 20;
 constexpr Duration duration_max = std::chrono::hours(24 * 7);
 
-// Returns a converter for durations from `min` to a week.
+// Returns a flag parser that accepts durations from `min` to one week.
 auto duration_parser(Duration min) {
   return [min](const std::string& flag, const std::string& text) {
     const Duration duration = cli::parse_duration_flag(flag, text);

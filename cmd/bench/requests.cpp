@@ -12,10 +12,10 @@
 namespace graftd::bench {
 namespace {
 
-// The exponent of YCSB (Cooper et al. 2010).
+// The Zipf exponent that YCSB uses (Cooper et al. 2010).
 constexpr double zipf_exponent = 0.99;
 
-// The integral of x^-skew from 1 to x, and its inverse.
+// Returns the integral of t^-zipf_exponent from 1 to x.
 double zipf_integral(double x) {
   return (std::pow(x, 1 - zipf_exponent) - 1) / (1 - zipf_exponent);
 }
@@ -26,7 +26,7 @@ double zipf_integral_inverse(double area) {
 
 double zipf_weight(double x) { return std::pow(x, -zipf_exponent); }
 
-// 0 <= result < 1.
+// Returns a uniformly distributed number in [0, 1).
 double random_fraction(Random& random) {
   constexpr int mantissa_bits = 53;
   return std::ldexp(static_cast<double>(random.next() >> (64 - mantissa_bits)), -mantissa_bits);
@@ -83,7 +83,8 @@ std::uint64_t KeyGenerator::next(Random& random) {
   return 0;
 }
 
-// Rejection-inversion (Hörmann and Derflinger 1996): nothing to prepare, however many keys.
+// Samples by rejection-inversion (Hörmann and Derflinger 1996), which needs no table and so works
+// for any number of keys.
 std::uint64_t KeyGenerator::zipf(Random& random) const {
   while (true) {
     const double area =

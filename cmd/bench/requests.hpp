@@ -9,11 +9,12 @@
 
 namespace graftd::bench {
 
-// Numbers of keys, 0 <= number < keys, as the options choose them.
+// Chooses the key of each benchmark request, as a number, following Options::distribution.
 class KeyGenerator {
  public:
   explicit KeyGenerator(const Options& options);
 
+  // Returns the next key number, in the range [0, Options::keys).
   std::uint64_t next(Random& random);
 
  private:
@@ -21,29 +22,35 @@ class KeyGenerator {
 
   KeyDistribution distribution_;
   std::uint64_t key_count_;
-  std::uint64_t sequence_ = 0;
+  std::uint64_t sequence_ = 0;  // The next position of the sequential distribution.
+  // The bounds of the area under the Zipf density from which zipf() samples.
   double integral_first_ = 0;
   double integral_last_ = 0;
 };
 
-// Makes the requests of a run, one after the other, as they go over the wire.
+// Generates the benchmark's reads and writes as serialized HTTP/1.1 requests. The sequence of keys,
+// values and request types is determined by the options, including their seed.
 class RequestGenerator {
  public:
-  // `local`: reads ask for what the node has.
+  // If `local` is true, reads are served from the receiving node's own state and may be stale;
+  // otherwise they are linearizable.
   RequestGenerator(const Options& options, bool local);
 
-  // Replaces `text` by a whole HTTP request to `host`; whether it reads. A session of its own has
-  // `session` as name and `sequence` as number; an empty one means none.
+  // Replaces `text` with the next complete HTTP request, with `host` as its Host header. Returns
+  // true for a read and false for a write. If `session` is not empty, a write to the graftd API
+  // carries the header "Idempotency-Key: session:sequence".
   bool encode_next(std::string& text,
                    std::string_view host,
                    std::string_view session,
                    std::uint64_t sequence);
 
-  // Of the last request. The value is what is to be written.
+  // Returns the key of the most recently generated request.
   const std::string& key() const { return key_; }
 
+  // Returns the number of the key of the most recently generated request.
   std::uint64_t key_number() const { return key_number_; }
 
+  // Returns the value that the most recently generated request writes; empty for a read.
   const std::string& value() const { return value_; }
 
  private:
@@ -54,7 +61,7 @@ class RequestGenerator {
   std::string token_;
   Random random_;
   KeyGenerator keys_;
-  std::string pool_;  // values are pieces of it
+  std::string pool_;  // Random text from which values are sliced.
   std::uint64_t key_number_ = 0;
   std::string key_;
   std::string target_;
@@ -62,13 +69,15 @@ class RequestGenerator {
   std::string body_;
 };
 
+// Returns the name of the benchmark key with this number, for example "bench-42".
 std::string key_name(std::uint64_t number);
 
-// Deletes the key of that number.
+// Returns the request that deletes the benchmark key with the number `key` through `api`.
 http::Request make_delete_request(Api api, std::uint64_t key);
 
-// What kind of error an answer is: "503 no_quorum", "504"; empty when it is none. A key that is not
-// there is none.
+// Returns the label under which a failed response is counted: the HTTP status, followed by the
+// error code from `body` if there is one, as in "503 no_quorum" or "504". Returns an empty string
+// for a success, which includes reading a key that does not exist.
 std::string classify_error(Api api, unsigned status, const std::string& body, bool is_read);
 
 }  // namespace graftd::bench

@@ -19,15 +19,15 @@ using boost::system::error_code;
 
 constexpr Duration error_backoff = std::chrono::milliseconds(5);
 
-// A connection with the request that it has under way.
+// A connection and the state of its request in flight.
 struct Worker {
   std::unique_ptr<Connection> connection;
   std::unique_ptr<boost::asio::steady_timer> backoff_timer;
-  std::string session;
-  std::uint64_t sequence = 0;
-  std::uint64_t operation_id = 0;  // as vizor knows the request; 0: not told
-  std::uint64_t key = 0;           // its number
-  Clock::time_point scheduled_at;
+  std::string session;             // Empty if sessions are disabled.
+  std::uint64_t sequence = 0;      // The sequence number of the session's last write.
+  std::uint64_t operation_id = 0;  // From OperationReporter; 0 if not reported.
+  std::uint64_t key = 0;           // The key's number.
+  Clock::time_point scheduled_at;  // Latency is measured from this time.
   bool is_read = false;
 };
 
@@ -89,6 +89,8 @@ class LoadGenerator {
     return begin_ + std::chrono::nanoseconds(request * 1'000'000'000 / options_.rate);
   }
 
+  // Sends the worker's next request if one is due. Otherwise parks the worker until one is, or
+  // retires it if the run is over.
   void schedule_next(Worker& worker) {
     const Clock::time_point now = Clock::now();
     if (all_sent(now)) {
@@ -163,6 +165,7 @@ class LoadGenerator {
     return classify_error(options_.api, connection.status(), connection.body(), worker.is_read);
   }
 
+  // Returns true if the failed request definitely did not change the store.
   static bool failed_without_effect(const Worker& worker, std::string_view transport_error) {
     const Connection& connection = *worker.connection;
     return transport_error.empty()
@@ -201,6 +204,8 @@ class LoadGenerator {
   }
 
   void record_result(const Worker& worker, const std::string& error) {
+    // Use the start of this event loop iteration, so that the time spent on other responses in the
+    // same iteration does not count as latency.
     const Clock::time_point now = std::max(loop_clock_.iteration_start(), worker.scheduled_at);
     result_.any_succeeded |= error.empty();
     if (worker.scheduled_at < measured_from_) {
@@ -224,7 +229,7 @@ class LoadGenerator {
   void schedule_progress(Clock::time_point at) {
     progress_timer_.expires_at(at);
     progress_timer_.async_wait([this, at](const error_code& ec) {
-      // Its time may have come just before it was cancelled.
+      // The timer may have expired just before it was canceled, in which case `ec` is not set.
       if (ec || finished_workers_ == workers_.size()) {
         return;
       }
@@ -287,14 +292,14 @@ class LoadGenerator {
   boost::asio::steady_timer deadline_timer_;
   boost::asio::signal_set signals_;
   std::vector<Worker> workers_;
-  std::vector<Worker*> idle_workers_;  // with a rate: wait for the next request to be due
-  std::size_t finished_workers_ = 0;   // have nothing more to do
+  std::vector<Worker*> idle_workers_;  // With a rate: waiting for the next scheduled request.
+  std::size_t finished_workers_ = 0;   // Workers that have no more requests to send.
   std::uint64_t sent_ = 0;
   Clock::time_point begin_;
   Clock::time_point measured_from_;
   Clock::time_point end_;
   Clock::time_point last_success_;
-  std::vector<bool> written_keys_;  // by the numbers of keys
+  std::vector<bool> written_keys_;  // Indexed by key number.
   Result result_;
 };
 

@@ -14,7 +14,8 @@
 #include <set>
 #include <sstream>
 
-// `graftd cert`: the folders that -certs takes.
+// `graftd cert`: creates, lists and renews the certificate directories that -certs takes. See
+// cert_directory.hpp for their layout.
 
 namespace graftd::cert {
 namespace {
@@ -46,7 +47,7 @@ int parse_days(const std::string& flag, const std::string& text) {
   return days;
 }
 
-// It is that of a folder, too.
+// Throws unless `name` is usable both as a certificate's common name and as a directory name.
 void validate_name(const std::string& name) {
   const auto is_allowed_char = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == '@';
@@ -62,7 +63,8 @@ void validate_name(const std::string& name) {
   }
 }
 
-// "node0=10.0.0.1,node0.example"
+// Parses an argument such as "node0=10.0.0.1,node0.example". The name itself and the loopback
+// addresses are always added to the hosts.
 tls::Subject parse_server_subject(const std::string& argument, tls::Subject::Kind kind) {
   const std::size_t equals = std::min(argument.find('='), argument.size());
   tls::Subject subject{.name = argument.substr(0, equals), .kind = kind};
@@ -112,7 +114,7 @@ std::vector<tls::Subject> parse_subjects(const Options& options) {
   return subjects;
 }
 
-// These return what is to be done next.
+// Runs one step of a CA rotation. Returns the instructions for the operator.
 std::string rotate_ca(const Options& options, const CertificateDirectory& directory) {
   const std::string& step = *options.ca_rotation_step;
   const std::string copy_hint =
@@ -139,6 +141,7 @@ std::string rotate_ca(const Options& options, const CertificateDirectory& direct
   return copy_hint + ", certificates from the old CA are rejected.\n";
 }
 
+// Runs the subcommand. Returns the instructions for the operator, which are empty for `show`.
 std::string execute(const Options& options, const CertificateDirectory& directory) {
   if (options.command == "show") {
     return "";
@@ -187,6 +190,8 @@ void print_certificates(const std::vector<tls::CertificateInfo>& certificates, b
   std::cout << (as_json ? "" : cli::format_table(rows));
 }
 
+// Prints a warning for each certificate that has expired or expires soon. Returns true if there was
+// one.
 bool warn_about_expiry(const std::vector<tls::CertificateInfo>& certificates) {
   bool has_warned = false;
   for (const tls::CertificateInfo& certificate : certificates) {
@@ -224,7 +229,8 @@ int run_cert(Options options, const cli::Invocation& invocation) {
 void add_cert_command(cli::Command& graftd) {
   const std::string example =
       "graftd cert new certs node0=10.0.0.1,node0.example node1=10.0.0.2 -client admin";
-  // The flags have no variables, because the environment must not decide who gets a certificate.
+  // The flags have no environment variables, because the environment must not decide who gets a
+  // certificate.
   cli::Command& cert = graftd.add_command(
       {.name = "cert",
        .operands = "COMMAND DIR ...",

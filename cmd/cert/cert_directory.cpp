@@ -28,7 +28,8 @@ std::string read_file(const fs::path& file) {
   return *std::move(text);
 }
 
-// A file keeps its owner: root may renew what a service has to read.
+// Atomically replaces `file` with `text`. When run as root, keeps the file's owner, because root
+// may renew files that a service has to read.
 void replace_file(const fs::path& file, const std::string& text) {
   std::error_code error;
   fs::create_directories(file.parent_path(), error);
@@ -91,7 +92,7 @@ void CertificateDirectory::renew(const std::vector<std::string>& names, int days
   }
 }
 
-// It needs no ca.key: that may be what was lost.
+// This step does not read ca.key, because a lost key is one reason to rotate the CA.
 void CertificateDirectory::trust_next_ca() const {
   const std::string ca_bundle = read_file(root_ / "ca.crt");
   if (fs::exists(root_ / "tls.crt")) {
@@ -165,7 +166,8 @@ tls::KeyPair CertificateDirectory::load_ca(const char* key_file) const {
   return {.certificate = certificate, .key = key};
 }
 
-// Whoever may write a folder must not get more by a renewal than a certificate of its name.
+// A renewal copies the subject from the existing tls.crt. The check keeps anyone who can write to a
+// subdirectory from obtaining a CA certificate or one for another name.
 void CertificateDirectory::issue(const std::string& name,
                                  const tls::Subject& subject,
                                  const tls::KeyPair& ca,

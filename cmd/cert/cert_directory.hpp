@@ -6,35 +6,62 @@
 #include <string>
 #include <vector>
 
+// A small certificate authority (CA) in a directory, managed by `graftd cert`.
+//
+// The operator creates one subdirectory for each node, server or client, copies it to that machine
+// and passes it to -certs. The CA's key stays in the top-level directory, away from the nodes.
+// cert.cpp implements the command line, and net/tls creates and parses the certificates.
+//
+// The CA of a running cluster is rotated in three steps. After each step, the operator copies all
+// subdirectories to their machines:
+//
+//   1. trust    creates a new CA and adds it to every ca.crt
+//   2. switch   reissues every certificate from the new CA
+//   3. retire   removes the old CA from every ca.crt
+//
+// Subdirectories from two consecutive steps accept each other's certificates, so the machines can
+// be updated one at a time. There is no revocation: a certificate is valid until it expires or its
+// CA is retired.
+
 namespace graftd::cert {
 
-// Has ca.crt alone: for clients that show a token.
+// The name of the subdirectory for clients that authenticate with a token. It contains only ca.crt.
 constexpr const char* token_client_directory = "anybody";
 
-// An authority and the folders of all whom it has certified:
+// A directory that holds a certificate authority (CA) and the certificates that it has issued:
 //
-//   ca.crt     the authorities that are trusted
-//   ca.key     of the one among them that signs
-//   next.key   of the one that will, between the first two steps of a change
-//   NAME/      ca.crt, tls.crt, tls.key
+//   ca.crt     the certificates of all trusted CAs
+//   ca.key     the key of the CA that signs
+//   next.key   the key of the next CA, between the first two steps of a CA rotation
+//   NAME/      ca.crt, tls.crt and tls.key for one node, server or client
 //
-// Each file is replaced as a whole, and what was interrupted can be done again. All of it throws
-// std::runtime_error with a sentence.
+// Each file is replaced atomically, and an interrupted operation can be repeated. All methods throw
+// std::runtime_error with a message for the operator.
 class CertificateDirectory {
  public:
+  // Does not access `root`, which need not exist until add() creates it.
   explicit CertificateDirectory(std::filesystem::path root) : root_(std::move(root)) {}
 
-  // Makes the authority if there is none. Refuses names that have a certificate.
+  // Creates a subdirectory with a key and a certificate, valid for `days` days, for each subject.
+  // First creates the CA if there is none. Throws without writing anything if a subject already has
+  // a certificate.
   void add(const std::vector<tls::Subject>& subjects, int days) const;
-  // New keys and certificates that say the same; no names: all.
+  // Issues a new key and certificate, valid for `days` days, with the same subject and hosts, for
+  // each subdirectory in `names`, or for all if `names` is empty.
   void renew(const std::vector<std::string>& names, int days) const;
 
-  // The steps to a new authority. Folders of two neighbouring steps take each other.
+  // Step 1 of a CA rotation: creates a new CA, stores its key in next.key and adds its certificate
+  // to every ca.crt. If the new CA already exists, only rewrites the ca.crt files.
   void trust_next_ca() const;
+  // Step 2 of a CA rotation: reissues every certificate from the new CA, valid for `days` days, and
+  // makes that CA the signer. Throws unless trust_next_ca() has run.
   void switch_ca(int days) const;
+  // Step 3 of a CA rotation: removes all CAs except the signer from every ca.crt. Throws if a new
+  // CA is still waiting for switch_ca().
   void retire_old_cas() const;
 
-  // Authorities first. The top may be one of the folders, too.
+  // Returns the trusted CA certificates, followed by the issued certificates in order of name. The
+  // root may also be the subdirectory of a single node or client.
   std::vector<tls::CertificateInfo> list() const;
 
  private:

@@ -7,13 +7,51 @@
 #include <string>
 #include <vector>
 
+// `graftd chaos` injects faults into a running cluster and undoes them. There are three kinds:
+//
+//  * Kernel faults delay, drop, duplicate, corrupt, reorder or rate-limit this machine's packets
+//    with tc and netem, or block them with nftables or iptables. They require CAP_NET_ADMIN.
+//  * In-process faults (`-on node:HOST:PORT`) affect the Raft messages of one node that was started
+//    with -chaos. They are set through the node's HTTP API and need no privilege (node_links.hpp).
+//  * Process faults kill, pause or resume a node on this machine with a signal (signals.hpp).
+//
+// A kernel fault passes through these stages:
+//
+//   options.hpp      command line -> Options (unvalidated flag values)
+//   request.hpp      Options -> Fault (fault.hpp); validates values and resolves host names
+//   status.hpp       reads the current qdiscs from the kernel -> ObservedState
+//   plan.hpp         Fault + ObservedState -> Plan (commands and undo commands); pure functions
+//   injector.hpp     writes a FaultRecord (fault_record.hpp), runs the plan and later undoes it
+//   tool_errors.hpp  runs commands and translates their errors into messages and exit codes
+//   event.hpp        reports the beginning and end of the fault to vizor, the web UI
+//
+// A forgotten kernel fault can cut a machine off the network, so these invariants hold:
+//
+//  * A fault's record is fsynced before the kernel is changed, and stays until the fault is undone.
+//    If the process that should undo a fault dies, the next injection or `chaos gc` undoes it.
+//  * A plan that fails halfway is rolled back.
+//  * Only objects that graftd created are removed. Another program's root qdisc is replaced only
+//    with -force, and is not restored afterward.
+//
+// Subprocesses, HTTP, the clock, signals and /proc are reached through the Host interface
+// (host.hpp), which tests replace. Invalid input throws cli::UsageError; other failures throw
+// Error, which carries the exit code. The module is Linux-only and does not inject disk or clock
+// faults.
+//
+// doctor.hpp reports which faults a machine supports. sim_command.cpp adds `chaos sim`, which runs
+// the deterministic simulator and does not affect a real cluster.
+
 namespace graftd::chaos {
 
-// One request on a connection of its own.
+// Sends `request` on a new connection and waits for the response with a timeout of 5 seconds. A
+// request to a node uses the process's credentials; a request to vizor uses the token in its URL.
+// If no response arrives, the result has status 0 and the error message as its body. This is the
+// production HTTP handler of SystemHost.
 HttpResponse call_http(const HttpRequest& request);
 
-// `graftd chaos` with everything of the outside world as an argument; returns the exit code and
-// throws BadUsage.
+// Runs `graftd chaos` against `host` and returns its exit code (see ExitCode). `arguments` are the
+// words after "chaos". An Error is printed to `err` and becomes the exit code; an invalid command
+// line throws cli::UsageError. Used by the web UI and by tests.
 int run_chaos(std::vector<std::string> arguments,
               const cli::Environment& environment,
               Host& host,

@@ -13,7 +13,7 @@ namespace {
 
 Step command_step(std::vector<std::string> argv) { return {.command = {.argv = std::move(argv)}}; }
 
-// Roots with our handles, and our ifb device.
+// Returns the steps that delete every root qdisc with a graftd handle and graftd's ifb device.
 std::vector<Step> leftover_cleanup_steps(Host& host) {
   std::vector<Step> steps;
   for (const QdiscStats& report : read_qdiscs(host, "")) {
@@ -31,14 +31,14 @@ std::vector<Step> leftover_cleanup_steps(Host& host) {
 
 }  // namespace
 
-// What carries our marks and has no record, for instance because the records were on another disk.
-// A hook on arriving packets carries no mark, so it stays.
+// A fault can lack a record if, for example, the records were on another disk. A clsact qdisc has
+// no handle or name that identifies it as graftd's, so it is left in place.
 bool Injector::sweep_unrecorded() {
   std::vector<Step> steps;
   try {
     steps = leftover_cleanup_steps(host_);
   } catch (const Error&) {
-    // Without tc there is nothing of tc to clear.
+    // If tc is unavailable, there are no qdiscs to clear.
   }
   const Command list_table{.argv = {"nft", "list", "table", "inet", std::string(nft_table)}};
   const CommandResult table = host_.run(list_table);

@@ -14,9 +14,11 @@ namespace {
 
 using Result = Check::Result;
 
+// A command that succeeds only if the kernel has the feature `name`.
 struct KernelProbe {
   std::string_view name;
-  std::string_view module;  // whose being loaded is a hint when there is no trial
+  // The feature's kernel module. If the command cannot be tried, a loaded module counts as support.
+  std::string_view module;
   std::vector<std::string> argv;
   std::string input;
 };
@@ -31,7 +33,8 @@ Check check_tool(Host& host, const std::string& tool, const std::string& version
   return {tool, Result::ok, version_line(result.out.empty() ? result.err : result.out)};
 }
 
-// A filter needs a hook, so both go to one tc.
+// Returns a tc batch that adds a clsact qdisc and attaches `filter` to it. Each command gets its
+// own temporary network namespace, so both must run in a single tc process.
 std::string with_clsact(const std::string& filter) {
   return fmt::format("qdisc add dev lo clsact\nfilter add dev lo ingress protocol ip prio 1 {}\n",
                      filter);
@@ -68,13 +71,13 @@ Check check_kernel(Host& host, const KernelProbe& probe) {
     }
     return {name, Result::unknown, diagnose(command, result).message};
   }
-  // A batch does not name the part that failed.
+  // diagnose() looks for the feature's name in argv, but a batch has it on standard input.
   Command labeled = command;
   labeled.argv.push_back(name);
   return {name, Result::failed, diagnose(labeled, result).message};
 }
 
-// What users want to do, by what it needs.
+// A kind of fault and the names of the checks that it depends on.
 struct Feature {
   std::string_view name;
   std::vector<std::string> requirements;

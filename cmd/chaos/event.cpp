@@ -33,7 +33,8 @@ std::string format_event_line(const FaultEvent& event, std::int64_t now_ms) {
     line["expires"] = format_rfc3339_ms(*event.expires_ms);
   }
   params["text"] = event.description;
-  // Each line is an incarnation of its own, so that no hole in the numbers is ever seen.
+  // Give each event its own incarnation number, so that vizor never sees a gap in the sequence
+  // numbers and reports lost events.
   std::string envelope;
   event::append_header(
       envelope,
@@ -46,7 +47,7 @@ std::string format_event_line(const FaultEvent& event, std::int64_t now_ms) {
        .level = "info"});
   envelope += boost::json::serialize(
       boost::json::object{{"id", event.id}, {"kind", event.kind}, {"params", std::move(params)}});
-  // Both are one object.
+  // Merge the log fields and the event envelope into a single JSON object.
   std::string text = boost::json::serialize(line);
   text.back() = ',';
   return text + envelope.substr(1) + "}";

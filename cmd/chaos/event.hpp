@@ -11,24 +11,29 @@
 
 namespace graftd::chaos {
 
-// A fault begins or ends, as people and vizor are told.
+// The beginning or end of a fault, as reported to the user and to vizor.
 struct FaultEvent {
-  bool is_begin = true;
-  std::string id;
-  std::string kind;
+  bool is_begin = true;     // False if the fault has ended.
+  std::string id;           // The fault's ID.
+  std::string kind;         // For example "delay" or "partition".
   std::string description;  // "delay 200ms to 192.168.0.11 on eth0"
+  // Additional fields as (name, value) pairs, for example ("device", "eth0").
   std::vector<std::pair<std::string, std::string>> details;
-  std::optional<std::int64_t> expires_ms;
+  std::optional<std::int64_t> expires_ms;  // Planned end in Unix milliseconds, if any.
 };
 
-// One line without its end: the keys of the nodes' log lines for people and old tools, and the
-// envelope of vizor's events, by which the fault is drawn on the page.
+// Formats `event` as one line of JSON without a trailing newline, timestamped `now_ms` (Unix
+// milliseconds). The object has both the log fields ("@level", "@message", ...) that users and log
+// tools read, and the event header that vizor needs to show the fault in the web UI.
 std::string format_event_line(const FaultEvent& event, std::int64_t now_ms);
 
-// "http://vizor:8090", "vizor:8090/log". Throws BadUsage.
+// Returns the POST request that sends the event `line` to the vizor at `url`, for example
+// "http://vizor:8090" or "vizor:8090/log". The port defaults to 8090 and the path to /log. Throws
+// cli::UsageError if `url` is invalid.
 HttpRequest make_vizor_request(const std::string& url, const std::string& line);
 
-// Posts the line to vizor. A vizor that does not answer is a warning: the fault itself is in force.
+// Posts the event `line` to the vizor at `url`; does nothing if `url` is empty. A failed delivery
+// only prints a warning to `err`, because the fault itself is unaffected.
 void notify_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err);
 
 }  // namespace graftd::chaos

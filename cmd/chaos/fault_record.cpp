@@ -17,7 +17,7 @@
 
 namespace graftd::chaos {
 
-// ---- the folder ----
+// ---- The record directory ----
 
 namespace {
 
@@ -34,7 +34,7 @@ namespace {
                   std::strerror(error)));
 }
 
-// Closes at the end of its scope.
+// An open file that is closed on destruction. Every failure throws Error.
 class File {
  public:
   File(const std::filesystem::path& path, int flags) : path_(path) {
@@ -160,7 +160,7 @@ void RecordStore::remove(const std::string& id) const {
   }
 }
 
-// ---- the text of a record ----
+// ---- JSON encoding of records ----
 
 namespace {
 
@@ -212,7 +212,7 @@ json::object to_json_object(const Fault& fault) {
   return object;
 }
 
-// The getters throw boost::system::system_error or std::out_of_range for a wrong shape.
+// The functions below throw if a field is missing or invalid. parse_record() catches the exception.
 
 std::string get_string(const json::object& object, std::string_view key) {
   return json::value_to<std::string>(object.at(key));

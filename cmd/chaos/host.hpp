@@ -12,107 +12,139 @@
 
 namespace graftd::chaos {
 
-// How `graftd chaos` ends; scripts rely on the numbers.
+// The exit codes of `graftd chaos`. Scripts depend on the numbers, so they must not change.
 enum class ExitCode : int {
   ok = 0,
-  usage = 2,
-  no_privilege = 3,
-  unsupported = 4,  // kernel or tool missing
-  not_found = 5,
-  conflict = 6,     // somebody else's qdisc, or a fault that is already there
-  rolled_back = 7,  // partly applied, undone again
-  undo_failed = 8,
-  interrupted = 130,  // and undone
+  usage = 2,          // An invalid argument.
+  no_privilege = 3,   // No permission, or the node was started without -chaos.
+  unsupported = 4,    // A tool or kernel feature is missing.
+  not_found = 5,      // No such fault, device, host or node.
+  conflict = 6,       // Another qdisc or fault is in the way, or -force is required.
+  rolled_back = 7,    // A step failed; any completed steps were undone.
+  undo_failed = 8,    // A fault could not be undone and may still be active.
+  interrupted = 130,  // Stopped by a signal; the fault was undone.
 };
 
-// A program, its arguments as a vector (never through a shell), and what it reads from stdin.
+// An external program to run. It is executed directly, never through a shell.
 struct Command {
-  std::vector<std::string> argv;
-  std::string input;
-  bool temporary_netns = false;  // run in a network namespace that vanishes with it
+  std::vector<std::string> argv;  // The program's name, followed by its arguments.
+  std::string input;              // Sent to the program's standard input.
+  // Run in a new network namespace that disappears when the program exits.
+  bool temporary_netns = false;
   bool operator==(const Command&) const = default;
 };
 
-// As a shell would take it, to be copied.
+// Formats `command` as shell text that the user can copy: quoted arguments, with any input as a
+// here-document.
 std::string to_shell(const Command& command);
 
-// What became of a command.
+// The outcome and captured output of an external program.
 struct CommandResult {
+  // How the attempt to run the program ended:
+  //   exited          it ran, and exit_status is valid
+  //   not_found       it could not be executed
+  //   timed_out       it was killed because it ran too long
+  //   unshare_failed  its temporary network namespace could not be created
   enum class Termination { exited, not_found, timed_out, unshare_failed };
   Termination termination = Termination::exited;
-  int exit_status = 0;
-  std::string out;
-  std::string err;
+  int exit_status = 0;  // 128 plus the signal number if a signal killed the program.
+  std::string out;      // Standard output.
+  std::string err;      // Standard error.
 };
 
-// A process is its number and its start, since numbers are used again.
+// Identifies a process. The start time is included because the kernel reuses PIDs.
 struct Process {
   std::int64_t pid = 0;
-  std::uint64_t start_time = 0;
+  std::uint64_t start_time = 0;  // Clock ticks since boot, from /proc/PID/stat.
   bool operator==(const Process&) const = default;
 };
 
+// Why Host::wait_until() returned: the deadline passed, or a stop signal such as SIGINT arrived.
 enum class WakeReason { expired, interrupted };
 
-// A process that waits for connections.
+// A process on this machine that listens on a TCP port.
 struct Listener {
   Process process;
-  std::string executable;         // the file that it runs
-  std::vector<std::string> argv;  // its command line, with the name it was started under
+  std::string executable;         // The path that /proc/PID/exe links to.
+  std::vector<std::string> argv;  // The command line, including argv[0].
 };
 
+// An HTTP request with a JSON body, addressed to a node or to vizor.
 struct HttpRequest {
   std::string method;
   HostPort address;
-  std::string target;
+  std::string target;  // The path, for example "/chaos/links/7f3a".
   std::string body;
-  std::string vizor_url{};  // its URL; empty: a node is asked
+  // For a request to vizor, its URL, which determines the credentials. Empty for a node.
+  std::string vizor_url{};
 };
 
-// status 0: nobody answered, and `body` says why.
+// The response to an HttpRequest, or the reason why none arrived.
 struct HttpResponse {
-  unsigned status = 0;
-  std::string body;
-  bool from_node = true;  // vizor's answers are not
+  unsigned status = 0;    // HTTP status; 0 if no response arrived.
+  std::string body;       // The error message if status is 0.
+  bool from_node = true;  // False if the responder was vizor, a proxy or another server.
 };
 
-// The machine on which faults are made, as a seam: tests bring a scripted one. One thread.
+// The interface through which `graftd chaos` uses the machine: subprocesses, HTTP, the clock,
+// signals and network information. SystemHost is the real implementation; tests use a scripted one.
+// Not thread-safe.
 class Host {
  public:
   virtual ~Host() = default;
 
+  // Runs `command` and waits for it to finish. Failures are reported in the result, not thrown.
   virtual CommandResult run(const Command& command) = 0;
+  // Sends `request` and waits for the response. The status is 0 if no response arrived.
   virtual HttpResponse send_http(const HttpRequest& request) = 0;
 
-  virtual std::int64_t now_ms() const = 0;  // since 1970
-  // Until then, or until somebody asks us to stop.
+  // Returns the wall-clock time in milliseconds since the Unix epoch.
+  virtual std::int64_t now_ms() const = 0;
+  // Blocks until `deadline_ms` (Unix milliseconds) or until a stop signal (SIGINT, SIGTERM or
+  // SIGHUP) arrives, and returns which of the two happened.
   virtual WakeReason wait_until(std::int64_t deadline_ms) = 0;
-  // Whether somebody asked us to stop; told once.
+  // Returns true if a stop signal (SIGINT, SIGTERM or SIGHUP) is pending, and consumes that signal.
+  // Does not block.
   virtual bool interrupted() = 0;
 
+  // Returns the identity of the calling process.
   virtual Process self() const = 0;
+  // Returns true if `process` still exists and is not a zombie.
   virtual bool is_alive(const Process& process) const = 0;
-  // Runs `watch` in a process of its own that outlives us.
+  // Runs `watch` in a detached background process that outlives the caller, and returns that
+  // process. Used to end a fault later. Throws Error if the process cannot be started.
   virtual Process start_watcher(const std::function<void()>& watch) = 0;
 
-  // Of those that we may look into; none also when the address is of another machine.
+  // Returns the local processes that listen on TCP `port`, omitting those that the caller may not
+  // inspect. The result is empty if `host` is not a name or address of this machine.
   virtual std::vector<Listener> listeners(const std::string& host, std::uint16_t port) = 0;
-  // False when it may not be sent, or the process has ended.
+  // Sends a signal to `process`. Returns false if the process has exited or permission is denied.
   virtual bool send_signal(const Process& process, int signal_number) = 0;
 
+  // Returns the inode number of the caller's network namespace, or 0 if it cannot be read.
   virtual std::uint64_t network_namespace() const = 0;
+  // Returns true if the network namespace with this inode number is used by a visible process or is
+  // mounted by `ip netns` or Docker.
   virtual bool namespace_exists(std::uint64_t inode) const = 0;
+  // Returns true if the caller has the CAP_NET_ADMIN capability.
   virtual bool has_net_admin() const = 0;
+  // Returns true if the caller runs in a Docker or Podman container, or in a different network
+  // namespace than PID 1.
   virtual bool in_container() const = 0;
+  // Returns the sorted names of the network devices in the caller's network namespace.
   virtual std::vector<std::string> devices() const = 0;
+  // Returns the network device of the IPv4 default route, or nullopt if there is no such route.
   virtual std::optional<std::string> default_route_device() const = 0;
+  // Returns true if the kernel module, for example "sch_netem", is listed in /sys/module.
   virtual bool module_loaded(const std::string& module) const = 0;
-  // The addresses of a name; none when it has none.
+  // Resolves a host name to its distinct IP addresses. The result is empty if the lookup fails.
   virtual std::vector<Address> resolve(const std::string& name) = 0;
+  // Returns a random fault ID of four hexadecimal digits.
   virtual std::string random_id() = 0;
 };
 
-// Ends `graftd chaos` with its exit code and a sentence for the user.
+// An exception that ends `graftd chaos`: its message is printed for the user, and exit_code()
+// becomes the command's exit code.
 class Error : public std::runtime_error {
  public:
   Error(ExitCode exit_code, const std::string& message)

@@ -64,7 +64,7 @@ void Injector::emit_event(const FaultRecord& record, bool is_begin) {
   notify_vizor(host_, record.vizor_url, line, output_.err);
 }
 
-// ---- before ----
+// ---- Checks before injection ----
 
 void Injector::check_preconditions(const Fault& fault, bool force) const {
   const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
@@ -132,7 +132,6 @@ ObservedState Injector::observe_state(const Fault& fault, bool skip_stale) {
   return observe_device(host_, shaping->device, local_faults(skip_stale));
 }
 
-// A fault of this id that cannot change in place is undone first.
 void Injector::undo_replaced(const Fault& fault) {
   for (const FaultRecord& record : store_.load().records) {
     if (record.fault.id != fault.id) {
@@ -150,7 +149,7 @@ void Injector::undo_replaced(const Fault& fault) {
   }
 }
 
-// ---- making ----
+// ---- Injection ----
 
 FaultRecord Injector::make_record(const ApplyRequest& request, const Plan& plan) const {
   FaultRecord record{.fault = request.fault,
@@ -171,7 +170,7 @@ FaultRecord Injector::make_record(const ApplyRequest& request, const Plan& plan)
 
 void Injector::inject(const ApplyRequest& request) {
   PlanPolicy policy{.force = request.force};
-  // Once more for each classifier that this kernel turns out to lack.
+  // Retry with another tc classifier each time the kernel turns out to lack the chosen one.
   for (;;) {
     const auto planned = plan_apply(request.fault, observe_state(request.fault, false), policy);
     if (const auto* error = std::get_if<PlanError>(&planned)) {
@@ -274,7 +273,7 @@ ExitCode Injector::apply(const ApplyRequest& request) {
   return request.detach ? detach_to_watcher(request) : wait_and_undo(request);
 }
 
-// ---- while it is in force ----
+// ---- While the fault is active ----
 
 ExitCode Injector::leave_active(const ApplyRequest& request) {
   const RecordLock lock = store_.lock();
@@ -335,7 +334,7 @@ ExitCode Injector::wait_and_undo(const ApplyRequest& request) {
   return ExitCode::ok;
 }
 
-// ---- after ----
+// ---- Undo ----
 
 std::optional<FaultRecord> Injector::find_unchanged(const FaultRecord& original) const {
   for (FaultRecord& record : local_records(false)) {
@@ -364,7 +363,7 @@ bool Injector::undo(const FaultRecord& record) {
     steps = plan_undo(record.fault, observe_state(record.fault, false), {});
     result = run_all_steps(host_, steps);
   } catch (const Error& error) {
-    // The device is gone, and the fault with it.
+    // not_found is a success: the device is gone, and the fault was removed with it.
     if (error.exit_code() != ExitCode::not_found) {
       result.succeeded = false;
       result.diagnosis.message = error.what();

@@ -20,7 +20,7 @@ std::string display_name(const NodeTarget& target) {
              : fmt::format("{} ({})", target.name, graftd::to_string(target.address));
 }
 
-// The sentence in an error's body, if it has one.
+// Returns the field error.message of a JSON error response, or the entire body if there is none.
 std::string extract_error_message(const std::string& body) {
   boost::system::error_code error;
   const json::value value = json::parse(body, error);
@@ -37,6 +37,7 @@ std::string extract_error_message(const std::string& body) {
                           display_name(target)));
 }
 
+// Sends a request to the node. Throws Error if no graftd node responds or if the status is 403.
 HttpResponse call_node(Host& host,
                        const NodeTarget& target,
                        const std::string& method,
@@ -136,13 +137,14 @@ ExitCode wait_and_remove_link_fault(Host& host,
       host.now_ms() +
       std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
   const WakeReason wake_reason = host.wait_until(deadline_ms);
-  // When its time is over the node has taken it away by itself, and answers 404.
+  // If the fault has already expired, the node responds with 404, so the status is not checked.
   call_node(host, request.target, "DELETE", "/chaos/links/" + request.link.id, "");
   emit_link_event(host, request, output, false);
   return wake_reason == WakeReason::interrupted ? ExitCode::interrupted : ExitCode::ok;
 }
 
-// The node takes the fault away by itself, but nobody else would tell vizor.
+// Starts a background process that sends vizor the end event when the fault expires. The node
+// removes the fault by itself, but this command's begin event needs a matching end event.
 void schedule_end_event(Host& host, const NodeFaultRequest& request) {
   const std::int64_t deadline_ms =
       host.now_ms() +

@@ -135,7 +135,7 @@ const std::vector<Subcommand>& subcommands() {
   return all;
 }
 
-// Declares the flags among `names`.
+// Declares a flag on a subcommand only if the flag is one of `names`.
 class FlagDeclarer {
  public:
   FlagDeclarer(cli::Command& command, const FlagNames& names) : command_(command), names_(names) {}

@@ -10,45 +10,49 @@
 
 namespace graftd::chaos {
 
-// The command line of `graftd chaos`, flags told apart but not yet understood.
+// The raw command line of `graftd chaos`. Most fields hold the flag of the same name, whose help
+// text is in options.cpp, and are not validated yet; an empty string means that the flag is absent.
+// The functions in request.hpp turn these values into a fault.
 struct Options {
-  std::string subcommand;             // delay, ..., clear, status, doctor, gc
-  std::vector<std::string> operands;  // after the verb
-  std::string target = "local";
-  std::string device;
+  std::string subcommand;             // For example "delay", "clear" or "status".
+  std::vector<std::string> operands;  // The positional arguments after the subcommand.
+  std::string target = "local";       // -on: "local" or "node:[NAME@]HOST:PORT".
+  std::string device;                 // -dev.
   std::vector<std::string> to;
   std::vector<std::string> from;
   std::optional<std::uint16_t> port;
-  bool raft = false;
-  std::string duration;
+  bool raft = false;     // Shorthand for -port 12000.
+  std::string duration;  // -for, for example "30s".
   bool detach = false;
   bool dry_run = false;
   std::string id;
   bool json = false;
   bool force = false;
   bool all_frames = false;
-  bool seed_compatible = false;
+  bool seed_compatible = false;  // Run the exact tc command of the original Go demo.
   bool ipv6 = false;
-  std::uint64_t limit = 100'000;
-  std::string distribution;
-  std::string state;
-  std::string gemodel;
+  std::uint64_t limit = 100'000;  // netem's queue limit in packets.
+  std::string distribution;       // The distribution of the jitter.
+  std::string state;              // Percentages of the 4-state Markov loss model.
+  std::string gemodel;            // Percentages of the Gilbert-Elliott loss model.
   bool ecn = false;
-  std::string delay;
-  std::optional<std::uint32_t> gap;
-  std::optional<std::uint64_t> seed;
+  std::string delay;                  // For `reorder`: the delay of the other packets.
+  std::optional<std::uint32_t> gap;   // For `reorder`: reorder every Nth packet.
+  std::optional<std::uint64_t> seed;  // Random seed.
   std::string rpc = "any";
   std::string mode = "drop";
   std::string direction = "both";
   std::string backend = "nft";
-  bool all = false;
+  bool all = false;  // For `clear`: remove all faults.
   std::string vizor_url;
   std::string records_directory = "/run/graftd-chaos";
   cli::CredentialFlags credentials{};
 };
 
-// Adds `chaos` and its subcommands, which all run `handler`, to the command tree. Their variables
-// are GRAFTD_CHAOS_<FLAG>, because GRAFTD_ID and the like belong to the node in the same container.
+// Adds the `chaos` command and its subcommands to `graftd` and returns the new command. Every
+// subcommand calls `handler` with the parsed flags. Flags can also be set as GRAFTD_CHAOS_<FLAG>;
+// the prefix differs from the usual one because variables such as GRAFTD_ID configure the node that
+// runs in the same container.
 cli::Command& declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler);
 
 }  // namespace graftd::chaos

@@ -102,7 +102,8 @@ void append(std::vector<Step>& steps, std::vector<Step> extra) {
   steps.insert(steps.end(), extra.begin(), extra.end());
 }
 
-// What a change in place must take down first, since nothing else replaces it.
+// For an in-place change of a tc fault, returns the steps that remove those parts of the old fault
+// that the new fault's steps would not replace.
 std::vector<Step> remove_obsolete_steps(const Fault& fault,
                                         const ObservedState& observed,
                                         const PlanPolicy& policy) {

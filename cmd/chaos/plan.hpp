@@ -8,130 +8,177 @@
 #include <variant>
 #include <vector>
 
-// Pure: from a fault and what is observed to the exact commands. Nothing here runs anything.
+// Plans the tc, ip, nft and iptables commands that inject and undo a fault. These are pure
+// functions of the fault and the observed kernel state; they run nothing.
 //
-// Our marks, by which we know our own work again: qdisc handles 6a00: to 6aff:, the device gc-ifb0,
-// the nft table inet graftd_chaos, the iptables chains GRAFTD-CHAOS-IN and -OUT. A change puts up a
-// new tree under the alternate handle, because `replace` on an old netem keeps every option that is
-// not repeated.
+//  * Outgoing tc faults share a prio root qdisc on their device. Each fault has one band with a
+//    netem qdisc, and filters steer the matching packets into that band. With -all-frames or
+//    -seed-compatible, netem itself is the root qdisc.
+//  * Incoming packets cannot be queued on their own device, so a filter on a clsact qdisc redirects
+//    them to an ifb device whose root qdisc is netem.
+//  * Partitions are rules in one nftables table, or in dedicated iptables chains.
+//
+// graftd recognizes its own objects by name: the qdisc handles 6a00: to 6aff:, the device gc-ifb0,
+// the nftables table `inet graftd_chaos`, and the iptables chains GRAFTD-CHAOS-IN and
+// GRAFTD-CHAOS-OUT. A change builds a new qdisc tree under an alternate handle, because `tc qdisc
+// replace` on an existing netem keeps every option that the command does not repeat.
 
 namespace graftd::chaos {
 
+// The name of the ifb (intermediate functional block) device that graftd creates so that netem can
+// queue incoming packets.
 inline constexpr std::string_view ifb_device = "gc-ifb0";
+// The name of the nftables table, in the inet family, that holds the rules of all nft partitions.
 inline constexpr std::string_view nft_table = "graftd_chaos";
-// prio has 16 bands and three are for the packets that no fault meets.
+// The maximum number of outgoing tc faults on one device. A prio qdisc has at most 16 bands, and
+// three of them carry the unaffected packets.
 inline constexpr std::size_t shapings_per_device_max = 13;
 
+// A tc queuing discipline, identified by its type and handle.
 struct Qdisc {
-  std::string kind = "noqueue";
-  std::string handle = "0:";
+  std::string kind = "noqueue";  // For example "netem" or "prio".
+  std::string handle = "0:";     // For example "6a10:".
   bool operator==(const Qdisc&) const = default;
 };
 
-// Handle zero is the kernel's own default, which comes back by itself.
+// Returns true if `qdisc` is the default that the kernel attached (handle "0:"). Replacing such a
+// qdisc is safe, because the kernel restores it when the replacement is deleted.
 bool is_kernel_default(const Qdisc& qdisc);
+// Returns true if the handle of `qdisc` is in the range that graftd uses, 6a00: to 6aff:.
 bool is_ours(const Qdisc& qdisc);
 
-// What is seen before planning.
+// The input of planning: the qdiscs of the fault's network device and the faults that are already
+// active. Firewall faults use only `active`.
 struct ObservedState {
-  Qdisc root;
-  bool has_clsact = false;
-  bool has_ingress = false;
-  std::optional<Qdisc> ifb_root;  // the root of gc-ifb0, when that device exists
-  std::vector<Fault> active;      // in this network namespace, our own by their records
+  Qdisc root;                     // The device's root qdisc.
+  bool has_clsact = false;        // The device has a clsact qdisc.
+  bool has_ingress = false;       // The device has an ingress qdisc.
+  std::optional<Qdisc> ifb_root;  // The root qdisc of gc-ifb0, if that device exists.
+  std::vector<Fault> active;      // The recorded faults of this network namespace, oldest first.
 };
 
+// The tc classifiers (filter types) that can select a fault's packets. A kernel may lack some.
 enum class Classifier { matchall, u32, flower };
 
+// Options that restrict or widen the commands that the planner may choose.
 struct PlanPolicy {
-  bool force = false;
-  // Kernels differ in what they have; the first fitting one is taken.
+  bool force = false;  // Allow replacing a root qdisc that graftd did not create.
+  // The classifiers that the planner may use. The caller removes those that the kernel lacks.
   std::set<Classifier> classifiers = {Classifier::matchall, Classifier::u32, Classifier::flower};
 };
 
+// One command of a plan, with the condition under which it runs.
 struct Step {
-  // probe: its failure is an answer; the next step, if_absent, runs only then.
+  // An `action` always runs and must succeed. A `probe` tests whether an object exists, so a
+  // nonzero exit status is not an error. An `if_absent` step runs only if the preceding probe
+  // failed.
   enum class Kind { action, probe, if_absent };
   Command command;
   Kind kind = Kind::action;
   bool operator==(const Step&) const = default;
 };
 
+// The commands that inject a fault, and the commands that roll the injection back.
 struct Plan {
   std::vector<Step> steps;
-  std::vector<Step> undo;
+  std::vector<Step> undo;  // Valid even if only some of `steps` ran.
 };
 
+// The reason why a fault cannot be planned, such as a conflict with another fault or qdisc.
 struct PlanError {
   ExitCode exit_code = ExitCode::conflict;
   std::string message;
 };
 
-// Whether `next` can take the place of `old` without a moment of no fault; else `old` is undone
-// first.
+// Returns true if plan_apply() can change the active fault `old` into `next` directly: both use tc
+// on the same device, or both use nftables. Otherwise the caller must undo `old` first.
 bool can_change_in_place(const Fault& old, const Fault& next);
 
-// An active fault of the same id is replaced; changes_in_place holds for the two.
+// Returns the plan that injects `fault`, or a PlanError if the fault conflicts with an active fault
+// or with another program's qdisc. An active fault with the same ID is replaced, which requires
+// that can_change_in_place() is true for the two.
 std::variant<Plan, PlanError> plan_apply(const Fault& fault,
                                          const ObservedState& observed,
                                          const PlanPolicy& policy);
 
-// Takes one of the active faults away and leaves the others in force.
+// Returns the steps that remove the active fault `fault` and keep the other faults in `observed`.
+// The result is empty if there is nothing left to remove.
 std::vector<Step> plan_undo(const Fault& fault,
                             const ObservedState& observed,
                             const PlanPolicy& policy);
 
-// ---- nft and iptables; for plan.cpp and clear.cpp only ----
+// ---- nftables and iptables (plan_nft.cpp); used only by plan.cpp and clear.cpp ----
 
-// The whole table for these faults, as one atomic transaction that also takes the old one away.
+// Returns an `nft -f` script that atomically replaces graftd's table with one that holds the rules
+// of `blocks`. Requires: the mechanism of every fault in `blocks` is a FirewallBlock.
 std::string nft_script(const std::vector<Fault>& blocks);
-// Takes the whole table away; succeeds when there is none.
+// Returns the step that deletes graftd's nftables table. The step succeeds if there is no table.
 Step nft_delete_table();
 
+// Returns the nft or iptables steps that inject the firewall fault `fault` while keeping the other
+// faults in `active`.
 std::vector<Step> add_block_steps(const Fault& fault, const std::vector<Fault>& active);
+// Returns the nft or iptables steps that remove the firewall fault `fault` while keeping the other
+// faults in `active`.
 std::vector<Step> remove_block_steps(const Fault& fault, const std::vector<Fault>& active);
 
-// ---- tc; for plan.cpp and status.cpp only ----
+// ---- tc (plan_tc.cpp); used only by plan.cpp and status.cpp ----
 
-// The active faults on packets that leave by the device, but for one id.
+// Returns the tc faults in `active` that affect the outgoing packets of `device`, in their original
+// order and without the fault whose ID is `except_id`.
 std::vector<Fault> egress_faults(const std::vector<Fault>& active,
                                  const std::string& device,
                                  const std::string& except_id);
 
-// "6a10:4": the class of the tree at `prio` that holds the fault at this position.
+// Returns the tc class ID of the band that holds a device's outgoing fault number `position` (from
+// 0), in the prio qdisc `prio_handle`. For example, ("6a10:", 0) yields "6a10:4".
 std::string band_class_id(const std::string& prio_handle, std::size_t position);
 
+// Returns the tc steps that apply `fault` to outgoing packets. They replace the device's root qdisc
+// with one that also contains the other active faults. Requires: `fault` has a Shaping mechanism.
 std::vector<Step> add_egress_steps(const Fault& fault,
                                    const ObservedState& observed,
                                    const PlanPolicy& policy);
-// What takes back put_departures, whatever of it was carried out.
+// Returns the tc steps that roll back add_egress_steps(), even if only some of its steps ran. Pass
+// the same arguments, with the state observed before the injection. Other faults stay active, but
+// an earlier fault with the same ID is not restored.
 std::vector<Step> rollback_egress_steps(const Fault& fault,
                                         const ObservedState& observed,
                                         const PlanPolicy& policy);
-// What ends a fault that is in force.
+// Returns the tc steps that remove the active `fault` from outgoing packets and keep the device's
+// other faults. The result is empty if the fault's root qdisc has been removed or replaced by
+// another program.
 std::vector<Step> remove_egress_steps(const Fault& fault,
                                       const ObservedState& observed,
                                       const PlanPolicy& policy);
 
+// Returns the tc and ip steps that apply `fault` to incoming packets: a clsact qdisc with filters
+// that drop the packets or redirect them to netem on the ifb device. Requires: `fault` has a
+// Shaping mechanism.
 std::vector<Step> add_ingress_steps(const Fault& fault,
                                     const ObservedState& observed,
                                     const PlanPolicy& policy);
+// Returns the steps that remove the tc fault `fault` from incoming packets: they delete the
+// device's clsact qdisc and, if the fault uses it, the ifb device.
 std::vector<Step> remove_ingress_steps(const Fault& fault);
-// Whether only the queue on the ifb device changes between the two.
+// Returns true if `old` and `next` redirect the same incoming packets to the ifb device, so that
+// changing one into the other only requires replacing the netem qdisc there.
 bool can_swap_ingress_qdisc(const Fault& old, const Fault& next);
 
+// The direction of packets as seen from this machine: outgoing (egress) or incoming (ingress).
 enum class Direction { egress, ingress };
 
-// One `tc filter` without its device, its parent and what it does with a packet.
+// The matching part of one `tc filter add` command, without the device, parent and action.
 struct FilterMatch {
   Classifier classifier = Classifier::matchall;
-  std::string protocol;  // ip, ipv6
-  int priority = 1;
-  std::vector<std::string> args;
+  std::string protocol;           // "ip" or "ipv6".
+  int priority = 1;               // The filter's `prio`; lower values are tried first.
+  std::vector<std::string> args;  // The classifier's name and its match arguments.
 };
 
-// The filters that pick the packets of a reach; IPv4 at `priority`, IPv6 one after it, since one
-// priority holds one protocol and one classifier.
+// Returns the tc filter matches for the packets that `selector` and the port of `fault` select in
+// `direction`, preferring a classifier in `available`. IPv4 filters get `priority` and IPv6 filters
+// `priority` + 1, because tc allows only one protocol and one classifier per priority.
 std::vector<FilterMatch> build_filter_matches(const PacketSelector& selector,
                                               const Fault& fault,
                                               Direction direction,

@@ -33,10 +33,10 @@ bool has_peer_of_family(const PacketSelector& selector, bool is_ipv6) {
          });
 }
 
-// One fault's part of the table.
+// Formats the address sets and rules of one fault in the nftables table.
 struct NftBlock {
   const Fault& fault;
-  std::string suffix;  // of its set names: the first has none, then "_2", ...
+  std::string suffix;  // Appended to set names: "" for the first fault, then "_2", "_3", ...
 
   std::string set_name(bool ingress, bool is_ipv6) const {
     return std::string(ingress ? "from" : "to") + (is_ipv6 ? "6" : "4") + suffix;
@@ -54,7 +54,7 @@ struct NftBlock {
         elements += (elements.empty() ? "" : ", ") + format_address(peer);
       }
     }
-    // An empty list of elements cannot be written.
+    // nft does not accept an empty element list.
     const std::string list = elements.empty() ? "" : " elements = { " + elements + " }";
     return "  set " + set_name(ingress, is_ipv6) + " { type " +
            (is_ipv6 ? "ipv6_addr" : "ipv4_addr") + "; flags interval;" + list + " }\n";
@@ -83,9 +83,10 @@ struct NftBlock {
     return selector.enabled && selector.peers.empty() ? text + format_port_rules("") : text;
   }
 
-  // A connection to the port has it as destination one way and as source the other.
+  // Returns two rules if the fault has a port, because the port is the destination in one direction
+  // of a connection and the source in the other.
   std::string format_port_rules(const std::string& peer_match) const {
-    // The reset that we send ourselves looks as if the peer sent it, so resets pass.
+    // A TCP reset that these rules generate looks as if the peer sent it, so let resets pass.
     const bool resets = std::get<FirewallBlock>(fault.mechanism).mode == BlockMode::reset;
     const std::string except_resets = resets ? "tcp flags & rst == 0 " : "";
     if (!fault.port) {
@@ -118,6 +119,7 @@ std::string format_nft_chain(const std::string& name, const std::string& rules) 
          " priority -300; policy accept;\n" + rules + "  }\n";
 }
 
+// Returns the step that makes the nftables table contain exactly `blocks`.
 Step nft_step(const std::vector<Fault>& blocks) {
   if (blocks.empty()) {
     return nft_delete_table();
@@ -130,6 +132,7 @@ Step nft_step(const std::vector<Fault>& blocks) {
 constexpr std::string_view chain_in = "GRAFTD-CHAOS-IN";
 constexpr std::string_view chain_out = "GRAFTD-CHAOS-OUT";
 
+// Builds the commands for one of graftd's four chains: IPv4 or IPv6, incoming or outgoing.
 struct IptablesChain {
   bool is_ipv6;
   bool ingress;
@@ -178,7 +181,7 @@ struct IptablesChain {
     steps.push_back(step(std::move(args)));
   }
 
-  // `action` -A adds them, -D takes them away.
+  // Appends one step per rule of `fault`. `action` is "-A" to add the rules or "-D" to delete them.
   void add_rules(std::vector<Step>& steps, const std::string& action, const Fault& fault) const {
     std::vector<Args> matches;
     if (selector_for(fault).peers.empty()) {

@@ -10,7 +10,7 @@ namespace {
 
 using Args = std::vector<std::string>;
 
-// The two handles that a tree changes between.
+// Two qdisc handles that are used alternately, so that each change creates a new qdisc.
 struct HandlePair {
   std::string_view first;
   std::string_view second;
@@ -30,6 +30,7 @@ std::string format_hex(std::size_t value) {
   return {digits.data(), error == std::errc() ? end : digits.data()};
 }
 
+// Returns the handle of the netem qdisc of the fault at `position` in the tree `prio_handle`.
 std::string band_handle(const std::string& prio_handle, std::size_t position) {
   const bool first_tree = prio_handle == prio_handles.first;
   if (position == 0) {
@@ -65,7 +66,8 @@ Step band_filter_step(const std::string& device,
   return action_step(concat(std::move(args), {target, band}));
 }
 
-// Queues first and filters last: no packet meets a half-built tree.
+// Returns the steps that build a prio root qdisc with one netem band per fault. The qdiscs are
+// created before the filters, so that no packet is steered into a half-built tree.
 std::vector<Step> prio_tree_steps(const std::vector<Fault>& faults,
                                   const std::string& prio_handle,
                                   const PlanPolicy& policy) {
@@ -74,7 +76,7 @@ std::vector<Step> prio_tree_steps(const std::vector<Fault>& faults,
   Args root = {
       "tc", "qdisc", "replace", "dev", device, "root", "handle", prio_handle, "prio", "bands"};
   append(root, {std::to_string(bands), "priomap"});
-  // The default map: unmatched packets go where they went before.
+  // The kernel's default priomap, so that unmatched packets keep their usual three bands.
   constexpr std::string_view priomap = "1222120011111111";
   for (const char band : priomap) {
     root.emplace_back(1, band);
@@ -132,7 +134,8 @@ Classifier first_available(std::initializer_list<Classifier> preferred,
   return it == preferred.end() ? *preferred.begin() : *it;
 }
 
-// The form that was measured comes first.
+// Chooses an available classifier. Each list begins with the classifier that was used in
+// measurements of that case.
 Classifier choose_classifier(bool has_peers,
                              bool has_port,
                              Direction direction,
@@ -146,11 +149,12 @@ Classifier choose_classifier(bool has_peers,
   return first_available({Classifier::flower, Classifier::u32}, available);
 }
 
+// The packets that one filter matches. A null peer matches every address.
 struct PacketPattern {
   const Address* peer = nullptr;
   bool is_ipv6 = false;
   std::optional<std::uint16_t> port;
-  std::string_view port_side;  // "dst", "src"
+  std::string_view port_side;  // "dst" or "src".
 };
 
 Args flower_args(const PacketPattern& pattern, std::string_view peer_side) {
@@ -201,7 +205,7 @@ std::vector<Fault> egress_faults(const std::vector<Fault>& active,
 }
 
 std::string band_class_id(const std::string& prio_handle, std::size_t position) {
-  // Bands one to three are those of the packets that no fault meets.
+  // Bands 1 to 3 carry the unaffected packets.
   return prio_handle + format_hex(4 + position);
 }
 
@@ -325,7 +329,7 @@ std::vector<FilterMatch> build_filter_matches(const PacketSelector& selector,
                        .priority = priority + (pattern.is_ipv6 ? 1 : 0),
                        .args = std::move(args)});
   };
-  // A connection to the port has it as destination one way and as source the other.
+  // The port is the destination in one direction of a connection and the source in the other.
   const auto add_ports = [&](PacketPattern pattern) {
     pattern.port = fault.port;
     if (!pattern.port) {

@@ -64,6 +64,7 @@ void check_direction(const std::string& direction) {
   }
 }
 
+// Resolves comma-separated lists of names, addresses and networks. "any" selects all hosts.
 PacketSelector resolve_selector(Host& host, const std::vector<std::string>& lists) {
   PacketSelector selector{.enabled = true, .peers = {}};
   for (const std::string& peer : split_commas(lists)) {
@@ -126,7 +127,8 @@ std::optional<std::uint16_t> port_from_flags(const Options& options) {
   return options.port;
 }
 
-// The device of the route to the first peer.
+// Returns the device of the route to the fault's first peer, or nullopt if there is no peer or the
+// lookup fails.
 std::optional<std::string> route_device(Host& host, const Fault& fault) {
   const PacketSelector& selector = fault.egress.peers.empty() ? fault.ingress : fault.egress;
   if (selector.peers.empty()) {
@@ -226,7 +228,7 @@ Fault make_partition_fault(const Options& options, Host& host) {
   return fault;
 }
 
-// ---- in a node ----
+// ---- In-process faults ----
 
 void set_link_effect(const Options& options, LinkFault& link) {
   const auto operand = [&](std::size_t position) {
@@ -251,7 +253,7 @@ void set_link_effect(const Options& options, LinkFault& link) {
         " is a kernel-only fault; use -dev instead of -on. In-process faults are delay, "
         "loss, duplicate, reorder, partition, isolate");
   }
-  build_netem_args(options);  // refuses what is malformed
+  build_netem_args(options);  // Called only to validate the operands and flags.
   if (options.subcommand == "delay") {
     link.delay = parse_time("the delay", operand(0));
     link.jitter = operand(1).empty() ? Nanoseconds{} : parse_time("the jitter", operand(1));

@@ -13,7 +13,8 @@ namespace {
 
 std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-// `graftd node ...`, or its link `raftnode`; also when the file was replaced since.
+// Returns true if the process runs `graftd node`, or graftd under its link name `raftnode`. The
+// kernel appends " (deleted)" to the path if the executable was replaced after the process started.
 bool is_node(const Listener& listener) {
   const std::vector<std::string>& argv = listener.argv;
   const std::string program = base_name(listener.executable);
@@ -55,8 +56,8 @@ void signal_or_throw(Host& host,
   }
 }
 
-// A process that writes takes a moment to end, and has its port until then: whoever starts another
-// one there right away would be refused.
+// Waits up to 5 seconds for the killed process to release its port. A process that is writing to
+// disk takes a moment to exit, and a node restarted in the meantime would fail to bind.
 void wait_for_exit(Host& host, const Process& process, const NodeTarget& target) {
   constexpr std::int64_t timeout_ms = 5000;
   constexpr std::int64_t poll_interval_ms = 5;

@@ -5,9 +5,11 @@
 
 namespace graftd::chaos {
 
-// kill, pause and resume: a signal to the process of a node on this machine, which is the one that
-// listens where the node takes requests. No other program is ever signalled. Throws ChaosError, and
-// BadUsage without a node.
+// Implements `chaos kill`, `pause` and `resume`: sends SIGKILL, SIGSTOP or SIGCONT to the local
+// process that listens on the HTTP address of `target`, but only if that process is a graftd node.
+// `pause -for` blocks for the duration and then resumes the node. Returns ok, or interrupted if a
+// signal ended the pause early. Throws cli::UsageError if `target` is nullopt, and Error if the
+// node cannot be found or signaled.
 ExitCode signal_node(Host& host,
                      const Options& options,
                      const std::optional<NodeTarget>& target,

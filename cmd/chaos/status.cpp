@@ -13,10 +13,11 @@ namespace graftd::chaos {
 
 namespace json = boost::json;
 
-// ---- our faults ----
+// ---- Status of recorded faults ----
 
 namespace {
 
+// A snapshot of all qdiscs and nftables counters. If tc fails, error() returns the reason.
 class KernelState {
  public:
   explicit KernelState(Host& host) {
@@ -67,7 +68,7 @@ class KernelState {
     if (root == nullptr || shaping.seed_compatible || shaping.all_frames) {
       return root != nullptr && root->qdisc.kind == "netem" ? root : nullptr;
     }
-    // The bands of the tree are in the order of the records.
+    // The bands of the prio qdisc are in the same order as the records.
     const std::vector<Fault> siblings = egress_faults(active, shaping.device, "");
     const auto position = std::ranges::find(siblings, fault.id, &Fault::id) - siblings.begin();
     const std::string parent =
@@ -208,7 +209,7 @@ ExitCode show_status(Host& host, const RecordStore& store, const Output& output)
   return ExitCode::ok;
 }
 
-// ---- what tc and nft tell ----
+// ---- Parsing the output of tc and nft ----
 
 namespace {
 
@@ -239,7 +240,7 @@ QdiscStats qdisc_from_json(const json::object& object, const std::string& device
           .queued = get_number_or_zero(object, "qlen")};
 }
 
-// The rule's mark and what its counter says.
+// Adds the packet counter of an nftables rule to the fault named in the rule's "id=" comment.
 void add_rule_counter(std::map<std::string, std::uint64_t>& counters, const json::object& rule) {
   const std::string comment = get_string_or(rule, "comment", "");
   const json::value* expressions = rule.if_contains("expr");

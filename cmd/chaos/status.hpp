@@ -13,43 +13,53 @@
 
 namespace graftd::chaos {
 
-// A fault by its record, and what the kernel says about it.
+// The state of one recorded kernel fault: its record and the counters that the kernel reports.
 struct FaultStatus {
   FaultRecord record;
-  bool is_local = true;       // in this network namespace
-  bool active = false;        // seen in the kernel, not only in the record
-  std::uint64_t packets = 0;  // that met it
-  std::uint64_t drops = 0;
-  std::uint64_t queued = 0;
+  bool is_local = true;  // The fault is in the caller's network namespace.
+  // The fault's netem qdisc or nftables rule was found in the kernel. Always false for iptables
+  // faults and for tc partitions of incoming packets only, whose state is not read.
+  bool active = false;
+  std::uint64_t packets = 0;  // Packets that netem sent or that an nftables rule blocked.
+  std::uint64_t drops = 0;    // Packets dropped.
+  std::uint64_t queued = 0;   // Packets currently in netem's queue.
 };
 
+// Returns the status of every recorded fault, oldest first, with counters read from tc and nft. A
+// fault whose counters cannot be read is reported as inactive.
 std::vector<FaultStatus> read_status(Host& host, const RecordStore& store);
 
+// Implements `chaos status` for this machine: prints the recorded faults and their counters. Text
+// output also lists netem and graftd root qdiscs that have no record. Always returns ok.
 ExitCode show_status(Host& host, const RecordStore& store, const Output& output);
 
-// One line of `tc -j -s qdisc show`.
+// One qdisc and its counters, from the output of `tc -j -s qdisc show`.
 struct QdiscStats {
   std::string device;
   Qdisc qdisc;
-  std::string parent;
+  std::string parent;  // The parent's class ID; empty for a root qdisc.
   bool is_root = false;
-  std::uint64_t packets = 0;
-  std::uint64_t bytes = 0;
-  std::uint64_t drops = 0;
-  std::uint64_t queued = 0;  // packets in the queue now
+  std::uint64_t packets = 0;  // Packets sent.
+  std::uint64_t bytes = 0;    // Bytes sent.
+  std::uint64_t drops = 0;    // Packets dropped.
+  std::uint64_t queued = 0;   // Packets currently in the queue.
 };
 
-// Nothing when it is not what tc prints. `device` fills in what tc leaves out.
+// Parses the output of `tc -j -s qdisc show`. Returns nullopt if `json` is not a JSON array.
+// `device` is used for entries without a device name, which tc omits when asked for one device.
 std::optional<std::vector<QdiscStats>> parse_qdiscs(const std::string& json,
                                                     const std::string& device);
 
-// Packets stopped by each fault, by its id, from `nft -j list table inet graftd_chaos`.
+// Parses the output of `nft -j list table inet graftd_chaos` and returns the number of blocked
+// packets by fault ID. The result is empty if `json` is malformed.
 std::map<std::string, std::uint64_t> parse_block_counters(const std::string& json);
 
-// Throws ChaosError when tc is missing or does not answer. Empty device: all of them.
+// Runs tc and returns the qdiscs of `device`, or of all devices if `device` is empty. Throws Error
+// if tc is missing, fails or does not print JSON; the exit code is not_found for an unknown device.
 std::vector<QdiscStats> read_qdiscs(Host& host, const std::string& device);
 
-// What the planner needs to know about a device.
+// Runs tc to read the qdiscs of `device` and of graftd's ifb device, and returns them together with
+// the recorded faults `active` as the input for planning. Throws Error if tc fails.
 ObservedState observe_device(Host& host, const std::string& device, std::vector<Fault> active);
 
 }  // namespace graftd::chaos

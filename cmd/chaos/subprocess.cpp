@@ -27,13 +27,14 @@
 
 namespace graftd::chaos {
 
-// ---- starting one ----
+// ---- Running a subprocess ----
 
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Why the child never became the program.
+// The system call that failed in the child. The child writes it to a close-on-exec pipe, so the
+// parent reads either this byte or, after a successful exec, end of file.
 enum class SpawnFailure : char { exec = 'e', unshare = 'n' };
 
 struct Pipe {
@@ -100,7 +101,8 @@ std::string search_path() {
          "/usr/sbin:/usr/bin:/sbin:/bin";
 }
 
-// False at the end of the stream.
+// Appends the result of one read() to `output`, discarding bytes beyond `bytes_max`. Returns false
+// at the end of the stream or on an error.
 bool read_some(int fd, std::string& output, std::size_t bytes_max) {
   std::array<char, 4096> buffer{};
   const ssize_t n = ::read(fd, buffer.data(), buffer.size());
@@ -112,7 +114,7 @@ bool read_some(int fd, std::string& output, std::size_t bytes_max) {
   return true;
 }
 
-// Reads both streams to their ends; false when the time is over.
+// Reads standard output and standard error until both are closed. Returns false on timeout.
 bool collect_output(Pipe& out, Pipe& err, CommandResult& result, const RunLimits& limits) {
   const Clock::time_point deadline = Clock::now() + limits.timeout;
   while (out.fds[0] >= 0 || err.fds[0] >= 0) {
@@ -148,7 +150,8 @@ CommandResult run_subprocess(const Command& command, const RunLimits& limits) {
   Pipe out;
   Pipe err;
   Pipe failure_pipe;
-  const int input = cli::make_memfd(command.input);  // who does not read it cannot block us
+  // Use a memfd instead of a pipe, so that a child that does not read its input cannot block us.
+  const int input = cli::make_memfd(command.input);
   const std::string path = search_path();
   std::vector<std::string> args = command.argv;
   std::vector<char*> argv;
@@ -185,11 +188,12 @@ CommandResult run_subprocess(const Command& command, const RunLimits& limits) {
   return result;
 }
 
-// ---- finding one by its port ----
+// ---- Inspecting processes through /proc ----
 
 namespace {
 
-// The sockets that listen on the port, by the name under which /proc/PID/fd shows them.
+// Returns the sockets in a /proc/net/tcp table that listen on `port`, in the form in which they
+// appear in /proc/PID/fd: "socket:[INODE]".
 std::set<std::string> listening_sockets(const std::string& table_path, std::uint16_t port) {
   constexpr std::string_view state_listen = "0A";
   std::set<std::string> names;

@@ -28,16 +28,17 @@
 namespace graftd::chaos {
 namespace {
 
-constexpr std::uint64_t cap_net_admin = 12;  // CAP_NET_ADMIN
+constexpr std::uint64_t cap_net_admin = 12;  // The capability's bit number.
 
-// The number of a namespace file; 0 when it cannot be seen.
+// Returns the inode number of `path`, which for a namespace file identifies the namespace, or 0 if
+// stat() fails.
 std::uint64_t inode_of(const std::string& path) {
   struct stat info {};
 
   return ::stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
 }
 
-// Start time and state of a process; nothing when there is none.
+// The fields of /proc/PID/stat that identify a process and show whether it is a zombie.
 struct ProcessStat {
   std::uint64_t start_time = 0;
   char state = '?';
@@ -49,7 +50,7 @@ std::optional<ProcessStat> read_process_stat(std::int64_t pid) {
   if (!std::getline(file, line) || line.rfind(')') == std::string::npos) {
     return std::nullopt;
   }
-  // The program's name may hold blanks and brackets; it ends at the last one.
+  // The program name may contain spaces and parentheses, so parse from the last ')'.
   std::istringstream fields(line.substr(line.rfind(')') + 1));
   ProcessStat info;
   fields >> info.state;
@@ -133,7 +134,7 @@ WakeReason SystemHost::wait_until(std::int64_t deadline_ms) {
     if (countdown_visible) {
       line.update(fmt::format("{} s left", (remaining_ms + 999) / 1000));
     }
-    // In portions, so that a clock that is set takes effect.
+    // Wait in slices, so that a change of the system clock takes effect.
     const std::int64_t slice_ms =
         std::min<std::int64_t>(remaining_ms, countdown_visible ? 1'000 : 10'000);
     const timespec timeout{.tv_sec = slice_ms / 1000, .tv_nsec = (slice_ms % 1000) * 1'000'000};
@@ -169,7 +170,7 @@ Process SystemHost::start_watcher(const std::function<void()>& watch) {
     try {
       watch();
     } catch (const std::exception&) {
-      // Its record stays, and the next `graftd chaos` finds an orphan.
+      // The fault's record remains, so the next cleanup finds it stale and undoes the fault.
       ::_exit(1);
     }
     ::_exit(0);

@@ -7,12 +7,16 @@
 
 namespace graftd::chaos {
 
-// This machine. While it lives, SIGINT, SIGTERM and SIGHUP wait for wait_until and interrupted.
+// The Host implementation for the real Linux machine. For the lifetime of this object, SIGINT,
+// SIGTERM and SIGHUP are blocked in the thread that created it and are received only by
+// wait_until() and interrupted(), so that a fault can be undone before the process exits.
 class SystemHost : public Host {
  public:
+  // A function that performs an HTTP request for send_http(); call_http() in production.
   using HttpHandler = std::function<HttpResponse(const HttpRequest&)>;
 
-  // `tells_time`: while it waits, a person at the terminal sees how long it will take.
+  // `http_handler` performs the requests of send_http(). If `show_countdown` is true and standard
+  // error is a terminal, wait_until() displays the remaining time there.
   explicit SystemHost(HttpHandler http_handler, bool show_countdown = false);
   ~SystemHost() override;
   SystemHost(const SystemHost&) = delete;

@@ -8,7 +8,7 @@
 
 namespace graftd::chaos {
 
-// ---- running them ----
+// ---- Running steps ----
 
 namespace {
 
@@ -77,10 +77,11 @@ std::string join_lines(const std::vector<std::string>& lines, const std::string&
   return text;
 }
 
-// ---- why one failed ----
+// ---- Diagnosing failures ----
 
 namespace {
 
+// A failed command and its result, with helpers for inspecting both.
 struct Failure {
   const Command& command;
   const CommandResult& result;
@@ -91,7 +92,7 @@ struct Failure {
     return std::ranges::find(command.argv, arg) != command.argv.end();
   }
 
-  // Case counts: tools print these words verbatim.
+  // The match is case-sensitive, because the patterns quote the tools verbatim.
   bool stderr_contains(std::string_view text) const {
     return result.err.find(text) != std::string::npos;
   }
@@ -108,7 +109,8 @@ struct Failure {
     return it == command.argv.end() || it + 1 == command.argv.end() ? "?" : *(it + 1);
   }
 
-  // "netem", of the command's qdisc.
+  // Returns the qdisc type that the command names, for example "netem", or "qdisc" if it names
+  // none.
   std::string qdisc_kind() const {
     for (const std::string_view kind : {"netem", "prio", "clsact", "ingress"}) {
       if (has_arg(kind)) {
@@ -142,8 +144,9 @@ Diagnosis harmless(const std::string& message) {
   return {.exit_code = ExitCode::ok, .message = message, .harmless = true};
 }
 
+// Maps a substring of a tool's standard error to the function that diagnoses the failure.
 struct ErrorPattern {
-  std::string_view tool;  // empty: any
+  std::string_view tool;  // Empty matches any tool.
   std::string_view text;
   Diagnosis (*diagnose)(const Failure& failure);
 };
@@ -272,7 +275,7 @@ Diagnosis no_such_table(const Failure& failure) {
   return failure.is_delete() ? harmless("nothing to clear") : invalid_command(failure);
 }
 
-// The first row that fits counts: the more telling ones stand first.
+// The first matching pattern wins, so specific patterns come before general ones.
 constexpr std::array error_patterns = {
     ErrorPattern{"", "Operation not permitted", no_privilege},
     ErrorPattern{"", "Permission denied", no_privilege},

@@ -6,44 +6,54 @@
 #include <string>
 #include <vector>
 
+// Runs the steps of a plan, and translates the errors of tc, ip, nft and iptables for the user.
+
 namespace graftd::chaos {
 
-// What the words of tc, ip, nft and iptables mean for a user. Pure.
+// The interpretation of a failed tc, ip, nft or iptables command: a message for the user and the
+// exit code that `graftd chaos` should return.
 struct Diagnosis {
   ExitCode exit_code = ExitCode::ok;
   std::string message;
-  // Nothing was wrong: there was nothing to take away, or it was there already.
+  // The failure can be ignored: the object to delete was already gone, or the chain to create
+  // already existed.
   bool harmless = false;
-  // The kernel has no such classifier: another one may do.
+  // The kernel lacks the tc classifier that the command used; another classifier may work.
   bool classifier_missing = false;
 };
 
-// For a command that did not end with status 0.
+// Explains why `command` failed by matching its standard error against known messages. An unknown
+// failure yields ExitCode::rolled_back and the first line of standard error. Requires: the command
+// did not exit with status 0. Runs nothing.
 Diagnosis diagnose(const Command& command, const CommandResult& result);
 
-// "no NET_ADMIN ...", for the check before anything is run.
+// Returns the message that tells the user that CAP_NET_ADMIN is missing and how to get it.
 std::string missing_privilege_message();
 
-// Which package brings a tool.
+// Returns the message that tells the user that `tool` is not installed and which package has it.
 std::string missing_tool_message(const std::string& tool);
 
-// How far the steps came.
+// The outcome of running a sequence of steps.
 struct StepsResult {
-  bool succeeded = true;
-  bool changed = false;
-  // Of the step that stopped them.
+  bool succeeded = true;  // No step failed, apart from harmless failures.
+  bool changed = false;   // At least one step other than a probe succeeded.
+  // The first command that failed. Set only if `succeeded` is false.
   Command failed_command;
-  Diagnosis diagnosis;
+  Diagnosis diagnosis;  // Why failed_command failed.
 };
 
-// In order, until one fails; what is harmless to fail does not count.
+// Runs `steps` in order and stops at the first failure. Harmless failures, such as deleting an
+// object that is already gone, are ignored.
 StepsResult run_steps(Host& host, const std::vector<Step>& steps);
 
-// All of them, whatever fails; the first failure is told.
+// Runs all of `steps` in order, continuing after failures, and reports the first failure that is
+// not harmless. Used for undo, where as much as possible must be removed.
 StepsResult run_all_steps(Host& host, const std::vector<Step>& steps);
 
-// For people: one command a line.
+// Formats `steps` as shell commands for the user, one string per command. An if_absent step is
+// joined to its probe with "||".
 std::vector<std::string> format_steps(const std::vector<Step>& steps);
+// Concatenates `lines`, with `indent` before each line and a newline after it.
 std::string join_lines(const std::vector<std::string>& lines, const std::string& indent);
 
 }  // namespace graftd::chaos

@@ -20,12 +20,12 @@ struct Unit {
   std::int64_t scale;
 };
 
-// tc knows neither minutes nor hours.
+// tc has no units for minutes or hours.
 constexpr std::array<Unit, 4> tc_time_units = {
     {{"ns", 1}, {"us", 1'000}, {"ms", 1'000'000}, {"s", 1'000'000'000}}};
 constexpr std::array<Unit, 4> rate_units = {
     {{"bit", 1}, {"kbit", 1'000}, {"mbit", 1'000'000}, {"gbit", 1'000'000'000}}};
-constexpr double rate_max = 4e18;  // more than any link carries
+constexpr double rate_max = 4e18;  // Bits per second; fits in an int64_t.
 
 std::string invalid_value_message(std::string_view label,
                                   std::string_view text,
@@ -46,7 +46,7 @@ std::optional<double> parse_decimal(std::string_view text) {
   return value;
 }
 
-// The shortest digits that mean the same number.
+// Formats `value` with the fewest digits that parse back to the same number, without an exponent.
 std::string format_decimal(double value) {
   std::array<char, 512> digits{};
   const auto [end, error] =
@@ -66,7 +66,8 @@ std::string format_in_largest_unit(const std::array<Unit, 4>& units, std::int64_
 
 using Args = std::vector<std::string>;
 
-// A time as typed, if tc reads it alike: the seed's command is repeated letter by letter.
+// Validates and normalizes a time for tc. With -seed-compatible, a time that tc accepts is kept as
+// typed, so that the command is identical to that of the original Go demo.
 std::string time_arg(const Options& options, const std::string& text) {
   const std::string time = format_tc_time(parse_time("the time", text));
   const std::size_t digits = text.find_first_not_of("0123456789");
@@ -99,7 +100,7 @@ Args delay_args(const Options& options) {
   }
   const std::string& distribution = options.distribution;
   if (distribution.empty() || distribution == "uniform") {
-    return args;  // uniform is what the kernel does by itself
+    return args;  // The kernel's default distribution is uniform.
   }
   if (distribution != "normal" && distribution != "pareto" && distribution != "paretonormal") {
     throw cli::UsageError(fmt::format(

@@ -21,7 +21,7 @@ namespace {
   throw UsageError(fmt::format("cannot read {}: {}", path, std::generic_category().message(errno)));
 }
 
-// All of a file at hand, without a copy: etcd's is read here and there.
+// A read-only memory mapping of a whole file. Parsing an etcd snapshot needs random access.
 class MappedFile {
  public:
   explicit MappedFile(const std::string& path) {

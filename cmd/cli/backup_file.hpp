@@ -6,8 +6,9 @@
 
 namespace graftd::cli {
 
-// Reads all of a backup, or of a snapshot of etcd, each part to `take`, until it is not as it was
-// written. Throws BadUsage when there is no such file.
+// Reads the graftd backup or etcd snapshot file at `path` and passes each decoded chunk to
+// `on_chunk`. Returns nullopt if the whole file is valid; otherwise stops at the first corruption
+// and returns its description. Throws UsageError if the file cannot be opened.
 kv::BackupError read_backup(const std::string& path,
                             const kv::BackupReader::ChunkCallback& on_chunk);
 

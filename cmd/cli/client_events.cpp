@@ -13,8 +13,8 @@ namespace graftd::cli {
 
 namespace {
 
-// Vizor follows a bounded number of names; clients that happen to share one are told apart by their
-// incarnations.
+// Vizor tracks a limited number of client names. Clients that pick the same name are distinguished
+// by their incarnations.
 constexpr std::uint64_t client_names_max = 16;
 
 template <typename Clock>

@@ -20,7 +20,8 @@ namespace {
 constexpr Duration retry_delay = std::chrono::milliseconds(50);
 constexpr Duration connect_timeout_max = std::chrono::seconds(1);
 constexpr Duration attempt_timeout_min = std::chrono::milliseconds(100);
-// The server is told to give up a little earlier than the client does: its answer says more.
+// The server gets a timeout this much shorter than the client's, because the server's error
+// response is more informative than a client-side timeout.
 constexpr std::int64_t response_margin_percent = 10;
 constexpr Duration server_timeout_max = std::chrono::minutes(1);
 
@@ -37,6 +38,7 @@ http::Request make_request(const std::string& method,
   return request;
 }
 
+// Appends the server-side timeout to `query`.
 std::string with_timeout(const std::string& query, Duration attempt_timeout) {
   const Duration server_timeout =
       std::min(attempt_timeout * (100 - response_margin_percent) / 100, server_timeout_max);
@@ -70,6 +72,8 @@ std::optional<ErrorBody> parse_error(const http::Response& response) {
   return parsed;
 }
 
+// The result of one attempt: a node's final response (completed), a failure that certainly had no
+// effect (retryable), or a failure after which the request may have been applied (unknown).
 enum class AttemptOutcome : std::uint8_t { completed, retryable, unknown };
 
 AttemptOutcome classify(const http::Response& response) {
@@ -94,7 +98,7 @@ AttemptOutcome classify(const HttpResult& result) {
   return result.error().maybe_handled ? AttemptOutcome::unknown : AttemptOutcome::retryable;
 }
 
-// What each endpoint said last, with its name.
+// The last error message of each endpoint. Each message names its endpoint.
 class EndpointErrors {
  public:
   explicit EndpointErrors(const std::vector<HostPort>& endpoints) : was_tried_(endpoints.size()) {
@@ -103,7 +107,8 @@ class EndpointErrors {
     }
   }
 
-  // An attempt that the caller's own deadline has cut short tells less than any before it.
+  // Records an error. An attempt that was cut short by the overall deadline is less informative
+  // than an earlier error, so it does not replace one.
   void record(std::size_t endpoint, std::string message, bool hit_deadline) {
     if (!hit_deadline || !was_tried_[endpoint]) {
       messages_[endpoint] = std::move(message);
@@ -187,7 +192,8 @@ CallResult ClusterClient::call(const std::string& method,
   const Instant deadline = env_.now() + timeout_;
   const std::string idempotency_key =
       kind == RequestKind::idempotent_write ? next_idempotency_key() : std::string();
-  std::optional<std::string> unknown_outcome;  // what was said when it may have been applied
+  // The error of an attempt that may have been applied.
+  std::optional<std::string> unknown_outcome;
   EndpointErrors errors(endpoints_);
   for (;;) {
     bool all_errors_permanent = !unknown_outcome;
@@ -209,7 +215,9 @@ CallResult ClusterClient::call(const std::string& method,
       all_errors_permanent =
           all_errors_permanent && result.has_error() && result.error().is_permanent;
       if (outcome == AttemptOutcome::completed) {
-        // A refusal speaks of the last attempt only; that a condition did not hold, of the first.
+        // A rejection applies only to this attempt, so an earlier attempt may still have been
+        // applied. The exception is 412 (condition failed), which is the outcome of the
+        // deduplicated write itself.
         const bool rejected_after_unknown =
             unknown_outcome && result->status >= 400 && result->status != 412;
         return rejected_after_unknown ? CallResult(OutcomeUnknown{message})

@@ -11,48 +11,67 @@
 
 namespace graftd::cli {
 
-// Whether a request changes something: then it is never sent again once it may have been applied,
-// unless it is carried out once however often it comes.
+// Determines whether ClusterClient may resend a request after an attempt with an unknown outcome.
+//   read              Always resent. Also used for writes that are harmless to repeat.
+//   write             Never resent once it may have been applied.
+//   idempotent_write  Resent with an Idempotency-Key header, so it is applied at most once.
 enum class RequestKind : std::uint8_t { read, write, idempotent_write };
 
-// Nobody answered, or only to say that it was surely not applied.
+// The result of a request that no node completed: every endpoint was unreachable, failed, or was
+// temporarily unable to serve it. A request sent as a write was certainly not applied.
 struct Unavailable {
-  std::string message;  // what each endpoint said
+  std::string message;  // The last error of each endpoint, one per line.
 };
 
-// A write that may have been applied, or may still be.
+// The result of a write that may have been applied, or may still be applied later, for example
+// because the connection broke before the response arrived.
 struct OutcomeUnknown {
-  std::string message;
+  std::string message;  // The endpoint and the error that left the outcome open.
 };
 
+// The result of ClusterClient::call() after all retries: a node's final response, which may have an
+// error status, or the reason why there is none.
 using CallResult = std::variant<http::Response, Unavailable, OutcomeUnknown>;
+// The result of one HTTP request to one endpoint: a response of any status, or a transport error.
 using HttpResult = boost::system::result<http::Response, http::ClientError>;
 
-// What the caller needs of the world; tests bring their own.
+// The network and clock that ClusterClient uses. Tests substitute fakes.
 struct ClientEnv {
+  // Sends one request and waits up to `timeout` for the response. Must be thread-safe, because
+  // ClusterClient::get_from_each() calls it from several threads.
   std::function<HttpResult(const HostPort&, const http::Request&, Duration timeout)> call;
-  std::function<Instant()> now;
+  std::function<Instant()> now;  // Reads a monotonic clock.
   std::function<void(Duration)> sleep;
 };
 
+// Returns the production ClientEnv, which uses the steady clock and opens a new connection, with
+// process_credentials(), for each request.
 ClientEnv default_client_env();
 
-// A name for a client that no other one has.
+// Returns a random, practically unique session ID for a ClusterClient. The cluster uses the ID to
+// deduplicate that client's retried writes.
 std::string random_session_id();
 
-// Asks one endpoint after the other, again and again, until a node gives an answer or the time is
-// up: whoever starts a node and writes right away need not wait for it. Each gets a fair share of
-// what is left. Once a write in a session may have been applied, they are asked for its outcome.
-// What is not of a node is no answer (net/http/served_by_header.hpp).
+// A blocking HTTP client for a graftd cluster, with retries and failover.
+//
+// call() tries the endpoints in order, round after round, until a node gives a final response or
+// the timeout expires, so a script can start a node and write to it immediately. Each attempt gets
+// an equal share of the remaining time. A response that does not come from a graftd node
+// (net/http/served_by_header.hpp) counts as a failed attempt. Not thread-safe.
 class ClusterClient {
  public:
-  // `session` is the name under which writes of the kind write_once are carried out once.
+  // Creates a client without connecting. `endpoints` must not be empty. `timeout` limits each
+  // call(), including its retries. `session_id` is needed only for RequestKind::idempotent_write
+  // and must be unique to this client; see random_session_id().
   ClusterClient(std::vector<HostPort> endpoints,
                 Duration timeout,
                 ClientEnv env,
                 std::string session_id = "");
 
-  // `query` as "level=local", or empty; `timeout=` is added to it.
+  // Sends a request to the cluster, retrying as far as `kind` allows. Returns a node's final
+  // response, which may have an error status; OutcomeUnknown if a write may have been applied; or
+  // else Unavailable. `path` and `query` must be percent-encoded. `query` is empty or has a form
+  // such as "level=local", and a `timeout=` parameter is appended to it.
   CallResult call(const std::string& method,
                   const std::string& path,
                   const std::string& query,
@@ -60,17 +79,20 @@ class ClusterClient {
                   RequestKind kind,
                   const http::Headers& headers = {});
 
-  // One endpoint, once.
+  // Sends one GET request to `endpoint`, without retries, and waits up to the client's timeout.
+  // `path` may include a query string.
   HttpResult get_from(const HostPort& endpoint, const std::string& path);
 
-  // Each of them once, all at the same time: who hangs holds up nobody. In their order.
+  // Sends one GET request to each of `endpoints` in parallel, without retries, so that a hung node
+  // does not delay the others. Returns the results in the order of `endpoints`.
   std::vector<HttpResult> get_from_each(const std::vector<HostPort>& endpoints,
                                         const std::string& path,
                                         Duration timeout);
 
   const std::vector<HostPort>& endpoints() const { return endpoints_; }
 
-  // Whether any node has answered, whatever it said.
+  // Returns true if any request of this client has received a response from a graftd node, even an
+  // error response.
   bool has_node_responded() const { return has_node_responded_; }
 
  private:
@@ -83,15 +105,16 @@ class ClusterClient {
   Duration timeout_;
   ClientEnv env_;
   std::string session_id_;
-  std::uint64_t sequence_ = 0;  // of the last write in the session
+  std::uint64_t sequence_ = 0;  // Sequence number of the last idempotent write.
   bool has_node_responded_ = false;
 };
 
-// One sentence that begins with the endpoint: what a node refused, who else answered there, or why
-// nobody did.
+// Returns a one-line error message for a failed request that names `endpoint` and gives the node's
+// error, the status of a response that came from some other server, or the transport error.
 std::string describe_failure(const HostPort& endpoint, const HttpResult& result);
 
-// The message of a JSON error, or the status when the body is no such error.
+// Returns the message in the JSON error body of `response`, or a text such as "HTTP status 502 Bad
+// Gateway" if the body has none.
 std::string error_message(const http::Response& response);
 
 }  // namespace graftd::cli

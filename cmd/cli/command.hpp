@@ -12,13 +12,37 @@
 #include <string_view>
 #include <vector>
 
-// graftd's command line is one tree of CLI11 subcommands. Each module adds its commands to the tree
-// (cmd/subcommands.hpp), and parsing, help, man pages, completion and hints all read that tree.
+// The code that graftd's commands share: command-line parsing, terminal output, and a blocking
+// client for a cluster.
 //
+// graftd's command line is one tree of CLI11 subcommands. Each module adds its commands to the tree
+// (cmd/subcommands.hpp), and parsing, help, man pages, completion and hints all read that tree. A
+// command directly below the root, such as `node` or `client`, is called a program, and positional
+// arguments are called operands.
+//
+// A flag takes its value from the command line, else from its environment variable, else from the
+// configuration file. Invalid input is reported by throwing UsageError (bad_usage.hpp). Commands
+// receive their environment and streams as parameters, so that tests and vizor can run them
+// in-process.
+//
+// Parsing and help:
 //   command.hpp       a node of the tree: flags, subcommands, documentation and an action
+//   command_spec.hpp  the types that describe a command, without a dependency on CLI11
 //   command_line.hpp  parses arguments, environment and configuration file, and runs the action
+//   config_file.hpp   the syntax of the configuration file
+//   environment.hpp   access to environment variables, and their names
+//   flag_values.hpp   parsers for addresses, durations and choices
 //   help_text.hpp     the layout of --help
 //   hints.hpp         "did you mean", and the table of other products' commands and flags
+//
+// Access to a cluster:
+//   cluster_client.hpp  HTTP requests with retries and failover
+//   credentials.hpp     the process-wide TLS certificates and token
+//   client_events.hpp   reports operations to vizor for the linearizability check
+//
+// The remaining files are helpers for output (streams, output, quoting), the operating system
+// (system_info, log_reopen, loopback) and backups (backup_file). Man pages and shell completion are
+// in cmd/help.
 //
 // Include this header only in source files, because CLI11 is slow to compile.
 namespace graftd::cli {
@@ -29,17 +53,21 @@ namespace graftd::cli {
 // parsing; see make_state().
 class Command : public CLI::App {
  public:
-  // Returns the exit code. Throws BadUsage, or another exception with a message for the user.
+  // The function that runs a command after its flags are parsed. Returns the exit code. Throws
+  // UsageError, or another exception with a message for the user.
   using Action = std::function<int(const Invocation&)>;
 
+  // Creates a command without flags or an action, and the subcommands listed in `spec.commands`.
   explicit Command(CommandSpec spec);
 
-  // Adds a subcommand. Without an action of its own, it runs that of its nearest ancestor.
+  // Adds a subcommand and returns it; this command owns it. If `action` is empty, the subcommand
+  // runs the action of its nearest ancestor that has one.
   Command& add_command(CommandSpec spec, Action action = {});
 
   void set_action(Action action) { action_ = std::move(action); }
 
-  // Returns a new object that lives as long as this command.
+  // Creates a default-constructed State that lives as long as this command, and returns it. Use it
+  // for the variables that flags are bound to.
   template <class State>
   State& make_state() {
     const auto state = std::make_shared<State>();
@@ -47,10 +75,10 @@ class Command : public CLI::App {
     return *state;
   }
 
-  // Declares a boolean flag: -name, -name=true or -name=false.
+  // Declares a boolean flag that is stored in `target`: -name, -name=true or -name=false.
   CLI::Option* flag(const std::string& name, bool& target, const std::string& help);
 
-  // Declares -json, for which `-o json` is also accepted.
+  // Declares the boolean flag -json, stored in `target`, for which `-o json` is also accepted.
   CLI::Option* json_flag(bool& target, const std::string& help);
 
   // Declares a flag with a string or integer value. The option's type_name() is the placeholder in
@@ -60,12 +88,13 @@ class Command : public CLI::App {
     return bind_env_var(add_option("--" + name, target, help));
   }
 
-  // Declares a repeatable flag.
+  // Declares a repeatable flag. `target` receives one element for each occurrence.
   CLI::Option* option(const std::string& name,
                       std::vector<std::string>& target,
                       const std::string& help);
 
-  // Declares a flag that stores `convert("-name", text)`, which throws BadUsage for a bad value.
+  // Declares a flag with a custom parser: `target` is set to `convert("-name", text)`, which must
+  // throw UsageError for an invalid value.
   template <class Value, class Convert>
   CLI::Option* option(const std::string& name,
                       Value& target,
@@ -77,7 +106,8 @@ class Command : public CLI::App {
     return bind_env_var(add_option_function<std::string>("--" + name, store, help));
   }
 
-  // Declares a flag with an integer from `min` to `max`.
+  // Declares an integer flag. Parsing throws UsageError unless the value is between `min` and
+  // `max`, inclusive.
   template <class Integer>
   CLI::Option* option(const std::string& name,
                       Integer& target,
@@ -92,16 +122,17 @@ class Command : public CLI::App {
 
   const CommandSpec& spec() const { return spec_; }
 
-  // Returns null for the root.
+  // Returns the parent command, or null for the root.
   const Command* parent() const { return static_cast<const Command*>(get_parent()); }
 
-  // Returns the ancestor directly below the root, such as `client`; the root returns itself.
+  // Returns the top-level command that this command belongs to, such as `client` for `graftd client
+  // put`. A top-level command and the root return themselves.
   const Command& program() const;
 
   // Returns the names from the root to this command: {"graftd", "client", "put"}.
   std::vector<std::string> path() const;
 
-  // Returns "graftd client put".
+  // Returns the names from the root to this command, joined by spaces: "graftd client put".
   std::string full_name() const { return CLI::detail::join(path(), " "); }
 
   // Returns the subcommands that the help lists, in the order of declaration.
@@ -116,21 +147,26 @@ class Command : public CLI::App {
   // Returns the flags that this command's help lists, beginning with the inherited ones.
   std::vector<const CLI::Option*> listed_flags() const;
 
-  // Returns the flag of this name that the command accepts, inherited or its own, or null.
+  // Returns the flag `name` (without dashes) that the command accepts, inherited or its own, or
+  // null.
   const CLI::Option* find_flag(const std::string& name) const;
 
-  // Returns a flag of this name that is declared on this command or a descendant, or null.
+  // Returns a flag `name` (without dashes) that is declared on this command or a descendant, or
+  // null.
   const CLI::Option* find_flag_in_subtree(const std::string& name) const;
 
-  // Returns the listed flags of this command and all its descendants.
+  // Returns the flags declared on this command and all its descendants, except those that are
+  // hidden from the help.
   std::vector<const CLI::Option*> subtree_flags() const;
 
  private:
   friend class CommandLine;
 
+  // Returns a validator that throws UsageError unless the value is an integer in [min, max].
   static CLI::Validator range_validator(const std::string& name,
                                         std::int64_t min,
                                         std::int64_t max);
+  // Assigns `option` its environment variable, unless the effective env_prefix is empty.
   CLI::Option* bind_env_var(CLI::Option* option);
 
   // Returns the parent if this command inherits its flags, otherwise null.
@@ -138,20 +174,24 @@ class Command : public CLI::App {
 
   CommandSpec spec_;
   Action action_;
-  CLI::Option* operands_;
-  std::vector<std::shared_ptr<void>> states_;
+  CLI::Option* operands_;  // The hidden positional option that collects all operands.
+  std::vector<std::shared_ptr<void>> states_;  // The objects created by make_state().
 };
 
-// Makes the value of a flag optional: -name means -name=auto, and a value must follow '='.
+// Makes the value of `flag` optional and returns `flag`: -name means -name=auto, and any other
+// value must follow '='.
 CLI::Option* make_value_optional(CLI::Option* flag);
 
-// Returns the name without dashes.
+// Returns the name of `flag` without dashes, such as "election-timeout".
 const std::string& flag_name(const CLI::Option& flag);
 
+// Returns true if `flag` takes a value, required or optional, and false if it is a boolean flag.
 bool takes_value(const CLI::Option& flag);
+// Returns true if the value of `flag` may be omitted; see make_value_optional().
 bool has_optional_value(const CLI::Option& flag);
 
-// Returns the placeholder for the value: "FILE", "N", "text|json" or "..."; empty for a boolean.
+// Returns the placeholder that the help shows for the value of `flag`: "FILE", "N", "text|json" or
+// "...". Returns an empty string for a boolean flag.
 std::string value_name(const CLI::Option& flag);
 
 }  // namespace graftd::cli

@@ -74,7 +74,7 @@ class ArgumentTranslator {
     return wants_help_ || (command_->spec().defaults_to_help && flags_.empty());
   }
 
-  // Returns the arguments for CLI11. Throws BadUsage if the command does not accept a flag.
+  // Returns the arguments for CLI11. Throws UsageError if the command does not accept a flag.
   std::vector<std::string> translated() const {
     std::vector<std::string> result = command_->path();
     result.erase(result.begin());

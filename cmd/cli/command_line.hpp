@@ -8,32 +8,37 @@
 
 namespace graftd::cli {
 
-// One use of a command tree: parses the arguments, then runs the selected command.
+// Parses one command line against a tree of commands, then runs the selected command.
 //
 // `-id node0`, `-id=node0`, `--id node0` and `--id=node0` are equivalent. Flags may come before or
 // after subcommands and operands, and `--` ends them. "-" and negative numbers are operands. A flag
 // takes precedence over its environment variable, and the variable over the configuration file.
 class CommandLine {
  public:
-  // `root` must outlive this object and can be parsed only once.
+  // Prepares to parse against the tree `root`, reading variables from `environment`. `root` must
+  // outlive this object and can be parsed only once.
   CommandLine(Command& root, Environment environment);
 
-  // Selects the command and stores the values of its flags. `arguments` are the words after
-  // "graftd". Throws BadUsage.
+  // Selects the command and stores the values of its flags in their variables. `arguments` are the
+  // words after "graftd". Throws UsageError if the arguments, the environment or the configuration
+  // file are invalid.
   void parse(const std::vector<std::string>& arguments);
 
-  // Prints the help if it was requested, and otherwise runs the command's action. Returns the exit
-  // code. Throws BadUsage, and whatever the action throws.
+  // Prints the help if it was requested, and otherwise runs the selected command's action. Call it
+  // after parse(). Returns the exit code, and propagates the action's exceptions.
   int run(const Streams& streams) const;
 
   // Returns the selected command; after an error in parse(), the innermost one that was recognized.
   const Command& command() const { return *command_; }
 
+  // Returns true if parse() found -h or -help, or a command that defaults to its help, so that
+  // run() will print the help instead of running the action.
   bool wants_help() const { return wants_help_; }
 
  private:
   void read_environment(Command& command);
   void read_config_file(Command& command);
+  // If `message` begins with a flag that was set in the environment or the file, appends where.
   std::string with_origin(const std::string& message) const;
 
   Command& root_;

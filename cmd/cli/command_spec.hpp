@@ -20,20 +20,21 @@ struct HelpSection {
   std::string text;
 };
 
-// The constructor argument of a CliCommand: everything about a command except its flags and action.
+// The constructor argument of a Command: everything about a command except its flags and action.
 struct CommandSpec {
   std::string name;
   std::vector<std::string> aliases{};
   std::vector<std::string> hidden_aliases{};  // Accepted, but not shown in the help.
-  std::string operands{};                     // For the usage line: "KEY VALUE".
-  std::string summary{};                      // A phrase. Without one, the command is not listed.
-  std::string description{};                  // Sentences; each line is a paragraph.
-  std::vector<HelpSection> sections{};        // Also shown in the help of subcommands.
-  bool standalone = false;                    // Does not inherit the parent's flags and notes.
-  std::string examples{};                     // One command per line.
-  std::vector<CommandSpec> commands{};        // Subcommands without flags or an action.
+  std::string operands{};               // Positional arguments for the usage line: "KEY VALUE".
+  std::string summary{};                // One phrase. If empty, the help omits the command.
+  std::string description{};            // Sentences; each line is a paragraph.
+  std::vector<HelpSection> sections{};  // Also shown in the help of subcommands.
+  bool standalone = false;              // Does not inherit the parent's flags and sections.
+  std::string examples{};               // One command per line.
+  std::vector<CommandSpec> commands{};  // Subcommands without flags or an action.
 
-  // Returns the operands that shell completion offers. `typed` has the words after the program.
+  // Returns the operands that shell completion offers. `typed` has the complete words after the
+  // top-level command, such as {"members", "remove"} for `graftd client members remove`.
   std::function<std::vector<std::string>(const std::vector<std::string>& typed)> complete{};
 
   // The prefix of the flags' environment variables. An empty prefix disables them, and nullopt
@@ -56,7 +57,8 @@ struct CommandSpec {
   bool operands_are_pairs = false;
 };
 
-// What the action of a command receives. The flags are already stored in their variables.
+// The argument of a command's action: the selected command, its positional arguments (operands),
+// and the environment and streams to use. The flags are already stored in their variables.
 struct Invocation {
   const Command& command;  // The innermost command on the command line.
   const std::vector<std::string>& operands;
@@ -64,12 +66,13 @@ struct Invocation {
   const Streams& streams;
 };
 
-// Runs a command with its validated options and returns the exit code.
+// A callback that runs a command with its parsed and validated `Options` and returns the exit code.
 template <class Options>
 using OptionsHandler = std::function<int(const Options&, const Invocation&)>;
 
-// Runs `arguments` (the words after "graftd") on a command tree that has only what `declare` adds
-// to its root, and returns the exit code. Throws BadUsage, and whatever the command throws.
+// Builds a command tree by calling `declare` on an empty root, runs `arguments` (the words after
+// "graftd") on it in this process, and returns the exit code. Throws UsageError for invalid
+// arguments, and propagates the command's exceptions.
 int run_command(const std::function<void(Command& graftd)>& declare,
                 const std::vector<std::string>& arguments,
                 const Environment& environment,

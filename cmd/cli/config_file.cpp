@@ -12,7 +12,7 @@
 namespace graftd::cli {
 namespace {
 
-constexpr std::size_t settings_max = 10'000;  // no file of settings has more; a log may
+constexpr std::size_t settings_max = 10'000;  // Guards against a wrong file, such as a log.
 
 std::string trim(const std::string& text) {
   constexpr const char* spaces = " \t\r";
@@ -21,7 +21,8 @@ std::string trim(const std::string& text) {
                                     : text.substr(begin, text.find_last_not_of(spaces) - begin + 1);
 }
 
-// A '#' begins a comment where a word could begin: an address may hold one. In quotes it is text.
+// Removes a trailing comment. A '#' begins one only at the start of a word and outside quotes,
+// because an address may contain '#'.
 std::string strip_comment(const std::string& text) {
   bool is_quoted = false;
   bool after_blank = true;

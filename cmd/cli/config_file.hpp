@@ -6,17 +6,21 @@
 
 namespace graftd::cli {
 
-// A line of a file of settings: `election-timeout = 1s`.
+// One line of a configuration file, such as `election-timeout = 1s`.
 struct Setting {
-  std::string name;
-  std::string value;
-  std::string location;  // "line 3 of /etc/graftd/node0.conf"
+  std::string name;      // The flag's name without dashes.
+  std::string value;     // Without surrounding quotes and trailing comment.
+  std::string location;  // For error messages: "line 3 of /etc/graftd/node0.conf".
 };
 
-// Empty lines say nothing, nor does what stands behind a '#' at the beginning or after a blank; a
-// value may stand in double quotes. Throws BadUsage when the file cannot be read or a line is none
-// of these.
+// Reads the configuration file at `path` and returns its settings in file order. Each line has the
+// form `name = value`, and the value may be in double quotes. Empty lines are ignored, and a '#' at
+// the start of a line or after a blank begins a comment. Throws UsageError if the file cannot be
+// read or a line is malformed. Does not check that the names are known flags.
 std::vector<Setting> read_settings(const std::string& path);
+// Parses a configuration file (lines of `name = value`) from `in` and returns its settings in
+// order. `path` is used only in locations and error messages. Throws UsageError if a line is
+// malformed.
 std::vector<Setting> read_settings(std::istream& in, const std::string& path);
 
 }  // namespace graftd::cli

@@ -19,12 +19,13 @@ struct SharedCredentials {
   http::Credentials current;
 };
 
-// Never destroyed: threads may still call somebody while the process ends.
+// The object is never destroyed, because other threads may still send requests during exit.
 SharedCredentials& shared_credentials() {
   static auto* const shared = new SharedCredentials;
   return *shared;
 }
 
+// Strips trailing whitespace. Throws UsageError if the rest is empty or not printable ASCII.
 std::string checked_token(const std::string& flag, std::string token) {
   token.erase(token.find_last_not_of(" \t\r\n") + 1);
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
@@ -49,7 +50,8 @@ std::string resolve_token(const CredentialFlags& flags,
   }
   const std::optional<std::string> text = tls::read_small_file(flags.token_file);
   if (!text) {
-    throw UsageError("-token-file: file not found");  // its name may be a token, by mistake
+    // The message omits the path, which may be a token passed to the wrong flag.
+    throw UsageError("-token-file: file not found");
   }
   return checked_token("-token-file", *text);
 }

@@ -7,45 +7,62 @@
 #include <string>
 #include <string_view>
 
-// What this process shows to whom it calls. It is one party, so that is said once, at its start.
+// The TLS certificates and the token that this process presents to the servers that it calls. A
+// process has one identity, so the credentials are global and are set at startup.
 namespace graftd::cli {
 
 class Command;
 
-// The flags -certs, -token and -token-file.
+// The values of the flags -certs, -token and -token-file. A field is empty if its flag is not set.
 struct CredentialFlags {
-  std::string certs;
+  std::string certs;  // The certificate directory.
   std::string token;
   std::string token_file;
 };
 
+// The --help text of the -certs flag.
 constexpr const char* certs_help = "use TLS with the certificates in DIR (see `graftd cert new`)";
+// The --help text of the -token flag.
 constexpr const char* token_help =
     "authenticate with this token; prefer GRAFTD_TOKEN, because other local users can see command "
     "lines";
+// The --help text of the -token-file flag.
 constexpr const char* token_file_help = "authenticate with the token in this file";
 
-// Declares -certs, -token and -token-file on `command`.
+// Declares -certs, -token and -token-file on `command`. Parsing stores their values in `flags`.
 void declare_credential_flags(Command& command, CredentialFlags& flags);
 
-// That of -token, else of -token-file, else `inherited`, the one of the environment; empty: none.
-// Throws BadUsage, which never quotes it.
+// Returns the authentication token from -token, else from the file named by -token-file, else
+// `env_token` (the value of the environment variable); returns an empty string if there is none.
+// Throws UsageError if the file cannot be read or the token is malformed. The error never includes
+// the token.
 std::string resolve_token(const CredentialFlags& flags,
                           const std::optional<std::string>& env_token);
 
-// Null for no folder. Warns on standard error in the name of `speaker`; throws std::runtime_error.
+// Loads the TLS certificates in `directory` (-certs), or returns null if `directory` is empty.
+// Warnings go to standard error, prefixed with `log_prefix`. Throws std::runtime_error if the
+// certificates cannot be loaded.
 std::shared_ptr<tls::Certificates> load_client_certificates(const std::string& directory,
                                                             const std::string& log_prefix);
 
-// Throws BadUsage when an address in `text` asks for TLS, and there is no folder.
+// Throws UsageError if `text`, the value of `flag`, contains an https:// address but `directory`,
+// the value of -certs, is empty.
 void require_certs_for(std::string_view flag, std::string_view text, const std::string& directory);
 
-// From any thread. What is empty stays as it is: vizor runs commands in its own name.
+// Sets the certificates and the token that this process uses for outgoing requests. A null or empty
+// field keeps its current value, so that commands that vizor runs in-process use vizor's
+// credentials. Thread-safe.
 void set_process_credentials(http::Credentials credentials);
+// Returns the certificates and the token set by set_process_credentials(); both are empty by
+// default. Thread-safe.
 http::Credentials process_credentials();
 
+// Returns an HTTP client for the graftd node at `node` that authenticates with
+// process_credentials(). The client connects on its first request.
 http::Client make_node_client(const HostPort& node, Duration connect_timeout);
-// With TLS and a token only as the URL says; never with the token for nodes.
+// Returns the credentials for requests to the vizor at `url`: the process's certificates if the URL
+// begins with https://, and the token embedded in the URL, if any. The process's own token is for
+// nodes and is never sent to vizor.
 http::Credentials credentials_for_vizor(std::string_view url);
 
 }  // namespace graftd::cli

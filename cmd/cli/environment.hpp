@@ -8,26 +8,31 @@
 
 namespace graftd::cli {
 
-// Looks up an environment variable; returns nullopt if it is not set.
+// A function that looks up an environment variable and returns nullopt if it is not set. Commands
+// use it instead of getenv(), so that tests and vizor can supply their own variables.
 using Environment = std::function<std::optional<std::string>(const std::string& name)>;
 
-// The environment of this process.
+// Returns the value of the variable `name` in this process's environment, or nullopt if it is not
+// set. Usable as an Environment.
 std::optional<std::string> process_environment(const std::string& name);
 
-// An environment without variables.
+// Always returns nullopt. Pass it as the Environment of a command that must not see any variables.
 std::optional<std::string> empty_environment(const std::string& name);
 
 // The prefix of graftd's environment variables.
 constexpr std::string_view default_env_prefix = "GRAFTD_";
 
-// Returns the variable for a flag: "GRAFTD_ELECTION_TIMEOUT" for "election-timeout".
+// Returns the name of a flag's environment variable: "GRAFTD_ELECTION_TIMEOUT" for
+// "election-timeout".
 std::string env_var_for_flag(std::string_view flag, std::string_view prefix = default_env_prefix);
 
-// Returns false if the value of a variable must be ignored: it is empty, or it is a service address
-// such as GRAFTD_CHAOS_PORT=tcp://..., which Kubernetes sets for a service named graftd-chaos.
+// Returns true if `value`, read from an environment variable, may be used as the value of a flag.
+// Returns false if it is empty or is a service address such as GRAFTD_CHAOS_PORT=tcp://..., which
+// Kubernetes sets for a service named graftd-chaos.
 bool is_flag_value(std::string_view value);
 
-// Returns the names of this process's variables whose values satisfy is_flag_value().
+// Returns the names of this process's environment variables, except those that are empty or hold a
+// Kubernetes service address (see is_flag_value()).
 std::vector<std::string> process_env_var_names();
 
 }  // namespace graftd::cli

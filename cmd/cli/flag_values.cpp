@@ -29,7 +29,8 @@ std::string describe_duration_error(DurationError error) {
   return "";
 }
 
-// Few are seconds: nobody means two milliseconds. Many may be either.
+// Suggests a unit for a bare number. A number below 100 almost certainly means seconds; a larger
+// one may mean milliseconds or seconds.
 std::string suggest_unit(std::string_view number) {
   constexpr std::size_t seconds_digits_max = 2;
   const std::string text(number);
@@ -39,7 +40,8 @@ std::string suggest_unit(std::string_view number) {
              : fmt::format("{}ms for milliseconds, or {}s for seconds", text, text);
 }
 
-// "11000" and ":11000": empty for all else. No machine has a name of digits.
+// Returns the digits of "11000" or ":11000", and an empty string for any other form. A host name
+// never consists of digits only.
 std::string_view bare_port(std::string_view text) {
   text.remove_prefix(text.starts_with(':') ? 1 : 0);
   return text.find_first_not_of("0123456789") == std::string_view::npos ? text : "";

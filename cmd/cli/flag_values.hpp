@@ -16,11 +16,12 @@
 #include <variant>
 #include <vector>
 
-// What stands behind flags. All that parses throws BadUsage with a sentence that begins with
-// `what`, the name of the flag, and says what is wrong.
+// Parsers for the values of flags. On invalid input each throws UsageError with a message that
+// begins with `flag`, the name of the flag including its dash.
 namespace graftd::cli {
 
-// The choice of that name.
+// Returns the value that `choices` pairs with the name `text`. If there is none, throws a
+// UsageError that names `flag` and lists the valid names.
 template <class Choice>
 Choice parse_choice(std::string_view flag,
                     std::string_view text,
@@ -35,23 +36,26 @@ Choice parse_choice(std::string_view flag,
   throw UsageError(fmt::format("{}: \"{}\" is not one of {}", flag, text, names));
 }
 
-// As read_endpoint (core/host_port.hpp). A port alone, "11000" or ":11000", is one of
-// `host_default`.
+// Parses the value of `flag` as HOST, HOST:PORT or an HTTP URL (see parse_endpoint() in
+// core/host_port.hpp). A missing port is `default_port`, and a port alone ("11000" or ":11000")
+// gets `default_host`. Throws UsageError if `text` is not a valid address.
 HostPort parse_address_flag(std::string_view flag,
                             std::string_view text,
                             std::uint16_t default_port,
                             std::string_view default_host = "127.0.0.1");
 
-// Those who are asked by HTTP. Between them stand commas, semicolons or blanks; people write them
-// into files and variables, where the last comma may have nobody behind it.
+// Parses the value of `flag` as a list of HTTP endpoints separated by commas, semicolons or
+// whitespace; a trailing separator is allowed. A missing port is `default_port`, and a missing host
+// is 127.0.0.1. Throws UsageError if the list is empty or has an empty or invalid address.
 std::vector<HostPort> parse_endpoints(std::string_view flag,
                                       std::string_view text,
                                       std::uint16_t default_port);
 
-// As read_time (core/duration.hpp), in whole microseconds; and "0", which needs no unit.
+// Parses the value of `flag` as a duration such as "150ms" or "1m30s". Only "0" needs no unit.
+// Throws UsageError if `text` is malformed, negative, or not a whole number of microseconds.
 Duration parse_duration_flag(std::string_view flag, std::string_view text);
 
-// The shortest exact form: "1m30s", "150ms", "0s".
+// Formats `duration` exactly, omitting units whose count is zero: "1m30s", "150ms", "0s".
 std::string format_duration(Duration duration);
 
 }  // namespace graftd::cli

@@ -13,7 +13,7 @@ constexpr std::size_t line_width = 100;
 constexpr std::size_t command_column = 34;
 constexpr std::size_t flag_column = 26;
 
-// Two columns; the right one begins on a line of its own when the left one is too long.
+// Formats one two-column entry. `right` begins at `column`, on the next line if `left` is too long.
 std::string format_entry(const std::string& left, std::size_t column, const std::string& right) {
   std::string text = "  " + left;
   if (right.empty()) {
@@ -25,7 +25,7 @@ std::string format_entry(const std::string& left, std::size_t column, const std:
 }
 
 std::string format_entry(const CLI::Option* flag) {
-  // The description lists the choices.
+  // A list of choices is abbreviated to "...", because the description explains them.
   const std::string name = value_name(*flag);
   const std::string value = name.find('|') == std::string::npos ? name : "...";
   const std::string suffix = value.empty()               ? ""
@@ -60,7 +60,7 @@ std::string indent_lines(const std::string& lines) {
   return text;
 }
 
-// Returns the inherited notes, followed by the command's own.
+// Returns the inherited help sections, followed by the command's own.
 std::string format_extra_sections(const Command& command) {
   const bool inherits = command.parent() != nullptr && !command.spec().standalone;
   std::string text = inherits ? format_extra_sections(*command.parent()) : "";

@@ -10,11 +10,13 @@ class Command;
 // Returns what --help prints for the command.
 std::string help_text(const Command& command);
 
-// Returns "graftd client put [flags] KEY VALUE".
+// Returns the synopsis of `command` for its help and man page: "graftd client put [flags] KEY
+// VALUE".
 std::string usage_line(const Command& command);
 
-// Breaks lines between words so that, where possible, none is longer than `width`. All lines except
-// the first begin with `indent` spaces.
+// Word-wraps `text` so that, where possible, no line has more than `width` characters after its
+// indentation. All lines except the first are indented by `indent` spaces. Existing line breaks are
+// kept.
 std::string wrap_text(std::string_view text, std::size_t indent, std::size_t width);
 
 }  // namespace graftd::cli

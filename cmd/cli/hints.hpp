@@ -9,28 +9,36 @@ namespace graftd::cli {
 
 class Command;
 
-// Returns the error for `words`, whose first word is not a subcommand of `command`.
+// Returns the error message for an unknown subcommand of `command`, with a suggestion or the list
+// of valid subcommands. `words` are the unknown word and the arguments after it.
 std::string unknown_command_message(const Command& command, const std::vector<std::string>& words);
 
-// Returns the error for a command that was given without its required subcommand.
+// Returns the error message for a command that was given without its required subcommand. The
+// message lists the subcommands.
 std::string missing_command_message(const Command& command);
 
-// Returns the error for an unknown flag. It omits the value in "-flag=value", which may be secret.
+// Returns the error message for `argument`, a flag that `command` does not accept, with a
+// suggestion if there is one. The message omits the value in "-flag=value", which may be secret.
 std::string unknown_flag_message(const Command& command, const std::string& argument);
 
-// Returns the alias table's hint for `typed`, such as "-rev" or "-w json", or an empty string.
+// If `typed`, such as "-rev" or "-w json", is a known flag of another product (etcdctl, Consul,
+// redis-cli, ...), returns a hint on what to use with `command` instead. Otherwise returns an empty
+// string.
 std::string third_party_flag_hint(const Command& command, const std::string& typed);
 
-// Returns the flag of which `name` is a misspelling, or an empty string. Both are without dashes.
-// Dangerous flags such as -force are never the result of a guess.
+// Returns the flag of `command`, or of another subcommand of its top-level command, of which `name`
+// is probably a misspelling; returns an empty string if there is none. Both names are without
+// dashes. Dangerous flags such as -force are never suggested for a misspelling.
 std::string similar_flag(const Command& command, const std::string& name);
 
-// Throws BadUsage if one of `variables` is not read by any command, but is a misspelling of the
-// variable of a flag of this program that has no value yet. Call it after parsing.
+// Throws UsageError if one of `variables`, the names of the environment variables that are set,
+// looks like a typo: no graftd command reads it, but it is close to the variable of an unset flag
+// of the top-level command that `command` belongs to. Call it after parsing.
 void reject_misspelled_variables(const Command& command, const std::vector<std::string>& variables);
 
-// Returns the name that is nearest to `word`, or an empty string if none is near. Words of three to
-// five letters may have one typo, and longer words two.
+// Returns the element of `names` with the smallest edit distance to `word`, or an empty string if
+// none is close enough. A word of three to five letters may have one typo, a longer word two, and a
+// shorter word none.
 std::string nearest_name(const std::string& word, const std::vector<std::string>& names);
 
 }  // namespace graftd::cli

@@ -18,11 +18,12 @@
 namespace graftd::cli {
 namespace {
 
-// A standard stream that is a file. The kernel knows its name only until it is renamed.
+// Standard output or standard error. The path is recorded at startup, because /proc shows the new
+// name once the file has been rotated.
 struct StandardStream {
   int fd;
   mode_t mode = 0;
-  std::array<char, PATH_MAX> path{};  // empty: no file
+  std::array<char, PATH_MAX> path{};  // Empty if the stream is not a regular file.
 };
 
 std::array<StandardStream, 2> standard_streams = {{{.fd = STDOUT_FILENO}, {.fd = STDERR_FILENO}}};
@@ -44,7 +45,7 @@ void record_path(StandardStream& stream) {
   }
 }
 
-// Only what a signal handler may call.
+// Runs in the signal handler, so it may call only async-signal-safe functions.
 void log_reopen_failure(const StandardStream& stream) {
   const auto print = [](const char* text) {
     [[maybe_unused]] const ssize_t ignored = write(STDERR_FILENO, text, std::strlen(text));

@@ -2,10 +2,10 @@
 
 namespace graftd::cli {
 
-// From here on SIGHUP does not end this process: it opens anew what it writes, as those expect who
-// rename logs and begin others. That is the file of events, and standard output and standard error
-// where they are files. What cannot be opened stays as it is, and a line says so. The folder of
-// -certs is read anew, too. Nor does the process end when the reader of its output has left.
+// Installs a SIGHUP handler for log rotation. SIGHUP then reopens the event file, and standard
+// output and standard error if they are regular files, and reloads the -certs directory. If a file
+// cannot be reopened, the process logs an error and keeps writing to the old one. Also ignores
+// SIGPIPE, so that the process survives when the reader of its output exits.
 void install_sighup_handler();
 
 }  // namespace graftd::cli

@@ -5,17 +5,19 @@
 #include <string>
 #include <string_view>
 
-// A server that has neither -certs nor -insecure stays on its machine.
+// A server that is started with neither -certs nor -insecure may listen only on loopback addresses.
 
 namespace graftd::cli {
 
+// The default listen address of a server that has neither -certs nor -insecure.
 constexpr const char* loopback_address = "127.0.0.1";
 
-// Why, and what to do: the end of each sentence that refuses.
+// Returns the last part of the errors that reject a non-loopback address: why graftd listens only
+// on loopback without certificates, and which flags lift the restriction.
 std::string loopback_only_hint();
 
-// Throws BadUsage for an address that is not loopback. No name but "localhost" counts: where the
-// others lead can change.
+// Throws UsageError unless `address`, the value of `flag`, is a loopback address. "localhost" is
+// the only host name accepted, because other names may later resolve differently.
 void require_loopback(std::string_view flag, const HostPort& address);
 
 }  // namespace graftd::cli

@@ -9,25 +9,34 @@
 #include <string_view>
 #include <vector>
 
+// Formats the output of commands as text tables and JSON.
+
 namespace graftd::cli {
 
+// The cells of one row of a text table, from left to right.
 using Row = std::vector<std::string>;
 
-// Columns as wide as their widest cell; the first row is the head.
+// Formats `rows` as a text table with one line per row. Columns are left-aligned, as wide as their
+// widest cell, and two spaces apart. Pass the header as the first row.
 std::string format_table(const std::vector<Row>& rows);
 
-// The same, each row in its colour where there are colours.
+// Formats `rows` as a text table with aligned columns and, if `streams.use_color` is set, gives row
+// i the color `colors[i]` (nullopt: the default color). Requires: `colors` has one element per row.
 std::string format_table(const Streams& streams,
                          const std::vector<Row>& rows,
                          const std::vector<std::optional<Color>>& colors);
 
-// A field of an object as text: a string without quotes, "-" when it is missing or null.
+// Returns the field `name` of a JSON object as text for display: a string without quotes, a boolean
+// as "yes" or "no", and anything else as JSON. Returns "-" if the field is missing, null or an
+// empty string, or if `object` is not an object.
 std::string field_text(const boost::json::value& object, std::string_view name);
 
-// RFC 4648, with padding.
+// Encodes `bytes` as base64 with padding (RFC 4648).
 std::string to_base64(const std::string& bytes);
 
-// {"key":...,"value":...,"revision":...}; a value that is no UTF-8 goes into "value_base64".
+// Returns the line {"key":...,"value":...,"revision":...}, including the newline. A value that is
+// not valid UTF-8 is written as "value_base64" instead. `revision` is a decimal number, or empty to
+// omit the field.
 std::string format_key_value_json(const std::string& key,
                                   const std::string& value,
                                   const std::string& revision);

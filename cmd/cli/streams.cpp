@@ -9,7 +9,8 @@ namespace {
 
 constexpr const char* clear_line = "\r\x1b[K";
 
-// /dev/null and terminals are character devices; a service without input has one of them.
+// Returns false for terminals and /dev/null, which are character devices. A service without input
+// has one of those as its standard input.
 bool is_pipe_or_file(int fd) {
   struct stat status {};
 

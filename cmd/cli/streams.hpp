@@ -7,39 +7,43 @@
 
 namespace graftd::cli {
 
-// Where a command reads and writes, and who is there.
+// The standard input, output and error of a command, and what they are connected to. Commands use
+// these instead of std::cin and std::cout, so that tests and vizor can capture the output.
 struct Streams {
   std::istream& in;
   std::ostream& out;
   std::ostream& err;
-  bool in_is_redirected = false;  // a pipe or a file
+  bool in_is_redirected = false;  // `in` is a pipe or a regular file.
   bool out_is_terminal = false;
   bool err_is_terminal = false;
-  bool use_color = false;  // on `out`
+  bool use_color = false;  // ANSI colors may be written to `out`.
 };
 
-// Those of the process. Colours are for terminals, unless NO_COLOR is set (no-color.org) or the
-// terminal is a dumb one.
+// Returns the standard streams of this process. Color is enabled if standard output is a terminal,
+// unless `environment` sets NO_COLOR (no-color.org) or TERM is unset or "dumb".
 Streams process_streams(const Environment& environment);
 
+// A text color for terminal output; see colorize().
 enum class Color : std::uint8_t { red, green, yellow, gray };
 
-// The text as it is when there are no colours.
+// Returns `text` wrapped in the ANSI escape codes for `color`, or unchanged if `streams.use_color`
+// is false.
 std::string colorize(const Streams& streams, Color color, const std::string& text);
 
-// One line on standard error that says how far long work is, over and over in the same place. On
-// a terminal only: in a log it would be noise.
+// A progress message on standard error that is overwritten in place and erased on destruction.
+// Prints nothing unless standard error is a terminal, so that logs stay clean.
 class ProgressLine {
  public:
   explicit ProgressLine(const Streams& streams);
-  ~ProgressLine();  // takes the line away
+  ~ProgressLine();
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
+  // Replaces the displayed message with `text`, which must be a single line.
   void update(const std::string& text);
 
  private:
-  std::ostream* err_;  // nullptr: nobody looks
+  std::ostream* err_;  // Null if standard error is not a terminal.
   bool is_visible_ = false;
 };
 

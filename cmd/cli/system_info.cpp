@@ -29,14 +29,15 @@ namespace {
 
 constexpr const char* crockford_alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
-// Programs that this one starts may close every number below their limit, one by one.
+// The limit is capped because child processes inherit it, and some programs close every descriptor
+// below the limit one by one.
 constexpr rlim_t open_files_max = 65536;
 
 struct InterfaceAddress {
   std::string text;
   bool ipv4 = false;
   bool loopback = false;
-  bool link_local = false;  // of IPv6: leads nowhere without the name of an interface
+  bool link_local = false;  // IPv6 only. Such an address is unusable without an interface name.
 };
 
 std::optional<InterfaceAddress> to_interface_address(const ifaddrs& entry) {
@@ -171,7 +172,8 @@ std::optional<udp::endpoint> resolve_ipv4(asio::io_context& loop, const HostPort
 
 }  // namespace
 
-// Connecting UDP sends nothing, but chooses a route.
+// Connecting a UDP socket sends no packet, but makes the kernel choose a route and a source
+// address.
 std::optional<std::string> source_ipv4_address_for(const HostPort& destination) {
   asio::io_context loop;
   const std::optional<udp::endpoint> resolved = resolve_ipv4(loop, destination);

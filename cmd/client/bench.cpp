@@ -11,6 +11,8 @@
 #include <iostream>
 #include <utility>
 
+// `graftd client bench`: the command-line front end of cmd/bench.
+
 namespace graftd::client {
 namespace {
 
@@ -25,7 +27,7 @@ std::string describe_workload(const bench::Options& options) {
   return text;
 }
 
-// What came in the second that has just passed.
+// Formats the progress line that is shown once a second: the requests completed in that second.
 class ProgressFormatter {
  public:
   std::string next_line(const bench::Result& result, bool warming_up) {

@@ -1,6 +1,6 @@
-// The verb check: clients write, read and compare-and-set keys of their own, at all endpoints and
-// all at once, and then it is searched for an order in which all their answers make sense. Exit
-// code 0 when there is one, 1 when there is none.
+// `graftd client check linearizable`: concurrent clients read, write and compare-and-set temporary
+// keys through all endpoints. The recorded history of each key is then checked for linearizability.
+// The exit code is 0 if all histories are linearizable, and 1 if one is not or cannot be decided.
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
@@ -35,21 +35,25 @@ namespace {
 
 constexpr std::size_t check_client_count = 16;
 constexpr std::size_t active_key_count = 4;
-// Then another key takes its place: a search is short where few operations are at one.
+// After this many operations a key is replaced by a new one, because the search is fast only on
+// short histories.
 constexpr std::size_t operations_per_key = 200;
 constexpr Duration request_timeout = std::chrono::seconds(2);
 constexpr Duration check_retry_delay = std::chrono::milliseconds(50);
 
 struct HistoryEntry {
   viz::check::Operation operation;
-  std::string endpoint;  // who was asked
+  std::string endpoint;  // The endpoint that received the request.
 };
 
-// What all clients did, with one clock for all of them: the order of calls and returns.
+// The operations of all clients, grouped by key. One logical clock orders all invocations and
+// returns. The record_ methods are thread-safe.
 class OperationHistory {
  public:
   explicit OperationHistory(std::string key_prefix) : key_prefix_(std::move(key_prefix)) {}
 
+  // Picks one of the active keys, stores its name in `key`, and records that `operation` starts on
+  // it. Returns the ID for record_return(), which encodes the key and the position in its history.
   std::size_t record_invoke(std::string& key,
                             viz::check::Operation operation,
                             const std::string& endpoint) {
@@ -66,7 +70,8 @@ class OperationHistory {
     return (current - 1) * 2 * operations_per_key + keys_[current - 1].size() - 1;
   }
 
-  // With the outcome in it; nothing: it surely did nothing.
+  // Records the result of an operation. `operation` includes the result, or is nullopt if the
+  // operation certainly had no effect. If the outcome is not known, the operation stays open.
   void record_return(std::size_t operation_id,
                      std::optional<viz::check::Operation> operation,
                      bool is_outcome_known) {
@@ -74,7 +79,7 @@ class OperationHistory {
     HistoryEntry& entry =
         keys_[operation_id / (2 * operations_per_key)][operation_id % (2 * operations_per_key)];
     if (!operation) {
-      operation = viz::check::Operation{};  // a read without an answer tells nothing
+      operation = viz::check::Operation{};  // A read that never returns constrains nothing.
       is_outcome_known = false;
     }
     operation->called = entry.operation.called;
@@ -88,7 +93,7 @@ class OperationHistory {
   std::string key_prefix_;
   std::mutex mutex_;
   Random random_{cli::random_number()};
-  std::size_t key_by_slot_[active_key_count] = {};
+  std::size_t key_by_slot_[active_key_count] = {};  // Index in keys_ plus 1; 0 if unassigned.
   std::deque<std::vector<HistoryEntry>> keys_;
   std::uint64_t logical_time_ = 0;
 };
@@ -97,6 +102,7 @@ std::string quote_value(const std::optional<std::string>& value) {
   return value ? fmt::format("\"{}\"", *value) : "nothing";
 }
 
+// One of the concurrent clients. It sends random operations to random endpoints.
 class CheckClient {
  public:
   CheckClient(const Context& context, OperationHistory& history, std::size_t client_id)
@@ -119,7 +125,7 @@ class CheckClient {
   }
 
  private:
-  // False: nobody answered.
+  // Sends one random operation and records it. Returns false if the request failed.
   bool perform_operation() {
     const std::uint64_t choice = random_.below(10);
     viz::check::Operation operation;
@@ -190,11 +196,12 @@ class CheckClient {
   std::vector<HostPort> endpoints_;
   Random random_;
   std::optional<http::Client> connection_;
-  std::optional<std::string> last_seen_;
+  std::optional<std::string> last_seen_;  // The last value read; compare-and-set expects it.
   std::uint64_t write_count_ = 0;
 };
 
-// As if everybody had stopped looking then.
+// Returns the history as it was at the logical time `time`: later invocations are dropped, and
+// operations that returned later are open.
 std::vector<viz::check::Operation> history_prefix(const std::vector<HistoryEntry>& entries,
                                                   std::uint64_t time) {
   std::vector<viz::check::Operation> operations;
@@ -228,7 +235,8 @@ struct ViolationLine {
   bool is_violation = false;
 };
 
-// The answer that first made no sense, and what was done and seen before it.
+// Returns the first response that makes the history non-linearizable, and the few responses before
+// it. Sorts `entries` and removes the open operations; the result points into `entries`.
 std::vector<ViolationLine> lines_before_violation(std::vector<HistoryEntry>& entries) {
   constexpr std::size_t lines_max = 12;
   std::erase_if(entries, [](const HistoryEntry& entry) { return !entry.operation.returned; });
@@ -268,7 +276,7 @@ std::string format_violation_json(std::vector<HistoryEntry> entries) {
   return fmt::format("[{}]", json);
 }
 
-// Why it does not hold, or cannot be told; the exit code.
+// Prints the violation, or that the check was undecided, and returns the exit code.
 int report_check_failure(const Context& context,
                          viz::check::Linearizability verdict,
                          const std::vector<HistoryEntry>& key_history) {
@@ -297,7 +305,8 @@ std::size_t count_responses(const OperationHistory& history) {
   return responses;
 }
 
-// Ctrl-C ends it earlier: what was seen by then is judged, and its keys are deleted all the same.
+// Waits for `duration`, or until SIGINT or SIGTERM. After a signal the caller still checks the
+// history so far and deletes the keys.
 void wait_unless_interrupted(Duration duration) {
   boost::asio::io_context loop(1);
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);

@@ -18,9 +18,10 @@
 namespace graftd::client {
 namespace {
 
-// When all is done: so long for telling it.
+// How long to wait, after the subcommand has finished, for the reported operations to reach vizor.
 constexpr Duration vizor_flush_timeout = std::chrono::seconds(2);
 
+// Runs the subcommand, and suggests -endpoints if no node responded at the default endpoint.
 int run_subcommand(const Subcommand& subcommand, Context& context) {
   const int exit_code = subcommand.run(context);
   if (exit_code == exit_unavailable && !context.options.has_explicit_endpoints &&
@@ -33,7 +34,8 @@ int run_subcommand(const Subcommand& subcommand, Context& context) {
   return exit_code;
 }
 
-// On a terminal an answer takes the place of the one before, in one go, so that nothing flickers.
+// Runs the subcommand into a buffer, then clears the terminal and prints the buffer at once, so
+// that the display does not flicker.
 void run_and_redraw(const Subcommand& subcommand, const Context& context) {
   constexpr const char* clear_screen = "\x1b[H\x1b[2J";
   std::ostringstream output;
@@ -49,7 +51,7 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
   context.streams.out << clear_screen << output.str() << std::flush;
 }
 
-// Until somebody ends it.
+// Implements -w: repeats a read-only subcommand until the process is killed.
 [[noreturn]] void run_repeatedly(const Subcommand& subcommand, Context& context) {
   const bool is_read_form = context.operands.empty() || subcommand.spec.commands.empty();
   if (!subcommand.is_read_only || !is_read_form) {

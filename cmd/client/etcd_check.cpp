@@ -23,7 +23,7 @@ modelcheck::Report run_until_interrupted(const Context& context) {
   bool is_interrupted = false;
   signals.async_wait([&](const boost::system::error_code&, int) {
     is_interrupted = true;
-    signals.clear();  // a second Ctrl-C ends the process
+    signals.clear();  // A second Ctrl-C terminates the process.
   });
   cli::ProgressLine line(context.streams);
   line.update(fmt::format("checking the etcd API for {}; press Ctrl-C to stop early",

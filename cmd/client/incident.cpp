@@ -19,7 +19,7 @@ namespace {
 
 namespace json = boost::json;
 
-// The status itself does not wait for it any longer.
+// The timeout is short, because the status output waits for the timeline.
 constexpr Duration timeline_timeout = std::chrono::milliseconds(500);
 constexpr std::size_t title_bytes_max = 400;
 
@@ -40,8 +40,8 @@ json::value fetch_timeline(const HostPort& vizor, const std::string& url) {
   return ec ? nullptr : timeline;
 }
 
-// The vizor that a node tells, as it is reached from here: what a node calls its own machine is the
-// node's, not this one.
+// Returns the address of the node's vizor, or nullopt if it has none. A loopback address in the
+// node's settings refers to the node's machine, so it is replaced by the host of `endpoint`.
 std::optional<HostPort> vizor_address(const HostPort& endpoint, const json::value& status) {
   boost::system::error_code ec;
   const json::value* url = status.find_pointer("/settings/vizor", ec);
@@ -54,7 +54,8 @@ std::optional<HostPort> vizor_address(const HostPort& endpoint, const json::valu
   return cli::is_loopback_host(vizor->host) ? HostPort{endpoint.host, vizor->port} : *vizor;
 }
 
-// Part for part, each a text or {"t":"text"}. Control characters would reach the terminal.
+// Concatenates the spans of a title, each a string or {"t":"text"}. Replaces control characters
+// with spaces, so that they do not reach the terminal.
 std::string join_spans(const json::value& spans) {
   std::string text;
   for (const json::value& span : spans.is_array() ? spans.as_array() : json::array()) {

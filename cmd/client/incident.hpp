@@ -9,32 +9,41 @@
 #include <optional>
 #include <string>
 
+// Fetches the latest incident from vizor's incident timeline, for `graftd client status`.
+
 namespace graftd::client {
 
-// The newest thing that happened to a cluster, in vizor's words.
+// The time and title of an incident, such as a leader failure, in vizor's incident timeline.
 struct IncidentSummary {
-  std::int64_t at_us = 0;  // since 1970
-  std::string text;
+  std::int64_t at_us = 0;  // Start of the incident in microseconds since the Unix epoch.
+  std::string text;        // The title, truncated and without control characters.
 };
 
-// "12:04:07 node0 stopped. ...", by the clock on the wall here; with the day when it is not today.
+// Formats `summary` as "12:04:07 node0 stopped. ..." in local time. Prepends the date unless the
+// incident began on the same day as `now_us` (microseconds since the Unix epoch).
 std::string to_text(const IncidentSummary& summary, std::int64_t now_us);
 
-// {"now":...,"incidents":[{"from":µs,"title":[...]}]}, as vizor's /api/story answers. Nothing when
-// there is no incident, or when it is the story of a cluster without the member `node`.
+// Extracts the latest incident from `timeline`, the response of vizor's /api/story:
+// {"members":[...],"incidents":[{"from":MICROSECONDS,"title":[...]}]}. Returns nullopt if there is
+// no incident, or if the member ID `node` is not listed, which means that the timeline belongs to
+// another cluster.
 std::optional<IncidentSummary> parse_latest_incident(const boost::json::value& timeline,
                                                      const std::string& node);
 
-// Nodes do not know the story; each says in its status which vizor it tells, and that one is asked.
-// Whoever has no vizor, or one that is not reached from here, is told nothing.
+// Fetches the latest incident of a node's cluster from vizor. Nodes do not track incidents, but
+// each node's status names the vizor that receives its events. Each vizor is queried at most once
+// in the lifetime of this object.
 class IncidentFetcher {
  public:
-  // `status` is what the node at `endpoint` says of itself.
+  // Returns the latest incident known to the vizor named in `status`, the /v1/status response of
+  // the node at `endpoint`. Returns nullopt if the node has no vizor, the vizor does not respond
+  // quickly, or there is no incident.
   std::optional<IncidentSummary> fetch_latest(const HostPort& endpoint,
                                               const boost::json::value& status);
 
  private:
-  std::map<HostPort, boost::json::value> timelines_;  // null: it gave none
+  // By vizor address; null if the request failed.
+  std::map<HostPort, boost::json::value> timelines_;
 };
 
 }  // namespace graftd::client

@@ -19,12 +19,14 @@
 #include <utility>
 #include <vector>
 
+// The subcommands put, get and del. Their -prefix forms are in ranges.cpp.
+
 namespace graftd::client {
 namespace {
 
-constexpr std::size_t value_bytes_max = 64 << 20;  // no node can be told to take more
+constexpr std::size_t value_bytes_max = 64 << 20;  // The highest limit that a node can have.
 
-// `what` says in an error where it comes from.
+// Reads all of `in` as a value. `source` names the input in error messages.
 std::string read_value(std::istream& in, const std::string& source) {
   constexpr std::size_t chunk_bytes = 65536;
   std::string value;
@@ -34,7 +36,7 @@ std::string read_value(std::istream& in, const std::string& source) {
     in.read(chunk.data(), static_cast<std::streamsize>(chunk.size()));
     value.append(chunk, 0, static_cast<std::size_t>(in.gcount()));
   }
-  // Of the standard input only C's stream tells it.
+  // A read error on std::cin shows only in the C stream stdin.
   if (in.bad() || (&in == &std::cin && std::ferror(stdin) != 0)) {
     throw cli::UsageError(
         fmt::format("put: cannot read {}: {}", source, std::generic_category().message(errno)));
@@ -46,7 +48,8 @@ std::string read_value(std::istream& in, const std::string& source) {
   return value;
 }
 
-// "-": standard input; "@file": a file; "@@text": "@text"; else the word itself.
+// Returns standard input for "-", the file's contents for "@file", "@text" for "@@text", and
+// otherwise the operand itself.
 std::string resolve_value(Context& context, const std::string& operand) {
   if (operand == "-") {
     return read_value(context.streams.in, "standard input");
@@ -108,7 +111,7 @@ std::string_view operation_status(const http::Response& response) {
   return cli::is_definite_failure(response.status, true) ? "refused" : "unknown";
 }
 
-// What the answer says about the operation itself, for vizor.
+// Returns the status that is reported to vizor for `result`; see OperationReporter::emit_return().
 std::string_view operation_status(const cli::CallResult& result) {
   return std::visit(
       overloaded{[](const http::Response& response) { return operation_status(response); },
@@ -130,21 +133,23 @@ std::string revision_query(const Options& options) {
   return options.revision.empty() ? "" : "revision=" + options.revision;
 }
 
-// To what lease a key is tied.
+// Returns the query parameter that attaches the key to a lease (-ttl or -lease), or an empty
+// string.
 std::string lease_query(const Options& options) {
   return options.ttl             ? fmt::format("ttl={}ms", options.ttl->count() / 1000)
          : options.lease.empty() ? ""
                                  : "lease=" + http::percent_encode(options.lease);
 }
 
-// Asks, and tells vizor of the operation that it is.
+// Sends a single-key request and reports it to vizor. `kind` is "put", "get" or "del".
 cli::CallResult call_and_report(Context& context,
                                 std::string_view kind,
                                 const std::string& method,
                                 const std::string& key,
                                 const std::string& value = "") {
   const bool is_read = kind == "get";
-  // An old value is what these ask for.
+  // Reads with -local or -revision may return old values, so they must not be checked for
+  // linearizability.
   const bool is_reported = !is_read || (!context.options.local && context.options.revision.empty());
   const std::string path = key_path(key);
   const std::string query =
@@ -173,7 +178,8 @@ cli::CallResult call_and_report(Context& context,
   return result;
 }
 
-// "EX 10" and the like behind `set KEY VALUE` of redis-cli: its options, and never keys.
+// Returns true if `operands` consist of options of redis-cli's `set KEY VALUE`, such as "EX 10".
+// They must not be written as another key and value.
 bool are_redis_options(const std::vector<std::string>& operands) {
   constexpr std::array<std::string_view, 4> options_with_number = {"ex", "px", "exat", "pxat"};
   constexpr std::array<std::string_view, 4> options_without_value = {"nx", "xx", "get", "keepttl"};
@@ -217,6 +223,7 @@ void validate_put_operands(const std::vector<std::string>& operands) {
   }
 }
 
+// Writes several key-value pairs atomically.
 int put_pairs(Context& context) {
   const Pairs pairs = parse_pairs(context);
   const std::string body = encode_pairs(pairs);
@@ -250,7 +257,7 @@ int get_key(Context& context, const std::string& key) {
     context.streams.out << cli::format_key_value_json(
         key, response->body, header_or_empty(*response, "x-graftd-revision"));
   } else {
-    // Of several, each value has its key before it.
+    // If several keys were requested, each value is preceded by its key.
     context.streams.out << (is_text && context.operands.size() > 1 ? key + "\t" : "")
                         << response->body << (is_text ? "\n" : "");
   }

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+// The subcommand lease.
+
 namespace graftd::client {
 namespace {
 

@@ -1,9 +1,11 @@
-// The verbs lock and elect: a program runs while this client, and nobody else, holds a name.
+// The subcommands lock and elect, which run a program while this client holds a named lock.
 //
-// Who wants it puts a key under NAME/, tied to a lease; the oldest of them holds it, and each waits
-// for the one before it. So all get their turn, and one that dies makes room when its lease ends.
-// The revision of the key is the fence: it only grows from holder to holder, so whoever is written
-// to can refuse one that comes late (Kleppmann, "How to do distributed locking", 2016).
+// Each contender puts a key under NAME/, attached to a lease. The key with the lowest create
+// revision holds the lock, and every other contender watches the key just before its own.
+// Contenders are thus served in order, and one that crashes leaves the queue when its lease
+// expires. The create revision is the fencing token: it increases from holder to holder, so another
+// system can reject requests from a previous holder (Kleppmann, "How to do distributed locking",
+// 2016).
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/system_info.hpp"
@@ -34,7 +36,8 @@ volatile std::sig_atomic_t pending_signal = 0;
 
 void record_signal(int signal) { pending_signal = signal; }
 
-// While somebody holds a name, a signal is for the program that runs for it.
+// Records SIGINT, SIGTERM and SIGHUP in pending_signal. While the lock is held, a signal is
+// forwarded to the program; before that, it ends the wait. The handlers are never uninstalled.
 class SignalHandlers {
  public:
   SignalHandlers() {
@@ -52,36 +55,38 @@ std::uint64_t uint_field(const json::object& object, std::string_view name) {
   return value != nullptr && value->is_int64() ? static_cast<std::uint64_t>(value->get_int64()) : 0;
 }
 
-// What the list of those who want a name says of us.
+// This client's place in the queue of contenders, as read from the keys under NAME/.
 struct QueuePosition {
-  std::uint64_t fencing_token = 0;
+  std::uint64_t fencing_token = 0;  // The create revision of our key; 0 if the key does not exist.
   std::uint64_t lease = 0;
-  std::string predecessor_key;  // the key that has to go first; empty: it is our turn
-  std::uint64_t revision = 0;   // of the list
+  std::string predecessor_key;  // The key just before ours; empty if we hold the lock.
+  std::uint64_t revision = 0;   // The revision at which the queue was read.
 };
 
-// An answer that will not change.
+// A rejection by the cluster that retrying will not fix.
 struct RejectedError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+// Acquires the lock, runs the program while renewing the lease, and releases the lock.
 class LockClient {
  public:
-  // Who is patient asks until somebody answers.
+  // With `retry_forever`, an unavailable cluster causes a warning instead of an exception.
   LockClient(Context& context, bool retry_forever)
       : context_(context),
         retry_forever_(retry_forever),
         name_(context.operands.front()),
         command_(context.operands.begin() + 1, context.operands.end()),
         ttl_(context.options.ttl.value_or(std::chrono::seconds(10))),
-        // Of one question: a renewal has to have several tries.
+        // The request timeout is short, so that a renewal can be tried several times per TTL.
         cluster_(context.cluster.endpoints(),
                  std::clamp<Duration>(
                      ttl_ / 8, std::chrono::milliseconds(200), lock_connect_timeout * 4),
                  cli::default_client_env(),
                  cli::random_session_id()) {}
 
-  // The exit code of the program; nothing: the name was lost.
+  // Returns the program's exit code, 128 plus the signal number if a signal ended the wait for the
+  // lock, or nullopt if the lock was lost while the program ran.
   std::optional<int> acquire_and_run() {
     while (pending_signal == 0) {
       if (const std::optional<QueuePosition> position = enqueue()) {
@@ -97,7 +102,8 @@ class LockClient {
   }
 
  private:
-  // The key has a name of its own, so that a try whose answer was lost is found again.
+  // Adds our key to the queue; returns nullopt if a signal arrives first. The key has a random
+  // name, so it can be found even if the response to the put is lost.
   std::optional<QueuePosition> enqueue() {
     key_ = fmt::format("{}/{}", name_, cli::random_number());
     const Instant started_at = boottime_now();
@@ -147,13 +153,14 @@ class LockClient {
     return unknown != nullptr ? unknown->message : "no quorum";
   }
 
-  // For people who look who holds it.
+  // Returns "host:pid", the value of our key, which shows operators who holds the lock.
   static std::string owner_description() {
     std::string host(256, '\0');
     ::gethostname(host.data(), host.size() - 1);
     return fmt::format("{}:{}", host.c_str(), ::getpid());
   }
 
+  // Reads the queue. Returns nullopt if the request fails.
   std::optional<QueuePosition> fetch_position() {
     const cli::CallResult result = cluster_.call(
         "GET", "/v1/kv", "prefix=" + http::percent_encode(name_ + "/"), "", cli::RequestKind::read);
@@ -185,7 +192,8 @@ class LockClient {
     return position;
   }
 
-  // False: our own key is gone.
+  // Waits until we hold the lock and have renewed the lease. Returns false if our key was deleted,
+  // the lease could not be renewed in time, or a signal arrived.
   bool wait_for_lock(QueuePosition& position) {
     while (pending_signal == 0 && !position.predecessor_key.empty()) {
       watch_predecessor(position);
@@ -213,7 +221,8 @@ class LockClient {
     return wait_for_lock(position);
   }
 
-  // Until the key before ours is gone, or it is time to renew.
+  // Blocks until the preceding key is deleted, the lease is due for renewal, a signal arrives, or
+  // the watch has failed on every endpoint.
   void watch_predecessor(const QueuePosition& position) {
     const Instant renew_at = lease_expiry_ - ttl_ * 3 / 4;
     http::Request request;
@@ -236,7 +245,8 @@ class LockClient {
     std::this_thread::sleep_for(lock_retry_delay);
   }
 
-  // What a renewal promises counts from before it was asked for.
+  // Renews the lease and returns true on success. The new expiry is counted from the time the
+  // request was sent, so it is never later than the cluster's.
   bool renew(const QueuePosition& position) {
     const Instant sent_at = boottime_now();
     const cli::CallResult result =
@@ -257,6 +267,8 @@ class LockClient {
     return true;
   }
 
+  // Runs the program and keeps renewing the lease. Returns the program's exit code, or nullopt if
+  // the program was terminated because the lease was lost or about to expire.
   std::optional<int> run_while_locked(const QueuePosition& position) {
     context_.streams.err << "graftd client: acquired " << name_ << " with fencing token "
                          << position.fencing_token << "\n"
@@ -292,7 +304,8 @@ class LockClient {
     }
   }
 
-  // Else the next one waits until the lease has ended.
+  // Revokes the lease, which deletes our key. If the request fails, the next contender has to wait
+  // for the lease to expire.
   void release(const QueuePosition& position) {
     cluster_.call(
         "DELETE", fmt::format("/v1/leases/{}", position.lease), "", "", cli::RequestKind::read);
@@ -306,9 +319,9 @@ class LockClient {
   Duration ttl_;
   cli::ClusterClient cluster_;
   std::string key_;
-  Instant lease_expiry_;  // our lease, at the earliest
+  Instant lease_expiry_;  // The earliest time at which our lease can expire.
   bool is_lease_lost_ = false;
-  std::string renewal_error_;  // as the cluster said it
+  std::string renewal_error_;  // The cluster's message if it rejected the last renewal.
 };
 
 void expect_name_and_program(const Context& context, const std::string& subcommand) {

@@ -15,7 +15,9 @@
 namespace graftd::client {
 namespace {
 
-// One for each endpoint, and only with TLS: a token goes to no other cluster, and never as it is.
+// Returns the token file of each endpoint; the result is empty without -certs or a state directory.
+// A file's name is a hash of the certificate directory and the endpoint, so a token is never sent
+// to another cluster or without TLS.
 std::vector<std::filesystem::path> login_token_files(const Options& options,
                                                      const cli::Environment& environment) {
   const std::string home = environment("HOME").value_or("");
@@ -94,7 +96,7 @@ int run_logout(Context& context) {
     context.streams.err << "graftd client: not logged in with this -certs and these endpoints\n";
     return exit_failure;
   }
-  cli::set_process_credentials({.token = token});  // whatever else the environment has
+  cli::set_process_credentials({.token = token});  // Overrides a token from flags or environment.
   const auto response = response_or_report(
       context, context.cluster.call("DELETE", "/v1/login", "", "", cli::RequestKind::read));
   if (!response || (!is_success(*response) && response->status != status_unauthorized)) {

@@ -5,21 +5,33 @@
 #include <string>
 #include <vector>
 
+// Login tokens, passwords, and the subcommands for authentication and user management.
+
 namespace graftd::client {
 
-// The token that `login` has kept for this -certs and one of these endpoints; empty: none.
+// Returns the token that `graftd client login` saved for the -certs directory and one of the
+// endpoints in `options`, or an empty string if there is none. XDG_STATE_HOME or HOME in
+// `environment` locates the token files.
 std::string load_login_token(const Options& options, const cli::Environment& environment);
 
-// The first line of the standard input; a terminal asks for it, and does not show it.
+// Reads a password from the first line of standard input. On a terminal, prompts for the password
+// of `user` and turns off echo.
 std::string read_password(Context& context, const std::string& user);
 
-// "read=a/ write=b/ observe", of a role or a user as a node tells them.
+// Formats the permissions in `object`, a role or user as the HTTP API returns it, in the form
+// "read=a/ write=b/ observe". Returns "-" if there are none.
 std::string format_permissions(const boost::json::value& object);
 
+// Returns the definition of `graftd client login`, which exchanges a password for a token and saves
+// the token, or shows the current user.
 Subcommand login_subcommand();
+// Returns the definition of `graftd client logout`, which revokes and deletes the saved token.
 Subcommand logout_subcommand();
-Subcommand user_subcommand();  // this and the next two: users.cpp
+// Returns the definition of `graftd client user`, which manages users. Defined in users.cpp.
+Subcommand user_subcommand();
+// Returns the definition of `graftd client role`, which manages roles. Defined in users.cpp.
 Subcommand role_subcommand();
+// Returns the definition of `graftd client token`, which manages tokens. Defined in users.cpp.
 Subcommand token_subcommand();
 
 }  // namespace graftd::client

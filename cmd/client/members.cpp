@@ -10,6 +10,8 @@
 
 #include <sstream>
 
+// The subcommands members and leader.
+
 namespace graftd::client {
 namespace {
 
@@ -33,14 +35,16 @@ std::string format_members(const boost::json::value& body) {
   return cli::format_table(rows);
 }
 
-// Empty when nobody tells.
+// Returns the member list, or an empty array if the request fails.
 boost::json::array fetch_members(cli::ClusterClient& cluster) {
   const cli::CallResult result = cluster.call("GET", "/v1/members", "", "", cli::RequestKind::read);
   const auto* response = std::get_if<http::Response>(&result);
   return response == nullptr ? boost::json::array() : parse_members(*response);
 }
 
-// Why nobody is called so: who there is, and whose address it may be. Empty when somebody is.
+// Returns an error message if no member has the ID `id`. The message names the member whose address
+// is `id`, or else lists all members. Returns an empty string if the member exists or `members` is
+// empty.
 std::string unknown_member_error(const std::string& id, const boost::json::array& members) {
   std::string names;
   std::string address_hint;
@@ -62,7 +66,8 @@ std::string unknown_member_error(const std::string& id, const boost::json::array
                            address_hint.empty() ? "; the members are " + names : address_hint);
 }
 
-// Of a change to one member. Refusals do not always say that there is none of that name.
+// Reports the result of a change to the member `id`. After a rejection it checks whether the member
+// exists, because the node's error does not always say so.
 int report_member_change(Context& context, const std::string& id, cli::CallResult result) {
   const auto* response = std::get_if<http::Response>(&result);
   if (response != nullptr && !is_success(*response)) {
@@ -169,7 +174,7 @@ std::vector<std::string> complete_member_ids(const std::vector<std::string>& typ
                      cli::process_environment,
                      {.in = unused, .out = unused, .err = unused});
   } catch (const std::exception&) {
-    // A shell shows no errors; whoever runs the command gets them.
+    // Completion must not print errors. The user sees them when the command is run.
   }
   return names;
 }

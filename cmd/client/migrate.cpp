@@ -1,5 +1,5 @@
-// The verb migrate: makes the store the same as that of a running etcd, and keeps it so until
-// somebody ends it.
+// `graftd client migrate`: the command-line front end of cmd/migrate. It copies a running etcd and
+// mirrors its changes until the process is killed.
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/migrate/migration.hpp"

@@ -62,7 +62,7 @@ std::optional<Duration> parse_ttl(const std::string& flag, const std::string& te
   return duration;
 }
 
-// A number that an answer has told.
+// Checks that `text` is empty or a positive revision number, and returns it unchanged.
 std::string parse_revision(const std::string& flag, const std::string& text) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string::npos;
   if (!is_number || text == "0") {

@@ -13,41 +13,47 @@
 
 namespace graftd::client {
 
+// The output format that -o selects: human-readable text, JSON, or raw values without keys or a
+// trailing newline.
 enum class OutputFormat : std::uint8_t { text, json, raw };
 
-// What `graftd client` was told, before it asks anybody.
+// The parsed and validated command line of `graftd client`. It holds the flags of all subcommands;
+// a flag that was not given has its default value.
 struct Options {
-  std::vector<HostPort> endpoints;
-  bool has_explicit_endpoints = false;  // else that is the default
-  Duration timeout = std::chrono::seconds(5);
-  Duration status_timeout =
-      std::chrono::seconds(1);  // for a node to say how it is; -timeout if told
+  std::vector<HostPort> endpoints;             // Client addresses of the nodes, tried in order.
+  bool has_explicit_endpoints = false;         // False if `endpoints` is the default address.
+  Duration timeout = std::chrono::seconds(5);  // Limit for one request, including retries.
+  // How long `status` waits for a node. Equals `timeout` if -timeout was given.
+  Duration status_timeout = std::chrono::seconds(1);
   OutputFormat output = OutputFormat::text;
-  bool local = false;           // read what the asked node has, however old
-  bool all_members = false;     // of status: all members, not only the endpoints
-  bool prefix = false;          // of get and del: all keys that begin so
-  bool keys_only = false;       // without their values
-  std::string revision;         // read what was there then; empty: what is there
-  std::string start_revision;   // of watch: the first revision that is told; empty: the next
-  std::optional<Duration> ttl;  // of a lease; nothing: that of the verb, or none
-  std::string lease;            // to which a key is tied
-  std::string if_revision;      // write only if the key has it
-  bool if_absent = false;       // or if there is none
-  std::optional<Duration> repeat_interval;  // between two looks; nothing: one look
-  std::vector<HostPort> etcd_endpoints;     // of migrate: the members of an etcd
-  bool overwrite = false;                   // of migrate: what the store has already
-  bool compact = false;                     // of check etcd: the workload may compact the store
-  std::string roles;                        // of token new, with commas between them
-  std::string vizor_url;                    // told what is asked and answered; empty: none
-  bench::Options bench;                     // of the verb bench
-  std::vector<std::string> arguments;       // subcommand names (not aliases), then operands
+  bool local = false;           // -local: read the node's own state, which may be stale.
+  bool all_members = false;     // status -cluster: query all members, not only the endpoints.
+  bool prefix = false;          // get, del, watch: the operand is a key prefix.
+  bool keys_only = false;       // get -prefix: omit the values.
+  std::string revision;         // get, ls: the revision to read; empty for the latest.
+  std::string start_revision;   // watch: the first revision to report; empty for the next one.
+  std::optional<Duration> ttl;  // -ttl of a key, lock or token; nullopt if not given.
+  std::string lease;            // put: the ID of the lease to attach the key to, or empty.
+  std::string if_revision;      // put, del: the mod revision that the key must have, or empty.
+  bool if_absent = false;       // put: write only if the key does not exist.
+  std::optional<Duration> repeat_interval;  // -w: the interval; nullopt to run once.
+  std::vector<HostPort> etcd_endpoints;     // migrate -from: client addresses of the source etcd.
+  bool overwrite = false;                   // migrate: replace the contents of a non-empty store.
+  bool compact = false;                     // check etcd: the workload may compact the store.
+  std::string roles;                        // token new -role: comma-separated role names.
+  std::string vizor_url;                    // The vizor to report operations to, or empty.
+  bench::Options bench;                     // The flags of bench; check uses only the duration.
+  std::vector<std::string> arguments;       // Subcommand names (not aliases), then operands.
   cli::CredentialFlags credentials{};
 };
 
-// Adds `client` and its subcommands, which all run `handler`, to the command tree.
+// Adds `client`, with its flags and subcommands, to the root command `graftd`. Every subcommand
+// runs `handler` with the validated Options.
 void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler);
 
-// From here on nodes are shown the certificate and the token that were named. Throws.
+// Sets the process-wide certificates and token that later requests to nodes use. The token comes
+// from the flags, GRAFTD_TOKEN, or a saved login. Throws cli::UsageError for an invalid token, and
+// std::runtime_error if the certificates cannot be loaded.
 void configure_credentials(const Options& options, const cli::Environment& environment);
 
 }  // namespace graftd::client

@@ -11,6 +11,8 @@
 #include <iostream>
 #include <optional>
 
+// The subcommands that work on several keys: ls, get -prefix, del -prefix, txn and compact.
+
 namespace graftd::client {
 namespace {
 
@@ -31,7 +33,8 @@ std::string page_query(const Context& context,
                      context.options.local ? "&level=local" : "");
 }
 
-// All keys that begin so, as they were together; `take` gets each. The exit code.
+// Calls `on_key` for each key that begins with `prefix`, and returns the exit code. All pages are
+// read at the revision of the first, so the listing is a consistent snapshot.
 int for_each_key(Context& context,
                  const std::string& prefix,
                  const std::function<void(const json::object&)>& on_key) {
@@ -70,8 +73,9 @@ int for_each_key(Context& context,
   return 0;
 }
 
-// Others take patterns for keys, and a key may well have a '*' in it: so it is told when none has.
-// The exit code.
+// Call this when no key matched `prefix`. If the prefix looks like a glob pattern, as other tools
+// accept, prints a hint and returns exit_failure; otherwise returns 0. Such a prefix cannot be
+// rejected in advance, because keys may contain '*'.
 int warn_if_wildcard(const Context& context, const std::string& prefix) {
   const std::size_t wildcard = prefix.find_first_of("*?[");
   if (wildcard == std::string::npos) {
@@ -134,7 +138,8 @@ int get_prefix(Context& context, const std::string& prefix) {
   });
 }
 
-// In parts, since a node erases so many at once (core/kv/transaction.hpp).
+// Deletes in batches, because one request may delete at most txn_keys_max keys
+// (core/kv/transaction.hpp).
 int delete_prefix(Context& context, const std::string& prefix) {
   constexpr std::int64_t keys_per_batch = 10'000;
   const std::string query =

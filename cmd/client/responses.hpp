@@ -13,47 +13,64 @@
 #include <string_view>
 #include <vector>
 
-// What the verbs of `graftd client` make of an answer.
+// The context that the subcommands of `graftd client` run in, and helpers that turn a response into
+// output and an exit code.
 
 namespace graftd::client {
 
+// The exit code for a negative result, such as a missing key or a rejected request.
 constexpr int exit_failure = 1;
+// The exit code if no endpoint is reachable, there is no quorum, or the outcome of a write is
+// unknown.
 constexpr int exit_unavailable = 3;
 
-// One run of `graftd client`: what was asked, whom, and where the answer is printed.
+// Everything that a subcommand of `graftd client` needs to run: its options and operands, the
+// client for the cluster, and the streams to print to.
 struct Context {
   const Options& options;
-  std::vector<std::string> operands;  // without the verb
+  // The arguments after the subcommand: {"add", ...} for `members add ...`.
+  std::vector<std::string> operands;
   cli::ClusterClient& cluster;
-  cli::OperationReporter& reporter;
+  cli::OperationReporter& reporter;  // Reports operations to vizor; disabled without -vizor.
   cli::Streams streams;
 };
 
+// The HTTP status 404 Not Found, which a node returns for a missing key or lease.
 constexpr unsigned status_not_found = 404;
 
+// Returns true if the HTTP status of `response` is 2xx.
 bool is_success(const http::Response& response);
 
+// Returns the value of the header `name`, or an empty string if `response` has no such header.
 std::string header_or_empty(const http::Response& response, std::string_view name);
 
-// The answer when there is one; else says why not, and the exit code is 3.
+// Returns the node's response in `result`, whatever its status. If there is none, prints the reason
+// to standard error and returns nullopt; the caller should then return exit_unavailable.
 std::optional<http::Response> response_or_report(Context& context, cli::CallResult result);
 
-// Says why; the exit code.
+// Prints the error message in `response` to standard error and returns exit_failure.
 int report_error(Context& context, const http::Response& response);
 
-// For writes: nothing in text, the position in JSON. The exit code.
+// Prints the result of a write and returns the exit code. On success the output is "OK" for -o
+// text, an object with the log index and revision for -o json, and nothing for -o raw. Errors go to
+// standard error.
 int report_write(Context& context, cli::CallResult result);
 
-// For reports: the body, or a table that is made of it. The exit code.
+// Prints the result of a request that returns JSON, and returns the exit code. On success the
+// output is `format_text(body)` for -o text, and otherwise the JSON body. Errors go to standard
+// error.
 int report_read(Context& context,
                 cli::CallResult result,
                 std::string (*format_text)(const boost::json::value&));
 
-// What `/v1/members` lists; empty when the answer is something else.
+// Returns the "members" array in `body`, a parsed response of /v1/members, or an empty array if
+// there is none.
 boost::json::array parse_members(const boost::json::value& body);
+// Parses `response`, a response of /v1/members, and returns its "members" array. Returns an empty
+// array for an error response or a malformed body.
 boost::json::array parse_members(const http::Response& response);
 
-// Throws BadUsage with this sentence.
+// Throws cli::UsageError with `message` unless the subcommand has exactly `count` operands.
 void expect_operands(const Context& context, std::size_t count, const char* message);
 
 }  // namespace graftd::client

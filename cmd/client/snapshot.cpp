@@ -18,9 +18,12 @@
 #include <system_error>
 #include <unistd.h>
 
+// The subcommand snapshot, which saves and inspects backups.
+
 namespace graftd::client {
 namespace {
 
+// The header and trailer of a backup, collected while its chunks are read.
 struct BackupSummary {
   kv::BackupHeader header;
   kv::BackupTrailer trailer;
@@ -39,7 +42,8 @@ void print_backup_summary(Context& context, const std::string& path, const Backu
   const std::string time = format_rfc3339(seconds);
   if (context.options.output == OutputFormat::json) {
     std::string cluster;
-    append_json_string(cluster, summary.header.cluster.text);  // as the file says
+    // Escaped, because the file is untrusted.
+    append_json_string(cluster, summary.header.cluster.text);
     context.streams.out << "{\"cluster\":" << cluster
                         << ",\"revision\":" << summary.header.revision.value
                         << ",\"keys\":" << summary.trailer.key_count << ",\"time\":\"" << time
@@ -53,7 +57,8 @@ void print_backup_summary(Context& context, const std::string& path, const Backu
   }
 }
 
-// A file beside the wanted one, which takes its place when it is whole and on the disk.
+// Writes to PATH.part, which commit() fsyncs and renames to PATH. Without commit(), the destructor
+// deletes the temporary file. Throws std::runtime_error on I/O errors.
 class AtomicFileWriter {
  public:
   explicit AtomicFileWriter(std::string path)
@@ -73,7 +78,8 @@ class AtomicFileWriter {
   AtomicFileWriter(const AtomicFileWriter&) = delete;
   AtomicFileWriter& operator=(const AtomicFileWriter&) = delete;
 
-  // In steps, each with its sync: where a node has the same disk, its log would wait for all of it.
+  // Calls fsync after each MiB. One large fsync at the end would stall the log of a node on the
+  // same disk.
   void write(std::string_view bytes) {
     constexpr std::size_t sync_interval_bytes = std::size_t{1} << 20;
     check(std::fwrite(bytes.data(), 1, bytes.size(), file_) == bytes.size());
@@ -108,6 +114,7 @@ class AtomicFileWriter {
   std::size_t unsynced_bytes_ = 0;
 };
 
+// Downloads a backup from the first endpoint that delivers a complete and valid one.
 int save_snapshot(Context& context, const std::string& path) {
   http::Request request;
   request.method = "GET";

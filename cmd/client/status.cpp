@@ -15,17 +15,19 @@
 #include <set>
 #include <utility>
 
+// The subcommand status.
+
 namespace graftd::client {
 namespace {
 
 constexpr const char* catching_up = "catching up";
 
-// What one endpoint said of itself, or why it said nothing.
+// The /v1/status response of one endpoint, or the reason why there is none.
 struct EndpointStatus {
   HostPort address;
-  std::string endpoint;
+  std::string endpoint;  // The name shown: "host:port", or the member ID if the address is unknown.
   boost::json::value status;
-  std::string error;  // empty when it answered
+  std::string error;  // Empty if the node returned its status.
   std::optional<IncidentSummary> incident;
 };
 
@@ -53,7 +55,7 @@ void fetch_statuses(Context& context,
   }
 }
 
-// What a person would want to know first; empty when all is well.
+// Returns the node's most important problem, or an empty string if the node is healthy.
 std::string describe_problem(const EndpointStatus& node) {
   if (!node.error.empty()) {
     return "no response";
@@ -71,7 +73,7 @@ std::string describe_problem(const EndpointStatus& node) {
   return cli::field_text(node.status, "caught_up") == "no" ? catching_up : "";
 }
 
-// Who catches up needs only time.
+// Catching up does not count as a problem, because it resolves itself.
 bool has_problem(const EndpointStatus& node) {
   const std::string problem = describe_problem(node);
   return !problem.empty() && problem != catching_up;
@@ -116,9 +118,9 @@ std::string format_status_json(const std::vector<EndpointStatus>& nodes) {
   return fmt::format("[{}]\n", json);
 }
 
-// A sentence when the endpoints are not of one cluster: what is written to one is not in the other.
+// Returns a warning if the endpoints belong to different clusters, otherwise an empty string.
 std::string cluster_mismatch_warning(const std::vector<EndpointStatus>& nodes) {
-  std::map<std::string, std::string> clusters;  // with their endpoints
+  std::map<std::string, std::string> clusters;  // Maps each cluster ID to its endpoints.
   for (const EndpointStatus& node : nodes) {
     if (const std::string cluster = cli::field_text(node.status, "cluster"); cluster != "-") {
       std::string& endpoints = clusters[cluster];
@@ -135,7 +137,8 @@ std::string cluster_mismatch_warning(const std::vector<EndpointStatus>& nodes) {
                                    message;
 }
 
-// What happened last, below the table. Nearly always all nodes have one vizor, and it one answer.
+// Formats the latest incidents, which follow the table. Duplicates are dropped, because usually all
+// nodes share one vizor.
 std::string format_incidents(const std::vector<EndpointStatus>& nodes) {
   const std::int64_t now_us = std::chrono::duration_cast<std::chrono::microseconds>(
                                   std::chrono::system_clock::now().time_since_epoch())
@@ -160,7 +163,8 @@ boost::json::array fetch_members_from(Context& context,
   return result.has_value() && is_success(*result) ? parse_members(*result) : boost::json::array();
 }
 
-// Only a leader hears all others. Empty without one.
+// Returns the leader's member list, or an empty array if there is no leader. Only the leader knows
+// which members are reachable.
 boost::json::array fetch_leader_members(Context& context,
                                         const std::vector<EndpointStatus>& nodes) {
   for (const EndpointStatus& node : nodes) {
@@ -174,7 +178,8 @@ boost::json::array fetch_leader_members(Context& context,
   return {};
 }
 
-// As the first that answers knows them, with or without a leader.
+// Returns the member list from the local state of the first node that provides one. Works without a
+// leader.
 boost::json::array fetch_local_members(Context& context, const std::vector<EndpointStatus>& nodes) {
   for (const EndpointStatus& node : nodes) {
     boost::json::array members = node.error.empty()
@@ -195,6 +200,7 @@ bool was_queried(const std::vector<EndpointStatus>& nodes, const boost::json::va
   });
 }
 
+// Implements -cluster: appends the status of each member that is not in `nodes` yet.
 void fetch_other_statuses(Context& context,
                           const boost::json::array& members,
                           std::vector<EndpointStatus>& nodes) {
@@ -220,7 +226,8 @@ void fetch_other_statuses(Context& context,
   nodes.insert(nodes.end(), without_address.begin(), without_address.end());
 }
 
-// Whom nobody asked here may be gone all the same. `members` are the leader's.
+// Returns a warning that names the members that the leader cannot reach and that were not queried,
+// or an empty string if there are none. `members` is the leader's list.
 std::string unreachable_members_warning(const boost::json::array& members,
                                         const std::vector<EndpointStatus>& nodes) {
   std::string unreachable;

@@ -7,51 +7,104 @@
 #include <string_view>
 #include <vector>
 
+// The subcommands of `graftd client`. Each run_ function prints its result to the streams of its
+// Context and returns the exit code (see client.hpp). It throws cli::UsageError for invalid
+// operands.
+
 namespace graftd::client {
 
+// One subcommand of `graftd client`, such as put: its name and help, and the function that runs it.
 struct Subcommand {
   cli::CommandSpec spec;
-  int (*run)(Context& context);  // the exit code
-  bool is_read_only = false;     // so that -w may repeat it
+  int (*run)(Context& context);  // Returns the exit code.
+  bool is_read_only = false;     // -w may repeat the subcommand, but not its nested commands.
 };
 
+// Returns all subcommands of `graftd client`, in the order in which the help lists them.
 const std::vector<Subcommand>& subcommands();
 
-// ---- what they do, each in a file of its own ----
+// ---- Subcommands ----
 
+// Runs `graftd client put`, which writes one key, or several keys atomically. Returns the exit
+// code.
 int run_put(Context& context);
+// Runs `graftd client get`, which prints the values of the given keys, or of all keys with a
+// prefix. Returns the exit code, which is 1 if a named key does not exist.
 int run_get(Context& context);
+// Runs `graftd client del`, which deletes one key, or all keys with a prefix. Returns the exit
+// code.
 int run_del(Context& context);
+// Runs `graftd client ls`, which lists all keys, or those with a prefix. Returns the exit code.
 int run_ls(Context& context);
+// Runs `graftd client txn`, which submits a JSON transaction and prints the response. Returns the
+// exit code, which is 1 if a condition is false.
 int run_txn(Context& context);
+// Runs `graftd client compact`, which discards the MVCC history before a revision (by default the
+// current one). Returns the exit code.
 int run_compact(Context& context);
+// Runs `graftd client watch`, which prints each change to a key or prefix, or runs a program for
+// it. Returns an exit code only if the watch is rejected, no endpoint responds within the timeout,
+// or standard output is closed.
 int run_watch(Context& context);
+// Runs `graftd client lease`, which lists, grants, shows, renews or revokes leases. Returns the
+// exit code.
 int run_lease(Context& context);
+// Runs `graftd client lock`, which waits for a distributed lock and runs a program while holding
+// it. Returns the program's exit code, or 1 if the lock was lost and the program was terminated.
 int run_lock(Context& context);
+// Runs `graftd client elect`, which runs a program while holding a distributed lock. If the lock is
+// lost, it terminates the program, waits for the lock again and restarts the program. Returns the
+// program's exit code.
 int run_elect(Context& context);
+// Runs `graftd client members`, which lists, adds, removes or promotes members. Returns the exit
+// code.
 int run_members(Context& context);
+// Runs `graftd client leader`, which prints the leader or transfers leadership. Returns the exit
+// code.
 int run_leader(Context& context);
+// Runs `graftd client status`, which prints the state of each endpoint. Returns 0 if all are
+// healthy, 1 if there is a problem, and 3 if none responds.
 int run_status(Context& context);
+// Runs `graftd client snapshot`, which saves a backup of the store to a file or verifies such a
+// file. Returns the exit code.
 int run_snapshot(Context& context);
+// Runs `graftd client migrate`, which copies a running etcd into the cluster and then mirrors its
+// changes. Returns only on failure: 1 if the store is not empty and -overwrite is not set,
+// otherwise 3.
 int run_migrate(Context& context);
+// Runs `graftd client bench`, which measures throughput and latency. Returns 0 if all requests
+// succeeded, 1 if some failed, and 3 if none succeeded.
 int run_bench(Context& context);
+// Runs `graftd client check linearizable`, which checks the responses to concurrent clients for
+// linearizability; passes `check etcd` on to run_check_etcd(). Returns 0 if the check passes, 1 if
+// it fails or is undecided, and 3 if no endpoint responded.
 int run_check(Context& context);
+// Runs `graftd client check etcd`, which compares a store's responses with a model of etcd's gRPC
+// API (cmd/modelcheck). Returns 0 if they match, 1 on a violation, and 3 if the run is
+// inconclusive.
 int run_check_etcd(Context& context);
 
-// ---- what they share ----
+// ---- Shared helpers ----
 
-// What a word stands for: "-" the standard input, "@file" a file, "@@text" the text @text.
+// Returns the value that a command-line operand denotes: standard input for "-", the file's
+// contents for "@file", "@text" for "@@text", and otherwise the operand itself. Throws
+// cli::UsageError if the input cannot be read or exceeds 64 MiB.
 std::string read_operand(Context& context, const std::string& operand);
 
-// get and del with -prefix.
+// Implements `get -prefix`: prints every key that begins with `prefix` and its value, all read at
+// one revision. Returns the exit code.
 int get_prefix(Context& context, const std::string& prefix);
+// Implements `del -prefix`: deletes every key that begins with `prefix`, and prints the count. The
+// keys are deleted in batches of 10,000, so a larger deletion is not atomic. Returns the exit code.
 int delete_prefix(Context& context, const std::string& prefix);
 
-// A text of an answer, or bytes that were packed because they are none.
+// Returns a key or value from a JSON response: the string field `name` or, for data that is not
+// UTF-8, the decoded field `name` + "_base64". Returns an empty string if neither is present.
 std::string bytes_field(const boost::json::object& object, std::string_view name);
 
-// Names of the members, for a shell that completes what was typed behind `graftd client`; nothing
-// when no node says them at once.
+// Returns the IDs of the cluster's members, for shell completion. `typed` has the words after
+// `graftd client`, whose flags select the endpoints and credentials. Returns an empty list on any
+// error, or if no node responds within 500 ms.
 std::vector<std::string> complete_member_ids(const std::vector<std::string>& typed);
 
 }  // namespace graftd::client

@@ -21,7 +21,7 @@ namespace {
 
 std::string errno_message(int error) { return std::generic_category().message(error); }
 
-// The texts have to live as long.
+// Returns a null-terminated array of pointers into `strings`, which must outlive the result.
 std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
   std::vector<char*> pointers;
   for (std::string& text : strings) {

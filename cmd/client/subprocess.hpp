@@ -7,32 +7,41 @@
 #include <utility>
 #include <vector>
 
+// Starts the user's program for the subcommands watch, lock and elect.
+
 namespace graftd::client {
 
-// Variables for a program besides those that this process has.
+// Environment variables as (name, value) pairs, which a child process gets in addition to, or in
+// place of, the inherited ones.
 using EnvVars = std::vector<std::pair<std::string, std::string>>;
 
-// A value that is longer, or has a zero in it, fits into no variable (MAX_ARG_STRLEN of Linux).
+// The size limit of one "NAME=value" environment entry (Linux's MAX_ARG_STRLEN). spawn_program()
+// omits a variable that reaches the limit or contains a NUL byte.
 constexpr std::size_t env_var_bytes_max = 128 << 10;
 
+// The exit code for a program that could not be started, as in a POSIX shell.
 constexpr int exit_not_found = 127;
 
+// The program that spawn_program() or run_program() starts, and how to start it.
 struct SpawnOptions {
-  std::vector<std::string> argv;
-  EnvVars env_vars;
-  int stdin_fd = -1;               // what it reads; -1: what this process does
-  bool new_process_group = false;  // of processes, so that all that it starts can be ended with it
+  std::vector<std::string> argv;   // The program and its arguments. Must not be empty.
+  EnvVars env_vars;                // Added to the environment of this process.
+  int stdin_fd = -1;               // The child's standard input; -1 to inherit ours.
+  bool new_process_group = false;  // Lets one signal reach the child and its descendants.
   // Called in the parent while the child exists but has not run the program yet. Must not throw.
   std::function<void(pid_t child)> before_exec{};
 };
 
-// Starts a program, found as the shell does. -1 if that cannot be, which is told.
+// Starts a child process, searching PATH for the program, and returns its PID; the caller must reap
+// the child. If the program cannot be started, prints the reason to standard error and returns -1.
 pid_t spawn_program(const SpawnOptions& options);
 
-// As a shell has it, of what waitpid() says: 128 and the signal that ended it.
+// Converts a waitpid() status to an exit code as a shell does: the process's own exit code, or 128
+// plus the number of the signal that killed it.
 int to_exit_code(int status);
 
-// Runs a program until it ends; `input` is what it can read. Its exit code; 127 if there is none.
+// Runs a program with `input` as its standard input and waits for it to exit. Returns its exit code
+// (128 plus the signal number if it was killed), or 127 if it could not be started.
 int run_program(SpawnOptions options, const std::string& input);
 
 }  // namespace graftd::client

@@ -16,10 +16,10 @@
 
 namespace graftd::client {
 
-// In microseconds of that clock. The guard reads it whenever it looks.
+// Times in microseconds of CLOCK_BOOTTIME. The watchdog rereads them each time it wakes up.
 struct SupervisedProcess::Deadlines {
-  std::atomic<std::int64_t> sigterm_at_us = 0;  // from then on it is told to end
-  std::atomic<std::int64_t> sigkill_at_us = 0;  // from then on it is killed
+  std::atomic<std::int64_t> sigterm_at_us = 0;
+  std::atomic<std::int64_t> sigkill_at_us = 0;
 };
 
 namespace {
@@ -31,10 +31,12 @@ bool wait_for_exit(int pidfd, std::int64_t timeout_ms) {
   return ::poll(&entry, 1, static_cast<int>(timeout_ms)) > 0;
 }
 
-// Calls nothing that a process with threads may not call behind fork().
+// The main loop of the watchdog. It runs after fork() in a process that may have had threads, so it
+// calls only async-signal-safe functions. `target` is a PID, or a negated process group ID.
 template <class Deadlines>
 [[noreturn]] void run_watchdog(int pidfd, pid_t target, const Deadlines& deadlines) {
-  constexpr std::int64_t poll_interval_ms = 500;  // limits are moved away, and seldom brought near
+  // Polling is enough, because deadlines are usually postponed and only rarely brought forward.
+  constexpr std::int64_t poll_interval_ms = 500;
   ::setsid();
   bool sent_sigterm = false;
   while (!wait_for_exit(pidfd, 0)) {
@@ -66,7 +68,7 @@ Instant boottime_now() {
   return Instant(std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec / 1000));
 }
 
-// On a terminal it stays in our group, to which Ctrl-C and Ctrl-Z go.
+// On a terminal the program stays in our process group, so that it receives Ctrl-C and Ctrl-Z.
 SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
                                      const EnvVars& env_vars,
                                      Duration ttl,
@@ -84,7 +86,7 @@ SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
   // The watchdog starts first, because this process may be stopped at any moment.
   int error = 0;
   const auto start_watchdog = [&](pid_t child) {
-    // The header that has pidfd_open() is for C alone in glibc 2.36.
+    // The glibc 2.36 header that declares pidfd_open() cannot be used from C++.
     pidfd_ = static_cast<int>(::syscall(SYS_pidfd_open, child, 0));
     watchdog_pid_ = pidfd_ < 0 ? -1 : ::fork();
     if (watchdog_pid_ == 0) {

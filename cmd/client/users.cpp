@@ -1,4 +1,4 @@
-// The verbs user, role and token: who may do what.
+// The subcommands user, role and token.
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/login.hpp"
@@ -12,7 +12,7 @@
 namespace graftd::client {
 namespace {
 
-// Each with a space and `mark` before it.
+// Concatenates the strings in `list`, each preceded by a space and `prefix`.
 std::string join_with_prefix(const boost::json::value& list, const std::string& prefix = "") {
   std::string text;
   for (const boost::json::value& item : list.as_array()) {
@@ -21,6 +21,7 @@ std::string join_with_prefix(const boost::json::value& list, const std::string& 
   return text;
 }
 
+// Removes the leading space from a result of join_with_prefix(), or returns "-" if it is empty.
 std::string or_dash(const std::string& joined) { return joined.empty() ? "-" : joined.substr(1); }
 
 std::string format_users(const boost::json::value& body) {
@@ -52,7 +53,8 @@ std::string format_tokens(const boost::json::value& body) {
   return cli::format_table(rows);
 }
 
-// Which of the verb's commands was typed, with as many operands as it takes. Throws BadUsage.
+// Returns the name of the nested command that was given, or of the first one (list) if there is
+// none. Throws cli::UsageError if the number of operands is wrong.
 std::string validate_action(const Context& context, const cli::CommandSpec& spec) {
   std::string usage;
   for (const cli::CommandSpec& action : spec.commands) {
@@ -70,7 +72,7 @@ std::string validate_action(const Context& context, const cli::CommandSpec& spec
       fmt::format("wrong number of arguments; {} takes one of: {}", spec.name, usage));
 }
 
-// "a,b" "c" as a, b and c.
+// Splits the operands at commas: "a,b" and "c" become ["a","b","c"].
 boost::json::array parse_role_names(std::span<const std::string> operands) {
   boost::json::array names;
   for (const std::string& operand : operands) {

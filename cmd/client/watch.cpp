@@ -1,5 +1,6 @@
-// The verb watch: prints what happens to keys, or runs a command for each change, until somebody
-// ends it. When a node goes away, another one is asked for all that comes behind the last one seen.
+// The subcommand watch, which prints changes to keys, or runs a program for each change, until it
+// is interrupted. If a node fails, the watch resumes on another endpoint after the last revision
+// seen.
 #include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
@@ -24,7 +25,8 @@ namespace json = boost::json;
 using Clock = std::chrono::steady_clock;
 
 constexpr Duration connect_timeout = std::chrono::seconds(1);
-// A node gives a sign of life so often; who misses two of them asks another node.
+// The node sends a progress notification at this interval. After two are missed
+// (watch_idle_timeout), the client moves to the next endpoint.
 constexpr std::string_view progress_interval = "5s";
 constexpr Duration watch_idle_timeout = std::chrono::seconds(11);
 constexpr Duration watch_retry_delay = std::chrono::milliseconds(100);
@@ -74,7 +76,7 @@ class Watcher {
                                  progress_interval,
                                  next_revision_.empty() ? "" : "&start_revision=" + next_revision_);
     request.headers.emplace_back("Accept", "application/x-ndjson");
-    std::string partial_line;  // of a line that is not whole yet
+    std::string partial_line;  // Received bytes that do not form a complete line yet.
     return cli::make_node_client(endpoint, connect_timeout)
         .stream(request, watch_idle_timeout, [&](std::string_view chunk) {
           partial_line += chunk;
@@ -90,14 +92,16 @@ class Watcher {
         });
   }
 
-  // What one revision did, or a mark. False: there is no going on.
+  // Handles one line of the stream: the changes of one revision, or a progress notification.
+  // Returns false to close the stream.
   bool handle_line(const std::string& line) {
     boost::system::error_code ec;
     const json::value parsed = json::parse(line, ec);
     const json::object* message = ec ? nullptr : parsed.if_object();
     const json::value* revision = message != nullptr ? message->if_contains("revision") : nullptr;
     if (revision == nullptr || !revision->is_int64()) {
-      return false;  // an error: whoever is asked next says it again, or knows better
+      // An error line. The next endpoint either repeats the error or serves the watch.
+      return false;
     }
     received_message_ = true;
     if (const json::value* changes = message->if_contains("changes")) {
@@ -109,7 +113,7 @@ class Watcher {
         }
       }
       context_.streams.out << std::flush;
-      if (!context_.streams.out) {  // nobody reads it any more
+      if (!context_.streams.out) {  // The reader of our output has exited.
         exit_code_ = 0;
         return false;
       }
@@ -144,7 +148,7 @@ class Watcher {
   Context& context_;
   std::string range_query_;
   std::vector<std::string> command_;
-  std::string next_revision_;  // the first revision that is to be told; empty: from now on
+  std::string next_revision_;  // The revision to resume from; empty to start with the next change.
   bool received_message_ = false;
   std::optional<int> exit_code_;
 };

@@ -9,6 +9,24 @@
 
 #include <ostream>
 
+// The commands with which graftd documents itself:
+//
+//   graftd help [COMMAND ...]        prints the same text as --help (cmd/cli/help_text.hpp)
+//   graftd man [PAGE]                prints a man page in roff (man_page.hpp)
+//   graftd completion bash|zsh|fish  prints a shell completion script (completion.hpp)
+//   graftd __complete WORD...        hidden; prints the candidates for the last word
+//   graftd version                   prints the version
+//
+// Help, man pages and completion are generated at run time from the command tree
+// (cmd/cli/command.hpp), so a new command or flag appears in all of them without a change to this
+// module.
+//
+// The completion scripts contain no command names. They call `graftd __complete` on every
+// completion, so an installed script stays correct after an upgrade. Candidates that depend on a
+// running cluster, such as member IDs, come from the CommandSpec::complete callback of the command.
+//
+// The only entry point is add_help_commands(), which is declared in cmd/subcommands.hpp.
+
 namespace graftd::help {
 namespace {
 

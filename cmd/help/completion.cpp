@@ -74,6 +74,8 @@ std::string without_dashes(const std::string& word) {
   return word.substr(std::min<std::size_t>(word.starts_with("--") ? 2 : 1, word.size()));
 }
 
+// Scans the finished words to find the current command and any flag that awaits its value, then
+// collects the candidates for the last word.
 class Completer {
  public:
   Completer(const cli::Command& graftd, const std::vector<std::string>& words)
@@ -128,6 +130,7 @@ class Completer {
     }
   }
 
+  // Adds the choices of a flag whose placeholder has the form "a|b|c".
   void add_value_candidates(const CLI::Option& flag, const std::string& prefix) {
     const std::string choices = cli::value_name(flag);
     if (choices.find('|') == std::string::npos) {
@@ -158,7 +161,8 @@ class Completer {
           {.word = command->get_name(), .description = command->get_description()});
     }
     if (command_->spec().complete) {
-      // Of the program, such as client, and all but the last word.
+      // The callback gets the words between the top-level command (such as `client`) and the word
+      // being completed.
       const std::vector<std::string> typed(words_.begin() + 1, words_.end() - 1);
       for (const std::string& word : command_->spec().complete(typed)) {
         candidates_.push_back({.word = word, .description = {}});
@@ -168,7 +172,7 @@ class Completer {
 
   const std::vector<std::string>& words_;
   const cli::Command* command_;
-  const CLI::Option* pending_flag_ = nullptr;  // the next word is its value
+  const CLI::Option* pending_flag_ = nullptr;  // The flag whose value is the next word, or null.
   bool flags_ended_ = false;
   std::size_t operand_count_ = 0;
   std::vector<Candidate> candidates_;

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t line_width = 78;
 
-// A word of roff that means itself. What stands between backquotes is typed, so it is bold.
+// Escapes `text` for roff, and sets text between backquotes in bold.
 std::string escape_roff(const std::string& text) {
   std::string result;
   bool in_backquotes = false;
@@ -30,7 +30,8 @@ std::string escape_roff(const std::string& text) {
   return result;
 }
 
-// Lines that begin with a dot or an apostrophe would be requests.
+// Escapes lines that begin with a dot or an apostrophe, which roff would read as requests, and
+// appends a newline.
 std::string escape_control_lines(const std::string& lines) {
   std::string result;
   for (const char c : lines) {
@@ -41,6 +42,7 @@ std::string escape_control_lines(const std::string& lines) {
   return result + "\n";
 }
 
+// Formats each line of `text` as a roff paragraph.
 std::string paragraphs(const std::string& text) {
   std::string result;
   for (std::size_t begin = 0; begin < text.size();) {
@@ -94,7 +96,7 @@ std::string aliases_paragraph(const cli::CommandSpec& command) {
   return names.empty() ? "" : fmt::format(".PP\nAliases: {}.\n", escape_roff(names));
 }
 
-// What has commands of its own is followed by them.
+// Returns a subsection for each subcommand of `parent`, followed by those of its own subcommands.
 std::string command_entries(const cli::Command& parent, const std::string& prefix) {
   std::string text;
   for (const cli::Command* child : parent.commands()) {
@@ -112,10 +114,10 @@ std::string command_entries(const cli::Command& parent, const std::string& prefi
   return text;
 }
 
-// What has no flags needs no page.
+// Returns true if a top-level command has its own man page. Commands without flags have none.
 bool has_page(const cli::Command& program) { return !program.subtree_flags().empty(); }
 
-// On the page of graftd itself: the others say the rest.
+// Returns the list of top-level commands for the page graftd(1). Their own pages have the details.
 std::string program_entries(const cli::Command& graftd) {
   std::string text;
   for (const cli::Command* child : graftd.commands()) {

@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <utility>
 
-// The only source that includes spdlog: all of it is in its headers, which take 10 s to compile.
+// This is the only file that includes spdlog, a header-only library that takes 10 s to compile.
 namespace graftd::logging {
 namespace {
 
@@ -33,6 +33,7 @@ std::string dropped_lines_notice(Layout layout, const std::string& node, std::ui
       {.level = Level::warn, .time = std::chrono::system_clock::now(), .node = node, .body = body});
 }
 
+// An spdlog sink that formats each line and writes it to standard error without blocking.
 class StderrSink final : public spdlog::sinks::base_sink<std::mutex> {
  public:
   StderrSink(Layout layout, const std::string& node)

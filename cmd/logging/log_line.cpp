@@ -15,10 +15,10 @@ namespace graftd::logging {
 namespace {
 
 constexpr std::array<const char*, 5> level_names = {"trace", "debug", "info", "warning", "error"};
-// Of syslog(3), as sd-daemon(3) has them.
+// The syslog(3) priority of each Level, as the line prefix defined in sd-daemon(3).
 constexpr std::array<const char*, 5> syslog_priorities = {"<7>", "<7>", "<6>", "<4>", "<3>"};
 
-// "2026-12-20T11:38:52.123Z"
+// Returns the time in the form "2026-12-20T11:38:52.123Z".
 std::string format_time(std::chrono::system_clock::time_point time) {
   return format_rfc3339_ms(time.time_since_epoch() / std::chrono::milliseconds(1));
 }

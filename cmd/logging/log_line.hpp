@@ -8,19 +8,26 @@
 #include <utility>
 #include <vector>
 
+// The parts of a log line, and their formatting as text or JSON.
+
 namespace graftd::logging {
 
+// The severity of a log message, in ascending order.
 enum class Level : std::uint8_t { trace, debug, info, warn, error };
 
+// The format of log lines (-log-format): plain text with key=value fields, or one JSON object per
+// line.
 enum class Format : std::uint8_t { text, json };
 
+// How format_line() renders a log line.
 struct Layout {
   Format format = Format::text;
-  // The journal of systemd reads it: a line begins with its priority, and has its time already.
+  // True if the output goes to the systemd journal. A line then begins with its syslog priority,
+  // and a text line omits the time, which the journal adds.
   bool journal = false;
 };
 
-// A key and its value. Keys are snake_case; time, level, node and msg are reserved.
+// A key-value pair of a log message. Keys are snake_case; time, level, node and msg are reserved.
 struct Field {
   Field(std::string name, std::string text) : key(std::move(name)), value(std::move(text)) {}
 
@@ -29,13 +36,14 @@ struct Field {
 
   std::string key;
   std::string value;
-  bool is_number = false;  // not quoted in JSON
+  bool is_number = false;  // If true, the value is not quoted in JSON.
 };
 
+// The key-value pairs of a log message, in output order.
 using Fields = std::vector<Field>;
 
-// A constant text, which must not contain '=', and the values that vary. Every message is listed
-// in docs/reference/log-messages.md.
+// A log message: a constant text, which must not contain '=', and fields for the values that vary.
+// Every message is listed in docs/reference/log-messages.md.
 struct Message {
   std::string text;
   Fields fields{};
@@ -46,17 +54,20 @@ struct Message {
 // so a value cannot forge a line.
 std::string format_message(const Message& message, Format format = Format::text);
 
+// The contents of one log line, as the input of format_line(). It does not own its strings.
 struct Record {
   Level level = Level::info;
   std::chrono::system_clock::time_point time;
-  std::string_view node;
-  std::string_view body;  // from format_message(), in the format of the line
+  std::string_view node;  // The name of the node, or "vizor".
+  std::string_view body;  // The result of format_message(), in the same format as the line.
 };
 
-// Returns the complete line, including its line break. The time is in UTC.
+// Returns the complete log line for `record`, including its newline. The time is in UTC.
 std::string format_line(const Layout& layout, const Record& record);
 
-// Whether this descriptor leads to the journal: JOURNAL_STREAM (systemd.exec(5)) names its file.
+// Returns true if `descriptor` is connected to the systemd journal. `journal_stream` is the value
+// of the JOURNAL_STREAM environment variable, if set: the device and inode of the journal's stream
+// (systemd.exec(5)).
 bool is_journal_stream(int descriptor, const std::optional<std::string>& journal_stream);
 
 }  // namespace graftd::logging

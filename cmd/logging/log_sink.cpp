@@ -9,7 +9,8 @@
 namespace graftd::logging {
 namespace {
 
-// A pipe that polls as writable takes so much without blocking, and surely no more.
+// A pipe that polls as writable accepts this many bytes without blocking; a longer write might
+// block.
 constexpr std::size_t line_bytes_max = PIPE_BUF;
 
 }  // namespace

@@ -8,18 +8,21 @@
 
 namespace graftd::logging {
 
-// Log lines for a descriptor that others read. A line that it does not take at once is dropped and
-// counted, and the next one that it takes says how many were: whoever stops reading must not stop a
-// node (reliability catalogue, R9).
+// Writes log lines to a file descriptor without waiting for its reader, because a full pipe must
+// not stall a node: failure case R9 (docs/internals/reliability.md). A line that cannot be written
+// at once is dropped, and a notice with the number of dropped lines precedes the next line that is
+// written. Not thread-safe.
 class NonBlockingSink {
  public:
   // Returns the line that reports `count` dropped lines, including its line break.
   using DropNoticeFormatter = std::function<std::string(std::uint64_t count)>;
 
+  // Does not take ownership of `descriptor`, which may be in blocking mode.
   NonBlockingSink(int descriptor, DropNoticeFormatter format_drop_notice)
       : descriptor_(descriptor), format_drop_notice_(std::move(format_drop_notice)) {}
 
-  // With its line break. One that is too long is cut.
+  // Writes `line`, or drops it if the descriptor is not writable. Truncates a line longer than
+  // PIPE_BUF bytes. Requires: `line` ends with a newline.
   void write_line(std::string_view line);
 
  private:

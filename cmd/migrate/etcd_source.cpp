@@ -18,12 +18,13 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Duration connect_timeout = std::chrono::seconds(1);
 constexpr Duration retry_delay = std::chrono::milliseconds(100);
-// After it a watch is begun anew: etcd gives no sign of life for ten minutes.
+// A watch is restarted after this much silence. etcd sends progress notifications only every ten
+// minutes, so a dead connection looks like an idle one.
 constexpr Duration watch_idle_timeout = std::chrono::seconds(3);
-// So many values of 1.5 MiB, which is etcd's limit, fit into an answer.
+// This many values of 1.5 MiB, etcd's limit, fit into response_bytes_max.
 constexpr int keys_per_page = 100;
 constexpr std::size_t response_bytes_max = std::size_t{256} << 20;
-constexpr int code_out_of_range = 11;  // gRPC's: compacted, or of the future
+constexpr int code_out_of_range = 11;  // gRPC OUT_OF_RANGE: a compacted or future revision.
 
 const json::object& object_field(const json::object& object, std::string_view name) {
   static const json::object empty;
@@ -47,7 +48,8 @@ bool bool_field(const json::object& object, std::string_view name) {
   return found != nullptr && found->is_bool() && found->get_bool();
 }
 
-// What is left out is 0.
+// Accepts a number or a decimal string. Returns 0 for a missing field, because the gateway omits
+// zero values.
 std::int64_t int_field(const json::object& object, std::string_view name) {
   const json::value* found = object.if_contains(name);
   if (found != nullptr && found->is_int64()) {
@@ -124,7 +126,7 @@ void EtcdSource::watch(std::int64_t start_revision,
                                                {{"key", zero_byte_base64},
                                                 {"range_end", zero_byte_base64},
                                                 {"start_revision", start_revision}}}});
-  std::string partial_line;  // of a line that is not whole yet
+  std::string partial_line;  // Received bytes that do not form a complete line yet.
   bool is_compacted = false;
   const auto result =
       connections_[current_].stream(request, watch_idle_timeout, [&](std::string_view chunk) {

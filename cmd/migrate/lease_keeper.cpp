@@ -67,7 +67,7 @@ std::string LeaseKeeper::collect_due_renewals() {
   return requests;
 }
 
-// An answer a line; of a lease that has ended it has no time.
+// The response has one line per lease. The line of an expired lease has no "TTL" field.
 void LeaseKeeper::renew(const std::string& requests) {
   cli::ClusterClient cluster(endpoints_, keep_alive_timeout, cli::default_client_env());
   const cli::CallResult result =

@@ -13,32 +13,39 @@
 
 namespace graftd::migrate {
 
-// Keeps leases alive for as long as it lives, on a thread of its own. Their names are etcd's, as
-// JSON has them.
+// Keeps the leases copied from etcd alive in the target graftd cluster. A background thread renews
+// each lease every third of its TTL until this object is destroyed. A lease is identified by its
+// etcd ID in decimal. Thread-safe.
 class LeaseKeeper {
  public:
+  // Starts the renewal thread. `endpoints` are the client addresses of the graftd nodes.
   explicit LeaseKeeper(std::vector<HostPort> endpoints);
   ~LeaseKeeper();
   LeaseKeeper(const LeaseKeeper&) = delete;
   LeaseKeeper& operator=(const LeaseKeeper&) = delete;
 
+  // Starts renewing the lease with the decimal ID `lease`, which must already be granted in the
+  // target cluster with the TTL `ttl`.
   void add(const std::string& lease, Duration ttl);
-  // False also when it has ended all the same, as without a leader for too long.
+  // Returns true if `lease` is being renewed. Returns false if it was never added, or if a renewal
+  // found that it had expired anyway, for example after a long time without a leader.
   bool contains(const std::string& lease) const;
 
  private:
   void run();
+  // Sends the keep-alive `requests`, and drops the leases that have expired.
   void renew(const std::string& requests);
-  // In one body; empty: none is due.
+  // Returns the keep-alive requests of all due leases as one HTTP body, or an empty string if none
+  // is due, and schedules the next renewal of those leases.
   std::string collect_due_renewals();
 
   struct Lease {
     Duration ttl{};
-    std::chrono::steady_clock::time_point next_renewal;  // renewal
+    std::chrono::steady_clock::time_point next_renewal;
   };
 
   const std::vector<HostPort> endpoints_;
-  mutable std::mutex mutex_;  // of what follows
+  mutable std::mutex mutex_;  // Guards leases_ and is_stopping_.
   std::condition_variable stop_requested_;
   std::map<std::string, Lease> leases_;
   bool is_stopping_ = false;

@@ -48,7 +48,8 @@ class Migration {
   }
 
  private:
-  // All as it was at one moment, in the order of the keys; what is only here goes.
+  // Copies all keys as of one etcd revision, in key order, and deletes the keys that exist only in
+  // the target.
   void copy_all_keys() {
     std::uint64_t count = 0;
     std::string start_key;
@@ -72,6 +73,7 @@ class Migration {
             "copied {}{} at etcd revision {}", count, count == 1 ? " key" : " keys", revision));
   }
 
+  // Deletes the target's keys in [start_key, end_key) that are not in `page`.
   void delete_extra_keys(const RangePage& page,
                          const std::string& start_key,
                          const std::string& end_key) {
@@ -93,13 +95,14 @@ class Migration {
     target_.flush();
   }
 
+  // Buffers a put, after granting the key's lease in the target if necessary.
   void put(KeyValue kv) {
     if (!kv.lease.empty() && !leases_.contains(kv.lease)) {
       if (const auto seconds = source_.granted_ttl_seconds(kv.lease)) {
         target_.grant(kv.lease, *seconds);
         leases_.add(kv.lease, std::chrono::seconds(*seconds));
       } else {
-        kv.lease.clear();  // it ends just now; that the key goes is told next
+        kv.lease.clear();  // The lease has just expired; the watch will deliver the key's deletion.
       }
     }
     if (!target_.put(kv) && ++skipped_count_ <= warnings_max) {
@@ -108,7 +111,8 @@ class Migration {
     }
   }
 
-  // What one transaction did in etcd is one here, too.
+  // Applies the events so that the changes of one etcd revision go into one transaction, if they
+  // fit.
   void apply_batch(const WatchBatch& batch) {
     const std::vector<WatchEvent>& events = batch.events;
     for (std::size_t begin = 0; begin < events.size();) {
@@ -138,7 +142,7 @@ class Migration {
   EtcdSource source_;
   Target target_;
   LeaseKeeper leases_;
-  std::int64_t copied_revision_ = 0;  // the revision of etcd up to which all is here
+  std::int64_t copied_revision_ = 0;  // All changes up to this etcd revision are copied.
   std::int64_t reported_revision_ = 0;
   std::uint64_t skipped_count_ = 0;
 };

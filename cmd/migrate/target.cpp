@@ -13,7 +13,7 @@ namespace {
 
 namespace json = boost::json;
 
-// A transaction of both programs has no more.
+// The default limit on the operations of a transaction, in both etcd and graftd.
 constexpr std::size_t operations_max = 128;
 constexpr std::size_t batch_bytes_max = 512 << 10;
 
@@ -49,7 +49,7 @@ bool Target::put(const KeyValue& kv) {
     return false;
   }
   if (decoded_size(kv.value) > value_bytes_max_) {
-    delete_key(kv.key);  // what it was before would be taken for what it is
+    delete_key(kv.key);  // Otherwise the previous value would look current.
     return false;
   }
   json::object put = {{"key", kv.key}, {"value", kv.value}};
@@ -111,7 +111,7 @@ std::vector<std::string> Target::list_keys(const std::string& start_key,
 }
 
 void Target::grant(const std::string& lease, std::int64_t ttl_seconds) {
-  constexpr unsigned failed_precondition = 412;  // it exists
+  constexpr unsigned failed_precondition = 412;  // The lease already exists.
   const http::Response response =
       call("/v3/lease/grant", {{"ID", lease}, {"TTL", std::to_string(ttl_seconds)}});
   if (!is_success(response) && response.status != failed_precondition) {
@@ -119,7 +119,8 @@ void Target::grant(const std::string& lease, std::int64_t ttl_seconds) {
   }
 }
 
-// Nobody else writes these keys yet, so that asking twice does no harm.
+// Writes are sent as RequestKind::read so that they are retried. Repeating one is harmless, because
+// no other client writes these keys yet.
 http::Response Target::call(const std::string& path, const json::object& body) {
   cli::CallResult result =
       cluster_.call("POST", path, "", json::serialize(body), cli::RequestKind::read);

@@ -14,27 +14,39 @@
 
 namespace graftd::migrate {
 
-// The store that is written, in etcd's own words: what came from there can be passed on as it is.
-// Writes wait for flush(), or until they fill a transaction. Throws std::runtime_error when no node
-// takes them.
+// Writes to the graftd cluster that a migration fills, through graftd's etcd-compatible JSON
+// gateway, so keys and values (base64) and lease IDs (decimal) are passed on as etcd sent them.
+// Puts and deletes are buffered and sent as one transaction by flush(), or earlier when the buffer
+// is full or a key repeats. Methods throw std::runtime_error if the cluster is unavailable or
+// rejects a request. Not thread-safe.
 class Target {
  public:
+  // Fetches the cluster's key and value size limits; throws std::runtime_error if no node responds.
+  // `cluster` must outlive this object.
   explicit Target(cli::ClusterClient& cluster);
 
-  // False: it is larger than what a node takes.
+  // Buffers a put of `kv` and returns true, or returns false if the key or value exceeds the
+  // cluster's size limit. For an oversized value it buffers a delete instead, so that no stale
+  // value remains.
   bool put(const KeyValue& kv);
+  // Buffers a delete of `key` (base64).
   void delete_key(const std::string& key);
+  // Sends the buffered puts and deletes as one transaction and waits for it to commit. Does nothing
+  // if the buffer is empty.
   void flush();
 
-  // Whether so many more operations, of other keys, make one transaction with what waits.
+  // Returns true if `count` more operations fit into the buffered transaction, which may have 128.
+  // Does not consider their size in bytes.
   bool has_capacity(std::size_t count) const;
 
+  // Returns true if a put or delete of `key` (base64) is waiting to be flushed.
   bool is_buffered(const std::string& key) const { return buffered_keys_.contains(key); }
 
-  // The keys from one up to another, as many as fit into an answer; empty: from the first, or to
-  // the last.
+  // Returns the first 1,000 or fewer keys of the cluster in [start_key, end_key), in order. All
+  // keys are in base64, and an empty bound leaves that side open. Does not see buffered writes.
   std::vector<std::string> list_keys(const std::string& start_key, const std::string& end_key);
-  // It may be there already, after an interruption.
+  // Grants a lease with the decimal ID `lease` immediately, without buffering. Succeeds if the
+  // lease already exists, as it may after an interrupted migration.
   void grant(const std::string& lease, std::int64_t ttl_seconds);
 
  private:
@@ -50,7 +62,8 @@ class Target {
   std::size_t buffered_bytes_ = 0;
 };
 
-// Right behind this key there is room for no other. Both in base64.
+// Returns the smallest key that sorts after `key`, which is `key` followed by a zero byte. The
+// argument and the result are in base64.
 std::string key_after(const std::string& key);
 
 }  // namespace graftd::migrate

@@ -15,8 +15,9 @@ namespace {
 
 bool is_unspecified(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
-// Of several addresses, the first one may be the same on every machine (Vagrant's 10.0.2.15); the
-// one that leads to the cluster is not.
+// Returns the host to advertise to peers if -raddr names none. On a machine with several addresses,
+// prefers the source address of the route to the first -join address, because the first local
+// address may be the same on every machine (Vagrant's 10.0.2.15).
 std::string choose_advertised_host(Options& options) {
   if (options.loopback_only) {
     return cli::loopback_address;
@@ -41,7 +42,8 @@ std::string choose_advertised_host(Options& options) {
   return chosen;
 }
 
-// A member on another machine could not call back.
+// Throws unless all addresses are loopback. That includes -join and -peers, because a member on
+// another machine could not connect back to this node.
 void require_loopback_addresses(const Options& options) {
   cli::require_loopback("-haddr", options.http_listen);
   cli::require_loopback("-raddr", options.raft_advertised);
@@ -116,7 +118,7 @@ std::vector<std::string> find_address_conflicts(const Configuration& members,
                                                 const HostPort& via) {
   std::vector<std::string> warnings;
   if (cli::resolves_to_local_address(via)) {
-    return warnings;  // a cluster on one machine
+    return warnings;  // The whole cluster runs on one machine.
   }
   for (const auto& [id, member] : members.members) {
     const auto parsed = parse_host_port(member.raft_address);

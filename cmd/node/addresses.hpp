@@ -7,27 +7,36 @@
 #include <string>
 #include <vector>
 
+// Chooses and validates the addresses that a node listens on and advertises.
+
 namespace graftd::node {
 
+// The default port of the client address (-haddr), which serves HTTP and gRPC.
 constexpr std::uint16_t http_port_default = 11000;
+// The default port of the peer address (-raddr), which carries Raft traffic.
 constexpr std::uint16_t raft_port_default = 12000;
 
-// Where a node listens and what it tells others, from -haddr and -raddr (null: not given) and from
-// whom it joins. Throws BadUsage.
+// Sets the listen and advertised addresses in `options` from the values of -haddr (`http`) and
+// -raddr (`raft`); null means that the flag was not given. Reads `loopback_only`, `join` and
+// `peers`, which must already be set, and may append to `warnings`. Throws cli::UsageError if an
+// address is invalid, if both use the same port, or if an address is not loopback although
+// `loopback_only` is set.
 void set_addresses(const std::string* http, const std::string* raft, Options& options);
 
-// Why a member that was reached over a network does not go on at loopback, where its cluster would
-// lose it; empty when it may.
+// Returns an error message if this node would listen on loopback only although `members` lists it
+// with a non-loopback peer address, so that the other members could not reach it. Returns an empty
+// string if there is no such conflict or the node is the only member.
 std::string loopback_conflict_message(const Configuration& members, const Options& options);
 
-// Sentences about members that were reached elsewhere and yet tell an address of this machine, such
-// as Vagrant's 10.0.2.15, which every machine has: this server cannot answer them. `through` is the
-// member by which `self` has joined. Looks names up, and takes its time.
+// Returns one warning for each member other than `self` whose peer address resolves to this
+// machine, where this node cannot reach it. An example is 10.0.2.15, which every Vagrant machine
+// has. `via` is the client address through which `self` joined; if that is local too, the cluster
+// runs on one machine and the result is empty. Blocks on DNS lookups.
 std::vector<std::string> find_address_conflicts(const Configuration& members,
                                                 const NodeId& self,
                                                 const HostPort& via);
 
-// Logs them.
+// Logs each result of find_address_conflicts() as a warning. Blocks on DNS lookups.
 void warn_about_address_conflicts(const Configuration& members,
                                   const NodeId& self,
                                   const HostPort& via);

@@ -20,10 +20,13 @@ class AuthStateUpdater {
   // change is in effect by the time it is acknowledged.
   void refresh();
 
-  // Call it about once a second.
+  // Once the replica has caught up, passes its auth state to the service and marks the service as
+  // caught up. Also logs a warning if the TLS and authentication settings leave the node
+  // unprotected. Call it about once a second with the replica's current status.
   void on_tick(const kv::StatusResponse& status);
 
-  // Audits a peer connection from the address `from` whose handshake was rejected.
+  // Writes an audit record for a peer connection from `remote_address` whose handshake was rejected
+  // for `reason`.
   void audit_rejected_peer(const std::string& remote_address, const std::string& reason);
 
  private:

@@ -20,12 +20,13 @@ namespace graftd::node {
 
 namespace {
 
-// A member that is away is dialled at least so often (PeerLimits::redial_max, and half of it).
+// Longer than the longest interval at which members redial an unreachable member:
+// peers::Limits::redial_max plus up to 50% of jitter.
 constexpr std::chrono::milliseconds claim_listen_time{700};
-// Strangers can make up any number; each address of a call takes a glance.
+// Anyone can send any number of claims, and each address in a claim costs a status request.
 constexpr std::size_t claims_max = 8;
 constexpr std::size_t claim_addresses_max = 8;
-// Between two rounds of questions to the others of -peers.
+// The pause between two rounds of status requests to the other nodes in -peers.
 constexpr std::chrono::milliseconds peers_poll_interval{200};
 constexpr Duration wait_log_interval = std::chrono::minutes(1);
 
@@ -36,7 +37,8 @@ bool is_own_host(const std::string& host, const Options& options) {
          host.starts_with(options.id.text + ".");
 }
 
-// Whoever has promised something goes before who has not, and many before few.
+// A cluster with keys wins, then the larger one, then the older one (cluster IDs sort by creation
+// time).
 bool is_better_cluster(const ClusterInfo& other,
                        const ClusterId& own_cluster,
                        std::size_t own_members) {
@@ -163,8 +165,8 @@ bool has_accepted_writes(const replica::RecoveredState& recovered) {
          });
 }
 
-// One machine may have several of them. Unless this node listens at all of its addresses, only the
-// one that -haddr names is its own.
+// One machine may run several of the nodes in -peers on the same port. Any local address therefore
+// counts as this node's only if the node listens on all interfaces or if no entry matches by name.
 std::vector<HostPort> other_peers(const Options& options) {
   std::vector<HostPort> others = options.peers;
   const auto remove_self = [&](const auto& is_own) {

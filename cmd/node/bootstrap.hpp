@@ -16,72 +16,101 @@
 
 namespace graftd::node {
 
-// The blocking queries and the marker files that keep a node from bootstrapping a second cluster.
-// A member that lost its disk restarts with the same command line as a first node, so it has to
-// look for an existing cluster. open_store() uses these functions before the node runs, and
+// The blocking queries and the marker files that keep a node from bootstrapping a second cluster. A
+// member that lost its disk restarts with the same command line as a first node, so it has to look
+// for an existing cluster. open_store() uses these functions before the node runs, and
 // BootstrapDriver afterward. bootstrap_machine.hpp describes the states of a running node.
+//
+// A "claim" (peers::ClusterMismatch) is a peer handshake that is addressed to this node's ID but
+// comes from another cluster, which thereby claims this node as its member. Anyone can send one, so
+// a claim is verified over HTTP before the node acts on it.
 
-// ---- whom others call ----
+// ---- Claims by other clusters ----
 
-// Members of other clusters that call this server: they dial the address of one that is away.
-// Blocks for as long as a call from the same network needs to come, and listens on the peers' port.
+// Listens on the peer port for 700 ms and returns the handshakes of existing clusters that dialed
+// this node's ID, at most 8 and unverified. Members keep redialing an unreachable member, so this
+// detects that a node with an empty data directory already belongs to a cluster. Blocks, and throws
+// if the port cannot be opened.
 std::vector<peers::ClusterMismatch> listen_for_claims(const Options& options);
 
-// A call is a claim, and anybody can make it. These addresses of it answer as nodes of that
-// cluster.
+// Returns those of the client addresses in `claim` at which a node of the claimed cluster responds;
+// empty if there is none. A claim is a handshake from another cluster, which anyone can forge.
+// Queries at most 8 addresses. Blocks, and stops early once `canceled` is true.
 std::vector<HostPort> verify_claim_endpoints(const peers::ClusterMismatch& claim,
                                              const std::atomic<bool>& canceled);
 
-// Nothing unless that cluster has a leader, who says that it has a member of this name.
+// Checks over HTTP that the cluster named in `claim`, a peer handshake, really has a member named
+// `self`. Returns that cluster with its client addresses and size, or nullopt if it is unreachable,
+// has no leader or does not list `self`. Blocks, and stops early once `canceled` is true.
 std::optional<OtherCluster> confirm_claim(const peers::ClusterMismatch& claim,
                                           const NodeId& self,
                                           const std::atomic<bool>& canceled);
 
-// Whether the leader says itself that it has not this entry, asked where the members know it.
-// Whoever speaks on a link may be anybody.
+// Returns true if `leader` confirms that it is the leader and that its log does not contain
+// `entry`: the log ends before that index or has another term there. Returns false if it cannot be
+// reached. Asks over HTTP at the client address in `members`, because a message on a peer
+// connection may be forged. Blocks.
 bool leader_lacks_entry(const Position& entry, const NodeId& leader, const Configuration& members);
 
-// In the directory of a founder. As long as nobody has joined it, it may be a member that lost its
-// disk, however often it was started since.
+// The name of the marker file in the data directory of a node that bootstrapped its cluster. The
+// file survives restarts, because such a node may really be a member of an older cluster that lost
+// its disk.
 constexpr const char* bootstrapped_marker = "bootstrapped";
 
-// By the log of a founder, as far as that can tell: what it does not know counts as if it was so.
+// Returns true if the recovered log of a node that bootstrapped its cluster shows that the cluster
+// ever had a second member. If the log is compacted, any configuration change before the snapshot
+// counts as one.
 bool had_other_members(const replica::RecoveredState& recovered);
+// Returns true if the recovered log contains an entry other than a configuration change or a no-op.
+// A compacted log is assumed to have contained one.
 bool has_accepted_writes(const replica::RecoveredState& recovered);
 
-// ---- -peers ----
+// ---- Static bootstrap with -peers ----
 
-// The addresses of -peers but our own. Throws CannotRun when ours is not among them.
+// Returns the client addresses in -peers without this node's own. Throws StartupError (exit code 2)
+// unless the list contains this node exactly once.
 std::vector<HostPort> other_peers(const Options& options);
 
-// The same for every order of the list: the smallest, with graftd-2 before graftd-10.
+// Returns the address in `peers` of the node that bootstraps the cluster: the lowest by host name
+// length, host name and port, so graftd-2 precedes graftd-10. The result does not depend on the
+// order of the list. Requires: `peers` is not empty.
 const HostPort& select_bootstrap_node(const std::vector<HostPort>& peers);
 
-// With -peers, the same on every node: the cluster that one of the others is in; nothing when there
-// is none and this server is the one to found it. Waits for that one.
+// Decides whether a node with an empty data directory and -peers joins or bootstraps. Returns the
+// other addresses in -peers, to join through, as soon as a running node responds at one of them.
+// Returns nullopt if none responds and select_bootstrap_node() selects this node. Otherwise keeps
+// polling, without a timeout. Throws StartupError if -peers does not list this node exactly once.
 std::optional<std::vector<HostPort>> wait_for_bootstrap_node(const Options& options);
 
-// A founder by -peers must be ready before the others are started, and cannot know whether they
-// have a cluster already. So its cluster gathers: until a majority of -peers vote in it, it
-// promises nothing to clients, and each of its servers can leave it for an older one. The directory
-// says so, because a cluster that was made smaller later has promised a lot.
+// The name of the marker file in the data directory of a node whose new -peers cluster has not had
+// a majority of -peers as voters yet. The bootstrap node must be ready before the others start, so
+// it cannot know whether they already have a cluster. While the file exists, the node rejects
+// writes and linearizable reads and may leave for another cluster. The member count cannot replace
+// the file, because a cluster that was shrunk later has acknowledged writes.
 constexpr const char* awaiting_quorum_marker = "awaiting-quorum";
-// In a directory whose stores are being deleted, because its node goes into another cluster.
+// The name of the marker file that exists while wipe_data_directory() deletes a node's data, so
+// that the next start can finish an interrupted wipe.
 constexpr const char* wiping_marker = "wiping";
 
-// 1 without -peers.
+// Returns the size of a majority of `peers`, the addresses in -peers; 1 if the list is empty.
 std::size_t quorum_size(const std::vector<HostPort>& peers);
 
-// The cluster of one of `others` for which a gathering one of so many members is to be left. Two
-// that gather, because their lists differ, must not leave for each other.
+// Queries the client addresses `others` for a cluster that this node should join instead of
+// `own_cluster`, which has `own_members` members and is still awaiting its quorum. A cluster is
+// better if it has keys, has more members, or is equally large and older, so two new clusters never
+// leave for each other. Returns the first such cluster that has a leader, or nullopt, and logs a
+// warning about clusters that do not qualify. Blocks, and stops early once `canceled` is true.
 std::optional<OtherCluster> find_better_cluster(const std::vector<HostPort>& others,
                                                 const ClusterId& own_cluster,
                                                 std::size_t own_members,
                                                 const std::atomic<bool>& canceled);
 
-// Empties the directory of a server that promised nothing; a crash on the way is made up for by the
-// next start, which calls finish_leaving().
+// Deletes the Raft log, the snapshot and the bootstrap marker files from `directory`, so that the
+// node can join a cluster as a new member. Requires: the stores are closed and hold no data that
+// must be kept. After a crash, resume_wipe() finishes the deletion.
 void wipe_data_directory(store::DataDirectory& directory);
+// Finishes a wipe_data_directory() or store::state::archive_stores() that a crash interrupted; does
+// nothing otherwise. Call it before the stores are opened.
 void resume_wipe(store::DataDirectory& directory);
 
 }  // namespace graftd::node

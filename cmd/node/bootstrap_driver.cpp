@@ -15,6 +15,7 @@ namespace graftd::node {
 namespace {
 
 template <class ReadRequest>
+// Returns true if `request` is a ReadRequest with linearizable consistency.
 bool is_linearizable(const kv::Request& request) {
   const auto* read = std::get_if<ReadRequest>(&request);
   return read != nullptr && read->consistency == kv::ReadConsistency::linearizable;
@@ -157,6 +158,8 @@ void BootstrapDriver::verify_claim(const peers::ClusterMismatch& claim) {
   });
 }
 
+// Asks the leader over HTTP whether it lacks the last entry committed here, and leaves if so. The
+// node's own cluster is verified like a claim, which yields the addresses to rejoin through.
 void BootstrapDriver::verify_divergence(const kv::StatusResponse& status) {
   const Configuration members = replica_.peers_to_connect();
   peers::ClusterMismatch own_cluster{

@@ -22,7 +22,8 @@ namespace graftd::node {
 // Use it only on the loop's thread. Everything that it holds by reference must outlive it.
 class BootstrapDriver {
  public:
-  // Copies what it needs from `opened`.
+  // `opened` supplies the bootstrap state of the data directory. The driver copies what it needs
+  // from it, and holds the other arguments by reference.
   BootstrapDriver(boost::asio::io_context& loop,
                   const Options& options,
                   const raft::Identity& identity,
@@ -35,11 +36,17 @@ class BootstrapDriver {
   // nullopt. While reads are rejected, a status request gets a report that includes the reason.
   std::optional<replica::ClientResponse> intercept(const kv::Request& request);
 
-  // Call it about once a second.
+  // Runs the periodic checks with the replica's current `status`: whether the cluster has reached
+  // its initial quorum, whether -peers has a better cluster, and whether the local log has
+  // diverged. May start a background query, which can stop the node later. Call it about once a
+  // second.
   void on_tick(const kv::StatusResponse& status);
-  // Call it when a peer from another cluster dials this node.
+  // Handles a handshake from a peer of another cluster that lists this node as a member. If this
+  // node may have bootstrapped a duplicate cluster, verifies the claim in the background, and may
+  // then leave for that cluster or exit.
   void on_cluster_mismatch(const peers::ClusterMismatch& claim);
 
+  // Reports the new number of members, including those being removed, to the state machine.
   void on_members_changed(std::size_t members) { machine_.on_members_changed(members); }
 
   // Returns the cluster that the node must join after it has stopped, if any.

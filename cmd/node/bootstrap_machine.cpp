@@ -110,6 +110,7 @@ void BootstrapMachine::check_quorum(const View& view) {
   }
 }
 
+// Returns true if this node bootstrapped its cluster and is alone in it, or `other` is older.
 // Cluster IDs sort by creation time.
 bool BootstrapMachine::may_be_duplicate_of(const ClusterId& other, const View& view) const {
   return state_ == State::bootstrapped &&

@@ -55,17 +55,23 @@ struct OtherCluster {
   std::size_t members = 0;          // 0 if unknown.
 };
 
-// What the data directory records about the bootstrap of its cluster.
+// The facts that the data directory records about the bootstrap of its cluster.
 struct BootstrapRecord {
   bool awaiting_quorum = false;    // The quorum marker file exists.
   bool bootstrapped_here = false;  // This node created the cluster, in this run or an earlier one.
-  // These two matter only if this node created the cluster.
+  // Whether the cluster ever had a second member. Matters only if bootstrapped_here is set.
   bool had_other_members = false;
+  // Whether the log contains a write. Matters only if bootstrapped_here is set.
   bool accepted_writes = false;
 };
 
+// The state machine that decides whether a running node may serve clients, must leave for another
+// cluster, or must exit because it bootstrapped a duplicate cluster. It performs no I/O: the caller
+// executes the Action that each input returns. The diagram is at the top of this file. Not
+// thread-safe.
 class BootstrapMachine {
  public:
+  // Whether the node serves clients and stays in its cluster. `leaving` and `conflict` are final.
   enum class State : std::uint8_t {
     awaiting_quorum,  // Rejects clients and searches -peers for a better cluster.
     joined,           // Serves clients. Another node created the cluster.
@@ -74,8 +80,9 @@ class BootstrapMachine {
     conflict,         // Exits, because both this cluster and another one claim the node.
   };
 
-  // The first four actions block. The caller may skip one while another is running, because the
-  // machine returns it again for the next such input.
+  // The step that the caller must execute after an input. The first four actions block. The caller
+  // may skip one while another is running, because the machine returns it again for the next such
+  // input.
   enum class Action : std::uint8_t {
     remove_quorum_marker,  // Delete the marker file, then call on_quorum_marker_removed().
     search_peers,          // Query -peers; call on_better_cluster() if there is one.
@@ -86,19 +93,22 @@ class BootstrapMachine {
     none,
   };
 
-  // What a client request needs from the cluster.
+  // The kind of access that a client request needs. `local` requests are never rejected by this
+  // machine.
   enum class Access : std::uint8_t { local, linearizable_read, write };
 
   // The local replica's view of its cluster at the time of an input.
   struct View {
     std::size_t members = 0;  // In the latest configuration; 0 before the node has received one.
     bool committed = true;    // Whether that configuration is committed.
-    // These two are read only in the state awaiting_quorum.
+    // The number of voters in that configuration. Read only in the state awaiting_quorum.
     std::size_t voters = 0;
+    // Whether the store contains keys. Read only in the state awaiting_quorum.
     bool has_keys = false;
   };
 
-  // `peers` is the number of addresses in -peers, including this node's; 0 without that flag.
+  // `cluster` is the node's own cluster, and `record` selects the initial state. `peers` is the
+  // number of addresses in -peers, including this node's; 0 without that flag.
   BootstrapMachine(ClusterId cluster, std::size_t peers, const BootstrapRecord& record);
 
   State state() const { return state_; }
@@ -107,41 +117,60 @@ class BootstrapMachine {
   // is the node's own cluster.
   const std::optional<OtherCluster>& destination() const { return destination_; }
 
-  // Returns false if on_request() would accept every request without effect, as it does during
-  // almost all of a node's life. The caller can then skip that call.
+  // Returns false if on_request() would accept every request without effect, which is almost always
+  // the case. The caller can then skip that call.
   bool inspects_requests() const {
     return state_ == State::awaiting_quorum || state_ == State::leaving ||
            (state_ == State::bootstrapped && history_ == History::empty);
   }
 
-  // A client request has arrived. Returns the error for the client, or nullopt to accept it.
+  // Decides whether a client request may reach the replica. Returns a `no_quorum` error for a write
+  // or linearizable read while the cluster awaits its initial quorum or the node is leaving, and
+  // otherwise nullopt. Remembers an accepted write, because the node can then not abandon its
+  // cluster.
   std::optional<kv::Error> on_request(Access access, const View& view);
 
-  // The set of members, including those that are being removed, has changed.
+  // Reports the new number of members, including those being removed. The machine remembers whether
+  // the cluster ever had more than one.
   void on_members_changed(std::size_t members);
 
-  // About one second has passed.
+  // Call it about once a second. While the cluster awaits its initial quorum, returns search_peers
+  // if the configuration is known and committed. Once the quorum is reached, returns
+  // remove_quorum_marker until the file is gone. Otherwise returns none.
   Action on_tick(const View& view);
 
+  // Reports that the caller has completed the action remove_quorum_marker.
   void on_quorum_marker_removed() { has_quorum_marker_ = false; }
 
-  // The search that began when this cluster had `members_at_search` members has found `better`.
+  // Reports that the action search_peers, begun when this cluster had `members_at_search` members,
+  // has found `better`. Returns leave if the node still awaits its initial quorum and its
+  // configuration is committed and has the same size; otherwise none.
   Action on_better_cluster(const OtherCluster& better,
                            std::size_t members_at_search,
                            const View& view);
 
-  // A peer from `cluster` has dialed this node, and so claims it as a member. Anyone can do that.
+  // Reports that a peer from another cluster, `cluster`, has dialed this node and so claims it as a
+  // member. Anyone can forge that, so this returns verify_claim if this node may have bootstrapped
+  // a duplicate of that cluster, and otherwise none.
   Action on_claim(const ClusterId& cluster, const View& view) const;
-  // The leader of `other` has confirmed that this node is one of its members.
+  // Reports that the leader of `other` has confirmed that this node is one of its members. Returns
+  // leave if this node is alone in its cluster and has accepted no writes. Returns exit if it has
+  // accepted writes while alone, or if its cluster has several members but is newer and smaller
+  // than `other`. Returns none in all other cases, and always if this node did not bootstrap its
+  // cluster.
   Action on_claim_verified(const OtherCluster& other, const View& view);
 
-  // Reports, about once a second, whether Raft considers the local log diverged.
+  // Reports, about once a second, whether Raft considers the local log diverged, that is, to
+  // contain committed entries that the cluster has lost. Returns verify_divergence if two
+  // consecutive samples say so and there is a leader; otherwise none.
   Action on_divergence_sample(bool diverged, bool has_leader);
-  // The leader of `own`, this node's cluster, has confirmed that it lacks an entry committed here.
+  // Reports that the leader of `own_cluster` has confirmed that it lacks an entry committed here.
+  // Returns leave, so that the node rejoins with an empty log, unless the latest sample shows no
+  // divergence or the node is already stopping.
   Action on_divergence_verified(const OtherCluster& own_cluster);
 
  private:
-  // What a cluster that this node bootstrapped has done since. The value only increases.
+  // The activity so far of a cluster that this node bootstrapped. The value only increases.
   enum class History : std::uint8_t { empty, other_members, writes };
 
   State serving_state() const { return bootstrapped_here_ ? State::bootstrapped : State::joined; }

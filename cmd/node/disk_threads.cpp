@@ -16,19 +16,21 @@
 namespace graftd::node {
 namespace {
 
-// Between two attempts of a write that finds no space, and between two looks when nothing is
-// written.
+// The pause between two attempts of a log write on a full disk.
 constexpr auto log_retry_interval = std::chrono::milliseconds(200);
+// The interval between free-space checks while no write arrives.
 constexpr auto idle_check_interval = std::chrono::milliseconds(500);
 
-// Of the scale of `nice`: the loop and the log come first. On Linux it is this thread's alone.
+// The nice value of the snapshot thread, so that the event loop and the log writer run first. On
+// Linux, setpriority() affects only the calling thread.
 constexpr int niceness = 10;
 
-// An attempt of a large write takes space from the log for a moment, so it is not tried often.
+// Each attempt of a large snapshot write briefly takes disk space from the log, so retries are
+// rare.
 constexpr std::chrono::milliseconds snapshot_backoff_min = std::chrono::seconds(1);
 constexpr std::chrono::milliseconds snapshot_backoff_max = std::chrono::seconds(16);
 
-// At most this often, whatever is written: little of the reserve goes in this time.
+// Limits the rate of statvfs() calls. Writes use little of the reserve in this time.
 constexpr auto space_check_interval_min = std::chrono::milliseconds(20);
 
 bool has_log_file(const std::string& directory) {
@@ -61,7 +63,7 @@ LogWriterThread::~LogWriterThread() {
 void LogWriterThread::submit(raft::LogWrite write, DoneCallback done) {
   {
     const std::lock_guard lock(mutex_);
-    ensure(!job_.has_value(), "one write at a time");
+    ensure(!job_.has_value(), "at most one log write is outstanding");
     job_ = Job{std::move(write), std::move(done)};
   }
   changed_.notify_one();
@@ -83,7 +85,7 @@ void LogWriterThread::run() {
   }
 }
 
-// False: it is not written, because the node ends first.
+// Retries while the disk is full. Returns false if the thread is stopped before the write succeeds.
 bool LogWriterThread::write_with_retry(const raft::LogWrite& write) {
   while (!callbacks_.try_write(write)) {
     check_space(true);
@@ -95,6 +97,8 @@ bool LogWriterThread::write_with_retry(const raft::LogWrite& write) {
   return true;
 }
 
+// Waits for a write, checking the free space meanwhile. Returns nullopt once the thread is stopping
+// and no write is pending.
 std::optional<LogWriterThread::Job> LogWriterThread::next_job() {
   std::unique_lock lock(mutex_);
   while (!changed_.wait_for(
@@ -129,7 +133,7 @@ void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
     pending.reset();  // Frees a large write before the maintenance, which can take long.
     run_maintenance();
   });
-  ensure(accepted, "one write of the state at a time");
+  ensure(accepted, "at most one snapshot write is outstanding");
 }
 
 void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {

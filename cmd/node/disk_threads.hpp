@@ -15,37 +15,43 @@
 #include <string>
 #include <thread>
 
+// The two threads that keep disk writes off the event loop, and the monitoring of free disk space.
+
 namespace graftd::node {
 
-// The thread that writes. One write at a time: the next one is handed over only when `done` of the
-// one before has been called, so there is no queue here to bound.
+// The thread that writes the Raft log to disk. At most one write is outstanding: the caller submits
+// the next one only after the previous `done` callback, so there is no queue to bound.
 //
 // This class does not use Worker (net/worker.hpp), because every commit passes through it and a
 // Worker task would cost a heap allocation per write. Unlike Worker, it also checks the free space
 // while it is idle, and attempts a write that is still pending at shutdown.
 class LogWriterThread {
  public:
+  // Called on the writer thread once a write is durable. `elapsed` includes retries on a full disk.
   using DoneCallback = std::function<void(Duration elapsed)>;
 
-  // What it does, on its own thread.
+  // The disk operations. All of them run on the writer thread.
   struct Callbacks {
-    // Returns when its argument is durable; or false if there was no space for it: it is tried
-    // again until there is.
+    // Performs a write and returns true once it is durable. Returns false if the disk is full; the
+    // thread then retries every 200 ms.
     std::function<bool(const raft::LogWrite&)> try_write;
-    // Looks how much space there is: after each write, and now and then. `refused`: the write under
-    // way has just found none. May be empty.
+    // Checks the free disk space. Called after each write attempt, and every 500 ms while idle.
+    // `out_of_space` is true if the attempt has just failed on a full disk. May be empty.
     std::function<void(bool out_of_space)> check_space = {};
-    // What need not be done before a write is reported: after each. May be empty.
+    // Runs after each write has been reported, for work that need not delay it, such as a WAL
+    // checkpoint. May be empty.
     std::function<void()> run_maintenance = {};
   };
 
-  // `done` is called on the disk thread, too, and has to find its own way back.
+  // Starts the thread.
   explicit LogWriterThread(Callbacks callbacks);
-  // Waits for the write under way, but not for space.
+  // Joins the thread. Waits for an outstanding write, but abandons it if the disk is full.
   ~LogWriterThread();
   LogWriterThread(const LogWriterThread&) = delete;
   LogWriterThread& operator=(const LogWriterThread&) = delete;
 
+  // Starts `write` and returns immediately. `done` runs on the writer thread once the write is
+  // durable, so it must post to the event loop itself. Requires: no other write is outstanding.
   void submit(raft::LogWrite write, DoneCallback done);
 
  private:
@@ -67,18 +73,21 @@ class LogWriterThread {
   std::thread thread_;
 };
 
-// The thread that writes the state, in the background: it may take seconds, and nobody waits for
-// it. One that finds no space is tried again until there is. One write at a time, so there is no
-// queue here to bound; between them it tidies up. The destructor waits for a write in progress, but
-// not for free space.
+// The thread that writes snapshots of the state machine, at low priority: a write may take seconds,
+// and no client waits for it. A write that finds the disk full is retried until it succeeds. At
+// most one write is outstanding, and between writes the thread runs the store's maintenance. The
+// destructor waits for a write in progress, but not for free space.
 class SnapshotWriterThread {
  public:
+  // Called on the writer thread with the duration and size of each completed write.
   using DoneCallback = std::function<void(replica::SnapshotWritten written)>;
 
-  // Owns the store from here on. `done` is called on this thread and has to find its own way back.
+  // Takes ownership of `store` and starts the thread. `done` runs on that thread after each write,
+  // so it must post to the event loop itself.
   SnapshotWriterThread(store::state::StateStore store, DoneCallback done);
 
-  // Starts a write. The previous write must have been reported through `done`.
+  // Starts a write and returns immediately. Requires: the previous write has been reported through
+  // the `done` callback.
   void submit(kv::SnapshotWrite write);
 
  private:
@@ -92,21 +101,23 @@ class SnapshotWriterThread {
   net::Worker worker_{{.thread_name = "graftd-state", .max_queued = 1}};
 };
 
-// For users without privileges, on the file system that `path` is on. One that does not tell has
-// plenty.
+// Returns the bytes available to unprivileged users on the file system of `path`, or UINT64_MAX if
+// statvfs() fails.
 std::uint64_t free_disk_bytes(const std::string& path);
 
-// How much space a node has for its data, and whether that has changed. It is told to be enough
-// again only when twice the reserve is free, so that a disk at the limit does not change its mind
-// with each write.
+// Classifies the free space for a node's data as enough, low or none, and reports changes. Space is
+// low below the reserve, and is enough again only at twice the reserve, so that a disk near the
+// limit does not flap with each write. Not thread-safe.
 class DiskSpaceMonitor {
  public:
-  // `path` is on the file system to look at.
+  // `path` is the data directory, and `reserve_bytes` the free space below which space is low
+  // (-disk-reserve). The initial state is `enough`.
   DiskSpaceMonitor(std::string path, std::uint64_t reserve_bytes);
 
-  // `refused`: a write has just found no space. Nothing when all is as it was told last, or when it
-  // was looked at only a moment ago. Ends the process when the log was deleted: nobody would find
-  // what it writes.
+  // Measures the free space and returns the new state, or nullopt if it is unchanged. Pass
+  // `out_of_space` if a write has just failed on a full disk. Unless the disk is full, measures at
+  // most every 20 ms and returns nullopt in between. Aborts the process if raft.db has been
+  // deleted, because further writes would be lost at the next restart.
   std::optional<replica::DiskSpaceChange> check(bool out_of_space);
 
  private:
@@ -119,7 +130,8 @@ class DiskSpaceMonitor {
   std::chrono::steady_clock::time_point checked_at_;
 };
 
-// The same for DiskThread::Work: what has changed is told.
+// Returns a function for LogWriterThread::Callbacks::check_space. It runs a DiskSpaceMonitor on the
+// data directory `path` and calls `on_change`, on the calling thread, whenever the state changes.
 std::function<void(bool out_of_space)> make_space_checker(
     const std::string& path,
     std::uint64_t reserve_bytes,

@@ -82,6 +82,7 @@ auth::TlsMode tls_mode_of(const Options& options) {
                                          : auth::TlsMode::required;
 }
 
+// With TLS enabled, makes the server write an audit record for each client that it rejects.
 http::ServerOptions with_rejection_audit(http::ServerOptions http,
                                          auth::AuthService& auth_service) {
   if (auth_service.tls_mode() != auth::TlsMode::disabled) {
@@ -108,10 +109,11 @@ void InFlightRequests::add(RequestKind kind, Instant received_at, ResponseCallba
   requests_.emplace(kv::RequestId{++last_id_}, InFlight{std::move(done), kind, received_at});
 }
 
-// With it the answer has gone to the socket, or to the thread that has it.
+// The latency includes the callback, which passes the response to the socket or to the thread that
+// owns the socket.
 void InFlightRequests::complete(const replica::ClientResponse& response) {
   const auto found = requests_.find(response.id);
-  ensure(found != requests_.end(), "a request is answered once");
+  ensure(found != requests_.end(), "each request receives exactly one response");
   const InFlight request = std::move(found->second);
   requests_.erase(found);
   request.done(response);
@@ -254,7 +256,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                        });
     return;
   }
-  // The answer brings its way back along; a small one, as the heap has it at hand.
+  // This is the common path. The callback captures little, so that its allocation is cheap.
   authorizer_.submit(auth_context.get(),
                      *std::move(call.request),
                      now + call.timeout,
@@ -265,8 +267,9 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                      });
 }
 
-// An answer of the replica is a piece of this one. The next is asked for when the client has taken
-// it: so the only thing that is kept for a watch is where it goes on.
+// Streams a watch: each response of the replica becomes one chunk of the HTTP response. The next
+// one is requested only after the client has read the previous chunk, so the only state kept for a
+// watch is the revision at which it continues.
 void HttpRouter::respond_to_watch(const AuthContextPtr& auth_context,
                                   const api::RouteContext& route,
                                   const kv::Request& request,
@@ -308,6 +311,7 @@ void HttpRouter::respond_to_watch(const AuthContextPtr& auth_context,
   respond(std::move(response));
 }
 
+// The state of one thread that serves connections. `responses` runs tasks on that thread.
 struct ClientServer::WorkerContext {
   explicit WorkerContext(asio::io_context& loop) : io_context(loop), responses(loop) {}
 
@@ -336,11 +340,12 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
   server_pool_.listen(options.http_listen.host, options.http_listen.port);
 }
 
-// On the thread that has the connection, as all else that comes by it.
+// Returns the handler for the HTTP/2 connections of `worker_loop`. Their gRPC calls run on that
+// thread and share its router's etcd context.
 http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
   const auto worker = std::ranges::find_if(
       workers_, [&](const auto& candidate) { return &candidate->io_context == &worker_loop; });
-  ensure(worker != workers_.end(), "each server has a desk");
+  ensure(worker != workers_.end(), "every server loop has a worker context");
   return [&router = *(*worker)->router](http::ConnectionHandoff connection) {
     grpc::Limits limits;
     limits.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
@@ -356,6 +361,7 @@ void ClientServer::end_leader_bound_streams() {
 
 ClientServer::~ClientServer() { auth_service_.stop_hash_worker(); }
 
+// Creates the router for the thread that runs `worker_loop` and returns its request handler.
 http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {
@@ -370,7 +376,9 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
   };
 }
 
-// There and back by mailbox: who asks is woken once for all answers that one turn of the loop gave.
+// Wraps callbacks_ for a worker thread: requests travel to the event loop through requests_, and
+// responses return through `responses`. The worker is woken once for all responses of one loop
+// iteration.
 HttpCallbacks ClientServer::make_cross_thread_callbacks(http::Mailbox& responses) {
   const auto make_cross_thread_responder =
       [&responses](http::Responder respond) -> http::Responder {

@@ -18,23 +18,34 @@
 #include <string>
 #include <vector>
 
+// The client port of a node: passes HTTP and gRPC requests to the replica and returns its
+// responses.
+
 namespace boost::asio {
 class io_context;
 }
 
 namespace graftd::node {
 
-// The requests that the replica has, and the way back of each answer. Ids are dense from 1.
+// The requests that were submitted to the replica and await a response, each with its response
+// callback. Request IDs are consecutive from 1. Use it only on the event loop's thread.
 class InFlightRequests {
  public:
+  // Receives the replica's response to one request.
   using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
-  // That open() will give: the replica takes a request first, which is when its time begins.
+  // Returns the ID that the next add() will assign. The caller needs it in advance, because it
+  // submits a request to the replica before it calls add().
   kv::RequestId next_id() const { return {last_id_ + 1}; }
 
+  // Registers a request under the ID next_id(). `received_at` is the start of its measured latency,
+  // and complete() calls `done`.
   void add(RequestKind kind, Instant received_at, ResponseCallback done);
+  // Removes the request `response.id`, calls its callback and records its latency or failure.
+  // Requires: that request is in flight.
   void complete(const replica::ClientResponse& response);
 
+  // Returns the latencies and failures of all completed requests.
   const RequestStats& stats() const { return stats_; }
 
  private:
@@ -54,35 +65,45 @@ class InFlightRequests {
 using SubmitFunction =
     std::function<void(kv::Request, Instant deadline, InFlightRequests::ResponseCallback)>;
 
-// What the HTTP side needs of the node.
+// The functions through which the client port uses the rest of the node. ClientServer calls them on
+// the event loop's thread unless noted otherwise.
 struct HttpCallbacks {
+  // Reads the monotonic clock. Must be thread-safe.
   std::function<Instant()> now;
-  // When the loop turned last; from any thread.
+  // Returns the time of the event loop's latest periodic tick, which reveals a stalled loop. Must
+  // be thread-safe.
   std::function<Instant()> last_tick;
-  // Asks the replica; the answer is rendered when it comes.
+  // Submits a request to the replica. The last argument receives the response.
   std::function<void(
       kv::Request&&, Instant deadline, auth::RequestOrigin&&, InFlightRequests::ResponseCallback&&)>
       submit;
-  // Obeys a request to /chaos. Empty: the node was started without -chaos.
+  // Handles a fault injection request to /chaos. Empty if the node was started without -chaos.
   std::function<void(http::Request, http::Responder)> chaos;
-  // Answers with the metrics of the node.
+  // Responds with the node's Prometheus metrics.
   std::function<void(http::Responder)> metrics;
-  // From any thread.
+  // Writes a record to the audit log. Must be thread-safe.
   std::function<void(const auth::AuditRecord&)> audit{};
-  // Whether the node is in contact with a leader; from any thread.
+  // Returns whether the node is in contact with a leader. Must be thread-safe.
   std::function<replica::LeaderContact()> leader_contact = [] {
     return replica::LeaderContact::present;
   };
 };
 
+// Returns the limits on key size, value size and operations per request that the HTTP API enforces
+// under `options`.
 api::Limits make_api_limits(const Options& options);
+// Returns the HTTP server's settings for a node with `options`, with the connection limit reduced
+// to fit the open file limit.
 http::ServerOptions make_http_options(const Options& options);
 
-// Routes what comes in by HTTP: the API to the replica, /chaos to the link faults. Has to outlive
-// the requests it was given. One thread has it, and the outlets answer on that thread.
+// Authenticates HTTP requests and dispatches them: the native API and etcd's JSON gateway to the
+// replica, and /chaos to fault injection. Each thread that serves connections has its own router.
+// Use it only on that thread, where its callbacks must also deliver their responses. It must
+// outlive the requests that it handles.
 class HttpRouter {
  public:
-  // `own` leads to its thread.
+  // `mailbox` must run its tasks on this router's thread. `auth_service` and `mailbox` must outlive
+  // this object.
   HttpRouter(const Options& options,
              HttpCallbacks callbacks,
              auth::AuthService& auth_service,
@@ -90,15 +111,19 @@ class HttpRouter {
   HttpRouter(const HttpRouter&) = delete;
   HttpRouter& operator=(const HttpRouter&) = delete;
 
+  // Authenticates, parses and executes `request`. Calls `respond` with the result or an error
+  // response, possibly before returning.
   void handle(http::Request&& request, http::Responder&& respond);
 
-  // For those who speak as etcd's clients do.
+  // Returns the context shared by the etcd-compatible services (gRPC and JSON gateway) on this
+  // thread.
   const std::shared_ptr<etcd::ServiceContext>& etcd() const { return etcd_; }
 
+  // Returns the authorizer for the requests on this router's thread.
   auth::Authorizer& authorizer() { return authorizer_; }
 
  private:
-  // Null: a request for keys, while there is nothing to judge.
+  // Null for a key request on a node without TLS and without users, which needs no authorization.
   using AuthContextPtr = std::shared_ptr<auth::AuthContext>;
 
   void handle_chaos_request(http::Request&& request, http::Responder&& respond);
@@ -119,28 +144,33 @@ class HttpRouter {
   std::shared_ptr<etcd::ServiceContext> etcd_;
 };
 
-// The node's HTTP port. What is asked is read, and what is answered is written, on the threads that
-// -http-threads says, or on the loop; the replica is asked and answers on the loop, whoever asks.
+// The node's client port, which serves HTTP and gRPC. Requests are parsed and responses are written
+// on the -http-threads worker threads, or on the event loop if there are none. The replica is
+// always called on the event loop. Call the methods of this class on the loop's thread.
 class ClientServer {
  public:
-  // The outlets are called on the loop and answer there. Throws std::runtime_error when it cannot
-  // listen.
+  // Opens the port at `options.http_listen`, but serves no requests until start(). `callbacks` must
+  // deliver their responses on `loop`. Throws std::runtime_error if the port cannot be opened.
   ClientServer(boost::asio::io_context& loop, const Options& options, HttpCallbacks callbacks);
   ~ClientServer();
   ClientServer(const ClientServer&) = delete;
   ClientServer& operator=(const ClientServer&) = delete;
 
-  // From now on requests come.
+  // Starts serving requests.
   void start() { server_pool_.start(); }
 
+  // Returns the authentication state that all threads of this server share.
   auth::AuthService& auth_service() { return auth_service_; }
 
-  // Ends the streams whose clients require a leader. Called on the loop.
+  // Ends the etcd streams whose clients require a leader. Call it when the node has lost contact
+  // with the leader.
   void end_leader_bound_streams();
 
+  // Returns the connection and request statistics of all threads combined.
   http::ServerStats stats() const { return server_pool_.stats(); }
 
-  // Lets requests under way finish for at most `grace`; then `done`, on the loop.
+  // Stops accepting connections and lets the requests in progress finish for at most `grace`. Then
+  // closes the remaining connections and calls `done` on the loop.
   void stop(Duration grace, std::function<void()> done) {
     server_pool_.stop(grace, std::move(done));
   }
@@ -158,7 +188,8 @@ class ClientServer {
   HttpCallbacks callbacks_;
   auth::AuthService auth_service_;
   http::Mailbox requests_;
-  std::vector<std::unique_ptr<WorkerContext>> workers_;  // one for each thread that has connections
+  // One for each thread that serves connections.
+  std::vector<std::unique_ptr<WorkerContext>> workers_;
   http::ServerPool server_pool_;
 };
 

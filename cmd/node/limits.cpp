@@ -125,7 +125,8 @@ std::string format_limit_help(const LimitFlag& limit) {
 
 namespace {
 
-// "1GB", "1g" and "1 GiB" all mean one of ours; empty for what means none.
+// Returns the supported unit that a suffix such as "GB", "g" or " GiB" probably means, or an empty
+// string.
 std::string_view suggest_unit(std::string_view text) {
   constexpr std::array<std::pair<char, std::string_view>, 3> units = {
       {{'k', "KiB"}, {'m', "MiB"}, {'g', "GiB"}}};
@@ -196,7 +197,7 @@ std::uint64_t parse_count(const std::string& flag,
   return value;
 }
 
-// With few cores a thread of its own costs a request more, by its wake-ups, than it saves.
+// With few cores, waking a separate thread costs a request more time than the thread saves.
 std::size_t http_threads_default() {
   return std::min<std::size_t>(std::thread::hardware_concurrency() / 4, 4);
 }

@@ -6,34 +6,42 @@
 #include <span>
 #include <string>
 
+// The flags of `graftd node` that set numeric limits, and parsers for counts, sizes and timeouts.
+
 namespace graftd::node {
 
-// A limit of the core that a flag of `graftd node` sets.
+// Describes a flag of `graftd node` that sets one numeric limit in replica::Options.
 struct LimitFlag {
-  const char* flag;  // without its dash
-  std::uint64_t replica::Options::*member;
-  std::uint64_t value_max;
-  const char* help;
+  const char* flag;                         // The name, without the leading dash.
+  std::uint64_t replica::Options::*member;  // The field that the flag sets.
+  std::uint64_t value_max;                  // The largest accepted value; the smallest is 1.
+  const char* help;                         // The help text, without the default.
 };
 
+// Returns the static table of all flags of `graftd node` that set a numeric limit.
 std::span<const LimitFlag> limit_flags();
 
-// With the default.
+// Returns the flag's help text followed by its default: "maximum value size (default 1048576, 1
+// MiB)".
 std::string format_limit_help(const LimitFlag& limit);
 
-// Of the limit's flag; sizes may end with KiB, MiB or GiB. Throws BadUsage.
+// Parses `text` as the value of the flag `limit`. A size is in bytes or ends in KiB, MiB or GiB.
+// Throws cli::UsageError if the value is malformed or not between 1 and `limit.value_max`.
 std::uint64_t parse_limit(const LimitFlag& limit, const std::string& text);
 
-// `text` as a number from `min` to `max`; `what` says in an error whose it is. Throws BadUsage.
+// Parses `text` as a decimal number from `min` to `max`, inclusive. Otherwise throws a
+// cli::UsageError that names `flag`.
 std::uint64_t parse_count(const std::string& flag,
                           const std::string& text,
                           std::uint64_t max,
                           std::uint64_t min = 1);
 
-// Positive. Throws BadUsage.
+// Parses `text` as a duration from 1ms to 1h, such as "500ms". Otherwise throws a cli::UsageError
+// that names `flag`.
 Duration parse_timeout(const std::string& flag, const std::string& text);
 
-// Threads for HTTP beside the loop; 0: none.
+// Returns the default of -http-threads: a quarter of the cores, at most 4. With 0, the event loop
+// serves clients itself.
 std::size_t http_threads_default();
 
 }  // namespace graftd::node

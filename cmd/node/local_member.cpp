@@ -86,7 +86,7 @@ void LocalMember::on_join_finished(const std::variant<Joined, JoinError>& result
     shutdown_.stop(failure.rejected ? exit_rejected : 3);
     return;
   }
-  if (!failure.wrong_cluster) {  // ask_to_join() has already logged that case.
+  if (!failure.wrong_cluster) {  // request_join() has already logged that case.
     logging::log_warning("cannot join cluster; continuing with the stored membership",
                          {{"error", failure.message}});
   }
@@ -98,7 +98,7 @@ bool LocalMember::refresh() {
     return false;
   }
   Configuration current = replica_.peers_to_connect();
-  // A node without a configuration keeps the contacts that it received when it joined.
+  // A node without a configuration keeps the members that it learned when it joined.
   if (current.members.empty() || current == known_members_) {
     return false;
   }

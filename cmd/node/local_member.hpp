@@ -19,6 +19,8 @@ namespace graftd::node {
 // Use it only on the loop's thread. Everything that it holds by reference must outlive it.
 class LocalMember {
  public:
+  // `submit` passes the node's own requests, which announce a changed address, to the replica. The
+  // other arguments are held by reference.
   LocalMember(boost::asio::io_context& loop,
               const Options& options,
               const raft::Identity& identity,
@@ -27,21 +29,25 @@ class LocalMember {
               Shutdown& shutdown,
               SubmitFunction submit);
 
-  // Connects to `contacts`, the members that a joining node knows before it has a configuration.
-  // Call it once, before the other methods.
+  // Opens peer connections to `known_members`, the members that a joining node knows before it has
+  // a configuration; empty for other nodes. Call it once, before the other methods.
   void connect(Configuration known_members);
 
-  // Joins through the addresses in `options.join`, if any, in the background. With `must_join`,
-  // the node is not a member yet and stops if it cannot become one.
+  // Sends a join request in the background to the addresses in `options.join`, if any, and
+  // otherwise announces a changed address through the replica. With `must_join`, the node is not a
+  // member yet and stops if it cannot become one. An existing member stops only if the cluster
+  // rejects it.
   void join(bool must_join);
 
+  // Makes a background join request give up at its next retry. Does not wait for it.
   void cancel_join() { join_task_.cancel(); }
 
-  // Applies the replica's configuration to the peer connections. Returns true if contacts() has
-  // changed. Does not allocate while the configuration is committed and unchanged.
+  // Applies the replica's configuration to the peer connections. Returns true if known_members()
+  // has changed. Does not allocate while the configuration is committed and unchanged.
   bool refresh();
 
-  // Checks whether the node was removed. Call it about once a second.
+  // Checks whether the node was removed from the cluster, and if so stops it with exit code 0. Call
+  // it about once a second with the replica's current status.
   void check_removal(const kv::StatusResponse& status);
 
   // Announces the node's address if the configuration has another one. A node that runs on an old

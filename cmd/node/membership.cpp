@@ -28,14 +28,15 @@ constexpr Duration status_timeout = std::chrono::milliseconds(300);
 constexpr Duration backoff_min = std::chrono::milliseconds(50);
 constexpr Duration backoff_max = std::chrono::seconds(1);
 constexpr Duration join_attempt_timeout_max =
-    std::chrono::seconds(5);  // for the answer to one attempt
+    std::chrono::seconds(5);  // The wait for the response to one join request.
 
-// For who watches whether it was removed: elections are over by then; a slow one costs a question,
-// no more.
+// Ticks without a leader before RemovalDetector queries the members. An election is normally over
+// by then, and a slow one only costs a needless query.
 constexpr int ticks_before_query = 2;
-// A follower goes on to name the last leader that it heard; for so long it counts as heard.
+// A follower keeps reporting its last leader, so only a contact within this time counts.
 constexpr std::int64_t leader_contact_ms_max = 1000;
-// The one who answers may lead no more, or undo a change: what is true is true a little later, too.
+// The member that responds may be a deposed leader, or may report a change that is later rolled
+// back. A real removal is still reported by the next query.
 constexpr int confirmations_required = 2;
 
 std::string string_field(const json::object& object, std::string_view name) {
@@ -43,6 +44,7 @@ std::string string_field(const json::object& object, std::string_view name) {
   return found != nullptr && found->is_string() ? std::string(found->as_string()) : "";
 }
 
+// Returns nullopt unless `response` is a 200 from a graftd node with a JSON object as its body.
 std::optional<json::object> parse_json_response(const http::Response& response) {
   boost::system::error_code error;
   json::value value = json::parse(response.body, error);
@@ -52,7 +54,7 @@ std::optional<json::object> parse_json_response(const http::Response& response) 
   return std::move(value.as_object());
 }
 
-// Numbers of 64 bits travel as hexadecimal text: JSON readers cut longer ones.
+// 64-bit IDs are sent as hexadecimal strings, because many JSON parsers round large numbers.
 std::uint64_t parse_hex(const std::string& text) {
   return text.empty() ? 0 : std::strtoull(text.c_str(), nullptr, 16);
 }
@@ -77,7 +79,7 @@ Configuration parse_members(const json::object& body) {
   return configuration;
 }
 
-// Of who answers itself.
+// Returns a configuration that contains only the node that sent `status`.
 Configuration parse_member_from_status(const json::object& status) {
   Configuration configuration;
   configuration.members[NodeId{string_field(status, "id")}] = {
@@ -88,10 +90,13 @@ Configuration parse_member_from_status(const json::object& status) {
   return configuration;
 }
 
-// What one attempt came to: done, refused for good, or worth another attempt.
+// The result of one attempt. An error is retried unless it has `rejected` set.
 template <class T>
 using AttemptResult = std::variant<T, JoinError>;
 
+// Calls `attempt` for each endpoint in rounds, with exponential backoff, until it succeeds or is
+// rejected. A round in which every endpoint belongs to another cluster counts as a rejection. The
+// timeout is ignored once an attempt reports that this node is a member.
 template <class T>
 AttemptResult<T> retry_endpoints(const std::vector<HostPort>& endpoints,
                                  Duration timeout,
@@ -155,7 +160,7 @@ AttemptResult<ClusterInfo> fetch_cluster_info(const HostPort& endpoint) {
       keys != nullptr && keys->is_int64() ? static_cast<std::uint64_t>(keys->as_int64()) : 0};
 }
 
-// Nothing when nobody can say, because there is no leader.
+// Returns nullopt if the request fails, for example because there is no leader.
 std::optional<Configuration> fetch_members(http::Client& connection) {
   const auto members = connection.call({.method = "GET", .target = "/v1/members"}, connect_timeout);
   const std::optional<json::object> members_body =
@@ -262,7 +267,8 @@ std::vector<HostPort> other_member_endpoints(const Configuration& members, const
   return others;
 }
 
-// The log may tell of an earlier server of that name, which was removed before this one was added.
+// Also compares storage IDs, because the log may list an earlier node with the same name that was
+// removed before this one was added.
 bool contains_self(const Configuration& members, const raft::Identity& identity) {
   const Member* member = members.find(identity.node);
   return member != nullptr &&
@@ -369,9 +375,10 @@ void RemovalDetector::on_tick(const kv::StatusResponse& status, bool is_committe
   const bool has_leader_contact = status.leader && status.leader_contact_ms >= 0 &&
                                   status.leader_contact_ms <= leader_contact_ms_max;
   confirmations_ = has_leader_contact ? 0 : confirmations_;
-  // Also when its own removal is in its log and was never heard to be committed (catalogue M2).
+  // This also counts ticks if the node's removal is in its log but the node never learned that it
+  // was committed: failure case M2 (docs/internals/reliability.md).
   ticks_without_leader_ = was_member_ && !has_leader_contact ? ticks_without_leader_ + 1 : 0;
-  // Who heard it once asks again at the next look.
+  // After a first confirmation, query again at the next tick.
   if (ticks_without_leader_ >= (confirmations_ > 0 ? 1 : ticks_before_query) && !query_.running()) {
     ticks_without_leader_ = 0;
     query_members();

@@ -17,77 +17,102 @@
 #include <variant>
 #include <vector>
 
+// The HTTP requests with which a node discovers a cluster, joins it, and detects its own removal.
+
 namespace graftd::node {
 
-// What a server that wants to join has to know before it can: which cluster it is, and whom it will
-// hear from.
+// A cluster as one of its members reports it. A node needs this before it can join: the cluster ID
+// for its data directory, and the members whose connections to accept.
 struct ClusterInfo {
   ClusterId cluster;
   Configuration members;
-  std::uint64_t keys = 0;  // that the one who answered has
+  std::uint64_t keys = 0;  // The number of keys on the member that responded.
 };
 
+// Why finding or joining a cluster failed.
 struct JoinError {
-  bool rejected = false;  // the cluster said no; otherwise nobody could be reached, or in time
-  std::string message;
-  bool is_member = false;       // already, and only has to catch up
-  bool wrong_cluster = false;   // another cluster is at that address
-  bool node_responded = false;  // a node did, which cannot help now
-  bool has_hint = false;        // the sentence, about certificates
+  // True if the failure is permanent because the cluster rejected the node. False if no member
+  // could be reached or could respond in time.
+  bool rejected = false;
+  std::string message;          // For the operator.
+  bool is_member = false;       // The node was already added and only has to catch up.
+  bool wrong_cluster = false;   // The address belongs to a node of another cluster.
+  bool node_responded = false;  // A graftd node responded but could not serve the request.
+  bool has_hint = false;        // `message` already says what to do, as for TLS errors.
 };
 
+// The result of a successful join request.
 struct Joined {
-  HostPort via;
+  HostPort via;  // The client address of the member that accepted the request.
 };
 
+// Receives the ID and addresses of a member that responded during a join, as a configuration with
+// that one member.
 using MemberSeenCallback = std::function<void(const Configuration& configuration)>;
 
-// "127.0.0.1:11000, 127.0.0.1:11001".
+// Returns the endpoints as a comma-separated list: "127.0.0.1:11000, 127.0.0.1:11001".
 std::string format_endpoints(const std::vector<HostPort>& endpoints);
 
-// What a node that answers there says of itself (GET /v1/status), if one does. No leader is needed
-// for that.
+// Returns the JSON body of GET /v1/status from `endpoint`, or nullopt if no graftd node responds
+// successfully. `query` is empty or begins with '?'. Works without a leader. Blocks, with timeouts
+// of 300 ms.
 std::optional<boost::json::object> fetch_status(const HostPort& endpoint,
                                                 const std::string& query = "");
-// Its cluster, name and directory.
+// Returns the cluster ID, node ID and storage ID of the node at the client address `endpoint`, or
+// nullopt if none responds. The other fields of the result are empty. Blocks, with timeouts of 300
+// ms.
 std::optional<raft::Identity> fetch_identity(const HostPort& endpoint);
+// Returns the cluster ID of the node at the client address `endpoint`, or nullopt if none responds.
+// Blocks, with timeouts of 300 ms.
 std::optional<ClusterId> fetch_cluster_id(const HostPort& endpoint);
 
-// Both ask one endpoint after the other, and again, until somebody answers or the deadline has
-// passed; they block, and belong on no loop. `stop` ends them early. A server that is a member by
-// then asks on: how long it takes to catch up depends on how much there is.
+// Returns the ID and members of the cluster at the client addresses `endpoints`, which must have a
+// leader. Tries the endpoints in turn, with backoff, until one succeeds, `timeout` expires or
+// `canceled` is true, and then returns the last error. A zero timeout tries each endpoint once.
+// Blocks, so do not call it on an event loop.
 std::variant<ClusterInfo, JoinError> find_cluster(const std::vector<HostPort>& endpoints,
                                                   Duration timeout,
                                                   const std::atomic<bool>& canceled);
 
-// `was_member`: then it only tells where it is now, and is not let in again if it was removed. It
-// stays in the cluster of its log, whoever answers at these addresses.
-// `seen` is told where each member that answers is, on the thread that asks.
+// Asks the members at `options.join` to add this node, or to record its current addresses. Retries
+// until one accepts, the cluster rejects the node, `options.join_timeout` expires or `canceled` is
+// true. Once the node has been added, the timeout does not apply, because catching up can take
+// long. Blocks, so do not call it on an event loop.
+//
+// With `was_member`, the node only reports its addresses: it is rejected if it was removed, and an
+// address of another cluster is an error but not a rejection. `on_member_seen` runs on the calling
+// thread for each member that responds.
 std::variant<Joined, JoinError> request_join(const Options& options,
                                              const raft::Identity& identity,
                                              bool was_member,
                                              const MemberSeenCallback& on_member_seen,
                                              const std::atomic<bool>& canceled);
 
-// Finds out that this server is no member any more, so that it can say so and end instead of asking
-// for votes that nobody gives it. The log tells, when the removal reached it. A server that was cut
-// off, down or led no more at that time is never told by Raft (catalogue M2, V13): when it hears no
-// leader for a while it asks the members it knows over HTTP. Lives on the loop, asks on a thread of
-// its own.
+// Detects that this node was removed from its cluster, so that it can exit instead of campaigning
+// forever. The removal normally shows in the local log. A node that was partitioned, down or
+// deposed at the time never learns of it through Raft (failure cases M2 and V13,
+// docs/internals/reliability.md), so after two ticks without a leader the detector asks the known
+// members over HTTP. Use it only on the event loop's thread; the queries run in the background.
 class RemovalDetector {
  public:
+  // Called on the event loop, at most once, with a message that explains the removal to the
+  // operator.
   using RemovedCallback = std::function<void(const std::string& message)>;
 
+  // `identity` is this node's. `on_removed` runs on `loop`, at most once, when a removal is
+  // detected.
   RemovalDetector(boost::asio::io_context& loop,
                   raft::Identity identity,
                   RemovedCallback on_removed);
   RemovalDetector(const RemovalDetector&) = delete;
   RemovalDetector& operator=(const RemovalDetector&) = delete;
 
-  // At each change, because a server may be a member for less than a second.
+  // Sets the members to query, and records whether this node is among them. Call it at every
+  // configuration change, because a membership may last less than one tick.
   void set_members(const Configuration& members);
 
-  // About once a second. `settled`: the configuration in force is committed.
+  // Checks for a removal, and starts a background query if the node has no leader. Call it about
+  // once a second. `is_committed` says whether the replica's latest configuration is committed.
   void on_tick(const kv::StatusResponse& status, bool is_committed);
 
  private:
@@ -96,11 +121,12 @@ class RemovalDetector {
 
   raft::Identity identity_;
   RemovedCallback on_removed_;
-  Configuration members_;  // the members in force and, until these are committed, those before
+  // The latest configuration and, until that is committed, the members of the previous one.
+  Configuration members_;
   bool was_member_ = false;
   bool reported_ = false;
   int ticks_without_leader_ = 0;
-  int confirmations_ = 0;  // in a row, that it is no member
+  int confirmations_ = 0;  // Consecutive queries that did not list this node.
   BackgroundTask query_;
 };
 

@@ -129,7 +129,7 @@ void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
                 input.log_write_latencies.snapshot());
 }
 
-// Only what was asked for: most of the routes never are.
+// Omits the combinations of route and status that have had no request, which are the majority.
 void add_http(metrics::TextWriter& out, const http::ServerStats& http) {
   constexpr std::array<std::string_view, http::LatencyMetrics::status_classes> statuses = {
       "other", "1xx", "2xx", "3xx", "4xx", "5xx"};
@@ -154,7 +154,7 @@ void add_http(metrics::TextWriter& out, const http::ServerStats& http) {
               http.rejections);
 }
 
-// What can fill up, and what happens then, is in docs/operations/monitoring.md.
+// docs/operations/monitoring.md describes each queue and what happens when it is full.
 void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
   struct Queue {
     std::string_view name;

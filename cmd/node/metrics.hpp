@@ -15,24 +15,26 @@
 
 namespace graftd::node {
 
-// What a node knows of itself when it is asked for its metrics.
+// The state of a node from which one response to GET /metrics is rendered.
 struct MetricsInput {
   const Options& options;
   kv::StatusResponse status;
   kv::MembersResponse members;
   peers::Stats peers;
-  const std::map<std::string, std::uint64_t>& dropped_messages;  // by why
+  // Dropped peer messages, by reason.
+  const std::map<std::string, std::uint64_t>& dropped_messages;
   http::ServerStats http;
   const RequestStats& requests;
   const net::Histogram& log_write_latencies;
   sinks::Stats events;
-  // On the disk, and free there.
+  // The size of raft.db, including its WAL.
   std::uint64_t log_file_bytes = 0;
-  std::uint64_t state_file_bytes = 0;
-  std::uint64_t free_bytes = 0;
+  std::uint64_t state_file_bytes = 0;  // The size of state.db, including its WAL.
+  std::uint64_t free_bytes = 0;        // Free space on the file system of the data directory.
 };
 
-// All of them; docs/operations/monitoring.md has the same in a table.
+// Writes the node's Raft, peer, request, queue and disk metrics to `out` in the Prometheus text
+// format. docs/operations/monitoring.md lists them.
 void add_metrics(metrics::TextWriter& out, const MetricsInput& input);
 
 }  // namespace graftd::node

@@ -24,11 +24,13 @@
 namespace graftd::node {
 namespace {
 
-// A page shows events as they happen; who reads a file or stdout has time. Each wake-up for them
-// takes from a node that is loaded: 5 % of its writes at 10 ms, nothing to be seen at 50.
+// How long events are batched if they go only to a file or standard output; the web UI needs them
+// sooner. Each wake-up costs a loaded node throughput: 5% of its writes at 10 ms, and nothing
+// measurable at 50 ms.
 constexpr std::chrono::milliseconds file_batch_delay{50};
 
-// Until the node runs it has promised nobody anything, and may be asking for a cluster for long.
+// Until the node runs, it has acknowledged nothing and may block for long while it looks for its
+// cluster, so a signal ends the process at once. RunningNode installs its own handlers.
 void exit_immediately_on_signal() {
   for (const int signal : {SIGINT, SIGTERM}) {
     std::signal(signal, [](int) { std::_Exit(0); });
@@ -74,7 +76,8 @@ void report_command_problem(logging::Level level,
   }
 }
 
-// Until SIGINT or SIGTERM; returns the exit code.
+// Runs the node until it stops, and returns the exit code. If the node has to rejoin a cluster,
+// empties the data directory and runs it again.
 int run_node(const Options& initial_options) {
   logging::initialize(
       initial_options.id.text, initial_options.log_level, initial_options.log_format);

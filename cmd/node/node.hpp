@@ -4,12 +4,40 @@
 #include "core/event/event.hpp"
 #include "net/sinks/stream.hpp"
 
+// `graftd node`: the process that runs one member of a cluster.
+//
+// Raft and the key-value store (core/) are a deterministic state machine without I/O. This module
+// connects that replica to sockets, disks, clocks and signals, and manages the life cycle around
+// it:
+//
+//   1. options.hpp       Flags, environment and -config file become an Options.
+//   2. process.hpp       Process opens the client port (http.hpp), which rejects requests at first.
+//   3. open_store.hpp    open_store() recovers the data directory, bootstraps a new cluster
+//                        (bootstrap.hpp) or prepares to join one (membership.hpp).
+//   4. running_node.hpp  RunningNode opens the peer port and runs the replica on the event loop.
+//   5. shutdown.hpp      Shutdown drains requests and stops the loop.
+//
+// A node that must switch to another cluster, or whose log has diverged, empties its data directory
+// and repeats steps 2 to 5 in the same process (bootstrap_machine.hpp). `graftd node check` runs
+// only step 1 and the checks in preflight.hpp.
+//
+// The replica and the peer connections are used only on the thread of the event loop, called "the
+// loop" in this module. Blocking work runs elsewhere and posts its result to the loop: log and
+// snapshot writes (disk_threads.hpp) and HTTP queries to other nodes (background_task.hpp). Client
+// connections may have threads of their own (-http-threads).
+//
+// The exit code is 0 after a signal or a removal from the cluster, 1 if the node cannot run, 2 for
+// an invalid configuration, 3 if no member responded in time, and 4 if the cluster rejected the
+// node.
+
 namespace graftd::node {
 
-// What a node says of itself when it starts; the core adds what it recovered.
+// Returns the event that announces a node's start, with its version, host, addresses and Raft
+// timeouts. The replica adds the fields that describe the recovered state.
 event::NodeStart make_start_event(const Options& options);
 
-// Where its events go: where they were asked for, if at all.
+// Returns the settings of the event stream, whose destinations come from -events (a file or
+// standard output) and -vizor. There may be no destination.
 sinks::Options make_event_stream_options(const Options& options);
 
 }  // namespace graftd::node

@@ -54,6 +54,8 @@ void reject_partial_restore(const Options& options, const store::DataDirectory& 
   }
 }
 
+// Moves the recovered state into `opened`. A node with an empty log must join, so this throws if it
+// has no address to join through.
 OpenedStore finish_recovery(const Options& options, OpenedStore opened) {
   opened.recovered = opened.stores.release_recovered();
   const bool is_empty = opened.recovered.entries.empty() &&
@@ -119,7 +121,8 @@ OpenedStore prepare_to_join(const Options& options,
   return opened;
 }
 
-// Of an empty directory, without -join.
+// Handles an empty directory without -join. Joins a cluster that is found through -peers or that
+// dials this node as its member; otherwise bootstraps a new one.
 OpenedStore bootstrap_or_rejoin(Options options, store::DataDirectory& directory) {
   if (!options.peers.empty()) {
     if (auto others = wait_for_bootstrap_node(options)) {
@@ -130,7 +133,7 @@ OpenedStore bootstrap_or_rejoin(Options options, store::DataDirectory& directory
   for (const peers::ClusterMismatch& claim : listen_for_claims(options)) {
     options.join = verify_claim_endpoints(claim, never_canceled);
     if (options.join.empty()) {
-      continue;  // anybody can call
+      continue;  // The claim may be forged.
     }
     logging::log_warning("data directory is empty, but a peer lists this node as a member",
                          {{"data_dir", directory.path()},
@@ -145,9 +148,11 @@ OpenedStore bootstrap_or_rejoin(Options options, store::DataDirectory& directory
   return bootstrap_cluster(options, directory);
 }
 
+// Exists from the start that applies -force-new-cluster until the next start without that flag.
 constexpr const char* forced_marker = "forced";
 
-// The flag may stay in a unit file for years.
+// The flag may stay in a systemd unit for years, and must not create a new cluster at every
+// restart.
 bool is_force_already_applied(store::DataDirectory& directory) {
   if (!directory.contains(forced_marker)) {
     return false;
@@ -158,9 +163,9 @@ bool is_force_already_applied(store::DataDirectory& directory) {
   return true;
 }
 
-// What a cluster has lost for good is not brought back by this; it only lets what one server has go
-// on. The other members of the old cluster must never mix with the new one: it has an id of its
-// own.
+// Makes this node the only member of a new cluster with the data that it has. Writes that only
+// other members had stay lost. The cluster gets a new ID, so that the members of the old one can
+// never mix with it.
 OpenedStore force_new_cluster(const Options& options, store::DataDirectory& directory) {
   OpenedStore opened = open_with_log(
       directory, store::log::LogStore::open(directory, options.id, next_incarnation()));
@@ -192,7 +197,9 @@ OpenedStore force_new_cluster(const Options& options, store::DataDirectory& dire
                     "start this node without -force-new-cluster from now on",
                     to_string(options.http_advertised))}});
   directory.create_empty(forced_marker);
-  directory.remove(bootstrapped_marker);  // the others may call for ever, and it was said to go on
+  // The old members may keep dialing this node, but the operator has chosen the new cluster, so
+  // their claims must be ignored.
+  directory.remove(bootstrapped_marker);
   return opened;
 }
 
@@ -215,8 +222,9 @@ Configuration last_configuration(const replica::RecoveredState& recovered) {
   return last;
 }
 
-// A cloned machine brings the directory of one that runs. Each would push the other out of the
-// cluster, and what was promised since the copy was made would be forgotten with the original.
+// A cloned machine has a copy of a running member's data directory. The two nodes would keep
+// displacing each other, and everything that the original acknowledged since the copy was made
+// would be lost with it.
 void reject_clone_of_running_node(const OpenedStore& opened) {
   const raft::Identity& identity = opened.stores.log.identity();
   const Configuration members = last_configuration(opened.recovered);
@@ -312,7 +320,7 @@ kv::BumpRevision make_revision_bump(std::uint64_t amount) {
 void check_store(const Options& options, store::DataDirectory& directory) {
   reject_partial_restore(options, directory);
   if (directory.contains(wiping_marker)) {
-    return;  // what is left there goes at the start
+    return;  // The next start deletes the remaining data.
   }
   const bool has_log = store::log::LogStore::exists(directory);
   if (options.force_new_cluster && !has_log) {
@@ -331,10 +339,10 @@ void check_store(const Options& options, store::DataDirectory& directory) {
 OpenedStore open_store(const Options& options, store::DataDirectory& directory) {
   resume_wipe(directory);
   reject_partial_restore(options, directory);
+  // An operator who drops -peers or forces a new cluster asserts that there is no older cluster.
   const bool needs_no_quorum = quorum_size(options.peers) == 1 || options.force_new_cluster;
   if (needs_no_quorum && directory.contains(awaiting_quorum_marker)) {
-    directory.remove(
-        awaiting_quorum_marker);  // whoever says so knows that there is no older cluster
+    directory.remove(awaiting_quorum_marker);
   }
   OpenedStore opened = open_or_create(options, directory);
   const bool bootstrapped_here = directory.contains(bootstrapped_marker);

@@ -13,8 +13,9 @@
 
 namespace graftd::node {
 
-// A node that cannot start, or cannot go on, with the exit code that tells why: 1 refused or
-// broken, 3 nobody could be reached.
+// Thrown if a node cannot start. Carries the process exit code: 1 if the data directory cannot be
+// used, 2 for an invalid configuration, 3 if no member responded, or 4 (exit_rejected) if the
+// cluster rejects the node.
 struct StartupError : std::runtime_error {
   StartupError(int code, const std::string& message)
       : std::runtime_error(message), exit_code(code) {}
@@ -22,44 +23,57 @@ struct StartupError : std::runtime_error {
   int exit_code;
 };
 
+// The result of open_store(): the open databases, their recovered contents, and what the node must
+// do to take part in its cluster.
 struct OpenedStore {
   store::state::Stores stores;
   replica::RecoveredState recovered;
-  // Whom a server that has no log yet will hear from; empty otherwise.
+  // The members of the cluster that a node with a new data directory is about to join; empty
+  // otherwise.
   Configuration known_members;
-  // Through whom to tell the cluster of this server; empty: over the links to its members.
+  // The client addresses to send the join request to. If empty, the node announces its addresses
+  // over its peer connections.
   std::vector<HostPort> join;
-  // It was never part of the cluster: to go on, it has to be taken in.
+  // True if the node has never been a member, so it must stop unless the cluster adds it.
   bool must_join = false;
   BootstrapRecord bootstrap{};
   // Deletes the marker file that makes the node await a quorum. Blocks; thread-safe.
   std::function<void()> remove_quorum_marker{};
 };
 
-// What a start is called, at the earliest. A server may have been a member before, and the
-// directory that counted its starts is gone, or was put back to an older copy. Each start is later
-// than those, so that no name of an event or a message comes back. And two copies that start
-// together, as machines do after a common failure, have to differ, or nobody could tell them apart:
-// microseconds since 1970, which JavaScript still counts. A clock that is centuries off leaves room
-// for later starts.
+// Returns the lower bound for the incarnation number of a node that starts at `now`: microseconds
+// since 1970, which JavaScript represents exactly. The result is clamped, so that a clock that is
+// centuries off leaves room for later incarnations.
+//
+// A counter in the data directory would not suffice. The directory may have been lost or restored
+// from an older copy, and event and message IDs must not repeat. Two copies of one directory that
+// start together, as after a power failure, must also get different incarnations.
 Incarnation incarnation_at(std::chrono::system_clock::time_point now);
+// Returns the lower bound for the incarnation number of a node that starts now: the wall clock in
+// microseconds since 1970. See incarnation_at().
 Incarnation next_incarnation();
 
-// In a directory while `graftd restore` fills it: what there is of the backup is no store yet.
+// The name of the marker file that exists while `graftd restore` fills a data directory. A node
+// refuses to start on such a directory, because the data is incomplete.
 constexpr const char* restoring_marker = "restoring";
 
-// Throws what open_store() would refuse the directory for before it asks anybody, and changes
-// nothing in it.
+// Runs the local checks of open_store() without modifying the directory or contacting other nodes.
+// Throws StartupError or store::StoreError if the node could not start on `directory`.
 void check_store(const Options& options, store::DataDirectory& directory);
 
-// Opens what the directory holds, or founds a cluster in it, or prepares it to join one. Asks the
-// cluster which one it is, so it may block for the join timeout.
+// Opens the node's data in `directory`, applying -force-new-cluster if it is set. If the directory
+// is empty, bootstraps a new cluster or prepares to join an existing one. Blocks while it queries
+// other nodes: for up to the join timeout, or indefinitely while it waits for the bootstrap node of
+// -peers. Throws StartupError or store::StoreError if the node cannot start. `directory` must
+// outlive the result.
 OpenedStore open_store(const Options& options, store::DataDirectory& directory);
 
-// Parses the value of -bump-revision. Throws BadUsage.
+// Parses the value of -bump-revision, the number of revisions to skip. Throws cli::UsageError
+// unless it is positive and at most half of json_safe_limit.
 std::uint64_t parse_revision_bump(const std::string& text);
-// Returns the jump for a restore or a forced cluster at the current time. `by` is 0 or the flag's
-// value.
+// Returns the command that advances the revision after a restore or -force-new-cluster, so that the
+// revisions of lost writes are not reused. `amount` is the value of -bump-revision, or 0 to advance
+// to the current time in microseconds.
 kv::BumpRevision make_revision_bump(std::uint64_t amount);
 
 }  // namespace graftd::node

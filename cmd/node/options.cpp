@@ -24,9 +24,10 @@ constexpr std::size_t id_bytes_max = 64;
 constexpr std::size_t http_threads_max = 64;
 constexpr std::int64_t heartbeats_per_election_min = 3;
 
+// A flag that takes a value, which is stored as text in Flags::values.
 struct TextFlag {
   const char* name;
-  const char* placeholder;  // The placeholder in the help.
+  const char* placeholder;  // The name of the value in the help.
   const char* help;
 };
 
@@ -105,8 +106,8 @@ constexpr const char* node_examples =
     "graftd node -id node2 -haddr 127.0.0.1:11002 -raddr 127.0.0.1:12002 \\\n"
     "    -join 127.0.0.1:11000 /tmp/node2";
 
-// The flags as text. options_of() converts them only after parsing, because they must be applied in
-// a fixed order: the preset, then the legacy variables, then single flags.
+// The flags as text. parse_options() converts them only after all are read, because they must be
+// applied in a fixed order: the preset, then the legacy variables, then single flags.
 struct Flags {
   std::map<std::string, std::string> values;
   std::vector<std::string> allowed_hosts;
@@ -118,6 +119,7 @@ struct Flags {
   bool json = false;
   std::vector<std::string> positionals;
 
+  // Returns the value of the flag `name`, or null if it is absent or empty.
   const std::string* find(const std::string& name) const {
     const auto found = values.find(name);
     return found == values.end() || found->second.empty() ? nullptr : &found->second;
@@ -265,7 +267,8 @@ void set_preset(const Flags& flags, replica::Options& replica) {
   if (*text != "slow-motion") {
     throw cli::UsageError(fmt::format("-preset: \"{}\" is not one of normal, slow-motion", *text));
   }
-  // Slow enough to be followed by eye: timers of 5 to 10 s, also after a broken link.
+  // Slow enough to follow by eye: elections start after 5 to 10 s, and a broken peer connection
+  // delays one by up to 5 s.
   replica.election_timeout = std::chrono::seconds(5);
   replica.heartbeat_interval = std::chrono::milliseconds(1500);
   replica.broken_link_delay_max = std::chrono::seconds(5);
@@ -273,7 +276,8 @@ void set_preset(const Flags& flags, replica::Options& replica) {
   replica.trace = event::TraceLevel::full;
 }
 
-// A number of the seed's unit; a duration with a unit is taken too.
+// Reads a duration from an environment variable of the original Go demo. A bare number is in
+// `unit`. Returns nullopt if the variable is unset or empty.
 std::optional<Duration> legacy_duration(const cli::Environment& environment,
                                         const std::string& name,
                                         const char* unit) {

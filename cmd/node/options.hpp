@@ -18,59 +18,75 @@ class Certificates;
 
 namespace graftd::node {
 
-// A variable of the seed that is accepted, so that its scripts keep working, and means nothing:
-// followers are told of a commit with the next message, and that is not put off.
+// Environment variables of the original Go demo that are accepted, so that its scripts keep
+// working, but have no effect.
 struct LegacySettings {
+  // COMMIT_TIMEOUT. Unused, because followers learn of a commit with the next message, which graftd
+  // does not delay.
   std::optional<Duration> commit_timeout;
 };
 
-// All that `graftd node` was told: flags, then environment, then defaults; checked.
+// The validated settings of `graftd node`. The command line takes precedence over the environment,
+// and the environment over the -config file. See docs/reference/configuration.md.
 struct Options {
-  bool json = false;  // of a check: an object a line
-  NodeId id;          // empty only with force_new_cluster: the directory knows it
-  HostPort http_listen = {"127.0.0.1", 11000};
-  // What others are told. `raft_listen` is where the peer port is opened: the same port, on the
-  // same address when that belongs to this machine, else on 0.0.0.0.
+  bool json = false;  // `node check` prints one JSON object per line.
+  // The node's name. Empty only with force_new_cluster, which then reads it from the data
+  // directory.
+  NodeId id;
+  HostPort http_listen = {"127.0.0.1", 11000};  // Where the client port listens.
+  // The client address that this node advertises to the cluster.
   HostPort http_advertised;
+  // The peer address that this node advertises to the cluster.
   HostPort raft_advertised;
+  // Where the peer port listens: at raft_advertised if that is an address of this machine,
+  // otherwise on the same port of all interfaces (or of loopback, with loopback_only).
   HostPort raft_listen;
-  bool insecure = false;          // the network is trusted
-  bool client_cert_auth = false;  // every TLS handshake on the client port needs a certificate
-  bool loopback_only = true;      // it is not, and there are no certificates
-  // Names with a dot under which browsers may reach this node (net/http/origin_check.hpp).
+  bool insecure = false;          // -insecure: accept remote connections without TLS.
+  bool client_cert_auth = false;  // Every TLS handshake on the client port needs a certificate.
+  bool loopback_only = true;  // Neither -insecure nor -certs is set, so only loopback is allowed.
+  // DNS names that browsers may use to reach this node (-host). IP addresses and names without a
+  // dot are always allowed; see net/http/origin_check.hpp.
   std::vector<std::string> allowed_hosts;
-  // That this process can have open at once; HTTP clients leave some to the others.
+  // The process's limit on open files. Client connections are limited so that descriptors remain
+  // for peers and storage.
   std::size_t open_files_max = 65536;
-  // That serve HTTP beside the replica's loop; 0: the loop does it.
+  // The number of threads that serve client connections. With 0, the replica's event loop serves
+  // them.
   std::size_t http_threads = 0;
 
-  std::string certs_directory;                      // a folder; empty: no TLS
-  std::shared_ptr<tls::Certificates> certificates;  // what it holds, once the node runs
+  std::string certs_directory;                      // The directory from -certs; empty without TLS.
+  std::shared_ptr<tls::Certificates> certificates;  // Loaded from certs_directory at startup.
 
-  std::vector<HostPort> join;   // empty: found a cluster, or go on with the one on the disk
-  std::vector<HostPort> peers;  // of all first members, this one too; the same on every node
+  // Client addresses of members to join through. If empty, the node resumes its stored cluster,
+  // uses `peers`, or bootstraps a new cluster.
+  std::vector<HostPort> join;
+  // Client addresses of all initial members, including this one (-peers). Identical on every node.
+  std::vector<HostPort> peers;
   Duration join_timeout = std::chrono::seconds(20);
 
-  bool learner = false;             // join to follow, never to vote
-  bool force_new_cluster = false;   // go on alone with what the directory holds
-  std::uint64_t bump_revision = 0;  // BumpRevision::by, for force_new_cluster
-  std::string vizor_url;            // empty: none
-  std::string events_file;          // "-": standard output; empty: none
-  bool chaos = false;               // faults may be ordered over HTTP
+  bool learner = false;            // Join as a learner that is not promoted automatically.
+  bool force_new_cluster = false;  // Start a new single-member cluster from the stored data.
+  // The number of revisions that force_new_cluster skips. 0 advances to the current time in
+  // microseconds.
+  std::uint64_t bump_revision = 0;
+  std::string vizor_url;    // Where to send events for the web UI; empty for none.
+  std::string events_file;  // Where to write events: "-" is standard output, empty is none.
+  bool chaos = false;       // Accept fault injection requests over HTTP.
   logging::Level log_level = logging::Level::info;
   logging::Format log_format = logging::Format::text;
   std::string data_directory;
 
-  // Election, heartbeat, trace and limits. `seed` is drawn by the caller.
+  // The replica's timeouts, trace level and limits. RunningNode sets the random `seed`.
   replica::Options replica;
   LegacySettings legacy;
 
-  // For the user: things that were decided for them ("no other address than loopback found").
+  // Warnings for the operator that arose during parsing, such as an address that was chosen
+  // automatically. Reported at startup.
   std::vector<std::string> warnings;
 };
 
-// Adds `node` and `node check` to the command tree. After the options are validated, the first runs
-// `run` and the second `check`.
+// Adds `node` and `node check` to the root command `graftd`. Both parse and validate the same
+// flags; `node` then calls `run` with the resulting Options, and `node check` calls `check`.
 void declare_command(cli::Command& graftd,
                      cli::OptionsHandler<Options> run,
                      cli::OptionsHandler<Options> check);

@@ -45,7 +45,8 @@ namespace graftd::node {
 
 namespace {
 
-// Until it is known to be kept right, the kernel assumes an error of 16 s.
+// The largest estimated error of a synchronized clock. The kernel reports 16 s until the clock is
+// synchronized.
 constexpr std::int64_t clock_error_us_max = 1'000'000;
 
 struct Check {
@@ -84,7 +85,7 @@ Finding check_events_file(const std::string& path) {
   return {Severity::ok, "events can be written to " + path};
 }
 
-// A node does without it.
+// Failures are only warnings, because a node runs without vizor.
 Finding check_vizor(const std::string& url) {
   const auto parsed = parse_endpoint(net::strip_userinfo(url));
   http::Client connection(
@@ -119,18 +120,19 @@ void print_text(std::string_view check_name, const Finding& finding) {
   line.resize(severity_width, ' ');
   line += check_name;
   line.resize(severity_width + check_width, ' ');
-  std::cout << line << finding.message << std::endl;  // the next part may take seconds
+  // Flush, because the next check may take seconds.
+  std::cout << line << finding.message << std::endl;
 }
 
 namespace files = std::filesystem;
 
 constexpr std::size_t fsync_samples_max = 200;
 constexpr Duration fsync_time_max = std::chrono::seconds(2);
-constexpr std::size_t page_bytes = 4096;  // about what a small write adds to the log
-// Half of the syncs of a disk that is good for this take less.
+constexpr std::size_t page_bytes = 4096;  // About what a small write appends to the log.
+// The highest median fsync latency that does not cause a warning.
 constexpr Duration good_fsync_latency = std::chrono::milliseconds(10);
 
-// The directory, or the one above it in which it would be made.
+// Returns `path` as an absolute path if it exists, otherwise its nearest existing ancestor.
 std::string nearest_existing_path(const std::string& path) {
   std::error_code ignored;
   files::path current = files::absolute(path, ignored);
@@ -141,7 +143,8 @@ std::string nearest_existing_path(const std::string& path) {
   return current.string();
 }
 
-// Of a file that is gone with its descriptor. Some file systems know none without a name.
+// Opens a file that is deleted when it is closed. Falls back to mkostemp() and unlink(), because
+// some file systems do not support O_TMPFILE.
 store::FileDescriptor open_temp_file(const std::string& directory) {
   store::FileDescriptor file(open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
   if (!file && errno != EACCES) {
@@ -164,7 +167,8 @@ bool is_in_use(const std::string& directory) {
   return lock && flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-// Opens a directory that is there as the node will, and leaves it as it was. Empty: it can start.
+// Opens the existing data directory as a node would, then restores its permissions and removes a
+// newly created lock file. Returns the error message, or an empty string if a node could start.
 std::string dry_run_open(const Options& options) {
   const files::path path = options.data_directory;
   std::error_code ignored;
@@ -202,10 +206,11 @@ Finding check_free_space(const std::string& directory, std::uint64_t reserve_byt
 
 constexpr Duration resolve_timeout = std::chrono::seconds(3);
 constexpr Duration request_timeout = std::chrono::seconds(2);
-// What a badly kept clock is off by; the page puts events of several machines in one order.
+// A larger clock offset causes a warning, because the web UI merges the events of several machines
+// into one timeline.
 constexpr Duration clock_skew_max = std::chrono::milliseconds(500);
 
-// -join and -peers, without this node itself.
+// Returns the addresses in -join and -peers, except this node's advertised client address.
 std::vector<HostPort> configured_endpoints(const Options& options) {
   std::vector<HostPort> others = options.join;
   others.insert(others.end(), options.peers.begin(), options.peers.end());
@@ -262,8 +267,8 @@ Finding check_port(const std::string& flag, const HostPort& endpoint) {
   }
   const addrinfo& first = **found;
   const int descriptor = socket(first.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int enabled =
-      1;  // as a server has it, or connections that ended lately would be in the way
+  // Set SO_REUSEADDR as the server does; otherwise connections in TIME_WAIT would block the port.
+  const int enabled = 1;
   setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof(enabled));
   const int error = bind(descriptor, first.ai_addr, first.ai_addrlen) == 0 ? 0 : errno;
   close(descriptor);
@@ -287,7 +292,9 @@ std::chrono::microseconds wall_clock() {
       std::chrono::system_clock::now().time_since_epoch());
 }
 
-// How far its clock was ahead of ours in the middle of the call.
+// Returns how far the remote clock in `status` was ahead of the local clock at the midpoint of the
+// request, or 0 if the remote time lies within the request. Returns nullopt if `status` has no
+// time.
 std::optional<Duration> estimate_clock_offset(const boost::json::object& status,
                                               Duration sent_at,
                                               Duration received_at) {
@@ -340,7 +347,7 @@ Finding check_member(const HostPort& endpoint) {
                              : "")};
 }
 
-// What that node knows; empty when it tells nothing.
+// Returns the members that the node at `endpoint` reports, or an empty array if the request fails.
 boost::json::array fetch_members_json(const HostPort& endpoint) {
   http::Client connection = cli::make_node_client(endpoint, request_timeout);
   const auto response =
@@ -357,7 +364,7 @@ std::string member_field(const boost::json::value& member, std::string_view name
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
 }
 
-// Of a node that is new there: a name and an address have one member each.
+// Returns a finding if `member` has the name or the peer address that this new node would use.
 std::optional<Finding> check_member_conflict(const boost::json::value& member,
                                              const Options& options) {
   const std::string id = member_field(member, "id");
@@ -386,7 +393,7 @@ std::optional<Finding> check_member_conflict(const boost::json::value& member,
   return std::nullopt;
 }
 
-// The first that tells of its cluster tells for all.
+// Compares this node with the member list of the first endpoint that returns one.
 void check_member_conflicts(const Options& options, Findings& findings) {
   for (const HostPort& endpoint : configured_endpoints(options)) {
     const boost::json::array members = fetch_members_json(endpoint);
@@ -493,7 +500,7 @@ int run_preflight_checks(const Options& options) {
 
 std::string unrelated_files_message(const std::string& directory) {
   constexpr std::size_t listed_max = 3;
-  constexpr std::size_t counted_max = 1000;  // of more, nobody wants to wait for the number
+  constexpr std::size_t counted_max = 1000;  // Counting more would take too long.
   std::error_code error;
   for (const char* store_file : {"identity", "raft.db"}) {
     if (files::exists(files::path(directory) / store_file, error)) {
@@ -506,7 +513,7 @@ std::string unrelated_files_message(const std::string& directory) {
        !error && entry != end && names.size() < counted_max;
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
-    // A file system has the first, and a node that never became one leaves the second.
+    // A file system creates "lost+found", and a node that failed to start leaves "lock".
     if (name != "lost+found" && name != "lock") {
       names.push_back(name);
     }

@@ -9,48 +9,67 @@
 #include <string>
 #include <vector>
 
-// `graftd node check`: what would hinder a node on this machine, before it is started. Each part
-// looks at one thing and leaves nothing behind.
+// `graftd node check`: finds problems that would keep a node from starting or working on this
+// machine. Each check_*() function examines one aspect, may block, and leaves no files behind.
 namespace graftd::node {
 
+// How serious the result of a preflight check is. Only `error` makes `graftd node check` fail.
 enum class Severity : std::uint8_t { ok, warning, error };
 
+// One result of a preflight check, printed as one line.
 struct Finding {
   Severity severity = Severity::ok;
-  std::string message;  // with what to do, unless all is well
+  std::string message;  // For the operator. A warning or error also says what to do.
 };
 
+// The results of one preflight check; empty if the check does not apply.
 using Findings = std::vector<Finding>;
 
-// Whether what others are told leads here, and from where.
+// Checks that the advertised peer and client addresses resolve and belong to this machine, and that
+// they are not loopback if -join or -peers lists another machine.
 Findings check_addresses(const Options& options);
-// Whether both ports can be listened at.
+// Checks that the client and peer ports can be bound. Returns one finding for each.
 Findings check_ports(const Options& options);
-// Whether the folder of -certs is of this node. The parts after it call others with it.
+// Checks that the -certs directory holds a certificate for this node that is not about to expire
+// and covers its client address. Returns no findings without -certs. Also installs the certificate
+// as the process's credentials, which later checks use to contact other nodes.
 Findings check_certificates(const Options& options);
-// Rights, space, who uses it, and whether a node could start with what it holds.
+// Checks the data directory: its permissions, that no other process has locked it, that a node
+// could start on its contents, and the free disk space.
 Findings check_directory(const Options& options);
-// Whoever gives a wrong directory, such as a home, founds a node among its files. Says so when it
-// holds no node yet but files of others; empty when all is well, and when it cannot be read.
+// Returns a warning if `directory` contains other files but no node data, which suggests a wrong
+// path such as a home directory. Returns an empty string otherwise, or if the directory cannot be
+// read.
 std::string unrelated_files_message(const std::string& directory);
-// How long a commit waits for the disk.
+// Measures the fsync latency of the data directory's disk for up to 2 s, and rates it against the
+// election timeout.
 Findings check_disk(const Options& options);
-// Whether the clock is kept right.
+// Checks whether the kernel reports the system clock as synchronized. An unsynchronized clock is
+// only a warning.
 Findings check_clock();
-// Whom -join and -peers name: who answers, of which cluster, and at what time.
+// Checks that a graftd node responds at each address in -join and -peers, and that its clock is
+// within 500 ms of the local one. For a new node, also checks that no member already uses its name
+// or peer address.
 Findings check_members(const Options& options);
+// Raises the process's open file limit as a node would, and warns if the limit still restricts the
+// number of client connections.
 Findings check_fd_limit(const Options& options);
-// Whether events come to where -events and -vizor want them.
+// Checks that the -events file is writable and that the -vizor URL responds. Returns no findings if
+// neither is set.
 Findings check_events(const Options& options);
 
-// How long syncs took, each after 4 KiB were added to a file without a name in that directory.
-// Nothing when there can be none; errno says why.
+// Repeatedly appends 4 KiB to a temporary file in `directory` and calls fdatasync(). Returns the
+// latency of each append, stopping after `count_max` samples or `time_max`. Returns nullopt and
+// leaves errno set if the file cannot be created or written.
 std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& directory,
                                                              std::size_t count_max,
                                                              Duration time_max);
+// Rates measured fsync latencies: an error if the median exceeds half of `election_timeout`, and a
+// warning if the maximum does or if the median exceeds 10 ms. Requires: `latencies` is not empty.
 Finding evaluate_fsync_latencies(std::vector<Duration> latencies, Duration election_timeout);
 
-// Prints a line for each finding. Returns the exit code: 1 when the node could not start or work.
+// Runs all preflight checks and prints one line per finding to standard output. Returns the exit
+// code: 1 if any finding is an error, otherwise 0.
 int run_preflight_checks(const Options& options);
 
 }  // namespace graftd::node

@@ -85,7 +85,8 @@ class Process::Impl {
   std::optional<RunningNode> node_;
 };
 
-// A request that waited instead would be executed long after its client had given up.
+// Calls `open` while a temporary thread runs the loop and rejects client requests. A request that
+// waited instead would be executed long after its client had given up.
 OpenedStore Process::Impl::reject_requests_during(const std::function<OpenedStore()>& open) {
   client_server_.start();
   OpenedStore opened = [&] {

@@ -9,31 +9,40 @@
 
 namespace graftd::node {
 
-// The cluster wants this server no more, or another one has its name: only a person can change
-// that, and no other start does.
+// The exit code of a node that its cluster has rejected: the node was removed, or another node has
+// its name or its data. A restart does not help; an operator must intervene.
 constexpr int exit_rejected = 4;
 
+// Why a run of a node ended, and what the caller must do with the data directory.
 struct RunResult {
   int exit_code = 0;
-  bool never_joined = false;  // was refused at its first attempt: its directory is free again
-  // Of another cluster, where this server belongs: it has left its own, and promised nothing there.
-  // Or of its own, which has overruled it: then what it has is to be kept.
+  // True if the cluster rejected the node before it ever was a member. The caller then wipes the
+  // data directory.
+  bool never_joined = false;
+  // If not empty, the caller must empty the data directory and run the node again, joining through
+  // these client addresses. They belong to another cluster or, if `diverged` is set, to the node's
+  // own.
   std::vector<HostPort> rejoin_endpoints{};
+  // True if the node has committed entries that its cluster lost. The caller must archive the data
+  // before the node rejoins.
   bool diverged = false;
 };
 
-// A running node: the loop thread with HTTP, peers, timers and the replica, and the disk thread
-// beside it. Made, run once, and gone.
+// One run of a node: owns the event loop, the client port and, once the store is open, the
+// RunningNode. Call run() once; to run the node again, create a new Process.
 class Process {
  public:
-  // Opens the ports, so that nothing on the disk is touched when one is taken.
+  // Opens the client port before the store is opened, so that a port conflict leaves the data
+  // untouched. Throws std::runtime_error if the port cannot be opened.
   explicit Process(const Options& options);
   ~Process();
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
 
-  // Until SIGINT, SIGTERM or a refusal to be taken into the cluster. `open` may take as long as
-  // others are away: whoever asks meanwhile is told so.
+  // Calls `open` to obtain the store, then runs the node on the calling thread until it stops: on
+  // SIGINT or SIGTERM, after a rejection or removal, or in order to rejoin a cluster. `open` may
+  // block for long; meanwhile clients receive an `unavailable` error. Exceptions from `open` and
+  // from opening the peer port propagate.
   RunResult run(const std::function<OpenedStore()>& open);
 
  private:

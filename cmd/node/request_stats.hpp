@@ -11,23 +11,27 @@
 
 namespace graftd::node {
 
-// By what a client waits for: a majority's disks, a majority's word, or this server alone.
+// The class of a client request in the latency metrics. A `write` waits for a quorum to persist it,
+// a linearizable `read` for a quorum to confirm the leader, and a `local_read` only for this node.
 enum class RequestKind : std::uint8_t { write, read, local_read, other };
 
+// Returns the class of `request` in the latency metrics. Puts, deletes and transactions are writes,
+// gets and ranges are reads or local reads, and everything else is `other`.
 RequestKind classify_request(const kv::Request& request);
 
-// How long it took to carry out what the clients of this server asked, as they see it, and what was
-// not carried out. On one thread.
+// The latency histograms and failure counts of the client requests on this node. Not thread-safe.
 class RequestStats {
  public:
+  // Records a completed request. An error or an unknown outcome counts as a failure; any other
+  // response adds `elapsed` to the histogram of `kind`.
   void record(RequestKind kind, const kv::Response& response, Duration elapsed);
 
-  // Of those that were carried out.
+  // Returns the latencies of the successful requests of `kind`.
   const net::Histogram& latencies(RequestKind kind) const {
     return latencies_.at(static_cast<std::size_t>(kind));
   }
 
-  // By the code of the error, as clients get it.
+  // Returns the number of failed requests for each error code of the HTTP API, such as "no_quorum".
   const std::map<std::string_view, std::uint64_t>& failures() const { return failures_; }
 
  private:

@@ -67,8 +67,8 @@ void log_node_start(const Options& options,
             : ""}});
 }
 
-// `contacts` also has the members that an uncommitted entry removes, as after -force-new-cluster,
-// so the replica's configuration is preferred.
+// `known_members` also has the members that an uncommitted entry removes, as after
+// -force-new-cluster, so the replica's configuration is preferred.
 const Configuration& current_members(const replica::Replica& replica,
                                      const Configuration& known_members) {
   return replica.configuration().members.empty() ? known_members : replica.configuration();
@@ -347,6 +347,8 @@ void RunningNode::refresh_members() {
   }
 }
 
+// Publishes the leader contact to the HTTP threads. When the contact is lost, ends the streams that
+// require a leader.
 void RunningNode::refresh_leader_contact() {
   const replica::LeaderContact contact = replica_.leader_contact();
   if (contact == liveness_.leader_contact) {

@@ -3,15 +3,17 @@
 // A node from the moment that its store is open. RunningNode owns the components and routes
 // callbacks between them; the decisions are made in the components:
 //
-//   Replica, ReplicaLoop   Raft and the key-value store, and the execution of their effects
-//   DiskThread             writes the log and monitors free disk space
-//   StateThread            writes the state machine to disk
-//   PeerNetwork            the connections to the other members
+//   replica::Replica       Raft and the key-value store
+//   replica::Loop          executes the replica's effects
+//   LogWriterThread        writes the Raft log and monitors free disk space
+//   SnapshotWriterThread   writes the state machine to disk
+//   peers::Network         the connections to the other members
 //   BootstrapDriver        whether the node stays in this cluster and may serve clients
 //   LocalMember            joining, address changes and removal
-//   AuthFollower           passes the replicated auth state to the client port
-//   NodeStatistics         metrics and periodic samples
-//   NodeShutdown           the order in which the node stops
+//   AuthStateUpdater       passes the replicated auth state to the client port
+//   StatsCollector         metrics and periodic samples
+//   nodelog::OperatorLog   log messages about leaders, members, peers and the disk
+//   Shutdown               the order in which the node stops
 
 #include "cmd/node/auth.hpp"
 #include "cmd/node/bootstrap_driver.hpp"
@@ -40,13 +42,16 @@
 
 namespace graftd::node {
 
-// The values that the loop's thread publishes to the HTTP threads.
+// The health values that the event loop publishes to the HTTP threads: when it last ticked, and
+// whether the node is in contact with a leader.
 struct Liveness {
   std::atomic<Instant> last_tick = instant_now();  // Updated about once a second.
   std::atomic<replica::LeaderContact> leader_contact = replica::LeaderContact::absent;
 };
 
-// Use it only on the loop's thread. The loop must not run again after this object is destroyed.
+// A node whose store is open: owns the replica, the disk threads and the peer connections, and
+// connects them to the event loop. Use it only on the loop's thread. The loop must not run again
+// after this object is destroyed.
 class RunningNode {
  public:
   // Opens the peer port and starts the node, which then runs until it stops `loop`. Throws if the
@@ -61,7 +66,9 @@ class RunningNode {
   RunningNode(const RunningNode&) = delete;
   RunningNode& operator=(const RunningNode&) = delete;
 
-  // Passes a request to the replica. If bootstrap rejects it, `done` runs before this returns.
+  // Passes a client request to the replica; `done` receives the response on the loop. If the
+  // request is rejected because the cluster awaits its initial quorum or the node is leaving it,
+  // `done` runs before this call returns.
   void submit(kv::Request&& request,
               Instant deadline,
               auth::RequestOrigin&& origin,
@@ -70,9 +77,11 @@ class RunningNode {
   // Adds an event to the node's event stream.
   void emit(event::Body event) { replica_loop_.step(replica::ExternalEvent{std::move(event)}); }
 
+  // Returns the response to GET /metrics, in the Prometheus text format.
   http::Response metrics() const { return stats_.metrics(); }
 
-  // Executes a request to /chaos.
+  // Executes a fault injection request to /chaos against the peer connections, and returns the
+  // response.
   http::Response chaos(const http::Request& request);
 
   // Returns why the node stopped. Call it after the loop has returned.

@@ -31,12 +31,16 @@ class Shutdown {
     nodelog::SystemdNotifier& systemd;
   };
 
+  // `submit` passes the requests of stop_gracefully() to the replica. A leadership transfer may
+  // take twice `election_timeout`.
   Shutdown(Components components, SubmitFunction submit, Duration election_timeout);
 
   // Stops with exit code 0. A leader first transfers its leadership, so that the other members
   // need not wait for an election timeout (thesis §3.10).
   void stop_gracefully();
 
+  // Begins to stop the node with `exit_code`, without a leadership transfer. Returns immediately;
+  // the event loop stops once the requests in progress have finished or timed out.
   void stop(int exit_code);
 
   // Stops a node that will run again in this process. Neither the service manager nor the log
@@ -46,6 +50,7 @@ class Shutdown {
   // Returns true once the node has begun to stop. A leadership transfer does not count.
   bool in_progress() const { return state_ != State::running; }
 
+  // Returns the code passed to the first stop(), or 0 if there was none.
   int exit_code() const { return exit_code_; }
 
  private:

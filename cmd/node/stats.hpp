@@ -37,16 +37,20 @@ class StatsCollector {
 
   explicit StatsCollector(Sources sources) : sources_(sources) {}
 
+  // Records that a write to the Raft log began at `now`, so that a stalled write can be reported.
   void on_log_write_started(Instant now) { writing_since_ = now; }
 
+  // Records that the log write in progress has finished after `elapsed`.
   void on_log_write_finished(Duration elapsed);
 
+  // Counts a peer message that was dropped for `reason`, which becomes a metric label.
   void on_message_dropped(const std::string& reason) { ++dropped_messages_[reason]; }
 
-  // Returns the resource usage since the previous call, and starts a new interval.
+  // Returns an event with the memory use, the event queue's counters, and the CPU use and slowest
+  // log write since the previous call. Call it once per `interval`.
   event::NodeStat sample();
 
-  // Returns the input of the operator log's periodic check. The result refers to `status`.
+  // Returns the input for OperatorLog::on_tick(). The result holds a reference to `status`.
   nodelog::OperatorLog::StatusSample status_sample(const kv::StatusResponse& status,
                                                    Instant now) const;
 
@@ -63,16 +67,19 @@ class StatsCollector {
   Duration cpu_time_{};       // At the start of the current interval.
 };
 
-// Detects that the process did not run for a second or more, for example because it was stopped
-// or starved of CPU. The sign is a tick that is long overdue.
+// Detects that the process did not run for a second or more, for example because it was stopped or
+// starved of CPU. The evidence is a replica timer tick that is long overdue. Not thread-safe.
 class StallDetector {
  public:
+  // Records when the replica's next timer tick is due.
   void on_tick_scheduled(Instant due) { tick_due_ = due; }
 
-  // Call it whenever the replica runs. Returns the time since the previous call if the process
-  // stalled in between, at most once per scheduled tick.
+  // Call it whenever the replica runs. Returns the time since the previous call if that is at least
+  // a second and the scheduled tick is at least 500 ms overdue; otherwise nullopt. Reports at most
+  // one stall per scheduled tick.
   std::optional<Duration> on_activity(Instant now);
 
+  // Returns the time passed to the latest on_activity().
   Instant last_activity() const { return last_activity_; }
 
  private:

@@ -13,16 +13,16 @@ namespace graftd::nodelog {
 
 namespace {
 
-// Beyond it, who is no member yet is not followed.
+// Beyond this many tracked peers, connection changes of unknown nodes are ignored.
 constexpr std::size_t peers_max = 1000;
-// A thing that lasts is said again.
+// The interval at which a persistent problem is logged again.
 constexpr Duration repeat_interval = std::chrono::minutes(1);
 
 bool is_due(const std::optional<Instant>& logged_at, Instant now) {
   return !logged_at || now - *logged_at >= repeat_interval;
 }
 
-// Translates event::RoleChange::why into the `reason` field of "stepped down as leader".
+// Translates event::RoleChange::reason into the `reason` field of "stepped down as leader".
 std::string step_down_reason(std::string_view reason) {
   if (reason == "message") {
     return "higher-term";
@@ -174,10 +174,12 @@ void OperatorLog::on_link_change(const NodeId& id,
   if (peers_.size() >= peers_max && !peers_.contains(id)) {
     return;
   }
-  // Who joins is connected before it is a member.
+  // A joining node connects before it is a member, so non-members are tracked too.
   Peer& peer = peers_.try_emplace(id, Peer{.since = now}).first->second;
   if (peer.up && state != peers::LinkState::up && state != peers::LinkState::down) {
-    return;  // a stranger with its name was refused, or an attempt failed beside the link
+    // The connection is still up: another node with this name was rejected, or a concurrent attempt
+    // failed.
+    return;
   }
   if (state != peers::LinkState::up) {
     peer.since = std::exchange(peer.up, false) ? now : peer.since;
@@ -215,7 +217,8 @@ void OperatorLog::on_tick(const StatusSample& sample, Instant now) {
   limiter_.on_tick(now);
 }
 
-// The second time in a minute is told as soon as the first; beyond that, only how it ended.
+// A second loss within a minute has its own deduplication key, so it is logged as promptly as the
+// first. For further flapping, the rate limiter logs only the final state.
 void OperatorLog::log_peer_loss(const NodeId& id,
                                 Peer& peer,
                                 logging::Message message,
@@ -256,7 +259,8 @@ void OperatorLog::check_peer_links(Instant now) {
   }
 }
 
-// A process that hangs keeps its connections, and a network may lose one way only.
+// An open connection does not prove that a peer works: a hung process keeps its connections, and a
+// network may drop packets in one direction only.
 void OperatorLog::check_silent_peers(const std::vector<kv::MemberStatus>& members, Instant now) {
   for (auto& [id, peer] : peers_) {
     const auto status = std::ranges::find(members, id, &kv::MemberStatus::id);
@@ -287,7 +291,8 @@ void OperatorLog::check_leader(const kv::StatusResponse& status, Instant now) {
     return;
   }
   if (members_.members.empty()) {
-    return;  // it has not joined yet, and says how that goes
+    // The node has not joined yet, and the join logs its own progress.
+    return;
   }
   const Instant since = leaderless_since_.value_or(now);
   leaderless_since_ = since;
@@ -312,7 +317,8 @@ logging::Message OperatorLog::no_leader_message(Duration duration) const {
                            {"unreachable", nodes_field(unreachable)}}};
 }
 
-// Told once: a node does without whoever wants its events, perhaps for ever.
+// A stall is logged only once, because a node can run indefinitely without a receiver for its
+// events.
 void OperatorLog::check_event_delivery(const std::optional<EventStall>& stall, Instant now) {
   if (!stall) {
     if (std::exchange(event_stall_logged_, false)) {

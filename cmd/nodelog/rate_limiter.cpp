@@ -57,7 +57,7 @@ bool RateLimiter::is_allowed(Topic& topic, const std::string& dedup_key, Instant
              topic.recent.end();
 }
 
-// What was held back is older than this, and no longer true.
+// Logs `message` and drops a deferred message, which is older and therefore out of date.
 void RateLimiter::emit(Topic& topic,
                        logging::Level level,
                        logging::Message message,

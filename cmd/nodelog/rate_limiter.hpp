@@ -13,31 +13,40 @@
 
 namespace graftd::nodelog {
 
-// Says what is new at once, but of one topic no more than a few sentences a minute, and none of
-// them twice in it. Beyond that the last one is held back, and said when there is room: what a log
-// ends with is true, however often a thing changed.
+// Limits log messages per topic. A message is logged at once unless its topic has had 10 messages
+// or an identical one in the last minute. Otherwise it is deferred until the limit allows it,
+// replacing any earlier deferred message. The last message logged for a topic therefore describes
+// its final state, however often that changed. Not thread-safe.
 class RateLimiter {
  public:
+  // Writes a message that has passed the rate limit to the log.
   using Logger = std::function<void(logging::Level, const logging::Message& message)>;
 
+  // The sliding window in which the messages of a topic are counted and duplicates are detected.
   static constexpr Duration period = std::chrono::minutes(1);
-  static constexpr std::size_t messages_max = 10;  // of one topic in a period
-  // At this limit the topic that was spoken of longest ago is forgotten.
+  // The maximum number of messages per topic within one `period`.
+  static constexpr std::size_t messages_max = 10;
+  // The maximum number of topics. Beyond it, the least recently used topic is evicted with its
+  // deferred message.
   static constexpr std::size_t topics_max = 256;
 
+  // `emit` is called synchronously for each message that is to be logged.
   explicit RateLimiter(Logger emit) : logger_(std::move(emit)) {}
 
-  // `kind`: what makes two sentences the same, if they differ in a number only.
+  // Logs `message` under the topic `name`, or defers it if the topic is at its limit or the message
+  // is a duplicate. Messages with the same `dedup_key` are duplicates; the default key is the
+  // formatted message. A logged message gets a `suppressed` field if earlier ones were dropped.
   void submit(const std::string& name,
               logging::Level level,
               logging::Message message,
               Instant now,
               std::string dedup_key = "");
 
-  // Now and then: says what was held back for long enough.
+  // Logs the deferred messages that the limit allows by `now`, and discards idle topics. Call it
+  // periodically.
   void on_tick(Instant now);
 
-  // All that was held back, because there will be no later.
+  // Logs all deferred messages regardless of the limit. Call it before the process exits.
   void flush();
 
  private:
@@ -48,12 +57,12 @@ class RateLimiter {
 
   struct Topic {
     Instant last_used;
-    std::deque<LoggedMessage> recent;  // in the last period
-    logging::Level level = logging::Level::info;
+    std::deque<LoggedMessage> recent;             // The messages of the last period, oldest first.
+    logging::Level level = logging::Level::info;  // The level of `deferred`.
     std::optional<logging::Message> deferred;
-    std::string dedup_key;  // of that
+    std::string dedup_key;  // The key of `deferred`.
     Instant deferred_at;
-    std::size_t suppressed = 0;
+    std::size_t suppressed = 0;  // Deferred messages that a newer one replaced.
   };
 
   static bool is_allowed(Topic& topic, const std::string& dedup_key, Instant now);

@@ -13,7 +13,8 @@ namespace graftd::nodelog {
 
 namespace {
 
-// A path, or '@' and an abstract name.
+// Connects to `name`, a socket path or '@' followed by an abstract name. Returns the descriptor, or
+// -1 on failure.
 int open_notify_socket(const std::string& name) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;

@@ -9,36 +9,41 @@
 
 namespace graftd::nodelog {
 
-// Who started this process and wants to know how it does: systemd (sd_notify(3)), or whoever sets
-// NOTIFY_SOCKET. Each message is one datagram; one that is not taken at once is lost, and nothing
-// waits for it.
+// Reports the node's state to systemd, or to any service manager that sets NOTIFY_SOCKET
+// (sd_notify(3)). Does nothing without that variable. Sending never blocks: a datagram that cannot
+// be sent at once is dropped. Not thread-safe.
 class SystemdNotifier {
  public:
+  // Returns the value of an environment variable, or nullopt if it is unset.
   using EnvironmentLookup = std::function<std::optional<std::string>(const std::string& name)>;
 
+  // Connects to NOTIFY_SOCKET, and reads WATCHDOG_USEC and WATCHDOG_PID, from `environment`. A
+  // failure to connect disables all notifications.
   explicit SystemdNotifier(const EnvironmentLookup& environment);
   ~SystemdNotifier();
   SystemdNotifier(const SystemdNotifier&) = delete;
   SystemdNotifier& operator=(const SystemdNotifier&) = delete;
 
-  // It serves: units that are ordered after this one may start.
+  // Notifies systemd that startup is complete, so that units ordered after this one may start.
   void notify_ready() const { send("READY=1"); }
 
+  // Notifies systemd that the node has begun to shut down.
   void notify_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
 
-  // About once a second: how it does, when that has changed; and that it lives, if that is watched
-  // (WatchdogSec= of at least 3 s).
+  // Sends the status line for `systemctl status` if it has changed, and a watchdog keep-alive if
+  // the watchdog is enabled. Call it about once a second; WatchdogSec= should be at least 3 s.
   void on_tick(const kv::StatusResponse& status);
 
  private:
   void send(const std::string& message) const;
 
-  int socket_ = -1;  // -1: nobody wants to know
+  int socket_ = -1;  // -1 if notifications are disabled.
   bool watchdog_enabled_ = false;
-  std::string status_;
+  std::string status_;  // The last status line sent.
 };
 
-// "following node1 in term 5": what `systemctl status` shows.
+// Returns the status line that `systemctl status` shows, such as "leader in term 5", "following
+// node1 in term 5" or "no leader in term 5".
 std::string format_status(const kv::StatusResponse& status);
 
 }  // namespace graftd::nodelog

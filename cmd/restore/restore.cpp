@@ -18,13 +18,29 @@
 #include <optional>
 #include <utility>
 
-// `graftd restore`: the data directory of a node that founds a new cluster with the keys of a
-// backup.
+// `graftd restore`: creates the data directory of the first node of a new cluster from a backup.
+//
+// The input is a file from `graftd client snapshot save` or `etcdctl snapshot save`;
+// cli::read_backup() decodes both. The file is read twice: first to validate it before anything is
+// written, and then to stream its keys and leases into a snapshot.
+//
+// The result looks like a single-member cluster whose log has been compacted: the first log entry,
+// which names the only member, is covered by a snapshot with the restored data. Nodes that join
+// later therefore receive that snapshot.
+//
+// * The cluster gets a new ID, so members of the old cluster cannot mix with it.
+// * The revision jumps ahead and all earlier revisions count as compacted. Clients may have seen
+//   revisions newer than the backup, and those must not be reused.
+// * The marker file node::restoring_marker exists while the data is incomplete. A node refuses to
+//   start on such a directory, and another restore starts over in it.
+//
+// The MVCC history is not restored, and neither are the users and roles of an etcd snapshot.
 
 namespace graftd::restore {
 namespace {
 
-// Who gives no address leaves it to the node, which says at its start where it is reached.
+// The flags of `graftd restore`. An address may be empty; the node then announces it when it
+// starts.
 struct Flags {
   std::string id;
   std::string raft_address;
@@ -67,7 +83,8 @@ void read_backup_or_throw(const std::string& path,
   }
 }
 
-// Writes the state behind the first entry of the new cluster, which says who its member is.
+// Creates the stores of the new cluster's only member, and writes the chunks of a backup as a
+// snapshot at the first log entry, which holds the initial configuration.
 class Restorer {
  public:
   // `revision` is the one at which the new cluster starts.
@@ -111,8 +128,9 @@ class Restorer {
     const std::optional<kv::SnapshotMetadata> metadata = chunk.metadata;
     stores_.state.write(std::move(chunk));
     if (metadata) {
-      raft::LogWrite
-          compaction;  // else whoever joins would get the log from its beginning, and no keys
+      // Compact the log. Otherwise a joining node would receive the log from its first entry
+      // instead of the snapshot, and would have no keys.
+      raft::LogWrite compaction;
       compaction.compact_to = metadata->position;
       stores_.log.write(compaction);
     }
@@ -125,11 +143,12 @@ class Restorer {
   replica::RecoveredState initial_log_;
   store::state::Stores stores_;
   Revisions revisions_;
-  std::uint64_t state_hash_delta_ = 0;  // because the revision is part of the state hash
+  std::uint64_t state_hash_delta_ = 0;  // Corrects the backup's state hash for the new revision.
   bool is_first_chunk_ = true;
 };
 
-// What a restore that was interrupted has left makes room; no other node does.
+// Marks the directory as being restored. Deletes the remains of an interrupted restore, but throws
+// if the directory holds a node's data.
 void prepare_directory(store::DataDirectory& directory) {
   if (directory.contains(node::restoring_marker)) {
     store::state::remove_stores(directory);
@@ -189,6 +208,8 @@ void warn_about_dropped_users(const std::vector<std::string>& users) {
                "and create the users again with `graftd client user set`.\n";
 }
 
+// Validates the backup in a first pass and writes it in a second. If writing fails, removes the
+// partial data.
 Summary restore_backup(const std::string& path,
                        const std::string& data_directory,
                        const Flags& flags) {

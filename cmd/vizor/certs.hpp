@@ -5,8 +5,10 @@
 
 namespace graftd::vizor {
 
-// Has the ports of a vizor speak TLS, and its calls to nodes show what was named. Throws as
-// Certificates does.
+// Applies vizor's credential flags. With -certs, loads the certificates and enables TLS on the HTTP
+// and Beats ports in `options`; `allows_plaintext` also accepts connections without TLS. Also sets
+// the process-wide certificates and token that vizor presents to nodes. Throws std::runtime_error
+// if the certificates cannot be loaded, and cli::UsageError for an invalid token.
 void apply_credentials(const cli::CredentialFlags& flags,
                        bool allows_plaintext,
                        viz::server::Options& options);

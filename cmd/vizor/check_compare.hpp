@@ -9,8 +9,8 @@ class Command;
 
 namespace graftd::vizor {
 
-// All that is in these files, one after the other; "-" is the standard input. Throws
-// std::runtime_error that says which file cannot be read and why.
+// Returns the concatenated contents of `files`, adding a newline after a file that lacks one. "-"
+// is standard input. Throws std::runtime_error if a file is a directory or cannot be opened.
 std::string read_event_files(const std::vector<std::string>& files);
 
 // Adds `vizor check`, which checks recorded events and exits with 1 if an invariant is violated.
@@ -20,7 +20,9 @@ void add_check_command(cli::Command& vizor);
 // differ.
 void add_compare_command(cli::Command& vizor);
 
-// Two files as the page shows them, JSON; the first one's text is at hand.
+// Compares two recorded runs and returns the result as JSON for the web UI. `text` holds the events
+// of the first run and `name` is its label; the second run is read from `other_path`. Throws
+// std::runtime_error if that file cannot be read or if either run has no events.
 std::string comparison_json(const std::string& text,
                             const std::string& name,
                             const std::string& other_path);

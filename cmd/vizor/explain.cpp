@@ -65,8 +65,8 @@ void feed_file(const std::string& file, viz::explain::LogAnalyzer& analyzer) {
   feed_stream(stream, file, analyzer);
 }
 
-// What cannot be read is said, and does not keep the others from being explained. Returns how many
-// those are; throws when there is no other.
+// Feeds `files` to `analyzer` and returns the number of files that could not be read. Those are
+// reported on standard error and skipped; if every file fails, the last error is thrown.
 std::size_t feed_files(const std::vector<std::string>& files, viz::explain::LogAnalyzer& analyzer) {
   std::size_t failed_files = 0;
   for (const std::string& file : files) {
@@ -82,7 +82,8 @@ std::size_t feed_files(const std::vector<std::string>& files, viz::explain::LogA
   return failed_files;
 }
 
-// How a cluster begins is told, and is no incident.
+// Returns true for the entries that describe a cluster's startup. Text output lists them, but they
+// do not count as incidents.
 bool is_bootstrap(const viz::timeline::Incident& incident) {
   return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
@@ -130,7 +131,7 @@ void print_json(const viz::timeline::Timeline& timeline, std::ostream& out) {
 
 std::string format_date(std::int64_t us) { return viz::explain::format_time_us(us).substr(0, 10); }
 
-// The newest last, as logs are read.
+// Prints the report as text, with the incidents oldest first, as in a log.
 void print_text(const viz::timeline::Timeline& timeline,
                 const viz::explain::LogAnalyzer& analyzer,
                 std::ostream& out) {

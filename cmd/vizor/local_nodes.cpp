@@ -39,7 +39,8 @@ bool is_graftd_of_this_user(std::int64_t pid) {
          stat((fmt::format("/proc/{}", pid)).c_str(), &info) == 0 && info.st_uid == geteuid();
 }
 
-// Behind the flag, or in its variable; empty when it is not given.
+// Returns the value of the flag `name` from the command line or else from the flag's environment
+// variable. Returns an empty string if neither is set.
 std::string flag_value(const std::string& name, const ProcessInfo& process) {
   const std::vector<std::string>& argv = process.command_line;
   for (std::size_t i = 1; i < argv.size(); ++i) {
@@ -67,7 +68,7 @@ std::string config_file_value(const std::string& name, const std::filesystem::pa
     const auto it = std::ranges::find(settings, name, &cli::Setting::name);
     return it == settings.end() ? "" : it->value;
   } catch (const cli::UsageError&) {
-    return "";  // it has changed since the node read it
+    return "";  // The file has changed since the node read it.
   }
 }
 
@@ -89,7 +90,8 @@ bool reports_to_this_vizor(const std::string& address, std::uint16_t vizor_port)
     return false;
   }
   const std::vector<std::int64_t> pids = chaos::listening_pids(node->port);
-  // Several programs may listen on one port, each on another address: then nobody knows which.
+  // Several processes may listen on the same port on different addresses. It is unknown which one
+  // has `address`, so all of them must qualify.
   return !pids.empty() && std::all_of(pids.begin(), pids.end(), [&](std::int64_t pid) {
     return is_graftd_of_this_user(pid) &&
            is_configured_for_vizor({.command_line = chaos::read_command_line(pid),

@@ -6,16 +6,23 @@
 
 namespace graftd::vizor {
 
-// Whether a node of this user listens at `address` ("host:port") on this machine that was started
-// to tell the vizor at `vizor_port`: as /proc has it, since what a stranger sends proves nothing.
+// Returns true if `address` ("host:port") is on this machine, and every visible process that
+// listens on its port is a graftd of the current user that is configured to send events to the
+// local vizor on `vizor_port`. The web UI uses this to decide which nodes it may control. The
+// evidence comes from /proc, because any client can send events that claim an address.
 bool reports_to_this_vizor(const std::string& address, std::uint16_t vizor_port);
 
+// The command line, environment and working directory of a process, from which its settings can be
+// determined.
 struct ProcessInfo {
   std::vector<std::string> command_line;
-  std::vector<std::string> environment;  // "NAME=VALUE" each
-  std::string working_directory;         // in which it looks for the file of -config
+  std::vector<std::string> environment;  // "NAME=VALUE" strings.
+  std::string working_directory;         // The base of a relative -config path.
 };
 
+// Returns true if the -vizor setting of `process` is a URL of this machine with the port
+// `vizor_port`. The setting is taken from the command line, else from the environment, else from
+// the -config file, which is read now.
 bool is_configured_for_vizor(const ProcessInfo& process, std::uint16_t vizor_port);
 
 }  // namespace graftd::vizor

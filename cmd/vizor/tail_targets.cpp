@@ -14,7 +14,7 @@ namespace {
 constexpr const char* standard_input = "-";
 
 viz::sources::TailTarget parse_target(const std::string& value) {
-  // A path may hold the sign as well, behind its first slash.
+  // An '=' after the first slash is part of the path, not the separator in NODE=FILE.
   const std::size_t equals = value.find('=');
   if (equals != std::string::npos && equals < value.find('/')) {
     viz::sources::TailTarget target{.path = value.substr(equals + 1),

@@ -19,7 +19,8 @@
 namespace graftd::vizor {
 namespace {
 
-// Each step throws std::system_error that names the file.
+// An open file that is closed on destruction. Every failure throws a std::system_error that names
+// the file.
 class OpenFile {
  public:
   OpenFile(std::string path, int flags)
@@ -36,7 +37,9 @@ class OpenFile {
 
   void sync() const { require(::fsync(fd_) == 0); }
 
-  // At once, and so that who could read the other one still can.
+  // Writes `text` to this file, fsyncs it and atomically renames it to `target`. Copies the owner
+  // and mode of an existing `target`, so that a vizor that could read the old file can read the new
+  // one.
   void replace(const std::string& target, const std::string& text) const {
     struct stat target_stat {};
 
@@ -60,7 +63,8 @@ class OpenFile {
   int fd_;
 };
 
-// Comments stay. `fresh` is empty to revoke.
+// Returns the content of the token file without the token `name` and with `new_line` appended.
+// Other lines, including comments, are kept. An empty `new_line` revokes the token.
 std::string replace_token_line(const std::string& path,
                                const std::string& name,
                                const std::string& new_line) {
@@ -86,7 +90,8 @@ std::string replace_token_line(const std::string& path,
   return kept + new_line;
 }
 
-// One command at a time, or one would bring back what another has revoked.
+// Replaces the token `name` in `file` with `line`. Locks the directory, because a concurrent update
+// could otherwise restore a token that has just been revoked.
 void update_token_file(const std::string& file, const std::string& name, const std::string& line) {
   const auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(file));
   const OpenFile directory(path.parent_path(), O_RDONLY | O_DIRECTORY);

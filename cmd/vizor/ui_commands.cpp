@@ -29,7 +29,7 @@ int dispatch_ui_command(const viz::server::CommandLine& line, std::ostream& outp
 }  // namespace
 
 viz::server::CommandResult run_ui_command(const viz::server::CommandLine& line) {
-  ensure(!line.empty(), "a command has a name");
+  ensure(!line.empty(), "a UI command line is not empty");
   chaos::Command shell_command{.argv = {"graftd"}};
   shell_command.argv.insert(shell_command.argv.end(), line.begin(), line.end());
   std::ostringstream output;

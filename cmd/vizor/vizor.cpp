@@ -160,11 +160,14 @@ void load_replay(viz::server::Server& server,
   std::cout << "\n";
 }
 
-// A flag whose value may be left out, from the command line or the environment.
+// Returns true if a flag with an optional value was enabled without one. The parser substitutes
+// "auto" on the command line; an environment variable may hold a word such as "true".
 bool is_value_omitted(const std::string& value) {
   return value == "auto" || value == "true" || value == "1" || value == "yes" || value == "on";
 }
 
+// Parses a listen address. With -certs or -insecure the host defaults to all interfaces; otherwise
+// it must be a loopback address.
 HostPort parse_listen_address(const ServeFlags& flags,
                               std::string_view flag,
                               const std::string& text,
@@ -219,7 +222,7 @@ void parse_store_flags(const ServeFlags& flags, ServeConfig& config) {
   }
   viz::eventlog::EventFilesOptions store{.directory = flags.store};
   store.bytes_max = megabytes << 20;
-  // Whole files go, so that there have to be some.
+  // Old events are deleted one file at a time, so the size limit must span several files.
   store.file_bytes_max = std::min(store.file_bytes_max, store.bytes_max / 4);
   store.age_us_max = std::chrono::duration_cast<std::chrono::microseconds>(age).count();
   config.server.store = std::move(store);
@@ -282,7 +285,8 @@ int serve(const ServeConfig& config) {
   logging::initialize("vizor", logging::Level::info, config.log_format);
   options.logger = log_vizor_notice;
   apply_credentials(config.credentials, config.insecure, options);
-  // A record is large, and kept by the server in another form.
+  // A recording can be large and the server keeps its own parsed copy, so this text is released
+  // after loading.
   std::string events = read_event_files(config.replay_files);
   if (!config.compare_file.empty()) {
     options.comparison_json =

@@ -8,20 +8,48 @@
 #include <string>
 #include <vector>
 
+// `graftd vizor` is the command line of vizor, the tool that collects the events of a cluster,
+// checks them against Raft's invariants and shows them in a web UI. This module parses flags, reads
+// files and prints results. The server, the checker and the log analysis are in viz/.
+//
+//   serve    collects live events and serves the web UI; the default (vizor.cpp)
+//   replay   serves the web UI for recorded event files (vizor.cpp)
+//   check    checks recorded events for invariant violations (check_compare.hpp)
+//   compare  compares two recorded runs (check_compare.hpp)
+//   explain  reports incidents from the logs of graftd or other Raft systems (explain.hpp)
+//   token    creates or revokes an access token (token.hpp)
+//
+// `serve` and `replay` validate their flags into a ServeConfig, and then run a viz::server::Server
+// on one event loop until SIGINT or SIGTERM. certs.hpp, docker_socket.hpp and tail_targets.hpp
+// interpret individual flags, and vizor_log.hpp connects the server to the process's log.
+//
+// With -allow-chaos, the web UI can inject faults and write keys. viz/ cannot depend on cmd/, so
+// this module gives the server a callback that runs those commands (ui_commands.hpp).
+//
+// Flag validation enforces these security rules:
+//
+//  * vizor listens only on loopback addresses unless -certs or -insecure is given.
+//  * -allow-chaos requires -certs or a loopback address.
+//  * The web UI controls only the nodes in -nodes or, without that flag, the current user's local
+//    nodes that send their events to this vizor (local_nodes.hpp).
+
 namespace graftd::vizor {
 
+// The validated settings of `vizor serve` and `vizor replay`.
 struct ServeConfig {
   viz::server::Options server;
-  // Files of recorded events to show instead of live ones.
+  // Files of recorded events to show instead of live events. Empty for `serve`.
   std::vector<std::string> replay_files;
-  // A recorded run that is laid beside it; empty for none.
+  // The event file of a second run to compare with the replayed one; empty for none.
   std::string compare_file;
   cli::CredentialFlags credentials{};
-  bool insecure = false;  // with certificates: it takes plain connections too
+  bool insecure = false;  // With certificates, also accept connections without TLS.
   logging::Format log_format = logging::Format::text;
 };
 
-// Adds `vizor` and its subcommands to the command tree. `serve` and `replay` run `handler`.
+// Adds the `vizor` command and its subcommands to `graftd` and returns the new command. `serve` and
+// `replay` call `handler` with their validated settings; the other subcommands have their own
+// actions.
 cli::Command& declare_vizor(cli::Command& graftd, cli::OptionsHandler<ServeConfig> handler);
 
 }  // namespace graftd::vizor

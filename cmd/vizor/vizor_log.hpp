@@ -5,7 +5,8 @@
 
 namespace graftd::vizor {
 
-// Writes a message from viz/ to the log. Call start_log() first.
+// Writes a log message from the viz/ library to the process's log, with the same level and fields.
+// Call logging::initialize() first.
 inline void log_vizor_notice(const viz::LogNotice& notice) {
   logging::Message message{notice.text};
   for (const viz::LogNotice::Field& field : notice.fields) {

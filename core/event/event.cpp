@@ -7,7 +7,8 @@
 
 namespace graftd::event {
 
-// What is said of each event: what it is, and its fields in the line.
+// Each event type has a describe() overload, which classifies the event, and a write_fields()
+// overload, which writes its JSON fields. Keep docs/reference/events.md consistent with them.
 
 namespace {
 

@@ -12,28 +12,37 @@
 
 namespace graftd::event {
 
-// How much of a text or a list is told.
+// The limits to which the strings, values and lists of an event are truncated in its JSON form.
 struct TruncationLimits {
-  std::size_t text_bytes_max = 1024;
-  std::size_t value_bytes_max = 128;
-  std::size_t items_max = 1024;
+  std::size_t text_bytes_max = 1024;  // For each string other than a stored value.
+  std::size_t value_bytes_max = 128;  // For each stored value (the field "val").
+  std::size_t items_max = 1024;       // For each list.
 };
 
-// Appends the fields of `body` as a JSON object. Returns whether anything but a value was
-// shortened: of values `vlen` tells the length anyway.
+// Appends the fields of `body` to `out` as a JSON object, truncated to `limits`. Returns true if a
+// string or a list was truncated. A truncated stored value does not count, because its full length
+// is always written as "vlen".
 bool append_body(const Body& body, const TruncationLimits& limits, std::string& out);
 
-// Appends the fields of one object. Empty texts and absent values are left out.
+// Writes one JSON object of an event, field by field, in printable ASCII. It truncates strings and
+// lists to the given limits. Field names are not escaped, except by pair() and pairs(). The methods
+// return *this for chaining. Call end() after the last field.
 class FieldWriter {
  public:
+  // Opens the object by appending '{' to `out`. Both arguments must outlive the writer.
   FieldWriter(std::string& out, const TruncationLimits& limits) : out_(out), limits_(limits) {
     out_ += '{';
   }
 
+  // Closes the object by appending '}'.
   void end() { out_ += '}'; }
 
+  // Returns true if a string or list was truncated, here or in a nested object. Truncation by
+  // value() does not count.
   bool truncated() const { return truncated_; }
 
+  // Writes a string field, or nothing if `value` is empty. If the string is truncated, also writes
+  // the field NAME_len with its full length.
   FieldWriter& text(std::string_view name, std::string_view value) {
     if (value.empty()) {
       return *this;
@@ -49,7 +58,8 @@ class FieldWriter {
     return *this;
   }
 
-  // What a user stored: the first bytes, and how many there are.
+  // Writes a value of the key-value store as two fields: "val", its truncated beginning, and
+  // "vlen", its full length `bytes`. Writes nothing for an empty value.
   FieldWriter& value(std::string_view value, std::uint64_t bytes) {
     if (value.empty() && bytes == 0) {
       return *this;
@@ -59,43 +69,52 @@ class FieldWriter {
     return number("vlen", std::max<std::uint64_t>(bytes, value.size()));
   }
 
+  // Writes an unsigned integer field.
   FieldWriter& number(std::string_view name, std::uint64_t value) {
     write_key(name);
     append_number(out_, value);
     return *this;
   }
 
+  // Writes a signed integer field.
   FieldWriter& signed_number(std::string_view name, std::int64_t value) {
     write_key(name);
     append_number(out_, value);
     return *this;
   }
 
+  // Writes a floating-point field. NaN and infinity are written as 0.
   FieldWriter& real(std::string_view name, double value) {
     write_key(name);
     append_number(out_, value);
     return *this;
   }
 
+  // Writes a boolean field.
   FieldWriter& flag(std::string_view name, bool value) {
     write_key(name);
     out_ += value ? "true" : "false";
     return *this;
   }
 
+  // Writes a hash as a string field of 16 hexadecimal digits.
   FieldWriter& digest(std::string_view name, Digest value) {
     write_key(name);
     append_digest(value);
     return *this;
   }
 
+  // Writes a log index as a number field.
   FieldWriter& index(std::string_view name, Index value) { return number(name, value.value); }
 
+  // Writes a Raft term as a number field.
   FieldWriter& term(std::string_view name, Term value) { return number(name, value.value); }
 
+  // Writes a node's name as a string field, or nothing if the name is empty.
   FieldWriter& node(std::string_view name, const NodeId& value) { return text(name, value.text); }
 
-  // A message by its name: "node0.3.17".
+  // Writes the ID of a message that `from` sent as a string field of the form
+  // "sender.incarnation.number", for example "node0.3.17".
   FieldWriter& message_id(std::string_view name, const NodeId& from, MessageId id) {
     write_key(name);
     append_ascii_json_string(out_, from.text);
@@ -107,21 +126,26 @@ class FieldWriter {
     return *this;
   }
 
+  // Writes an array field of node names.
   FieldWriter& nodes(std::string_view name, const std::vector<NodeId>& values) {
     return list(name, values, [&](const NodeId& id) { append_truncated(id.text); });
   }
 
+  // Writes an array field of hashes, each as a string of 16 hexadecimal digits.
   FieldWriter& digests(std::string_view name, const std::vector<Digest>& values) {
     return list(name, values, [&](Digest value) { append_digest(value); });
   }
 
-  // Of revisions, or what else has a number for its value.
+  // Writes an array field of numbers. `Number` is a wrapper with a `value` member, such as
+  // Revision.
   template <class Number>
   FieldWriter& numbers(std::string_view name, const std::vector<Number>& values) {
     return list(name, values, [&](Number number) { append_number(out_, number.value); });
   }
 
-  // `append(item)` writes one element.
+  // Writes an array field, calling `append(item)` to write each element. If there are more than
+  // TruncationLimits::items_max items, omits the rest and writes the field NAME_n with the full
+  // count.
   template <class Items, class Append>
   FieldWriter& list(std::string_view name, const Items& items, Append append) {
     write_key(name);
@@ -137,7 +161,8 @@ class FieldWriter {
     return mark_truncated(name, written, items.size());
   }
 
-  // `write(fields)` fills in an object of its own.
+  // Writes a field whose value is an object. `write` receives a FieldWriter for that object's
+  // fields.
   template <class Write>
   FieldWriter& object(std::string_view name, Write write) {
     write_key(name);
@@ -145,6 +170,8 @@ class FieldWriter {
     return *this;
   }
 
+  // Writes an object without a field name, for use as an element of list(). `write` receives a
+  // FieldWriter for that object's fields.
   template <class Write>
   void nested(Write write) {
     FieldWriter inner(out_, limits_);
@@ -153,7 +180,9 @@ class FieldWriter {
     truncated_ = truncated_ || inner.truncated_;
   }
 
-  // Names and values that the event brings itself.
+  // Writes an object field from names and string values that are known only at run time, or nothing
+  // if `pairs` is empty. If pairs are omitted to meet the item limit, also writes the field NAME_n
+  // with the full count.
   FieldWriter& pairs(std::string_view name,
                      const std::vector<std::pair<std::string, std::string>>& pairs) {
     if (pairs.empty()) {
@@ -168,6 +197,8 @@ class FieldWriter {
     return mark_truncated(name, written, pairs.size());
   }
 
+  // Writes a string field with an arbitrary name. Both the name and the value are escaped and
+  // truncated, and an empty value is written too.
   FieldWriter& pair(std::string_view name, std::string_view value) {
     write_separator();
     append_truncated(name);
@@ -204,6 +235,7 @@ class FieldWriter {
     append_ascii_json_string(out_, shown);
   }
 
+  // If a list was truncated, writes the field NAME_n with its full count.
   FieldWriter& mark_truncated(std::string_view name, std::size_t written, std::size_t total) {
     if (written == total) {
       return *this;

@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t value_bytes_max = 128;
 
-// Tried one after the other until the line is short enough; with the last one it always is.
+// These limits are tried in order until the line is short enough. The last ones always suffice.
 constexpr std::array<TruncationLimits, 6> truncation_steps = {{
     {.text_bytes_max = 1024, .value_bytes_max = value_bytes_max, .items_max = 1024},
     {.text_bytes_max = 512, .value_bytes_max = value_bytes_max, .items_max = 512},
@@ -22,7 +22,7 @@ constexpr std::array<TruncationLimits, 6> truncation_steps = {{
     {.text_bytes_max = 48, .value_bytes_max = 8, .items_max = 4},
 }};
 
-// `label` is what stands before the value: ,"node":
+// Appends `label`, such as `,"node":`, followed by `name` as a truncated JSON string.
 void append_name(std::string& out, std::string_view label, std::string_view name) {
   out += label;
   append_ascii_json_string(out, truncate_utf8(name, name_bytes_max));
@@ -36,7 +36,7 @@ void append_if(std::string& out, std::string_view label, const std::optional<Num
   }
 }
 
-// "node0/3/17"
+// Appends the field "cause" with an event ID such as "node0/3/17".
 void append_cause(std::string& out, const Header& header) {
   append_name(out, ",\"cause\":", header.node);
   out.back() = '/';
@@ -46,7 +46,7 @@ void append_cause(std::string& out, const Header& header) {
   out += '"';
 }
 
-// "core/raft/election.cpp:130"
+// Appends the field "loc" with a location such as "core/raft/election.cpp:130".
 void append_source_location(std::string& out, const Header& header) {
   append_name(out, ",\"loc\":", header.file);
   out.back() = ':';
@@ -54,7 +54,8 @@ void append_source_location(std::string& out, const Header& header) {
   out += '"';
 }
 
-// What both events of clients say; the rest of the details is to follow.
+// Appends the envelope and the fields that op.invoke and op.return share. Leaves the object "d"
+// open.
 void begin_client_event(std::string& out,
                         const ClientHeader& header,
                         std::string_view type,

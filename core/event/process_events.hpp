@@ -10,83 +10,94 @@
 #include <utility>
 #include <vector>
 
-// Events of the process that a server is, whatever it does in the cluster.
+// Events about the node process itself, as opposed to its part in the Raft protocol.
 
 namespace graftd::event {
 
-// off: nothing. news: what a node tells people, leaders, members and errors. core: roles, votes,
-// membership, commits, faults. full: every message and entry.
+// Selects which events a node records. Each level includes the levels before it.
+//   off           no events
+//   operator_log  the events that the operator log needs: leaders, membership and log lines
+//   core          also terms, votes, commits, snapshots, faults and process events
+//   full          also every message, log entry and client request
 enum class TraceLevel : std::uint8_t { off, operator_log, core, full };
 
+// A named numeric setting reported in NodeStart, such as "hb", the heartbeat interval in
+// microseconds.
 struct Param {
   std::string name;
   std::int64_t value = 0;
 };
 
+// Event `node.start`: the node started. It reports the process, its settings and the state that was
+// recovered from disk.
 struct NodeStart {
-  std::string version;
+  std::string version;  // The graftd version.
   std::int64_t pid = 0;
   std::string host;
-  std::string boot_id;  // of the machine: same id, same monotonic clock
-  std::string time_ns;  // of the Linux time namespace
-  std::string http;
-  std::string raft;
+  std::string boot_id;  // The machine's boot ID; with `time_ns` it identifies the monotonic clock.
+  std::string time_ns;  // The ID of the Linux time namespace (not a duration).
+  std::string http;     // The advertised client address.
+  std::string raft;     // The advertised peer address.
   std::vector<Param> params;
-  // Filled in by the replica: what is told, and what was found on the disk.
+  // The replica fills in the remaining fields: its trace level and the state recovered from disk.
   TraceLevel trace = TraceLevel::core;
   StorageId storage_id;
   Configuration configuration;
   Index configuration_index;
   Term restored_term;
   std::optional<NodeId> restored_vote;
-  Position restored_last;
-  Position restored_snapshot;
+  Position restored_last;      // The last log entry on disk.
+  Position restored_snapshot;  // The last entry that the snapshot includes.
 };
 
+// Event `node.stop`: the node is shutting down. A node that is killed does not emit it.
 struct NodeStop {
-  std::string reason;
-  std::string error;
+  std::string reason;  // "asked" for a requested shutdown, or "failed".
+  std::string error;   // An error message, or empty.
 };
 
+// Event `node.stat`: a node's resource use and Raft state, sampled once per second.
 struct NodeStat {
-  std::int64_t rss_bytes = 0;
-  double cpu_percent = 0;
-  std::uint64_t events_queued = 0;
-  std::uint64_t events_dropped = 0;
-  std::int64_t sync_us_max = 0;
-  // Filled in by the replica.
+  std::int64_t rss_bytes = 0;        // Resident memory.
+  double cpu_percent = 0;            // Percent of one core since the previous sample.
+  std::uint64_t events_queued = 0;   // Events that are waiting to be delivered.
+  std::uint64_t events_dropped = 0;  // Events dropped since the node started.
+  std::int64_t sync_us_max = 0;  // The slowest log write, with fsync, since the previous sample.
+  // The replica fills in the remaining fields.
   Index commit;
-  Index last;
+  Index last;  // The index of the last log entry.
   Index applied;
-  Digest log_hash;
+  Digest log_hash;  // The log hash of the last entry.
   Digest state_hash;
-  std::uint64_t log_bytes = 0;
-  std::uint64_t keys = 0;
-  // For who listens only since a moment ago: whom it has followed, in this term, for so long.
+  std::uint64_t log_bytes = 0;  // The size of the Raft log.
+  std::uint64_t keys = 0;       // The number of keys in the store.
+  // The current leader, if known. With `leader_us` and `voters`, it informs consumers that
+  // connected after the election.
   std::optional<NodeId> leader;
-  std::int64_t leader_us = 0;
+  std::int64_t leader_us = 0;  // How long this node has known `leader` in this term.
   std::vector<NodeId> voters;
 };
 
-// Its process did not run for so long until now, though there was something to do: it was stopped,
-// or got no time.
+// Event `node.stall`: the process has just resumed after not running for `us` microseconds, because
+// it was paused or starved of CPU.
 struct NodeStall {
   std::int64_t us = 0;
 };
 
-// Events that the emitter had to drop: none of this node with from <= seq <= to will come.
+// Event `trace.gap`: the node dropped its events with `from` <= seq <= `to`, so consumers should
+// not wait for them.
 struct TraceGap {
   std::uint64_t from = 0;
   std::uint64_t to = 0;
   std::string reason;
 };
 
-// Free text, as a log line: for people.
+// Event `log`: a human-readable log message.
 struct LogLine {
-  std::string level;   // trace, debug, info, warn, error
-  std::string module;  // node, store, http, net, raft, chaos
+  std::string level;   // The severity: trace, debug, info, warn or error.
+  std::string module;  // The emitting component, for example "raft" or "store".
   std::string message;
-  std::vector<std::pair<std::string, std::string>> fields;
+  std::vector<std::pair<std::string, std::string>> fields;  // Details, as names and values.
 };
 
 }  // namespace graftd::event

@@ -8,11 +8,12 @@ namespace graftd::event {
 
 namespace {
 
-// What a batch has of them as a rule when all are told: each time that they outgrow their place,
-// all are moved.
+// The typical number of events in a batch at TraceLevel::full. Reserving it avoids reallocations,
+// which move every event.
 constexpr std::size_t initial_event_capacity = 8;
 
-// What `make` returns comes to be where it is to stay: an event is large.
+// Lets emplace_back() construct the result of `make` in place, because an Event is expensive to
+// move.
 template <class Make>
 struct InPlace {
   Make make;

@@ -8,51 +8,69 @@
 
 namespace graftd::event {
 
-// The time at which something happened, and where the events that tell of it go.
+// The arguments that recording an event needs: the time of the current step, and the output list to
+// which its events are appended.
 struct Context {
   Timestamps now;
   std::vector<Event>& events;
 };
 
-// The one place where events are numbered and stamped, and the keeper of the hybrid logical clock
-// that events and messages share.
+// Creates the events of one node: filters them by trace level, and gives each a sequence number,
+// timestamps, the current term and its cause. It also owns the hybrid logical clock that events and
+// peer messages share. Not thread-safe.
 class Recorder {
  public:
+  // Creates a recorder for one incarnation of `node` that records the events of level `trace` and
+  // below.
   Recorder(NodeId node, Incarnation incarnation, TraceLevel trace);
 
-  // Nobody should build an event that nobody will be told.
+  // Returns true at TraceLevel::full. Check it before building an expensive event that only this
+  // level records.
   bool is_full_trace() const { return trace_ == TraceLevel::full; }
 
+  // Returns true if record() would record an event with this body at the configured trace level.
   bool is_enabled(const Body& body) const {
     return trace_ != TraceLevel::off && describe(body).trace_level <= trace_;
   }
 
-  // A new input: what is recorded now has no cause yet, or that of an earlier turn.
+  // Starts a new step of the replica and resets the cause of subsequent events: to none by default,
+  // or to the sequence number of an earlier event whose work this step continues.
   void begin_step(std::uint64_t cause = 0) { cause_ = cause; }
 
+  // Returns the sequence number of the event that is the cause of events recorded now, or 0 if
+  // there is none.
   std::uint64_t cause() const { return cause_; }
 
-  // Returns the event's number, 0 when this level is not told.
+  // Appends an event with this body to `ctx.events` and returns its sequence number. Records
+  // nothing and returns 0 if the trace level excludes the event. `file` and `line` default to the
+  // caller's location.
   std::uint64_t record(Context& ctx,
                        Body&& body,
                        std::string_view file = __builtin_FILE(),
                        int line = __builtin_LINE());
 
-  // The same, and what follows in this turn is caused by it.
+  // Records an event and makes it the cause of the following events of this step. If the trace
+  // level excludes the event, nothing is recorded and the cause stays the same.
   void record_as_cause(Context& ctx,
                        Body&& body,
                        std::string_view file = __builtin_FILE(),
                        int line = __builtin_LINE());
 
+  // Sets the Raft term that subsequent events carry.
   void set_term(Term term) { term_ = term; }
 
-  // Advances the clock for something that happens here now.
+  // Advances the hybrid logical clock for a local event or an outgoing message at wall-clock time
+  // `wall`. Returns the new timestamp, which is later than all earlier ones.
   Hlc advance_clock(WallInstant wall);
-  // The clock of a message that was received: everything after it is later. False: it is so far
-  // ahead of ours that it is not taken over, or one broken clock would set all others.
+  // Advances the hybrid logical clock past `remote`, the timestamp of a received message, and
+  // returns true. Returns false and changes nothing if `remote` is more than clock_skew_max ahead
+  // of this node, so that one faulty clock cannot move all the others.
   bool merge_clock(Hlc remote, WallInstant wall);
+  // The furthest that a peer's clock may be ahead of this node's for merge_clock() to adopt it.
   static constexpr Duration clock_skew_max = std::chrono::minutes(10);
 
+  // Returns the ID of a message that `from` sent as "sender.incarnation.number", for example
+  // "node0.3.17".
   std::string format_message_id(const NodeId& from, MessageId id) const;
 
  private:

@@ -8,13 +8,13 @@
 
 namespace graftd::kv {
 
-// The part of an authorization decision that depends on replicated state. The member that takes a
-// request authorizes it against the users and roles that it has applied, and attaches a guard. The
-// guard is checked against the state in which the request takes effect: when its entry is applied,
-// or when its read is served.
+// The part of an authorization decision that depends on replicated state. The member that receives
+// a request authorizes it against the users and roles that the member has applied, and attaches a
+// guard. The guard is checked against the state in which the request takes effect: when its entry
+// is applied, or when its read is served.
 struct AuthGuard {
-  // The modification revision of the users and roles (roster_key) that were used; 0 if there were
-  // none. If they have changed since, the request is rejected and must be authorized again.
+  // The modification revision of the users and roles (auth_state_key) that were used; 0 if there
+  // were none. If they have changed since, the request is rejected and must be authorized again.
   Revision auth_revision{};
   // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
   // may use any lease.
@@ -22,7 +22,9 @@ struct AuthGuard {
   bool operator==(const AuthGuard&) const = default;
 };
 
+// Encodes an AuthGuard in the format used in log entries and forwarded requests.
 void write_guard(ByteWriter& out, const AuthGuard& guard);
+// Decodes an AuthGuard written by write_guard(). Malformed input fails the reader.
 AuthGuard read_guard(ByteReader& in);
 
 }  // namespace graftd::kv

@@ -4,8 +4,9 @@
 
 namespace graftd::kv {
 
-// Holds the users and the hashes of their secrets (net/auth/auth_state.hpp). No client can name it,
-// and no event tells its value.
+// The reserved key whose value holds the users, the roles and the hashes of their secrets
+// (net/auth/auth_state.hpp). It is the empty key, which clients cannot address. Events never
+// include its value.
 constexpr std::string_view auth_state_key = "";
 
 }  // namespace graftd::kv

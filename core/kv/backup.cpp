@@ -19,7 +19,7 @@ enum class ChunkKind : std::uint8_t { header = 1, keys = 2, trailer = 3 };
 
 std::string begin_payload(ChunkKind kind) { return {static_cast<char>(kind)}; }
 
-// What belongs to the state besides keys.
+// Returns the contribution of the leases and the revision to the state hash.
 std::uint64_t state_hash_of(const BackupHeader& header) {
   Leases leases;
   for (const auto& [id, ttl] : header.leases) {
@@ -41,7 +41,7 @@ BackupHeader read_header(ByteReader& in) {
   BackupHeader header{.cluster = {std::string(in.text())}, .revision = {in.varint()}, .leases = {}};
   header.time_us = in.signed_varint();
   header.leases.resize(in.list_size(2));
-  LeaseId last;  // they come in their order, each once
+  LeaseId last;  // IDs must be strictly ascending.
   for (auto& [id, ttl] : header.leases) {
     id = {in.varint()};
     ttl = read_lease_duration(in);
@@ -131,7 +131,7 @@ std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader:
     if (buffer_.find_first_not_of('\0') != std::string::npos) {
       return "unexpected data after the end of the backup";
     }
-    buffer_.clear();  // what is filled up with zeros: etcd's clients want certain sizes
+    buffer_.clear();  // Zero padding is allowed, because etcd clients expect certain sizes.
     return NeedMoreData{};
   }
   ByteReader length_reader(buffer_);
@@ -158,7 +158,7 @@ std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader:
 
 std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader::decode(
     std::string_view payload) {
-  ByteReader in(payload, payload.size());  // the head has all leases, however many
+  ByteReader in(payload, payload.size());  // No item limit: the header lists all leases.
   const auto kind = static_cast<ChunkKind>(in.byte());
   BackupChunk chunk;
   if (kind == ChunkKind::header && !has_header_) {

@@ -12,37 +12,51 @@
 #include <variant>
 #include <vector>
 
+// The backup file format, which holds the keys and leases of a store at one revision.
+//
+// A file starts with a line that identifies the format, followed by a header chunk, any number of
+// key chunks and a trailer chunk. Each chunk has a length and a checksum that also covers all
+// earlier chunks. A reader therefore detects a truncated, concatenated or corrupted file, even
+// while the file is being streamed.
+
 namespace graftd::kv {
 
-// A store at one revision, as a file: a line that says what it is, then parts, each with its length
-// and a checksum over it and all before it. So a file that is cut, joined or damaged is told from a
-// whole one, also while it is still coming.
+// The first chunk of a backup file: the backup's origin and the store's leases.
 
 struct BackupHeader {
-  ClusterId cluster;  // that it comes from
-  Revision revision;
-  std::int64_t time_us = 0;  // since 1970, by the clock of the node that wrote it
-  std::vector<std::pair<LeaseId, Duration>> leases;
-  // The users of an etcd snapshot, which cannot be taken over. Not part of the file format.
+  ClusterId cluster;         // The cluster that was backed up.
+  Revision revision;         // The revision at which the keys were read.
+  std::int64_t time_us = 0;  // Unix time of the backup, by the clock of the node that wrote it.
+  std::vector<std::pair<LeaseId, Duration>> leases;  // IDs and TTLs, in ascending order of ID.
+  // When an etcd snapshot is converted, the names of its users, which cannot be imported. Not part
+  // of the file format.
   std::vector<std::string> dropped_users{};
 };
 
-// Behind the last key.
+// The last chunk of a backup file, with totals that verify the preceding chunks.
 struct BackupTrailer {
   std::uint64_t key_count = 0;
-  Digest state_hash;  // of the state that it makes
+  Digest state_hash;  // The hash of the state machine that restoring the backup produces.
 };
 
-// Keys come in their order.
+// One decoded chunk of a backup file. A file has one header, then batches of keys in ascending key
+// order, then one trailer.
 using BackupChunk = std::variant<BackupHeader, std::vector<KeyValue>, BackupTrailer>;
 
+// Encodes a backup file incrementally. Call begin() once, add() for each batch of keys, and end()
+// once, and concatenate the returned bytes.
 class BackupWriter {
  public:
+  // Returns the first bytes of the file: the format line and the header chunk.
   std::string begin(const BackupHeader& header);
+  // Returns the bytes of one chunk that holds `kvs`. Keys must be in ascending order across all
+  // calls.
   std::string add(const std::vector<KeyValue>& kvs);
+  // Returns the last bytes of the file: the trailer chunk with the key count and the state hash.
   std::string end();
 
  private:
+  // Adds the length and the cumulative checksum to `payload`.
   std::string frame_chunk(std::string payload);
 
   Digest checksum_;
@@ -50,22 +64,28 @@ class BackupWriter {
   std::uint64_t state_hash_ = 0;
 };
 
-// What is wrong with a file, as a sentence; nothing: so far it is whole.
+// A message for the user that says why a backup file is invalid, or nullopt if no error was found.
 using BackupError = std::optional<std::string>;
 
+// Decodes and verifies a backup file incrementally. Pass the file's bytes to feed(), then call
+// finish().
 class BackupReader {
  public:
+  // Receives each decoded chunk of the backup, in file order, after its checksum has been verified.
   using ChunkCallback = std::function<void(BackupChunk&& chunk)>;
 
-  // The next bytes, however they were cut; each part as soon as it is whole. Nothing comes behind a
-  // flaw.
+  // Consumes the next bytes of the file, which may be split anywhere, and calls `on_chunk` for each
+  // chunk that they complete. Returns an error at the first invalid chunk; the reader must not be
+  // used after that.
   BackupError feed(std::string_view bytes, const ChunkCallback& on_chunk);
-  // Whether the end is missing.
+  // Call at the end of the input. Returns nullopt if the trailer was read, or an error if the file
+  // is truncated or is not a backup.
   BackupError finish() const;
 
  private:
-  struct NeedMoreData {};  // for more bytes
+  struct NeedMoreData {};
 
+  // Removes the next complete chunk from the buffer and decodes it. A string result is an error.
   std::variant<BackupChunk, NeedMoreData, std::string> next_chunk();
   std::variant<BackupChunk, NeedMoreData, std::string> decode(std::string_view payload);
 

@@ -47,7 +47,7 @@ void encode_write(ByteWriter& out, const Txn& txn) {
 }
 
 void write_session_write(ByteWriter& out, const SessionWrite& command) {
-  // A transaction has a kind of its own, so that needs_decoding() can go by the first byte.
+  // A transaction has its own kind, so that needs_decoding() can decide from the first byte.
   write_kind(out,
              std::holds_alternative<Txn>(command.write) ? Kind::txn_in_session : Kind::in_session);
   out.text(command.key.client);
@@ -103,13 +103,14 @@ bool has_kind(std::string_view payload, Kind kind) {
   return payload.starts_with(static_cast<char>(kind));
 }
 
+// Returns true if the payload has no guard, or a well-formed guard on a command that may have one.
 bool has_valid_guard(std::string_view payload) {
   if (!has_kind(payload, Kind::guarded)) {
     return true;
   }
   ByteReader in(ByteReader(payload.substr(1)).text());
   read_guard(in);
-  // Raft recognizes a configuration by its first byte.
+  // A configuration must not have a guard, because Raft recognizes it by the payload's first byte.
   return in.finished() && !is_configuration_entry(without_guard(payload));
 }
 
@@ -150,7 +151,8 @@ Revision bumped_revision(Revision revision, const BumpRevision& bump) {
   if (distance == 0 && clock > revision.value) {
     distance = clock - revision.value;
   } else if (distance == 0) {
-    // The clock is wrong, or an earlier jump went beyond it. This still grows with the clock.
+    // The clock is wrong, or an earlier jump went past it. This distance still grows with the
+    // clock.
     constexpr std::uint64_t start_of_2026_us = 1'767'225'600'000'000;
     distance = 1'000'000'000 + clock - std::min(clock, start_of_2026_us);
   }
@@ -272,15 +274,16 @@ bool needs_decoding(std::string_view payload) {
 
 namespace {
 
-// A write's place in the order of the keys. Most keys differ in their first bytes, which are here:
-// to look at the keys themselves is to wait for memory.
+// The sort key of a write, with the first 16 bytes of its key inline. Most keys differ in those
+// bytes, so most comparisons avoid a cache miss on the key itself.
 struct SortKey {
   std::uint64_t prefix_high = 0;
   std::uint64_t prefix_low = 0;
-  std::size_t index = 0;  // in the order of the log
+  std::size_t index = 0;  // The write's position in log order.
 };
 
-// Eight bytes of a key, so that numbers compare as the bytes do; zeros behind its end.
+// Returns eight bytes of `key` from offset `from` as a big-endian integer, padded with zeros, so
+// that the integers compare like the bytes.
 std::uint64_t load_key_word(std::string_view key, std::size_t from) {
   std::uint64_t bytes = 0;
   for (std::size_t i = from; i < from + 8; ++i) {
@@ -289,6 +292,7 @@ std::uint64_t load_key_word(std::string_view key, std::size_t from) {
   return bytes;
 }
 
+// Sorts `writes` by key and keeps only the last write to each key.
 void deduplicate_writes(std::vector<KeyWrite>& writes) {
   std::vector<SortKey> sort_keys;
   sort_keys.reserve(writes.size());
@@ -320,7 +324,8 @@ void deduplicate_writes(std::vector<KeyWrite>& writes) {
 
 }  // namespace
 
-// Now and then on the way, too, so that few keys that are written often take little memory.
+// Also deduplicates periodically along the way, so that a few frequently written keys use little
+// memory.
 std::vector<KeyWrite> last_writes(const AppliedCommands& commands,
                                   const std::deque<KeyMetadata>& metadata) {
   constexpr std::size_t threshold_min = 16'384;

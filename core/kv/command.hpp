@@ -16,64 +16,76 @@
 #include <variant>
 #include <vector>
 
+// The commands that the Raft log carries for the key-value state machine, and their encoding.
+
 namespace graftd::kv {
 
-// What the state machine has written, as the log has it.
+// An encoded put or delete command that the state machine has applied, with the revision that it
+// created. It is kept until the next snapshot is saved. A transaction is recorded as the individual
+// puts and deletes that it performed.
 struct AppliedCommand {
   Revision revision;
   Payload payload;
 };
 
-// In the order of the log. A deque, because hundreds of thousands gather, one at a time.
+// The puts and deletes applied since the last snapshot, in log order. It is a deque because it
+// grows to hundreds of thousands of items, one at a time.
 using AppliedCommands = std::deque<AppliedCommand>;
 
-// What became of one key. The texts are those of the payload: it has to be there as long.
+// A put or delete of one key, as saved in a snapshot. `key` and `value` point into the buffer that
+// they were decoded from, which must outlive this object.
 struct KeyWrite {
   std::string_view key;
-  std::optional<std::string_view> value;  // nothing: erased
+  std::optional<std::string_view> value;  // nullopt if the key was deleted.
   Revision revision;
-  KeyMetadata metadata{};
+  KeyMetadata metadata{};  // The key's metadata after a put.
 };
 
-// What is left of these commands: the last write to each key, in the order of the keys. To be
-// worked out by whoever saves it, and not while the commands are carried out.
+// Returns the net effect of `commands`: the last write to each key, sorted by key. `metadata` must
+// have one item for each key that the commands put, in log order. The results point into
+// `commands`. The snapshot writer calls this, which keeps the work off the apply path.
 std::vector<KeyWrite> last_writes(const AppliedCommands& commands,
                                   const std::deque<KeyMetadata>& metadata);
 
-// The first entry of a term: lets the leader commit what earlier terms left (thesis §6.4).
+// A command that does nothing. A leader appends one at the start of its term, which lets it commit
+// the entries of earlier terms (thesis §6.4).
 struct Noop {
   bool operator==(const Noop&) const = default;
 };
 
-// All pairs or none: one entry.
+// A command that puts one or more keys atomically, in one revision. PutOp::lease is not encoded, so
+// the keys end up without a lease; use a Txn to attach one.
 struct Put {
   std::vector<PutOp> pairs;
   bool operator==(const Put&) const = default;
 };
 
+// A command that deletes one key. If the key does not exist, no revision is created.
 struct Delete {
   std::string key;
   bool operator==(const Delete&) const = default;
 };
 
-// Names one write of one client: its sequence numbers begin at 1 and are never used for another
-// write.
+// The idempotency key of a write: a name that the client chooses, and a sequence number. A client's
+// sequence numbers start at 1, and it reuses one only to retry the same write.
 struct SessionKey {
   std::string client;
   std::uint64_t sequence = 0;
   bool operator==(const SessionKey&) const = default;
 };
 
-// What the leader decides when it proposes, because every server has to use the same when it
-// applies: the time, and the limits.
+// The time and the session limits that the leader puts into a SessionWrite when it proposes the
+// write. They are in the log so that all members expire the same sessions at the same entry.
 struct SessionStamp {
-  std::int64_t time_us = 0;  // since 1970
-  std::int64_t ttl_us = 0;   // an idle session ends after it
+  std::int64_t time_us = 0;  // Microseconds since the Unix epoch, by the leader's SessionClock.
+  std::int64_t ttl_us = 0;   // A session expires after being idle for longer than this.
+  // At this many sessions, a new one evicts the least recently used.
   std::uint64_t sessions_max = 0;
   bool operator==(const SessionStamp&) const = default;
 };
 
-// A write that is carried out once, however often it comes (core/kv/sessions.hpp).
+// A command that wraps a write with an idempotency key, so that the write is applied at most once
+// however often the client retries it (core/kv/sessions.hpp).
 struct SessionWrite {
   SessionKey key;
   SessionStamp stamp;
@@ -81,33 +93,38 @@ struct SessionWrite {
   bool operator==(const SessionWrite&) const = default;
 };
 
-// In force from the moment it is in the log (thesis §4.1).
+// A command that replaces the cluster membership. It takes effect as soon as it is in the log
+// (thesis §4.1), and the key-value state machine ignores it.
 struct ChangeConfiguration {
   Configuration configuration;
   bool operator==(const ChangeConfiguration&) const = default;
 };
 
-// Compacts the history. Fails if the revision is in the future or is compacted already.
+// A command that compacts the MVCC history, so that revisions before `to` cannot be read or
+// watched. It fails if `to` is in the future or is not newer than the compacted revision.
 struct CompactHistory {
-  std::optional<Revision> to;  // nullopt: the current revision, which never fails
+  std::optional<Revision> to;  // nullopt means the current revision, and never fails.
   bool operator==(const CompactHistory&) const = default;
 };
 
-// Records how long leases have gone without a keep-alive, so that the next leader can continue the
-// countdown (core/replica/lease_countdown.hpp). Times are on the lease clock (core/kv/leases.hpp).
+// A command that records how long leases have gone without a keep-alive, so that the next leader
+// can continue the countdown (core/replica/lease_countdown.hpp). Times are on the lease clock
+// (core/kv/leases.hpp).
 struct LeaseCheckpoint {
-  Duration clock{};
-  Index as_of{};  // the leader's applied index; leases that were granted after it are not changed
-  std::vector<std::pair<LeaseId, Duration>> deadlines{};  // a deadline of 0 clears the checkpoint
+  Duration clock{};  // The lease clock when the checkpoint was taken.
+  Index as_of{};     // The leader's applied index; leases granted after it are not changed.
+  // The time at which each listed lease expires. A deadline of 0 clears the lease's checkpoint.
+  std::vector<std::pair<LeaseId, Duration>> deadlines{};
   bool operator==(const LeaseCheckpoint&) const = default;
 };
 
-// Moves the revision forward and compacts all earlier revisions. A cluster that was restored or
-// forced may have lost writes that clients have seen; the jump keeps their revisions from being
-// used again and makes their watches fail as compacted.
+// A command that moves the revision forward and compacts all earlier revisions. A cluster that was
+// restored from a backup or recovered with -force-new-cluster may have lost writes that clients
+// have seen. The jump keeps those revisions from being reused and makes watches on them fail as
+// compacted.
 struct BumpRevision {
-  std::int64_t wall_us = 0;  // the wall clock, in microseconds since 1970
-  std::uint64_t amount = 0;  // a fixed distance; with 0 the distance follows from wall_us
+  std::int64_t wall_us = 0;  // The wall clock, in microseconds since the Unix epoch.
+  std::uint64_t amount = 0;  // A fixed distance to jump; if 0, the distance follows from wall_us.
   bool operator==(const BumpRevision&) const = default;
 };
 
@@ -117,7 +134,7 @@ struct BumpRevision {
 // far enough below json_safe_limit for 2^40 more writes unless `revision` is that close already.
 Revision bumped_revision(Revision revision, const BumpRevision& bump);
 
-// What an entry's payload says.
+// The decoded payload of a Raft log entry.
 using Command = std::variant<Noop,
                              Put,
                              Delete,
@@ -128,53 +145,65 @@ using Command = std::variant<Noop,
                              LeaseCheckpoint,
                              BumpRevision>;
 
-// The encoding is part of the storage and wire formats. The first byte is the CommandKind. A guard
-// is a prefix, which all functions below skip.
+// Returns the log entry payload for `command`, which starts with a CommandKind byte. If `guard` is
+// given, it is encoded as a prefix before that byte. The encoding is part of the storage and wire
+// formats.
 std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard = {});
-// Returns the guard of a readable payload, if it has one.
+// Returns the AuthGuard that prefixes an encoded command, or nullopt if there is none. Requires:
+// is_decodable(payload).
 std::optional<AuthGuard> guard_of(std::string_view payload);
-// Returns the payload after its guard, or an empty string if the guard's length is malformed.
+// Returns an encoded command without its AuthGuard prefix: the whole payload if it has no guard, or
+// an empty string if the guard's length is malformed.
 std::string_view without_guard(std::string_view payload);
-// In a session or not; null: it is another command.
+// Returns the transaction in `command`, whether or not it is wrapped in a SessionWrite. Returns
+// null if the command is not a transaction.
 const Txn* find_txn(const Command& command);
-// Of the write alone, as if it were in no session: what a repeated one must be equal to.
+// Returns a hash of the wrapped write, without the session key, the stamp and Txn::new_lease_id.
+// Sessions compares it to distinguish a retry from a different write with the same sequence number.
 Digest digest_of_write(const SessionWrite& command);
-// Nothing for bytes that no version of this program has written.
+// Decodes a log entry payload, skipping its AuthGuard. Returns nullopt if the command or the guard
+// is malformed or of an unknown kind.
 std::optional<Command> decode_command(std::string_view payload);
-// Whether decode_command() would take it, without a copy.
+// Returns true if decode_command() would accept `payload`. Puts and deletes are checked without
+// copying their keys and values.
 bool is_decodable(std::string_view payload);
-// Appends what it writes to keys, without a copy. Of a payload that decode_command() has taken.
+// Appends the puts and deletes of an encoded Put or Delete to `writes`, with `revision` and without
+// metadata. The results point into `payload`. Appends nothing for other commands, including
+// transactions. Requires: is_decodable(payload).
 void append_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes);
-// Returns true if the payload is an InSession. Does not decode it.
+// Returns true if `payload` is tagged as a SessionWrite. Does not decode or validate the command.
 bool is_session_write(std::string_view payload);
-// Returns true for the commands that read_writes() cannot handle, other than a configuration.
+// Returns true if applying `payload` requires decode_command(): it is a transaction, a compaction,
+// a lease checkpoint or a revision bump. The other commands can be applied with for_each_write().
 bool needs_decoding(std::string_view payload);
 
-// The first byte of a payload.
+// The tag byte that starts an encoded command. The values are part of the storage and wire formats.
 enum class CommandKind : std::uint8_t {
   noop = noop_entry_tag,
   put = 1,
   del = 2,
   configuration = configuration_entry_tag,
-  in_session = 4,
+  in_session = 4,  // A SessionWrite of a Put or a Delete.
   compact_history = 5,
   txn = 6,
-  txn_in_session = 7,
+  txn_in_session = 7,  // A SessionWrite of a Txn.
   lease_checkpoint = 8,
   bump_revision = 9,
-  guarded = 10,
+  guarded = 10,  // An AuthGuard, followed by the command that it guards.
 };
 
-// What a payload does to keys, in its order: `put(key, value)` and `erase(key)` are called with
-// texts of the payload. False if no version of this program has written it, which may show only
-// behind the last call. A configuration is not looked into; what a transaction writes, its payload
-// does not say.
+// Calls `on_put(key, value)` or `on_delete(key)` for each write of an encoded Put or Delete, in
+// order, with views into `payload`. The command may have a guard and may be in a SessionWrite. A
+// no-op or a configuration causes no calls, and a configuration is not validated.
+//
+// Returns false if the payload is malformed, possibly after some calls, or if it is a command for
+// which needs_decoding() is true.
 template <class OnPut, class OnDelete>
 bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) {
   ByteReader in(without_guard(payload));
   auto kind = static_cast<CommandKind>(in.byte());
   if (kind == CommandKind::in_session) {
-    in.text();  // the client
+    in.text();  // Skip the session key and the stamp.
     in.varint();
     in.signed_varint();
     in.signed_varint();

@@ -10,11 +10,11 @@ namespace graftd::kv {
 namespace {
 
 constexpr std::uint64_t page_bits = 1 << 13;
-constexpr std::uint64_t pages_max = 1 << 10;  // of a generation
+constexpr std::uint64_t pages_max = 1 << 10;  // Per generation.
 
 std::uint64_t page_number_of(Digest name) { return name.value >> 54; }
 
-// Two independent parts make as many positions as are wanted (Kirsch and Mitzenmacher 2006).
+// Derives four bit positions from two independent parts of the hash (Kirsch and Mitzenmacher 2006).
 std::array<std::uint64_t, 4> bit_positions(Digest name) {
   const std::uint64_t first = name.value & 0xffffffU;
   const std::uint64_t step = (name.value >> 24 & 0xffffffU) | 1;
@@ -90,7 +90,7 @@ void ExpiredSessionFilter::add(Digest name, std::int64_t time_us, std::int64_t t
   ++counters_.name_count;
 }
 
-// The younger one becomes the older one, and that is dropped. Generation 0 has none before it.
+// Drops the older generation, if there is one, and makes the current generation the older one.
 void ExpiredSessionFilter::begin_generation(std::int64_t time_us) {
   while (!pages_.empty() && pages_.begin()->first.generation < counters_.generation) {
     const auto& [key, page] = *pages_.begin();
@@ -161,7 +161,7 @@ std::optional<ExpiredSessionFilter::Page> ExpiredSessionFilter::decode_page(
   for (; words > 0; --words) {
     const std::uint64_t word = in.fixed64();
     if (word == 0) {
-      return std::nullopt;  // or the bytes are at their end
+      return std::nullopt;  // Stored words are never 0; a truncated input also reads as 0.
     }
     page.words.push_back(word);
   }
@@ -178,7 +178,7 @@ bool ExpiredSessionFilter::load(PageKey key, std::string_view bytes) {
   }
   const std::uint64_t digest = page->digest(key);
   const std::size_t old_size = pages_.size();
-  pages_.emplace_hint(pages_.end(), key, std::move(*page));  // sent in their order
+  pages_.emplace_hint(pages_.end(), key, std::move(*page));  // Pages are sent in order.
   const bool inserted = pages_.size() > old_size;
   digest_ += inserted ? digest : 0;
   return inserted;

@@ -14,59 +14,74 @@
 
 namespace graftd::kv {
 
-// Names that must not be used again, in a bounded place: a Bloom filter. A name that was added is
-// found until it is dropped. One in forty that was not added is found, too, for each generation
-// that is as full as it should get, and more of them beyond it. Two generations: the older one is
-// dropped when the younger one is full and has been in use for long enough, never before.
+// A Bloom filter of the client names whose sessions have expired. It lets Sessions reject those
+// names using bounded memory. A name that was added is always found until its generation is
+// dropped. A name that was not added is a false positive with a probability of about 1 in 40 for
+// each generation that is at capacity, and more beyond that.
 //
-// It is stored and sent page by page, and all bits of a name are in one page: so a name that is
-// added changes one page, and the error rate is hardly worse than if they were anywhere.
+// There are two generations. The older one is dropped only when the current one is full and has
+// also been in use for longer than the session TTL.
+//
+// The filter is saved and sent in pages, and all bits of a name are in one page. Adding a name
+// therefore changes a single page, at almost no cost in accuracy.
 class ExpiredSessionFilter {
  public:
-  // Of one generation, for one in forty: 1 MiB of bits, four of them for each name.
+  // The number of names at which a generation is full. With 1 MiB of bits and four bits per name,
+  // the false positive rate is then about 1 in 40.
   static constexpr std::uint64_t generation_capacity = std::uint64_t{1} << 20;
 
-  // Generations are counted, so that a page keeps its name when its generation is not the younger
-  // one any more.
+  // Identifies one page of the filter. Generations are numbered consecutively, so a page keeps its
+  // key when a new generation begins.
   struct PageKey {
     std::uint64_t generation = 0;
-    std::uint64_t number = 0;
+    std::uint64_t number = 0;  // The page's number within its generation, from 0 to 1023.
     auto operator<=>(const PageKey&) const = default;
   };
 
-  // What there is besides pages, of the younger generation.
+  // The filter's state apart from its pages. All fields describe the current generation.
   struct Counters {
     std::uint64_t generation = 0;
-    std::uint64_t name_count = 0;
-    std::int64_t started_us = 0;
+    std::uint64_t name_count = 0;  // The number of names added to this generation.
+    std::int64_t started_us = 0;   // When its first name was added, on the session clock.
     bool operator==(const Counters&) const = default;
   };
 
+  // Adds the hash of a client name. `time_us` is the current time on the session clock. First
+  // starts a new generation, dropping the older one, if the current one is full and is older than
+  // `ttl_us`, the session TTL.
   void add(Digest name, std::int64_t time_us, std::int64_t ttl_us);
+  // Returns true if the hash of a client name may have been added to either generation. False
+  // positives are possible, but false negatives are not.
   bool may_contain(Digest name) const;
 
-  // Of the bits in all pages: a sum, so that a name costs what it changes.
+  // Returns a hash of the bits in all pages. It is a sum over the set bits, so add() updates it
+  // incrementally.
   Digest digest() const { return {digest_}; }
 
-  // ---- for snapshots ----
+  // ---- Snapshots ----
 
+  // Returns the counters of the current generation, which a snapshot stores along with the pages.
   const Counters& counters() const { return counters_; }
 
+  // Returns the keys of all pages that have a bit set, in ascending order.
   std::vector<PageKey> pages() const;
-  // Nothing for one that is not there, or not any more.
+  // Returns the encoded page, or nullopt if the page has no bit set or was dropped.
   std::optional<std::string> encode_page(PageKey key) const;
-  // Those that add() has changed or dropped since the last call: some thousand at most.
+  // Returns the keys of the pages that add() has changed or dropped since the previous call, and
+  // resets that set. There are at most a few thousand.
   std::set<PageKey> drain_changes();
 
-  // A filter is put together again from its pages and counters; no change. False: these bytes are
-  // no page, or it is there already.
+  // Restores one page from a snapshot, without marking it as changed. Returns false if `bytes` is
+  // not a valid page or the page is already loaded.
   bool load(PageKey key, std::string_view bytes);
-  // What such a page adds to digest(). Nothing: these bytes are no page.
+  // Returns the amount that an encoded page contributes to digest(), or nullopt if `bytes` is not a
+  // valid page.
   static std::optional<Digest> digest_of_page(PageKey key, std::string_view bytes);
 
+  // Restores the counters of the current generation from a snapshot.
   void load(const Counters& counters) { counters_ = counters; }
 
-  // Whatever was noted as changed.
+  // Compares the pages and counters. Ignores which pages are marked as changed.
   bool operator==(const ExpiredSessionFilter& other) const {
     return pages_ == other.pages_ && counters_ == other.counters_;
   }
@@ -74,19 +89,19 @@ class ExpiredSessionFilter {
  private:
   static constexpr std::uint64_t page_words = 128;
 
-  // Only the words with a bit are kept, so that a filter with few names is small.
+  // A sparse bitmap that stores only its nonzero words, so that a filter with few names is small.
   struct Page {
-    std::array<std::uint64_t, page_words / 64> used{};  // which words have a bit
-    std::vector<std::uint64_t> words;                   // these, in their order
+    std::array<std::uint64_t, page_words / 64> used{};  // One bit per word, set if it is nonzero.
+    std::vector<std::uint64_t> words;                   // The nonzero words, in order.
     bool operator==(const Page&) const = default;
 
     bool has_word(std::uint64_t word) const { return (used[word / 64] >> (word % 64) & 1) != 0; }
 
     bool contains(std::uint64_t bit) const;
-    // Whether it was not there yet.
+    // Sets the bit. Returns true if it was not set before.
     bool set(std::uint64_t bit);
 
-    // How many of its words come before this one.
+    // Returns the number of nonzero words before `word`, which is its index in `words`.
     std::size_t rank_of(std::uint64_t word) const;
     std::uint64_t digest(PageKey key) const;
   };
@@ -95,7 +110,7 @@ class ExpiredSessionFilter {
   bool may_contain(std::uint64_t generation, Digest name) const;
   void begin_generation(std::int64_t time_us);
 
-  std::map<PageKey, Page> pages_;  // those with a bit
+  std::map<PageKey, Page> pages_;  // Only pages with at least one bit set.
   Counters counters_;
   std::uint64_t digest_ = 0;
   std::set<PageKey> changed_;

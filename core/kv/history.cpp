@@ -55,7 +55,7 @@ KeyChange read_change(ByteReader& in) {
 }  // namespace
 
 void History::add(KeyChange change) {
-  ensure(change.revision > compacted_, "what is compacted does not change");
+  ensure(change.revision > compacted_, "a new change is newer than the compacted revision");
   if (changes_.empty() || changes_.back().revision != change.revision) {
     next_order_ = 0;
   }
@@ -68,7 +68,7 @@ void History::add(KeyChange change) {
   ByteWriter out(open_page_);
   write_change(out, change);
   const bool is_full = open_page_.size() >= page_bytes;
-  ensure(insert(std::move(change)), "a key changed when it says that it did");
+  ensure(insert(std::move(change)), "the history contains the key's previous change");
   if (is_full) {
     close_page();
   }
@@ -111,7 +111,8 @@ void History::end_revision() {
   }
 }
 
-// Each revision has one change at least, which leaves few places where most of them have just one.
+// Every revision has at least one change, which bounds the search from both ends. The range is
+// small when most revisions have exactly one.
 std::size_t History::index_of(Revision revision, std::string_view key) const {
   if (changes_.empty() || revision > changes_.back().revision) {
     return changes_.size();
@@ -230,7 +231,7 @@ std::optional<std::vector<std::size_t>> History::changes_of(std::string_view key
 const VersionedValue* History::find(std::string_view key,
                                     const VersionedValue* current,
                                     Revision revision) const {
-  ensure(revision >= compacted_, "what is compacted is not read");
+  ensure(revision >= compacted_, "a read does not go back before the compacted revision");
   const Revision last = last_change_revision(key, current);
   if (last <= revision) {
     return current;
@@ -321,7 +322,8 @@ bool History::load_page(std::uint64_t number, std::string_view bytes) {
 
 bool History::finish_loading(Revision compacted, Revision latest) {
   compacted_ = retained_ = compacted;
-  Revision last = std::max(compacted, Revision{1});  // neither need have changes
+  // Neither of these revisions needs to have changes.
+  Revision last = std::max(compacted, Revision{1});
   for (auto& [number, changes] : std::exchange(loading_, {})) {
     pages_.push_back({.number = number, .last = changes.back().revision});
     last_page_number_ = number;

@@ -15,153 +15,188 @@
 
 namespace graftd::kv {
 
-// What one write made of one key.
+// A put or delete of one key at one revision, as stored in the MVCC history. The changes of a key
+// form a doubly linked list through their revisions.
 struct KeyChange {
   std::string key;
   Revision revision;
-  Revision previous_revision;  // when this key changed before, as far as it is known; else 0
-  Revision next_revision;      // when it changed next; 0: it is now as this change left it
-  std::optional<VersionedValue> old_value;  // nothing: it was not there
-  bool deleted = false;
-  std::uint32_t order = 0;  // position among the changes of its revision, in operation order
+  Revision previous_revision;  // The key's previous change, or 0 if none is known.
+  Revision next_revision;      // The key's next change in a later revision, or 0 if there is none.
+  std::optional<VersionedValue> old_value;  // The replaced value; nullopt if the key did not exist.
+  bool deleted = false;                     // True for a delete, false for a put.
+  std::uint32_t order = 0;  // The position within its revision, in the order of the operations.
   bool operator==(const KeyChange&) const = default;
 };
 
-// What the keys of a store were, back to the compacted revision. It is part of the replicated
-// state: the same on every server, also after a restart or an installed snapshot.
+// The MVCC history: the changes to all keys since the compacted revision. It serves watches and
+// reads at past revisions. It is replicated state, identical on every member, and survives restarts
+// and snapshot installation.
 //
-// Each change holds what its key was before it. So an overwritten value moves here and is copied
-// nowhere; what a key was at a revision is what the first change after that says, or else what the
-// key is now; and to compact is to drop the oldest changes.
+// The history is an undo log. Each change stores the value that it replaced, so an overwritten
+// value is moved here, and current values stay in the KeyMap. The value of a key at revision R is
+// the old_value of its first change after R, or its current value if there is no such change.
 //
-// Compaction has two steps. compact() moves the replicated boundary. discard_compacted() later
-// frees the memory, at a time that each member chooses for itself, so that a watch or a snapshot
-// transfer that is under way can finish. The changes of the compacted revision itself are kept,
-// because a watch may start there.
+// Compaction drops the oldest changes in two steps. compact() moves the replicated boundary.
+// discard_compacted() frees the memory later, at a time that each member chooses, so that a watch
+// or a snapshot transfer in progress can finish. The changes of the compacted revision itself are
+// kept, because a watch may start there.
+//
+// Returned pointers and indexes are valid until the history or the KeyMap is modified. Not
+// thread-safe.
 class History {
  public:
-  // Appends a change. Revisions must not decrease. Fills in `previous` and `order`.
+  // Appends `change`, links it to the key's previous change, and sets its previous_revision and
+  // order. Requires: revisions are added in order and are newer than compacted().
   void add(KeyChange change);
-  // Must be called after the changes of a revision were added and before any of them is looked up.
+  // Sorts the changes of the newest revision by key. Call it after adding the changes of a
+  // revision, before any lookup.
   void end_revision();
 
-  // The oldest revision that a new read or watch may name; 0 if there was no compaction.
+  // Returns the oldest revision at which a new read or watch may start, or 0 if the history was
+  // never compacted.
   Revision compacted() const { return compacted_; }
 
-  // The oldest revision whose changes are all still in memory. Never above compacted().
+  // Returns the oldest revision whose changes are guaranteed to be still in memory. It is never
+  // greater than compacted(), and unlike compacted() it may differ between members.
   Revision retained() const { return retained_; }
 
+  // Advances compacted() to `to`, if that is newer. Frees no memory; discard_compacted() does that.
   void compact(Revision to) { compacted_ = std::max(compacted_, to); }
 
-  // Frees up to dropped_at_once_max changes that are older than both compacted() and `keep_from`.
-  // Returns true if no change older than compacted() is left.
+  // The maximum number of changes that one call of discard_compacted() frees, so that compaction
+  // does not stall the replica.
   static constexpr std::size_t discard_batch_max = 2000;
+  // Advances retained() to the lesser of compacted() and `keep_from`, and frees up to
+  // discard_batch_max older changes. `keep_from` is the oldest revision that a watch or a snapshot
+  // transfer still needs. Returns true if no change older than compacted() is left.
   bool discard_compacted(Revision keep_from = {json_safe_limit});
-  // Discards all changes and continues after `revision`, which has no changes and is compacted.
+  // Discards all changes and makes `revision` the compacted revision. Used when BumpRevision moves
+  // the store to `revision`, which has no changes of its own.
   void restart_at(Revision revision);
-  // Returns the revision of the change that follows the first `changes`, or of the last change.
+  // Returns the revision of the change that follows the oldest `changes` changes, or of the last
+  // change if there are not that many. Returns compacted() if the history is empty.
   Revision revision_after(std::size_t changes) const;
 
-  // In memory, near enough for limits.
+  // Returns the estimated memory use, including compacted changes that are not freed yet.
   std::uint64_t bytes() const { return bytes_; }
 
+  // Returns the number of changes, including compacted ones that are not freed yet.
   std::size_t size() const { return changes_.size(); }
 
-  // Sorted by revision, key and order. Every revision in between has at least one change.
+  // Returns all changes in memory, sorted by revision, then key, then order. Every revision between
+  // the first and the last has at least one change.
   const std::deque<KeyChange>& changes() const { return changes_; }
 
-  // Returns the position in changes() of the first change at or after this revision.
+  // Returns the index in changes() of the first change at or after `revision`, or size() if there
+  // is none.
   std::size_t index_of(Revision revision) const { return index_of(revision, ""); }
 
-  // Returns the key as the change at `place` left it, or null if that change deleted it. `now` is
-  // the key's current version, or null.
+  // Returns the value that changes()[index] wrote, or null if that change is a delete. `current` is
+  // the key's entry in the KeyMap, or null if the key does not exist now.
   const VersionedValue* value_after(std::size_t index, const VersionedValue* current) const;
-  // What a key was at a revision that is not compacted; `now` is what it is. Null: not there.
+  // Returns the value of `key` at `revision`, or null if the key did not exist then. `current` is
+  // the key's entry in the KeyMap, or null if the key does not exist now. Requires: `revision` >=
+  // compacted().
   const VersionedValue* find(std::string_view key,
                              const VersionedValue* current,
                              Revision revision) const;
 
-  // Returns the positions of one key's changes from revision `from` on, oldest first, in time that
-  // does not depend on other keys. Returns nullopt if there are too many. Requires from >=
-  // retained().
+  // Returns the indexes in changes() of the changes to `key` at or after `from`, oldest first,
+  // without scanning other keys. Returns nullopt if there are more than about 1,000. `current` is
+  // the key's entry in the KeyMap, or null. Requires: `from` >= retained() and `from` > 0.
   std::optional<std::vector<std::size_t>> changes_of(std::string_view key,
                                                      const VersionedValue* current,
                                                      Revision from) const;
 
-  // Keys that are gone, and when they went, as far as that is not compacted.
+  // Returns the keys that are currently deleted, each with the revision of its deletion. A
+  // tombstone is removed when the key is put again or the deletion is compacted and freed.
   const std::map<std::string, Revision, std::less<>>& tombstones() const { return tombstones_; }
 
-  // Whatever is yet to be dropped.
+  // Compares the compacted revisions and the changes from there on. Ignores older changes that are
+  // waiting to be freed.
   bool operator==(const History& other) const;
 
-  // ---- for snapshots ----
-  //
-  // Outside it is a number of pages: changes behind each other, as bytes. They are read in the
-  // order of their numbers.
+  // ---- Snapshots ----
 
+  // A sequence of encoded changes: the unit in which the history is saved and sent to followers.
   struct Page {
-    std::uint64_t number = 0;
+    std::uint64_t number = 0;  // Starts at 1. Later pages hold later changes.
     std::string bytes;
   };
 
+  // The target size of a history page. A page is closed once it reaches this size, so its last
+  // change can make it larger.
   static constexpr std::size_t page_bytes = std::size_t{16} << 10;
 
-  // The pages since the last call, and the numbers of those that are compacted since.
+  // The page writes and deletions that bring the history in the saved snapshot up to date.
   struct Unsaved {
-    std::vector<Page> pages;
-    std::vector<std::uint64_t> compacted;
+    std::vector<Page> pages;               // New pages to write.
+    std::vector<std::uint64_t> compacted;  // The numbers of fully compacted pages, to delete.
   };
 
+  // Closes the open page and returns the pages that were added or fully compacted since the
+  // previous call. Call it when saving a snapshot.
   Unsaved drain_unsaved();
 
-  // The next changes up to this revision, as many as make a page, for a reader that has passed so
-  // many. The caller must retain the changes that it has yet to read. Nothing: there are no more.
+  // A cursor for encoding the history page by page while a snapshot is sent to a follower. Create
+  // it with open_reader() and advance it with read_page().
   struct Reader {
-    std::uint64_t position = 0;  // of all that there ever were
-    Revision up_to;
-    std::uint64_t pages = 0;
+    std::uint64_t position = 0;  // The next change, counted from the first ever held.
+    Revision up_to;              // The last revision to read, inclusive.
+    std::uint64_t pages = 0;     // The number of pages read so far.
   };
 
+  // Returns a cursor for read_page() over the changes from compacted() through `up_to`. The caller
+  // must keep unread changes from being freed; see revision_needed_by().
   Reader open_reader(Revision up_to) const {
     return {discarded_count_ + index_of(compacted_), up_to, 0};
   }
 
-  // Returns the revision that must be retained for this reader, or nullopt if changes that it had
-  // not read were discarded.
+  // Returns the oldest revision that `reader` has not finished reading, which discard_compacted()
+  // must keep. The result is greater than reader.up_to if the reader is done. Returns nullopt if
+  // unread changes were already freed.
   std::optional<Revision> revision_needed_by(const Reader& reader) const;
 
+  // Encodes the next page of changes and advances `reader`, or returns nullopt at the end. The page
+  // numbers are independent of those of the saved pages. Requires: no unread change was freed.
   std::optional<Page> read_page(Reader& reader) const;
 
-  // The state on the disk was replaced by an earlier one, which has these pages and ends there.
+  // Call after a snapshot that is older than this history has replaced the one on disk. `saved` is
+  // that snapshot's history and `latest` its revision. Adopts its page list and marks all later
+  // changes as unsaved. The changes in memory stay as they are.
   void rebase_on(const History& saved, Revision latest);
 
-  // Drops some of a history that nobody needs any more: all at once would take too long. True when
-  // none are left.
+  // Frees up to `changes` changes, so that a large obsolete history can be destroyed in steps
+  // without stalling the replica. Returns true if none remain. Afterward the history must not be
+  // read or added to.
   bool discard_batch(std::size_t changes);
 
-  // A page of a history that is put together again, in any order. False: read() has not made it.
+  // Decodes one page of a snapshot and holds it for finish_loading(). Pages may arrive in any
+  // order. Returns false if the page is empty or malformed, or if `number` was already loaded.
   bool load_page(std::uint64_t number, std::string_view bytes);
-  // They are all there, and go from here to there: the proof that none is missing. What is older is
-  // left over. False: some are missing, or do not fit.
+  // Builds the history from the pages passed to load_page(), ignoring changes before `compacted`.
+  // Returns false unless they cover every revision after `compacted`, end at `latest` and link up
+  // for each key; the history is then unusable. Requires: the history is empty.
   bool finish_loading(Revision compacted, Revision latest);
 
  private:
-  // Where saved pages end, so that they can go when all in them is compacted.
+  // A page can be deleted from disk once its last revision is older than the compacted revision.
   struct SavedPage {
     std::uint64_t number = 0;
     Revision last;
   };
 
-  // False: it does not fit to what is there.
+  // Appends and links `change`. Returns false if the key's previous change should be in memory but
+  // is not.
   bool insert(KeyChange change);
-  // The first one that is not before this key at this revision; their number if all are.
+  // Returns the index of the first change at or after (revision, key), or size() if there is none.
   std::size_t index_of(Revision revision, std::string_view key) const;
-  // The position of the first change of this key at this revision, which must exist.
+  // Returns the index of the first change of `key` at `revision`. Requires: that change exists.
   std::size_t find_change(std::string_view key, Revision revision) const;
-  // Whether the change after `place` is of the same key and revision. Nested transactions allow
-  // that.
+  // Returns true if the change after `index` has the same key and revision, which nested
+  // transactions can cause.
   bool has_repeat_change(std::size_t index) const;
-  // 0: it never changed, as far as that is known.
+  // Returns the revision of the key's latest put or delete, or 0 if none is known.
   Revision last_change_revision(std::string_view key, const VersionedValue* current) const;
   void close_page();
 
@@ -171,13 +206,13 @@ class History {
   Revision retained_;
   std::uint32_t next_order_ = 0;
   std::uint64_t bytes_ = 0;
-  std::uint64_t discarded_count_ = 0;  // of all that there ever were
+  std::uint64_t discarded_count_ = 0;  // The total number of changes freed so far.
 
-  std::string open_page_;
+  std::string open_page_;  // Encoded changes that are not in a closed page yet.
   std::vector<Page> unsaved_;
-  std::deque<SavedPage> pages_;  // those that are or will be saved, the oldest first
+  std::deque<SavedPage> pages_;  // Closed pages, saved or not, oldest first.
   std::uint64_t last_page_number_ = 0;
-  std::map<std::uint64_t, std::vector<KeyChange>> loading_;
+  std::map<std::uint64_t, std::vector<KeyChange>> loading_;  // Loaded pages, by number.
 };
 
 }  // namespace graftd::kv

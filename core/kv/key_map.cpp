@@ -30,7 +30,8 @@ std::uint16_t fingerprint_of(std::string_view key) {
 
 std::ptrdiff_t to_offset(std::size_t index) { return static_cast<std::ptrdiff_t>(index); }
 
-// In the order of the keys, as far as eight bytes behind the first `skipped` tell.
+// Returns the eight bytes of `key` after its first `prefix_size` bytes, padded with zeros, as an
+// integer that sorts like those bytes.
 std::uint64_t abbreviate(std::string_view key, std::size_t prefix_size) {
   char bytes[8] = {};
   const std::string_view suffix = key.substr(std::min(prefix_size, key.size()), sizeof bytes);
@@ -53,7 +54,7 @@ void append(std::vector<T>& to, std::vector<T>& from) {
 
 }  // namespace
 
-// ---- a leaf ----
+// ---- Leaves ----
 
 std::size_t KeyMap::Leaf::find(std::string_view key, std::uint16_t fingerprint) const {
   for (auto pos = fingerprints.begin();; ++pos) {
@@ -85,7 +86,7 @@ void KeyMap::Leaf::append(Leaf next) {
   kv::append(items, next.items);
 }
 
-// ---- the tree ----
+// ---- Lookup, insertion and removal ----
 
 std::size_t KeyMap::find_leaf(std::string_view key) const {
   if (leaves_.size() < 2) {
@@ -129,8 +130,9 @@ std::pair<VersionedValue&, bool> KeyMap::find_or_insert(std::string_view key) {
   return {leaves_[leaf].insert(key, fingerprint), true};
 }
 
-// So that there is room for the key in the leaf it returns. Where keys come in order, as those of a
-// snapshot do, the last leaf stays full and the key opens the next one.
+// Splits the leaf `full` and returns the index of the leaf in which `key` belongs. A key after the
+// last one starts a new leaf instead, so that keys inserted in order, as from a snapshot, leave the
+// leaves full.
 std::size_t KeyMap::split(std::size_t full, std::string_view key) {
   const std::size_t next = full + 1;
   if (next == leaves_.size() && leaves_[full].items.back().key < key) {
@@ -143,6 +145,7 @@ std::size_t KeyMap::split(std::size_t full, std::string_view key) {
   return key < separators_[next] ? full : next;
 }
 
+// Inserts a leaf into the directory. Recomputes all abbreviations if the common prefix shrinks.
 void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
   leaves_.insert(leaves_.begin() + to_offset(index), std::move(leaf));
   separators_.insert(separators_.begin() + to_offset(index), std::move(separator));
@@ -178,11 +181,12 @@ std::optional<VersionedValue> KeyMap::extract(std::string_view key) {
 }
 
 void KeyMap::erase_last() {
-  ensure(size_ > 0, "only what is there is erased");
+  ensure(size_ > 0, "erase_last() is called only on a non-empty map");
   erase(leaves_.size() - 1, leaves_.back().items.size() - 1);
 }
 
-// Whatever is erased, two neighbours hold more than a quarter of a leaf.
+// Removes an item, and merges its leaf with a neighbor if the two together fill at most a quarter
+// of a leaf.
 void KeyMap::erase(std::size_t leaf, std::size_t index) {
   --size_;
   leaves_[leaf].erase(index);
@@ -207,13 +211,13 @@ void KeyMap::merge_with_next(std::size_t leaf) {
 
 void KeyMap::remove_leaf(std::size_t leaf) {
   leaves_.erase(leaves_.begin() + to_offset(leaf));
-  // The second leaf becomes the first: it keeps the empty name.
+  // If the first leaf is removed, the second one inherits its empty separator.
   const std::size_t separator_index = leaf == 0 && !leaves_.empty() ? 1 : leaf;
   separators_.erase(separators_.begin() + to_offset(separator_index));
   abbreviations_.erase(abbreviations_.begin() + to_offset(separator_index));
 }
 
-// ---- places ----
+// ---- Cursors ----
 
 KeyMap::Cursor KeyMap::upper_bound(std::string_view key) const {
   const std::size_t leaf = find_leaf(key);

@@ -15,51 +15,62 @@ namespace graftd::kv {
 
 // A key's MVCC metadata besides its modification revision.
 struct KeyMetadata {
-  Revision create_revision;   // of the write that made the key
-  std::uint64_t version = 0;  // writes since then, that one included
-  LeaseId lease{};            // with which it goes
+  Revision create_revision;   // The revision of the put that created the key.
+  std::uint64_t version = 0;  // The number of puts since creation, starting at 1.
+  LeaseId lease{};            // The lease that the key is attached to, or 0.
   bool operator==(const KeyMetadata&) const = default;
 };
 
+// One version of a key: its value and its MVCC metadata.
 struct VersionedValue {
   std::string value;
-  Revision mod_revision;  // of the last write
+  Revision mod_revision;  // The revision of the put that wrote this value.
   KeyMetadata metadata{};
   bool operator==(const VersionedValue&) const = default;
 };
 
+// Encodes a key's create revision, version and lease ID as three varints.
 void write_key_metadata(ByteWriter& out, const KeyMetadata& metadata);
+// Decodes metadata written by write_key_metadata(). Malformed input fails the reader.
 KeyMetadata read_key_metadata(ByteReader& in);
 
-// A key and all that is known of it, outside a map.
+// A key with its value and MVCC metadata, as returned by range reads and stored in backups and
+// snapshot chunks.
 struct KeyValue {
   std::string key;
   VersionedValue versioned;
   bool operator==(const KeyValue&) const = default;
 };
 
-// The keys in order, each with its version, in leaves. A map of a million single keys follows
-// twenty pointers into cold memory to find one. Here a directory, a hundredth as large and mostly
-// warm, names the one leaf that may hold the key; there 16 bits of a digest of each key, which lie
-// side by side, name the cell (the fingerprints of Oukid et al., FPTree, SIGMOD 2016). A new key
-// moves what is behind it in its leaf, and a leaf that is split what is behind it in the directory:
-// with a million keys that takes 50 us, once in a hundred new keys.
+// An ordered in-memory map from each existing key to its current VersionedValue. Keys are compared
+// as bytes. Any insertion or removal invalidates all cursors, pointers and references. Not
+// thread-safe.
+//
+// It is a two-level B+ tree, because a std::map of a million keys follows twenty pointers into cold
+// memory for one lookup. A sorted directory, a hundredth of the size and mostly in cache, selects
+// the one leaf that can hold a key. The leaf finds the item by scanning a contiguous array of
+// 16-bit key hashes (the fingerprints of Oukid et al., FPTree, SIGMOD 2016).
+//
+// An insertion shifts the later items of its leaf, and a leaf split shifts the later entries of the
+// directory. With a million keys a split takes 50 us and happens once per hundred new keys.
 class KeyMap {
  public:
+  // One entry of the map: a key and its current value.
   struct Item {
     std::string key;
     VersionedValue versioned;
   };
 
-  // What a leaf holds at most; a full one is split.
+  // The maximum number of keys in a leaf. Inserting into a full leaf splits it.
   static constexpr std::size_t leaf_capacity = 128;
 
-  // A place among the keys, good until the next change.
+  // A forward iterator over the map in key order. It is valid until a key is inserted or removed.
   class Cursor {
    public:
-    // Null behind the last key.
+    // Returns the entry at the cursor, or null if the cursor is past the last key.
     const Item* item() const;
 
+    // Moves to the next key. Requires: item() is not null.
     void advance();
 
    private:
@@ -73,44 +84,51 @@ class KeyMap {
     std::size_t index_;
   };
 
-  // Null if it is not there. What is found is good until the next change.
+  // Returns the value of `key`, or null if the key does not exist. The pointer is valid until a key
+  // is inserted or removed.
   const VersionedValue* find(std::string_view key) const;
 
-  // The version of a key, which is a new one if it was not there; and whether it is new.
+  // Returns a reference to the value of `key`, inserting a default value if the key does not exist.
+  // The bool is true if the key was inserted.
   std::pair<VersionedValue&, bool> find_or_insert(std::string_view key);
 
+  // Removes `key`. Returns false if it did not exist.
   bool erase(std::string_view key) { return extract(key).has_value(); }
 
-  // Erases it, and returns what it was.
+  // Removes `key` and returns its value, or nullopt if the key did not exist.
   std::optional<VersionedValue> extract(std::string_view key);
 
-  // The key that is erased at the least cost. There must be one.
+  // Removes the greatest key, which is the cheapest to remove. Requires: the map is not empty.
   void erase_last();
 
   std::uint64_t size() const { return size_; }
 
+  // Returns the number of leaves in the tree.
   std::size_t leaf_count() const { return leaves_.size(); }
 
+  // Returns a cursor at the smallest key, or end() if the map is empty.
   Cursor first() const { return {*this, 0, 0}; }
 
-  // The first one that is greater.
+  // Returns a cursor at the first key greater than `key`, or end() if there is none.
   Cursor upper_bound(std::string_view key) const;
 
-  // The first one that is not less.
+  // Returns a cursor at the first key that is not less than `key`, or end() if there is none.
   Cursor lower_bound(std::string_view key) const;
 
+  // Returns the cursor past the last key, whose item() is null.
   Cursor end() const { return {*this, leaves_.size(), 0}; }
 
-  // Keys from one place to another, in a time that goes with their leaves.
+  // Returns the number of keys in [from, to), or 0 if `to` is not after `from`. Takes time linear
+  // in the number of leaves between the cursors.
   std::uint64_t count(const Cursor& from, const Cursor& to) const;
 
  private:
-  // Cells in the order of their keys, and the fingerprints of these. Never empty.
+  // Items in key order, and the fingerprints of their keys at the same indexes. Never empty.
   struct Leaf {
     std::vector<std::uint16_t> fingerprints;
     std::vector<Item> items;
 
-    // The number of cells if it is not there.
+    // Returns the index of `key`, or items.size() if it is absent.
     std::size_t find(std::string_view key, std::uint16_t fingerprint) const;
     VersionedValue& insert(std::string_view key, std::uint16_t fingerprint);
     void erase(std::size_t index);
@@ -118,9 +136,9 @@ class KeyMap {
     void append(Leaf next);
   };
 
-  // Where `cells` goes on at `at`; its end is the beginning of the next leaf.
+  // Returns a cursor at `pos` in the leaf. The end of a leaf becomes the start of the next one.
   Cursor cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const;
-  // The number of leaves if there is none.
+  // Returns the index of the leaf that can hold `key`, or leaves_.size() if the map is empty.
   std::size_t find_leaf(std::string_view key) const;
   void add_leaf(std::size_t index, std::string separator, Leaf leaf);
   std::size_t split(std::size_t full, std::string_view key);
@@ -128,12 +146,12 @@ class KeyMap {
   void remove_leaf(std::size_t leaf);
   void merge_with_next(std::size_t leaf);
 
-  // The directory: the lowest key that each leaf may hold, which is the empty one for the first.
+  // The directory: the lowest key that each leaf may hold. The first separator is the empty string.
   std::vector<std::string> separators_;
-  // Eight bytes of each, behind those that all of them but the first share: they lie side by side,
-  // and are mostly enough to tell leaves apart.
+  // For each separator, the eight bytes after common_prefix_. They are contiguous and usually
+  // suffice to select a leaf without reading the separators.
   std::vector<std::uint64_t> abbreviations_;
-  std::string common_prefix_;
+  std::string common_prefix_;  // Shared by all separators but the first.
   std::vector<Leaf> leaves_;
   std::uint64_t size_ = 0;
 };

@@ -25,7 +25,7 @@ Duration read_lease_duration(ByteReader& in) {
   return Duration(us < 0 || us > std::int64_t{1} << 60 ? in.fail() : us);
 }
 
-// The clock is stored as a lease whose TTL is the time.
+// The lease clock is stored in this format too, with the time in the TTL field.
 std::string Leases::encode(const Lease& lease) {
   std::string bytes;
   ByteWriter out(bytes);
@@ -81,7 +81,8 @@ void Leases::apply(const LeaseCheckpoint& checkpoint) {
 
 void Leases::revoke(LeaseId id) {
   const auto found = leases_.find(id);
-  ensure(found != leases_.end() && found->second.keys.empty(), "the keys of a lease go first");
+  ensure(found != leases_.end() && found->second.keys.empty(),
+         "a revoked lease exists and has no keys left");
   update(id, [&] { leases_.erase(found); });
 }
 

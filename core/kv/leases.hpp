@@ -14,15 +14,16 @@
 
 namespace graftd::kv {
 
-// A lease and its keys, which are deleted in one revision when the lease ends. Only the leader
-// knows exactly how much time is left (core/replica/lease_countdown.hpp).
+// The replicated state of a lease. Its keys are deleted in one revision when the lease is revoked
+// or expires. Only the leader knows exactly how much time is left
+// (core/replica/lease_countdown.hpp).
 struct Lease {
-  Duration ttl;         // the TTL
-  Index grant_index{};  // the entry that granted it; 0 if it came from a backup
+  Duration ttl;         // The granted time to live.
+  Index grant_index{};  // The log entry that granted the lease; 0 if it came from a backup.
   // The expiry on the lease clock according to the last checkpoint. 0 means that there is no
   // checkpoint, so a new leader must assume that the lease has just been renewed.
   Duration deadline{};
-  std::set<std::string, std::less<>> keys{};
+  std::set<std::string, std::less<>> keys{};  // The keys attached to the lease.
   bool operator==(const Lease&) const = default;
 };
 
@@ -33,60 +34,76 @@ bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges);
 // that adding two of them could overflow.
 Duration read_lease_duration(ByteReader& in);
 
-// The leases of a store, part of the replicated state.
+// The leases of a store, which are part of the replicated state. This class only records them: the
+// leader counts down their TTLs (core/replica/lessor.hpp), and StateMachine deletes their keys. Not
+// thread-safe.
 class Leases {
  public:
+  // Returns all leases, by ID.
   const std::map<LeaseId, Lease>& all() const { return leases_; }
 
-  // Null: there is none.
+  // Returns the lease with this ID, or null if there is none.
   const Lease* find(LeaseId id) const;
 
-  // The lease clock as of the last checkpoint. It runs only while a leader is in contact with a
-  // quorum.
+  // Returns the lease clock as of the last checkpoint. Lease deadlines are measured on this clock,
+  // which runs only while a leader is in contact with a quorum.
   Duration clock() const { return clock_; }
 
+  // Creates a lease without keys. `grant_index` is the log entry that grants it, or 0 for a lease
+  // from a backup. Requires: `id` is not 0 and is not in use.
   void grant(LeaseId id, Duration ttl, Index grant_index = {});
-  // Ignores leases that do not exist.
+  // Advances the lease clock and stores the deadlines of a checkpoint. Skips leases that do not
+  // exist or were granted after checkpoint.as_of.
   void apply(const LeaseCheckpoint& checkpoint);
-  // Its keys must be gone.
+  // Removes a lease. Requires: the lease exists and all its keys have been detached.
   void revoke(LeaseId id);
 
-  // To a lease that is there, or to none.
+  // Adds `key` to the keys of lease `id`, which must exist. Does nothing if `id` is 0.
   void attach(LeaseId id, std::string_view key) {
     if (id != LeaseId{}) {
       leases_.at(id).keys.emplace(key);
     }
   }
 
+  // Removes `key` from the keys of lease `id`, which must exist. Does nothing if `id` is 0.
   void detach(LeaseId id, std::string_view key) {
     if (id != LeaseId{}) {
       leases_.at(id).keys.erase(std::string(key));
     }
   }
 
-  // Of the leases themselves; what is tied to them, the keys tell.
+  // Returns a hash of the leases and the lease clock. It omits attached keys, because the hash of
+  // each key covers its lease ID.
   Digest digest() const { return {digest_}; }
 
   bool operator==(const Leases& other) const {
     return leases_ == other.leases_ && clock_ == other.clock_;
   }
 
-  // ---- for snapshots: outside, each is a record, without its keys; the clock has ID 0 ----
+  // ---- Snapshots ----
 
+  // The snapshot record of one lease, or of the lease clock if `id` is 0. It omits the attached
+  // keys, which are rebuilt from the keys' metadata on load.
   struct SavedRecord {
     LeaseId id;
-    std::optional<std::string> bytes;  // nothing: it has ended
+    std::optional<std::string> bytes;  // nullopt if the record is to be deleted.
   };
 
-  // What has changed since the last call.
+  // Returns the lease records that were created, changed or deleted since the previous call, for an
+  // incremental snapshot.
   std::vector<SavedRecord> drain_changes();
+  // Returns the records of all leases, and of the lease clock unless it is 0, for a full snapshot.
   std::vector<SavedRecord> records() const;
-  // False: records() has not made it, or it is there already.
+  // Restores a lease, or the lease clock if `id` is 0, from its snapshot record. Returns false if
+  // the record is malformed or was already loaded.
   bool load(LeaseId id, std::string_view bytes);
-  // The state on the disk was replaced by an earlier one, which has these.
+  // Call after an older snapshot, whose leases are `saved`, has replaced the one on disk. Marks
+  // every lease of either set as changed, so that the next save rewrites or deletes its record.
   void rebase_on(const Leases& saved);
 
+  // Returns the snapshot record of `lease`: its TTL, grant index and deadline, but not its keys.
   static std::string encode(const Lease& lease);
+  // Returns the amount that the snapshot record `bytes` of lease `id` contributes to digest().
   static Digest digest_of(LeaseId id, std::string_view bytes);
 
  private:
@@ -97,7 +114,7 @@ class Leases {
 
   Duration clock_{};
   std::map<LeaseId, Lease> leases_;
-  std::set<LeaseId> changed_;
+  std::set<LeaseId> changed_;  // The records to return from the next drain_changes().
   std::uint64_t digest_ = 0;
 };
 

@@ -3,7 +3,7 @@
 #include "core/kv/request.hpp"
 #include "core/overloaded.hpp"
 
-// Outcomes as they travel from the leader to who forwarded a request.
+// The encoding of the response that the leader returns to a follower that forwarded a request.
 
 namespace graftd::kv {
 
@@ -101,63 +101,60 @@ void write_leases(ByteWriter& out, const LeasesResponse& response) {
 }  // namespace
 
 void write_response(ByteWriter& out, const Response& response) {
-  std::visit(overloaded{
-                 [&](const AppliedResponse& applied) {
-                   write_kind(out, ResponseKind::applied);
-                   out.varint(applied.index.value);
-                   out.varint(applied.revision.value);
-                 },
-                 [&](const GetResponse& get) {
-                   write_kind(out, ResponseKind::get);
-                   out.text(get.value);
-                   out.varint(get.mod_revision.value);
-                 },
-                 [&](const NotFound&) { write_kind(out, ResponseKind::not_found); },
-                 [&](const MembersResponse& members) {
-                   write_kind(out, ResponseKind::members);
-                   out.varint(members.members.size());
-                   for (const MemberStatus& status : members.members) {
-                     write_member_status(out, status);
-                   }
-                 },
-                 [&](const StatusResponse&) {
-                   ensure(false, "a status is asked of the server itself, never forwarded");
-                 },
-                 [&](const WatchResponse&) {
-                   ensure(false, "the server that is asked answers a watch, and forwards none");
-                 },
-                 [&](const Error& error) {
-                   write_kind(out, ResponseKind::error);
-                   out.byte(static_cast<std::uint8_t>(error.code));
-                   out.text(error.message);
-                 },
-                 [&](const UnknownOutcome& unknown) {
-                   write_kind(out, ResponseKind::unknown);
-                   out.text(unknown.message);
-                 },
-                 [&](const RangeResponse& range) {
-                   write_kind(out, ResponseKind::range);
-                   out.varint(range.revision.value);
-                   out.varint(range.current_revision.value);
-                   write_range_result(out, range.result);
-                 },
-                 [&](const TxnResponse& txn) {
-                   write_kind(out, ResponseKind::txn);
-                   out.varint(txn.index.value);
-                   out.varint(txn.revision.value);
-                   write_txn_result(out, txn.result);
-                 },
-                 [&](const KeepAliveResponse& keep_alive) {
-                   write_kind(out, ResponseKind::keep_alive);
-                   out.varint(keep_alive.lease.value);
-                   out.signed_varint(keep_alive.ttl.count());
-                 },
-                 [&](const LeasesResponse& leases) {
-                   write_kind(out, ResponseKind::leases);
-                   write_leases(out, leases);
-                 },
-             },
-             response);
+  std::visit(
+      overloaded{
+          [&](const AppliedResponse& applied) {
+            write_kind(out, ResponseKind::applied);
+            out.varint(applied.index.value);
+            out.varint(applied.revision.value);
+          },
+          [&](const GetResponse& get) {
+            write_kind(out, ResponseKind::get);
+            out.text(get.value);
+            out.varint(get.mod_revision.value);
+          },
+          [&](const NotFound&) { write_kind(out, ResponseKind::not_found); },
+          [&](const MembersResponse& members) {
+            write_kind(out, ResponseKind::members);
+            out.varint(members.members.size());
+            for (const MemberStatus& status : members.members) {
+              write_member_status(out, status);
+            }
+          },
+          [&](const StatusResponse&) { ensure(false, "a status response is never forwarded"); },
+          [&](const WatchResponse&) { ensure(false, "a watch response is never forwarded"); },
+          [&](const Error& error) {
+            write_kind(out, ResponseKind::error);
+            out.byte(static_cast<std::uint8_t>(error.code));
+            out.text(error.message);
+          },
+          [&](const UnknownOutcome& unknown) {
+            write_kind(out, ResponseKind::unknown);
+            out.text(unknown.message);
+          },
+          [&](const RangeResponse& range) {
+            write_kind(out, ResponseKind::range);
+            out.varint(range.revision.value);
+            out.varint(range.current_revision.value);
+            write_range_result(out, range.result);
+          },
+          [&](const TxnResponse& txn) {
+            write_kind(out, ResponseKind::txn);
+            out.varint(txn.index.value);
+            out.varint(txn.revision.value);
+            write_txn_result(out, txn.result);
+          },
+          [&](const KeepAliveResponse& keep_alive) {
+            write_kind(out, ResponseKind::keep_alive);
+            out.varint(keep_alive.lease.value);
+            out.signed_varint(keep_alive.ttl.count());
+          },
+          [&](const LeasesResponse& leases) {
+            write_kind(out, ResponseKind::leases);
+            write_leases(out, leases);
+          },
+      },
+      response);
 }
 
 Response read_response(ByteReader& in) {

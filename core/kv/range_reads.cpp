@@ -4,7 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-// How a store reads ranges, as they are and as they were, and what happened to them.
+// The StateMachine methods for range reads, at the current or a past revision, and for watch
+// events.
 
 namespace graftd::kv {
 
@@ -48,7 +49,7 @@ std::uint64_t StateMachine::count(const RangeOp& op) const {
                      op.range.to ? keys_.lower_bound(*op.range.to) : keys_.end());
 }
 
-// Each key that is there, until `visit` returns false.
+// Calls `visit(key, value)` for each current key in `range`, in order, until it returns false.
 template <class Visitor>
 void StateMachine::for_each_current(const KeyRange& range, Visitor visit) const {
   auto cursor = keys_.lower_bound(range.from);
@@ -58,10 +59,11 @@ void StateMachine::for_each_current(const KeyRange& range, Visitor visit) const 
   }
 }
 
-// The same of those that were there. Each is there now, or it is gone; or there was none since.
+// Calls `visit(key, value)` for each key that was in `range` at `revision`, in order, until it
+// returns false. Such a key either exists now or has a tombstone, so this merges those two lists.
 template <class Visitor>
 void StateMachine::for_each_at(const KeyRange& range, Revision revision, Visitor visit) const {
-  ensure(revision <= revision_, "a revision that is read exists");
+  ensure(revision <= revision_, "a read does not go beyond the current revision");
   auto cursor = keys_.lower_bound(range.from);
   auto tombstone = history_.tombstones().lower_bound(range.from);
   for (;;) {
@@ -107,7 +109,8 @@ std::uint64_t approximate_bytes(const WatchEvent& event) {
 
 }  // namespace
 
-// Most watches are of one key, while others are written all the time.
+// The fast path for a single key, which most watches have. It follows the key's own changes and
+// skips the writes to all other keys.
 std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& key,
                                                              Revision from,
                                                              bool prev_kv) const {
@@ -130,7 +133,7 @@ std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& 
 }
 
 WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool prev_kv) const {
-  constexpr std::size_t scanned_max = 20'000;  // a millisecond or two
+  constexpr std::size_t scanned_max = 20'000;  // Takes a millisecond or two.
   if (range == single_key_range(range.from)) {
     if (std::optional<WatchBatch> result = watch_events_for_key(range.from, from, prev_kv)) {
       return *std::move(result);
@@ -140,7 +143,7 @@ WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool
   const std::size_t begin = history_.index_of(from);
   WatchBatch result{.events = {}, .next_revision = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
-  std::vector<std::size_t> matches;  // within one revision
+  std::vector<std::size_t> matches;  // Indexes of the matching changes of one revision.
   for (std::size_t index = begin; index < changes.size();) {
     const Revision revision = changes[index].revision;
     if (bytes >= events_bytes_max || index - begin >= scanned_max) {

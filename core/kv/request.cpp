@@ -55,7 +55,7 @@ void write_put_request(ByteWriter& out, const PutRequest& put) {
   }
 }
 
-// A session key comes before the write that it names.
+// Reads a session key and the put, delete or transaction that follows it.
 Request read_request_in_session(ByteReader& in) {
   SessionKey key;
   key.client = in.text();
@@ -109,72 +109,69 @@ TransferRequest read_transfer(ByteReader& in) {
 }  // namespace
 
 void write_request(ByteWriter& out, const Request& request) {
-  std::visit(overloaded{
-                 [&](const GetRequest& get) {
-                   write_kind(out, RequestKind::get);
-                   out.text(get.key);
-                 },
-                 [&](const PutRequest& put) { write_put_request(out, put); },
-                 [&](const DeleteRequest& del) {
-                   write_session_key(out, del.session);
-                   write_kind(out, RequestKind::del);
-                   out.text(del.key);
-                 },
-                 [&](const JoinRequest& join) {
-                   write_kind(out, RequestKind::join);
-                   out.text(join.id.text);
-                   out.text(join.raft_address);
-                   out.text(join.http_address);
-                   out.varint(join.storage_id.value);
-                   out.boolean(join.stay_learner);
-                   out.boolean(join.add_only);
-                 },
-                 [&](const RemoveRequest& remove) {
-                   write_kind(out, RequestKind::remove);
-                   out.text(remove.id.text);
-                 },
-                 [&](const PromoteRequest& promote) {
-                   write_kind(out, RequestKind::promote);
-                   out.text(promote.id.text);
-                 },
-                 [&](const TransferRequest& transfer) {
-                   write_kind(out, RequestKind::transfer);
-                   out.boolean(transfer.to.has_value());
-                   if (transfer.to) {
-                     out.text(transfer.to->text);
-                   }
-                 },
-                 [&](const MembersRequest&) { write_kind(out, RequestKind::members); },
-                 [&](const StatusRequest&) {
-                   ensure(false, "a status is asked of the server itself, never forwarded");
-                 },
-                 [&](const WatchRequest&) {
-                   ensure(false, "the server that is asked answers a watch, and forwards none");
-                 },
-                 [&](const RangeRequest& range) {
-                   write_kind(out, RequestKind::range);
-                   write_range_op(out, {range.range, range.limit, range.revision, range.mode});
-                 },
-                 [&](const TxnRequest& txn) {
-                   write_session_key(out, txn.session);
-                   write_kind(out, RequestKind::txn);
-                   write_txn(out, txn.txn);
-                 },
-                 [&](const KeepAliveRequest& keep_alive) {
-                   write_kind(out, RequestKind::keep_alive);
-                   out.varint(keep_alive.lease.value);
-                 },
-                 [&](const LeasesRequest& leases) {
-                   write_kind(out, RequestKind::leases);
-                   out.varint(leases.lease.value);
-                 },
-                 [&](const CompactRequest& compact) {
-                   write_kind(out, RequestKind::compact);
-                   out.boolean(compact.revision.has_value());
-                   out.varint(compact.revision.value_or(Revision{}).value);
-                 },
-             },
-             request);
+  std::visit(
+      overloaded{
+          [&](const GetRequest& get) {
+            write_kind(out, RequestKind::get);
+            out.text(get.key);
+          },
+          [&](const PutRequest& put) { write_put_request(out, put); },
+          [&](const DeleteRequest& del) {
+            write_session_key(out, del.session);
+            write_kind(out, RequestKind::del);
+            out.text(del.key);
+          },
+          [&](const JoinRequest& join) {
+            write_kind(out, RequestKind::join);
+            out.text(join.id.text);
+            out.text(join.raft_address);
+            out.text(join.http_address);
+            out.varint(join.storage_id.value);
+            out.boolean(join.stay_learner);
+            out.boolean(join.add_only);
+          },
+          [&](const RemoveRequest& remove) {
+            write_kind(out, RequestKind::remove);
+            out.text(remove.id.text);
+          },
+          [&](const PromoteRequest& promote) {
+            write_kind(out, RequestKind::promote);
+            out.text(promote.id.text);
+          },
+          [&](const TransferRequest& transfer) {
+            write_kind(out, RequestKind::transfer);
+            out.boolean(transfer.to.has_value());
+            if (transfer.to) {
+              out.text(transfer.to->text);
+            }
+          },
+          [&](const MembersRequest&) { write_kind(out, RequestKind::members); },
+          [&](const StatusRequest&) { ensure(false, "a status request is never forwarded"); },
+          [&](const WatchRequest&) { ensure(false, "a watch request is never forwarded"); },
+          [&](const RangeRequest& range) {
+            write_kind(out, RequestKind::range);
+            write_range_op(out, {range.range, range.limit, range.revision, range.mode});
+          },
+          [&](const TxnRequest& txn) {
+            write_session_key(out, txn.session);
+            write_kind(out, RequestKind::txn);
+            write_txn(out, txn.txn);
+          },
+          [&](const KeepAliveRequest& keep_alive) {
+            write_kind(out, RequestKind::keep_alive);
+            out.varint(keep_alive.lease.value);
+          },
+          [&](const LeasesRequest& leases) {
+            write_kind(out, RequestKind::leases);
+            out.varint(leases.lease.value);
+          },
+          [&](const CompactRequest& compact) {
+            write_kind(out, RequestKind::compact);
+            out.boolean(compact.revision.has_value());
+            out.varint(compact.revision.value_or(Revision{}).value);
+          },
+      },
+      request);
 }
 
 Request read_request(ByteReader& in) {

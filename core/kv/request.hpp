@@ -16,111 +16,145 @@
 #include <variant>
 #include <vector>
 
+// The requests that a replica accepts and the responses that it returns. The HTTP API and the etcd
+// API both translate their calls into these types. Any member accepts any request, and forwards it
+// to the leader if necessary.
+
 namespace graftd::kv {
 
-// Given by the server that took the request from a client; dense, per incarnation.
+// Matches a client request with its response. The member that receives the request assigns the IDs
+// consecutively; they are unique within one incarnation of that member.
 struct RequestId {
   std::uint64_t value = 0;
   auto operator<=>(const RequestId&) const = default;
 };
 
-// ---- what a client can ask ----
+// ---- Requests ----
 
+// The consistency of a read. A `linearizable` read goes through the leader and sees every write
+// that completed before it (ReadIndex, thesis §6.4). A `local` read is served from the receiving
+// member's own state and may be stale, like etcd's serializable read.
 enum class ReadConsistency : std::uint8_t { linearizable, local };
 
+// Reads the current value of one key. The response is a GetResponse, or NotFound.
 struct GetRequest {
   std::string key;
   ReadConsistency consistency = ReadConsistency::linearizable;
 };
 
-// With a session key a write may be asked for again and again, and is carried out once.
+// Puts one or more keys atomically, in one revision. The response is an AppliedResponse. To attach
+// a key to a lease, use a TxnRequest.
 struct PutRequest {
   std::vector<PutOp> pairs;
-  std::optional<SessionKey> session = std::nullopt;
+  std::optional<SessionKey> session = std::nullopt;  // If set, retries are applied at most once.
 };
 
+// Deletes one key. The response is an AppliedResponse, whether or not the key existed.
 struct DeleteRequest {
   std::string key;
-  std::optional<SessionKey> session = std::nullopt;
+  std::optional<SessionKey> session = std::nullopt;  // If set, retries are applied at most once.
 };
 
-// Keys in a range, in order.
+// Reads or counts the keys in a range, in key order, at the current or a past revision. The
+// response is a RangeResponse, or an Error if the revision is compacted or in the future.
 struct RangeRequest {
   KeyRange range;
-  std::uint64_t limit = 0;  // 0: as many as fit into an answer
-  Revision revision{};      // as they were then; 0: as they are
+  std::uint64_t limit = 0;  // The maximum number of keys; 0 for as many as fit in a response.
+  Revision revision{};      // The revision to read at; 0 for the current one.
   ReadConsistency consistency = ReadConsistency::linearizable;
   RangeMode mode = RangeMode::keys;
 };
 
+// Executes a transaction through the Raft log. The response is a TxnResponse, whichever branch ran,
+// or an Error if the transaction was rejected without effect.
 struct TxnRequest {
   Txn txn;
-  std::optional<SessionKey> session = std::nullopt;
+  std::optional<SessionKey> session = std::nullopt;  // If set, retries are applied at most once.
 };
 
-// What the keys were before a revision is to be forgotten.
+// Compacts the MVCC history, so that revisions before `revision` cannot be read or watched. The
+// response is an AppliedResponse, or an Error if `revision` is already compacted or in the future.
 struct CompactRequest {
-  std::optional<Revision> revision;  // nothing: the last one
+  std::optional<Revision> revision;  // nullopt for the current revision.
 };
 
-// What happens to the keys in a range. It is answered by the server that is asked, whoever leads,
-// as soon as there is something to tell, or else at its deadline; and it goes on by asking for what
-// is next. So nothing is kept for those who watch: a slow one costs no memory, and misses nothing.
+// Long-polls for the next batch of changes to the keys in a range. The receiving member serves it
+// from its own history, without the leader. It returns a WatchResponse as soon as there are events,
+// or an empty one at the request's deadline.
+//
+// The caller continues the watch with a new request from WatchBatch::next_revision. No events are
+// queued for a watcher, so a slow one costs no memory. It misses nothing, or gets the error
+// `compacted`.
 struct WatchRequest {
   KeyRange range;
-  Revision start_revision{};         // the first that is told; 0: the next one
-  bool prev_kv = false;              // also what the keys were
-  bool respond_immediately = false;  // answered though there is nothing to tell yet
+  // The first revision to report. With 0, the response is an immediate empty batch whose
+  // next_revision is the store's next revision.
+  Revision start_revision{};
+  bool prev_kv = false;              // Also return the value that each change replaced.
+  bool respond_immediately = false;  // Return an empty batch instead of waiting for events.
   // Continues a watch that this member has accepted. It is exempt from the overload limits, and may
   // read history that is compacted but still in memory.
   bool is_continuation = false;
-  bool require_leader = false;  // refused with no_quorum if the member has lost its leader
+  bool require_leader = false;  // Fail with no_quorum if the member has lost its leader.
 };
 
-// A sign of life of a lease's holder.
+// Renews a lease for its full TTL. The response is a KeepAliveResponse, or NotFound if the lease
+// has expired or does not exist.
 struct KeepAliveRequest {
   LeaseId lease;
 };
 
-// All leases, or one with its keys.
+// Lists all leases, or describes one lease with its keys. The response is a LeasesResponse, or
+// NotFound if the requested lease does not exist.
 struct LeasesRequest {
-  LeaseId lease{};  // 0: all
-  ReadConsistency consistency =
-      ReadConsistency::linearizable;  // local: without the time that is left
+  LeaseId lease{};  // 0 for all leases.
+  // Only the leader knows the remaining TTLs, so a local read on another member omits them.
+  ReadConsistency consistency = ReadConsistency::linearizable;
 };
 
-// A server asks to become a member, or to stay one under a new address or directory.
+// Adds a server to the cluster, or updates the addresses or storage ID of an existing member. A new
+// member starts as a learner. By default the AppliedResponse is sent once the server has caught up
+// and has been promoted to a voter.
 struct JoinRequest {
   NodeId id;
   std::string raft_address;
   std::string http_address;
-  StorageId storage_id;       // 0: not told
-  bool stay_learner = false;  // a new member never votes, until somebody promotes it
-  bool add_only = false;      // done when it is a member; it may be started later
+  StorageId storage_id;       // The ID of the server's data directory; 0 if unknown.
+  bool stay_learner = false;  // Keep a new member a learner until a PromoteRequest.
+  bool add_only = false;      // Respond once the member is added; it may be started later.
 };
 
-// A learner is to become a voter. It has to be there, and almost level with the leader.
+// Promotes a learner to a voter. The leader waits until the learner is reachable and has nearly
+// caught up. The response is an AppliedResponse, also if the member already is a voter.
 struct PromoteRequest {
   NodeId id;
 };
 
+// Removes a member from the cluster. The response is an AppliedResponse, or an Error if there is no
+// such member or the remaining voters would lack a live quorum.
 struct RemoveRequest {
   NodeId id;
 };
 
+// Transfers leadership to another voter (thesis §3.10). The response is an AppliedResponse once
+// another member leads, or an Error if none can take over.
 struct TransferRequest {
-  std::optional<NodeId> to;  // nothing: the leader chooses
+  std::optional<NodeId> to;  // nullopt lets the leader choose.
 };
 
+// Lists the members of the cluster. The response is a MembersResponse.
 struct MembersRequest {
-  ReadConsistency consistency =
-      ReadConsistency::linearizable;  // local: as the server that is asked knows them
+  // With `local`, the receiving member reports its own view instead of asking the leader.
+  ReadConsistency consistency = ReadConsistency::linearizable;
 };
 
+// Asks the receiving member for its own state. It is never forwarded. The response is a
+// StatusResponse.
 struct StatusRequest {
-  Index entry_index{};  // to be told of, too; 0: none
+  Index entry_index{};  // A log entry whose position to report too, or 0.
 };
 
+// Any request that a client can submit to a replica. Each is answered by one Response.
 using Request = std::variant<GetRequest,
                              PutRequest,
                              DeleteRequest,
@@ -137,148 +171,172 @@ using Request = std::variant<GetRequest,
                              LeasesRequest,
                              CompactRequest>;
 
-// ---- what it is told ----
+// ---- Responses ----
 
-// Committed and applied; for a membership change, in force and committed.
+// The success response to a put, delete, compaction, membership change or leadership transfer. A
+// write has been committed and applied; a membership change has been committed.
 struct AppliedResponse {
-  Index index;
-  Revision revision{};  // of the store after a write; 0 if the request was not a write
+  Index index;          // The log index of the change; for a leadership transfer, the commit index.
+  Revision revision{};  // The store's revision after a write; 0 if the request was not a write.
 };
 
+// The response to a GetRequest for a key that exists.
 struct GetResponse {
   std::string value;
-  Revision mod_revision;
+  Revision mod_revision;  // The revision of the put that wrote the value.
 };
 
+// The success response to a RangeRequest.
 struct RangeResponse {
   RangeResult result;
-  Revision revision;            // at which the keys were read
-  Revision current_revision{};  // of the state that served the read, for the response header
+  Revision revision;            // The revision at which the keys were read.
+  Revision current_revision{};  // The revision of the store that served the read.
 };
 
+// The response to a TxnRequest that was executed, whether its comparisons succeeded or not.
 struct TxnResponse {
-  Index index;
-  Revision revision;  // of the store after it
+  Index index;        // The log entry that executed the transaction.
+  Revision revision;  // The store's revision after the transaction.
   TxnResult result;
 };
 
-// Those that there are, if any.
+// The response to a WatchRequest: the next events, possibly none, and the revision to continue
+// from.
 struct WatchResponse {
   WatchBatch batch;
 };
 
-// From the moment on at which it was asked for, a lease holds for so long.
+// The response to a successful KeepAliveRequest. The lease will not expire until at least `ttl`
+// after the request was sent.
 struct KeepAliveResponse {
   LeaseId lease;
   Duration ttl;
 };
 
+// The description of one lease in a LeasesResponse.
 struct LeaseStatus {
   LeaseId id;
-  Duration ttl;
-  Duration remaining;
-  std::uint64_t key_count = 0;
-  std::vector<std::string> keys;  // when one lease was asked for
+  Duration ttl;        // The granted time to live.
+  Duration remaining;  // The time until expiry; 0 if the responding member is not the leader.
+  std::uint64_t key_count = 0;    // The number of attached keys.
+  std::vector<std::string> keys;  // Filled in only if the request named this lease.
 };
 
+// The response to a LeasesRequest: the requested lease, or all leases in order of ID.
 struct LeasesResponse {
   std::vector<LeaseStatus> leases;
-  Revision revision{};  // of the store that has them
+  Revision revision{};  // The revision of the store that served the request.
 };
 
+// The response to a GetRequest, KeepAliveRequest or LeasesRequest whose key or lease does not
+// exist.
 struct NotFound {};
 
+// One member in a MembersResponse: its configuration and its replication state. Only the leader
+// knows the replication state of other members; a follower leaves those fields at their defaults.
 struct MemberStatus {
   NodeId id;
   Member member;
   bool is_leader = false;
-  bool reachable = false;  // heard within an election timeout
-  Index match_index;
-  std::uint64_t lag = 0;              // entries behind the leader's last
-  std::int64_t last_contact_us = -1;  // -1: never
+  bool reachable = false;             // True if the member responded within an election timeout.
+  Index match_index;                  // The highest index known to be replicated on the member.
+  std::uint64_t lag = 0;              // The number of entries that it lags behind the leader.
+  std::int64_t last_contact_us = -1;  // Time since its last message, or -1 if there was none.
 };
 
+// The response to a MembersRequest: all voters and learners, in order of ID.
 struct MembersResponse {
   std::vector<MemberStatus> members;
 };
 
+// The response to a StatusRequest: one member's identity, Raft state, store statistics and health,
+// as that member sees them.
 struct StatusResponse {
   ClusterId cluster;
   NodeId id;
   StorageId storage_id;
   Incarnation incarnation;
   RaftRole role = RaftRole::follower;
-  bool is_member = false;
+  bool is_member = false;  // True if the configuration lists this node with this storage ID.
   bool is_voter = false;
   Term term;
-  std::optional<NodeId> leader;
-  std::string leader_http_address;
-  // Where this server itself is reached now.
+  std::optional<NodeId> leader;     // nullopt if no live leader is known.
+  std::string leader_http_address;  // Empty if no live leader is known.
+  // The addresses that this member currently advertises.
   std::string raft_address;
   std::string http_address;
   Index commit_index;
   Index applied_index;
   Index last_index;
-  Index persisted_index;
-  Term last_term;
-  Digest log_hash;                  // of the last entry
-  std::optional<Position> entry{};  // that was asked for, if the log has it
-  Digest state_hash;                // of the applied state
-  Index snapshot_index;             // the state on the disk goes up to here
-  Index first_index;                // the entries before it are compacted
-  std::uint64_t log_bytes = 0;
-  std::uint64_t keys = 0;
+  Index persisted_index;            // The last log index that is durable on this member's disk.
+  Term last_term;                   // The term of the last log entry.
+  Digest log_hash;                  // The log hash of the last log entry.
+  std::optional<Position> entry{};  // StatusRequest::entry_index, if the log has that entry.
+  Digest state_hash;                // The hash of the state machine at applied_index.
+  Index snapshot_index;             // The last entry in the snapshot on disk.
+  Index first_index;                // Earlier entries have been compacted from the log.
+  std::uint64_t log_bytes = 0;      // The size of the Raft log.
+  std::uint64_t keys = 0;           // The number of keys in the store.
   Revisions revisions{};
-  std::uint64_t history_percent = 0;   // of the size at which it is forgotten, however young
-  std::uint64_t pending_requests = 0;  // client requests without an answer yet
-  std::uint64_t watches = 0;           // that wait for something to happen
+  // The size of the MVCC history as a percentage of its hard limit, above which even recent
+  // revisions are compacted.
+  std::uint64_t history_percent = 0;
+  std::uint64_t pending_requests = 0;  // Client requests awaiting a response, without watches.
+  std::uint64_t watches = 0;           // Watch requests that are waiting for events.
   std::uint64_t leases = 0;
-  std::uint64_t pending_bytes = 0;
-  std::uint64_t uncommitted_bytes = 0;  // appended, and not known to be committed
-  std::uint64_t leader_changes = 0;     // leaderships that this server has seen since its start
-  std::uint64_t rejected_messages =
-      0;  // that no member sends (core/raft/validation.cpp), since then
-  // Milliseconds since this server last heard from a leader; 0 in the leader; -1: never.
+  std::uint64_t pending_bytes = 0;      // The approximate size of the pending requests.
+  std::uint64_t uncommitted_bytes = 0;  // Entries appended but not known to be committed.
+  std::uint64_t leader_changes = 0;     // Leader changes seen since this member started.
+  // The number of peer messages rejected as invalid since this member started
+  // (core/raft/validation.cpp).
+  std::uint64_t rejected_messages = 0;
+  // Milliseconds since the last message from a leader: 0 on the leader, -1 if there was none.
   std::int64_t leader_contact_ms = -1;
-  // Has applied all that it knows to be committed, and what its leader had committed lately.
+  // True if this member has applied its own commit index and recent_leader_commit.
   bool caught_up = false;
-  // The cluster went on without what was confirmed here (core/raft/incarnations.cpp).
+  // True if this member committed entries that the cluster has since lost, because other members
+  // were rolled back (core/raft/incarnations.cpp).
   bool diverged = false;
-  Index recent_leader_commit;      // by the leader, as far as this server heard
-  std::string unavailable_reason;  // why it takes no requests for keys; empty: it does
+  Index recent_leader_commit;      // A recent commit index of the leader, or 0 if unknown.
+  std::string unavailable_reason;  // Why key requests are rejected; empty if they are not.
   DiskSpace disk_space = DiskSpace::enough;
 };
 
+// The reason why a request failed. The values are part of the peer protocol.
 enum class ErrorCode : std::uint8_t {
-  bad_request,
-  not_found,
-  conflict,
-  busy,
-  not_leader,
-  no_quorum,
-  unavailable,      // a joining server could not be reached
-  no_space,         // the leader's disk is full, and nobody could take over from it
-  compacted,        // what was at that revision is forgotten
-  future_revision,  // that revision is yet to come
-  key_not_found,    // that was to be changed
-  duplicate_key,    // written twice by one transaction
-  forbidden,        // the caller lacks a permission
-  auth_changed,     // the request's AuthGuard is stale; net/auth authorizes it again
-  unauthenticated,  // the caller is unknown; never sent between members
+  bad_request,      // The request is invalid or exceeds a limit.
+  not_found,        // A lease, member, user or other named object does not exist.
+  conflict,         // The request conflicts with the current state or its session.
+  busy,             // The member is overloaded; retry later.
+  not_leader,       // The member that was to execute the request is not the leader.
+  no_quorum,        // No leader or no quorum was available in time.
+  unavailable,      // A member that the request needs is unreachable or lagging.
+  no_space,         // The leader's disk is full and no other member could take over.
+  compacted,        // The requested revision has been compacted.
+  future_revision,  // The requested revision is newer than the current one.
+  key_not_found,    // The key of an UpdateOp does not exist.
+  duplicate_key,    // A transaction writes the same key twice.
+  forbidden,        // The caller lacks a permission.
+  auth_changed,     // The request's AuthGuard is stale; net/auth authorizes it again.
+  unauthenticated,  // The caller is unknown. Never sent between members.
 };
 
-// Surely not applied, and never will be. Of a write with a session key: this attempt; whether an
-// earlier one was applied, the message says.
+// The response to a request that failed: it was not applied and never will be. For a write with a
+// session key, this holds only for this attempt, and the message says what is known about earlier
+// attempts.
 struct Error {
   ErrorCode code = ErrorCode::no_quorum;
   std::string message;
 };
 
-// It may have been applied, or may still be.
+// The response to a write or membership change whose outcome is unknown, typically after a timeout.
+// The change may have been applied, may still be applied, or may be lost.
 struct UnknownOutcome {
   std::string message;
 };
 
+// The result of a Request: the success type for that request, NotFound, an Error (no effect), or an
+// UnknownOutcome (the request may have taken effect).
 using Response = std::variant<AppliedResponse,
                               GetResponse,
                               NotFound,
@@ -292,14 +350,21 @@ using Response = std::variant<AppliedResponse,
                               KeepAliveResponse,
                               LeasesResponse>;
 
-// Bytes that a request holds while it waits, near enough for limits.
+// Returns an estimate of the memory that a pending request occupies, for enforcing limits.
 std::uint64_t approximate_bytes(const Request& request);
 
-// Requests and outcomes as they travel between a follower and the leader. Only those that can be
-// forwarded have an encoding: StatusRequest and local reads are answered where they are asked.
+// Encodes a request that a follower forwards to the leader. The read consistency is not encoded,
+// because local reads are never forwarded. Requires: `request` is not a StatusRequest or a
+// WatchRequest.
 void write_request(ByteWriter& out, const Request& request);
+// Decodes a forwarded request written by write_request(). Malformed input fails the reader, and the
+// result is then meaningless.
 Request read_request(ByteReader& in);
+// Encodes the leader's response to a forwarded request. Requires: `response` is not a
+// StatusResponse or a WatchResponse.
 void write_response(ByteWriter& out, const Response& response);
+// Decodes a response written by write_response(). Malformed input fails the reader, and the result
+// is then meaningless.
 Response read_response(ByteReader& in);
 
 }  // namespace graftd::kv

@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <utility>
 
-// Sessions as records: what a snapshot saves and sends of them.
+// The Sessions methods that convert sessions to and from snapshot records.
 
 namespace graftd::kv {
 
 namespace {
 
-// The first byte of a name says what it is of.
+// The first byte of a record's name, which identifies the kind of record.
 enum class RecordKind : char { clock = 'c', page = 'p', session = 's' };
 
 std::string record_prefix(RecordKind kind) { return {static_cast<char>(kind)}; }
@@ -119,7 +119,7 @@ std::optional<Digest> Sessions::digest_of_record(std::string_view name, std::str
   return scratch.load(name, bytes) ? std::optional(scratch.digest()) : std::nullopt;
 }
 
-// ---- a session ----
+// ---- Session records ----
 
 // The record holds the session's writes, followed by the result of each write.
 std::string Sessions::encode_session(const Session& session) {
@@ -146,7 +146,7 @@ std::string Sessions::encode_session(const Session& session) {
   return {bytes, out};
 }
 
-// Into `done`, as bytes_of() writes them.
+// Reads the results that end a session record, as encode_session() wrote them, into `writes`.
 void Sessions::read_cached_results(ByteReader& in, std::vector<AppliedWrite>& writes) {
   while (in.ok() && !in.finished()) {
     const std::uint64_t index = in.varint();
@@ -205,7 +205,7 @@ bool Sessions::load_session(std::string client, std::string_view bytes) {
   return inserted;
 }
 
-// ---- what has ended, and the time ----
+// ---- Records of the expired-session filter and the clock ----
 
 bool Sessions::load_page(std::string_view name, std::string_view bytes) {
   const std::optional<ExpiredSessionFilter::PageKey> page = parse_page_name(name);

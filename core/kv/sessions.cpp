@@ -11,7 +11,7 @@ namespace graftd::kv {
 
 namespace {
 
-// Odd factors keep apart what only differs in where it stands.
+// A distinct odd multiplier for each field makes the sum depend on which field has which value.
 constexpr std::uint64_t multipliers[] = {
     0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U, 0x94d049bb133111ebU};
 
@@ -63,7 +63,7 @@ Sessions::CheckResult Sessions::register_write(Index index, const SessionWrite& 
   Session& session = found->second;
   session.last_used_index = index;
   session.last_used_us = time_us_;
-  ensure(by_last_use_.emplace(index, client).second, "an entry is taken once");
+  ensure(by_last_use_.emplace(index, client).second, "each log entry is registered only once");
   CheckResult result = register_in_session(session, index, command);
   digest_ += digest_of_session(client, session).value;
   return result;
@@ -93,7 +93,8 @@ Sessions::CheckResult Sessions::register_in_session(Session& session,
 void Sessions::cache_result(const SessionKey& key, const CachedResult& result) {
   Session& session = sessions_.at(key.client);
   const auto pos = session.find(key.sequence);
-  ensure(pos != session.writes.end() && pos->sequence == key.sequence, "it was just taken");
+  ensure(pos != session.writes.end() && pos->sequence == key.sequence,
+         "a result is cached only for a registered write");
   digest_ -= digest_of_session(key.client, session).value;
   session.writes_digest -= digest_of_applied(*pos).value;
   pos->result = result;
@@ -150,7 +151,7 @@ Digest Sessions::digest_of_applied(const AppliedWrite& write) {
                       : digest;
 }
 
-// Of all that bytes_of() writes, but in a time that does not grow with it.
+// Covers everything that encode_session() writes, in time independent of the number of writes.
 Digest Sessions::digest_of_session(std::string_view client, const Session& session) {
   return digest_of(
       client,

@@ -16,28 +16,31 @@
 
 namespace graftd::kv {
 
-// What the state machine has besides keys, as bytes with a name. Only Sessions knows what they
-// mean; whoever stores or sends them does not.
+// A named byte string in a snapshot, for state other than keys: a session, a lease, a history page
+// and so on. The code that stores or sends records treats them as opaque; load_record() decodes
+// them.
 struct StateRecord {
   std::string name;
   std::string bytes;
   bool operator==(const StateRecord&) const = default;
 };
 
-// What became of records; nothing: erased.
+// The changes to a snapshot's StateRecords, by record name: the new bytes, or nullopt to delete the
+// record.
 using StateRecordChanges = std::map<std::string, std::optional<std::string>, std::less<>>;
 
-// Bytes a record takes in memory and in a message, near enough for limits.
+// Returns an estimate of a StateRecord's size in memory and in a message, for enforcing limits.
 inline std::size_t approximate_record_bytes(std::string_view name, std::string_view bytes) {
   return name.size() + bytes.size() + 64;
 }
 
-// The time by which a leader stamps writes in sessions. It goes on from the latest stamp in the log
-// by this server's monotonic clock, so that a wall clock that jumps ends nobody's session: only the
-// very first stamp of a cluster is what a wall clock said.
+// The clock from which a leader takes SessionStamp::time_us. It continues from the latest stamp in
+// the log at the rate of this member's monotonic clock, so a jump of the wall clock cannot expire
+// sessions. Only the first stamp of a cluster comes from a wall clock.
 class SessionClock {
  public:
-  // The log, or the state, says that it was so late.
+  // Moves the clock forward to `time_us`, a stamp from the log or a snapshot that was seen at
+  // `now`. Does nothing if `time_us` is 0 or the clock is already past it.
   void observe(std::int64_t time_us, Instant now) {
     if (time_us > 0 &&
         (!sample_ || time_us > sample_->time_us + (now - sample_->observed_at).count())) {
@@ -45,6 +48,8 @@ class SessionClock {
     }
   }
 
+  // Returns the session time at `now`, in microseconds since the Unix epoch. Returns the wall clock
+  // if no stamp has been observed yet.
   std::int64_t time_us(const Timestamps& now) const {
     return sample_ ? sample_->time_us + (now.mono - sample_->observed_at).count()
                    : now.wall.time_since_epoch().count();
@@ -59,77 +64,95 @@ class SessionClock {
   std::optional<Sample> sample_;
 };
 
-// What clients have had carried out, so that a write that comes again is not carried out again
-// (thesis §6.3). A value, and part of the replicated state: it changes by take() alone, and the
-// same entries at the same indexes make the same sessions on every server. So it looks at no
-// clock: time and limits come with the entry.
+// The table of client sessions, which makes a retried write take effect at most once (thesis §6.3).
+// It is replicated state: the same entries produce the same table on every member. It reads no
+// clock, because the time and the limits are in each entry's SessionStamp. Not thread-safe.
 //
-// A session begins with the first write of a client that is not known. It remembers the writes
-// with the `sequences_kept` highest sequence numbers; a client may have that many under way, in any
-// order. A number below them is refused, because nobody knows any more whether it was used.
+// A session begins with the first write under an unknown client name. It keeps the writes in a
+// window of the sequence_window highest sequence numbers, so a client may have that many writes in
+// flight, in any order. A lower number is rejected, because it is unknown whether it was used.
 //
-// A session ends when it was idle for its life, or when there are too many and it was idle longest.
-// The name of a client whose session has ended is refused from then on, so that a late repetition
-// never begins a new session and is carried out twice. The names are kept in a NameFilter, so it
-// happens, rarely, that a new client is refused: it takes another name.
+// A session expires when it is idle for longer than its TTL, or is evicted as the least recently
+// used when the table is full. Its client name is rejected from then on, so that a late retry
+// cannot begin a new session and be applied twice. The names are kept in a Bloom filter
+// (ExpiredSessionFilter), so a new name is occasionally rejected too, and that client must choose
+// another.
 //
-// A transaction that comes again is told what the first one was. What that read is not kept here:
-// it is read again (StateMachine::decide_again).
+// A retried transaction gets the original response. The results of its reads are not stored here;
+// StateMachine::replay_txn() reads them again from the history.
 class Sessions {
  public:
-  // Part of the format: all servers have to use the same.
+  // The number of most recent sequence numbers for which a session detects duplicates. It affects
+  // the replicated state, so all members must use the same value.
   static constexpr std::uint64_t sequence_window = 64;
 
-  struct NewWrite {};  // to be carried out, now
+  // The result of register_write() for a write that is not a retry. The caller must apply the write
+  // and then call cache_result().
+  struct NewWrite {};
 
+  // The result of register_write() for a retry of a write that was already applied. The caller must
+  // not apply the write again.
   struct Duplicate {
-    Index index;                           // where it was carried out
-    std::optional<CachedResult> result{};  // set by remember()
+    Index index;                           // The log entry that applied the write.
+    std::optional<CachedResult> result{};  // As passed to cache_result().
   };
 
+  // The result of register_write() for a write that must not be applied: its session has expired,
+  // or its sequence number is too old or was used for a different write. The message is for the
+  // client.
   struct Rejected {
     std::string message;
   };
 
+  // The decision of register_write(): apply the write, answer it as a retry, or reject it.
   using CheckResult = std::variant<NewWrite, Duplicate, Rejected>;
 
-  // Entries come in the order of the log, each once.
+  // Checks whether the write in the log entry at `index` is new, a retry or invalid, and records a
+  // new write in its client's session. Also expires idle sessions. Call it exactly once for each
+  // SessionWrite, in log order.
   CheckResult register_write(Index index, const SessionWrite& command);
-  // Stores the result of the write for which take() has just returned Fresh.
+  // Stores the result of the write for which register_write() has just returned NewWrite, so that a
+  // retry gets the same response.
   void cache_result(const SessionKey& key, const CachedResult& result);
 
+  // Returns the number of sessions that have not expired.
   std::uint64_t size() const { return sessions_.size(); }
 
-  // The latest that any entry has brought; 0: none has.
+  // Returns the latest SessionStamp::time_us of any registered write, or 0 if there was none.
   std::int64_t time_us() const { return time_us_; }
 
-  // Of all there is: the sum over its records, so that a write costs what it changes. 0 as long as
-  // there was no session.
+  // Returns a hash of the sessions, the expired-session filter and the clock, or 0 if there never
+  // was a session. It is a sum over the records, so each write updates it incrementally.
   Digest digest() const { return {digest_ + expired_.digest().value + digest_of_clock()}; }
 
-  // ---- for snapshots (core/kv/sessions.cpp) ----
+  // ---- Snapshots (core/kv/session_codec.cpp) ----
   //
-  // Outside it is a record for each session, one for each page of the names that have ended, and
-  // one with the time and what is counted.
+  // A snapshot has one record for each session, one for each page of the expired-session filter,
+  // and one for the clock and the filter's counters.
 
-  // What take() has changed since the last call, for the state on the disk: in a time that goes
-  // with it, however many sessions there are.
+  // Returns the records that were changed or deleted since the previous call, for an incremental
+  // snapshot. The cost depends on the number of changes, not on the number of sessions.
   StateRecordChanges drain_changes();
 
-  // The state on the disk was replaced by an earlier one, which has these sessions: what changed
-  // since the last call changed since that, but others than we have saved may have to be erased.
+  // Call after an older snapshot, whose sessions are `saved`, has replaced the one on disk. Makes
+  // drain_changes() also delete the records of those sessions once they have expired here. The
+  // other pending changes already cover everything after that snapshot.
   void rebase_on(const Sessions& saved);
 
+  // Returns all records of the sessions, the expired-session filter and the clock, for a full
+  // snapshot.
   std::vector<StateRecord> records() const;
 
-  // A record of sessions that are put together again; no change. False: records() has not made it,
-  // or it is there already. That none is missing, left over or too old, digest() tells.
+  // Restores one record from a snapshot, without marking it as changed. Returns false if the record
+  // is malformed or is a duplicate session or page. To detect missing, extra or outdated records,
+  // check digest() after the last one.
   bool load(std::string_view name, std::string_view bytes);
 
-  // What a record adds to digest(); nothing for bytes that are none.
+  // Returns the amount that a snapshot record contributes to digest(), or nullopt if the record is
+  // malformed.
   static std::optional<Digest> digest_of_record(std::string_view name, std::string_view bytes);
 
-  // Whatever was noted as changed.
+  // Compares the replicated state. Ignores which records are saved or marked as changed.
   bool operator==(const Sessions& other) const {
     return sessions_ == other.sessions_ && by_last_use_ == other.by_last_use_ &&
            expired_ == other.expired_ && time_us_ == other.time_us_ && digest() == other.digest();
@@ -138,27 +161,28 @@ class Sessions {
  private:
   struct AppliedWrite {
     std::uint64_t sequence = 0;
-    Digest digest;
+    Digest digest;  // From digest_of_write().
     Index index;
-    std::optional<CachedResult> result{};  // set by remember()
+    std::optional<CachedResult> result{};  // Set by cache_result().
     bool operator==(const AppliedWrite&) const = default;
   };
 
   struct Session {
-    Index last_used_index;  // by this entry last
+    Index last_used_index;  // The last log entry that used the session.
     std::int64_t last_used_us = 0;
     std::uint64_t highest_sequence = 0;
-    std::vector<AppliedWrite> writes;  // in the order of their sequence numbers
-    std::uint64_t writes_digest = 0;
-    bool saved = false;  // there may be a record of it on the disk
+    std::vector<AppliedWrite> writes;  // Sorted by sequence number.
+    std::uint64_t writes_digest = 0;   // The sum of digest_of_applied() over `writes`.
+    bool saved = false;  // True if the snapshot on disk may have a record of this session.
 
-    // Whether it is saved is no part of the state.
+    // Ignores `saved`, which is not replicated state.
     bool operator==(const Session& other) const {
       return last_used_index == other.last_used_index && last_used_us == other.last_used_us &&
              highest_sequence == other.highest_sequence && writes == other.writes;
     }
 
-    std::vector<AppliedWrite>::iterator find(std::uint64_t sequence);  // where it is, or belongs
+    // Returns the write with this sequence number, or the position at which to insert it.
+    std::vector<AppliedWrite>::iterator find(std::uint64_t sequence);
     void add(std::vector<AppliedWrite>::iterator pos, const AppliedWrite& write);
     void trim_to_window();
   };
@@ -179,13 +203,13 @@ class Sessions {
   bool load_clock(std::string_view bytes);
 
   std::map<std::string, Session> sessions_;
-  std::map<Index, std::string> by_last_use_;  // which session was used by which entry last
+  std::map<Index, std::string> by_last_use_;  // Client names by Session::last_used_index.
   ExpiredSessionFilter expired_;
   std::int64_t time_us_ = 0;
   std::uint64_t digest_ = 0;
 
-  // For take_changes(): the sessions used after this entry have changed. Those that were saved and
-  // have ended since are noted by name; all that come and go between two saves are not.
+  // For drain_changes(): the sessions used after drained_index_ have changed. expired_since_drain_
+  // lists only saved sessions, so one that begins and expires between two saves costs nothing.
   Index drained_index_;
   std::uint64_t drained_clock_digest_ = 0;
   std::vector<std::string> expired_since_drain_;

@@ -13,7 +13,7 @@ Digest compute_state_hash(const StateMachine& state_machine, const Sessions& ses
 
 namespace {
 
-// Sessions begin the names of theirs with other letters.
+// Session records use other prefixes (RecordKind in core/kv/session_codec.cpp).
 constexpr char history_prefix = 'h';
 constexpr char lease_prefix = 'l';
 

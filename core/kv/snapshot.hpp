@@ -13,72 +13,90 @@
 #include <variant>
 #include <vector>
 
+// The types in which the replicated state is saved to disk and sent to followers. The overview in
+// core/kv/state_machine.hpp explains how snapshots work.
+
 namespace graftd::kv {
 
-// What belongs to a state besides its keys and sessions: where in the log it stands, and who was a
-// member there.
+// The metadata of a snapshot: its position in the Raft log, the membership at that position, and
+// the hash and revisions of its state.
 struct SnapshotMetadata {
-  Position position;  // of the last entry that is in it; always a committed one
-  // In force at `position`, not when the snapshot is taken: a change that is not committed yet may
-  // still be cut off (catalogue S7, S8).
+  Position position;  // The last entry that the snapshot includes; always committed.
+  // The configuration in effect at `position`, and its log index. A later configuration may be
+  // uncommitted and could still be truncated; see failure cases S7 and S8
+  // (docs/internals/reliability.md).
   Index configuration_index;
   Configuration configuration;
-  Digest
-      state_hash;  // of keys and sessions: whoever reads or receives them all can tell that he did
+  // The result of compute_state_hash(), with which a reader verifies that it has loaded the
+  // complete state.
+  Digest state_hash;
   Revisions revisions{};
   bool operator==(const SnapshotMetadata&) const = default;
 };
 
-// The state as the disk has it, or had it.
+// A complete snapshot loaded into memory: the key-value store and the sessions as of
+// metadata.position. The default value is the state before the first log entry.
 struct Snapshot {
   SnapshotMetadata metadata;
   StateMachine state_machine;
   Sessions sessions;
 };
 
-// The state on the disk becomes that of `head`, by what was written since the one before.
+// An incremental snapshot: the changes since the previous save, which bring the snapshot on disk up
+// to `metadata`.
 struct SnapshotDelta {
   SnapshotMetadata metadata;
-  AppliedCommands commands;
-  StateRecordChanges records;
-  std::deque<KeyMetadata> put_metadata{};  // of the puts among the writes
+  AppliedCommands commands;                // The puts and deletes since the previous save.
+  StateRecordChanges records;              // The changes to sessions, leases and history pages.
+  std::deque<KeyMetadata> put_metadata{};  // One item for each key that `commands` put, in order.
 };
 
-// Part of a whole state that a leader sends. The first one begins it, and drops what there is of
-// another; the one with a head completes it, and it takes the place of the state on the disk.
+// One chunk of a full snapshot that is being written to disk, such as one that the leader sends to
+// a follower. After the last chunk, the new snapshot replaces the one on disk.
 struct SnapshotChunk {
-  bool first = false;
-  std::vector<StateRecord> records;
+  bool first = false;                // Starts a new snapshot and discards any incomplete one.
+  std::vector<StateRecord> records;  // Sessions, leases and history pages.
   std::vector<KeyValue> kvs;
-  std::optional<SnapshotMetadata> metadata;
+  std::optional<SnapshotMetadata> metadata;  // Set only in the last chunk.
 };
 
-// For the disk, in the background: each is durable as a whole or not at all.
+// A background write to the snapshot on disk: an incremental save, or one chunk of a full snapshot.
+// Each write is atomic.
 using SnapshotWrite = std::variant<SnapshotDelta, SnapshotChunk>;
 
+// Encodes snapshot metadata in the format used on disk and in snapshot transfers.
 void write_snapshot_metadata(ByteWriter& out, const SnapshotMetadata& metadata);
+// Decodes metadata written by write_snapshot_metadata(). Malformed input fails the reader.
 SnapshotMetadata read_snapshot_metadata(ByteReader& in);
 
-// What the state has besides keys is sent and stored as records: of the sessions, of the leases,
-// and pages of the history. The last two are for StateMachine::continue_history when all are there.
-// False: no such record was ever made.
+// The objects into which load_record() restores a snapshot's records. After the last record, pass
+// `history` and `leases` to StateMachine::finish_loading().
 struct LoadTargets {
   Sessions& sessions;
   History& history;
   Leases& leases;
 };
 
+// Decodes one StateRecord of a snapshot and adds it to the sessions, the history or the leases,
+// depending on its name. Returns false if the record is unknown, malformed or a duplicate.
 bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes);
+// Returns true if `name` is the name of a StateRecord that holds a page of the MVCC history.
 bool is_history_record(std::string_view name);
+// Returns the snapshot record for a page of the MVCC history.
 StateRecord to_record(History::Page page);
+// Returns the snapshot record for a lease that is restored from a backup, and so has no grant index
+// or checkpoint.
 StateRecord to_record(LeaseId id, Duration ttl);
-// Of sessions and leases.
+// Returns all snapshot records of the sessions and leases, for a full snapshot. History pages are
+// not included; read them with History::read_page().
 std::vector<StateRecord> collect_records(const StateMachine& state_machine,
                                          const Sessions& sessions);
-// What has changed since the last call.
+// Returns the session, lease and history records that were changed or deleted since the previous
+// call, for a SnapshotDelta.
 StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& sessions);
 
-// Of the whole state machine, as events and /status tell it.
+// Returns the hash of the replicated state: keys, leases, current revision and sessions. Members
+// that have applied the same entries have the same hash. Snapshots, events and /status report it.
 Digest compute_state_hash(const StateMachine& state_machine, const Sessions& sessions);
 
 }  // namespace graftd::kv

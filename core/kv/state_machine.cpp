@@ -22,7 +22,7 @@ StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payloa
         changed = true;
       },
       [&](std::string_view key) { changed = delete_key(revision, key) || changed; });
-  ensure(valid, "a committed entry can be read");
+  ensure(valid, "a committed entry is decodable");
   if (changed) {
     record_applied(revision, payload);
     history_.end_revision();
@@ -32,7 +32,7 @@ StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payloa
 
 StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_view payload) {
   const std::optional<Command> command = decode_command(payload);
-  ensure(command.has_value(), "a committed entry can be read");
+  ensure(command.has_value(), "a committed entry is decodable");
   if (const Txn* txn = find_txn(*command)) {
     return apply_txn(index, *txn, guard_of(payload).value_or(AuthGuard{}));
   }
@@ -82,14 +82,14 @@ Digest StateMachine::digest_of_key(std::string_view key, const VersionedValue& v
                          versioned.metadata.lease.value * multipliers[2]}));
 }
 
-// A new store has the digest 0, like a default SnapshotHead.
+// A new store has the digest 0, which matches a default SnapshotMetadata.
 Digest StateMachine::digest_of(const Revisions& revisions) {
   return revisions.current == Revision{1}
              ? Digest{}
              : graftd::digest_of("revision", {revisions.current.value});
 }
 
-// The value that is overwritten moves into the history.
+// The overwritten value is moved into the history, not copied.
 void StateMachine::put(Revision revision,
                        std::string_view key,
                        std::string_view value,
@@ -183,7 +183,7 @@ bool StateMachine::finish_loading(const Revisions& revisions, History history, L
 
 KeyValueMap StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {
   const auto view = views_.find(reader);
-  ensure(view != views_.end(), "only an open view is read");
+  ensure(view != views_.end(), "read_view() is called only for an open view");
   return view->second.next(keys_, bytes_max);
 }
 
@@ -208,7 +208,8 @@ void SnapshotView::preserve(std::string_view key, const std::optional<VersionedV
   }
 }
 
-// Where a key was kept, that is what it was; and one that was kept as missing came later.
+// Merges the live keys with the preserved ones. A preserved value takes precedence, and a key
+// preserved as nullopt was created after the view was opened, so it is skipped.
 KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
   KeyValueMap chunk;
   std::uint64_t bytes = 0;

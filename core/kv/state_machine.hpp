@@ -16,40 +16,103 @@
 #include <string_view>
 #include <utility>
 
+// core/kv is the replicated state machine: an in-memory key-value store with etcd's data model.
+// Every member applies the same committed commands (command.hpp) in log order and reaches the same
+// state, which a hash verifies. The module does no I/O and reads no clock. core/replica drives it
+// and turns client requests (request.hpp) into commands and reads.
+//
+// Revisions. A new store is at revision 1. Each command that changes at least one key adds 1, and
+// all its changes share that revision. Revisions are not log indexes: a no-op or a lease grant uses
+// an index but no revision. Each key has a value, a create revision, a modification revision, a
+// version (its number of puts) and an optional lease. KeyMap (key_map.hpp) holds the current keys.
+//
+// History (history.hpp). The MVCC history is an undo log, in which each change holds the value that
+// it replaced. A key's value at revision R is in its first change after R, or in the KeyMap if
+// there is none. Below, reading `a` at revision 2 finds the change at 3 and returns "x". A watch is
+// a cursor into the same list.
+//
+//   revision   2: put a=x    3: put a=y    4: put b=z    5: delete a
+//   old value  none          x             none          y               KeyMap: b=z
+//
+// Compaction. A CompactHistory command advances the compacted revision on all members, after which
+// new reads and watches of older revisions fail. Each member frees the memory later, in batches.
+// This is unrelated to compaction of the Raft log.
+//
+// Transactions (transaction.hpp). A Txn is "if all comparisons are true, run these operations, else
+// those". Every member executes it when its entry is applied, in three phases: evaluate all
+// comparisons, including nested ones; validate the selected operations; run them. Only validation
+// can fail, so a transaction is atomic without rollback. Put and Delete are fast paths.
+//
+// Leases (leases.hpp). A lease has a TTL and a set of attached keys. Transactions grant and revoke
+// leases, and revoking deletes the keys in one revision. Only the leader counts down
+// (core/replica/lessor.hpp). It proposes a revocation when a lease expires, and checkpoints so that
+// the next leader can continue the countdown. A keep-alive normally writes nothing to the log.
+//
+// Sessions (sessions.hpp). A client that times out cannot know whether its write was applied. It
+// can tag writes with its name and a sequence number, and Sessions then detects a retry and returns
+// the original result (thesis §6.3). The caller consults Sessions before StateMachine::apply().
+// These sessions are unrelated to leases and to the sessions of etcd's concurrency package.
+//
+// Snapshots (snapshot.hpp). A snapshot holds the keys, plus opaque records for the history, leases
+// and sessions. Local saves are incremental: a SnapshotDelta has only the changes since the last
+// save. A lagging follower gets a full snapshot in SnapshotChunks, which the leader reads through a
+// copy-on-write SnapshotView while writes continue. The state hash is a sum over keys and records,
+// so writes update it cheaply, and loading a snapshot verifies it. A backup (backup.hpp) is a
+// separate file format with only keys and leases.
+//
+// Invariants:
+//  * The state depends only on the log. Times and random IDs are chosen before a command is
+//    proposed.
+//  * Every revision after the compacted one has at least one change in the history.
+//  * A key's lease exists and lists that key.
+//
+// Storing snapshots is left to store/state, and waiting for watch events to core/replica.
+
 namespace graftd::kv {
 
-// What became of keys; nothing: erased.
+// A sorted map from keys to their values, in which nullopt means that the key does not exist.
 using KeyValueMap = std::map<std::string, std::optional<VersionedValue>, std::less<>>;
 
-// Bytes a key takes in memory and in a message, near enough for limits.
+// Returns an estimate of the size, in memory and in a message, of a key-value pair with these
+// lengths. Used for enforcing limits.
 inline std::size_t approximate_key_bytes(std::size_t key_bytes, std::size_t value_bytes) {
   return key_bytes + value_bytes + 64;
 }
 
+// Returns an estimate of the size of a key and its value, including a fixed overhead, for enforcing
+// limits.
 inline std::size_t approximate_bytes(std::string_view key, const VersionedValue& versioned) {
   return approximate_key_bytes(key.size(), versioned.value.size());
 }
 
+// Returns an estimate of the size of a key and its value, if it has one, including a fixed
+// overhead, for enforcing limits.
 inline std::size_t approximate_bytes(std::string_view key,
                                      const std::optional<VersionedValue>& versioned) {
   return approximate_key_bytes(key.size(), versioned ? versioned->value.size() : 0);
 }
 
-// The keys as they were when it was opened, read in order and a part at a time while writes go on.
-// Opening costs nothing, and a write keeps its key's old version for a view that has yet to pass
-// it; so a view takes at most as much memory as the state it shows.
+// A copy-on-write view of the keys as they were when the view was opened. The leader reads it in
+// key order, chunk by chunk, to send a snapshot while writes continue. Opening a view copies
+// nothing. Before a write changes a key that the view has not read yet, the old value is saved in
+// the view, so the view holds at most one old value per key.
 class SnapshotView {
  public:
-  // `key` is about to change and is `old` now.
+  // Call before `key` changes. Saves `old`, its present value or nullopt if it does not exist,
+  // unless the view has already read or saved that key.
   void preserve(std::string_view key, const std::optional<VersionedValue>& old);
 
-  // Whether note() would keep it: nobody should copy a version for nothing.
+  // Returns true if preserve() would save a value for `key`. Check it first to avoid a needless
+  // copy.
   bool needs(std::string_view key) const;
 
-  // The next keys, in order: as many as fit, but at least one is passed. A part may be empty: keys
-  // that came after the view was opened take their share of the limit, so that it bounds the work.
+  // Returns the next keys in order, with the values that they had when the view was opened, up to
+  // about `bytes_max`. `keys` is the live key map. Each call advances by at least one key. Keys
+  // created after the view was opened are omitted but count toward the limit, which bounds the
+  // work, so the result can be empty before finished() is true.
   KeyValueMap next(const KeyMap& keys, std::uint64_t bytes_max);
 
+  // Returns true once next() has returned all keys of the view.
   bool finished() const { return finished_; }
 
  private:
@@ -58,103 +121,137 @@ class SnapshotView {
   }
 
   std::optional<std::string> last_read_key_;
-  KeyValueMap preserved_;
+  KeyValueMap preserved_;  // Old values of unread keys that have changed.
   std::uint64_t preserved_bytes_ = 0;
   bool finished_ = false;
 };
 
-// The state machine: what the committed commands add up to. The same commands at the same indexes
-// give the same state and the same digest on every server.
+// The replicated key-value store: the current keys, their MVCC history and the leases. Applying the
+// same commands at the same log indexes yields the same state and the same digest() on every
+// member. Client sessions are kept separately, in Sessions. Not thread-safe.
 class StateMachine {
  public:
+  // The outcome of applying one log entry.
   struct ApplyResult {
-    Revision revision;                      // of the store afterwards
-    std::optional<TxnResult> txn_result{};  // of a transaction
-    TxnError error = TxnError::none;        // why a transaction or a compaction had no effect
-    LeaseId granted_lease{};                // the lease that was granted, if any
-    LeaseId revoked_lease{};                // the lease that was revoked or has expired, if any
+    Revision revision;                      // The store's revision afterward.
+    std::optional<TxnResult> txn_result{};  // Set if the command was a transaction.
+    TxnError error = TxnError::none;        // Why a transaction or a compaction had no effect.
+    LeaseId granted_lease{};                // The lease that was granted, or 0.
+    LeaseId revoked_lease{};                // The lease that was revoked or expired, or 0.
   };
 
-  // What an entry's payload says. Whether a write in a session is carried out at all, Sessions has
-  // decided.
+  // Applies the command in the committed log entry at `index`. Entries must be applied in log
+  // order, and `payload` must be decodable. The caller must first filter out commands with a stale
+  // guard (is_stale()) and retried writes (Sessions::register_write()).
   ApplyResult apply(Index index, const Payload& payload);
 
+  // Returns the current value of `key`, or null if the key does not exist. The pointer is valid
+  // until the store is modified.
   const VersionedValue* find(std::string_view key) const { return keys_.find(key); }
 
+  // Returns the current revision and the compacted revision.
   Revisions revisions() const { return {revision_, history_.compacted()}; }
 
-  // Returns true if the users and roles have changed since the guard was made.
+  // Returns true if the users and roles have changed since `guard` was created, in which case the
+  // guarded request must be authorized again.
   bool is_stale(const AuthGuard& guard) const;
 
-  // What was carried out since the last call, for the state on the disk, and the counts of all
-  // puts.
+  // The key writes applied since the previous drain_unsaved(), which the next incremental snapshot
+  // must save.
   struct Unsaved {
     AppliedCommands commands;
-    std::deque<KeyMetadata> put_metadata;
+    std::deque<KeyMetadata> put_metadata;  // One item for each key that `commands` put, in order.
   };
 
+  // Returns the key writes applied since the previous call and clears that list. Call it when
+  // saving a snapshot.
   Unsaved drain_unsaved() { return std::exchange(unsaved_, {}); }
 
-  // Listings end behind so many bytes, whatever was asked for. Those of one transaction have them
-  // together: every server carries it out, and a few bytes can ask for the same megabytes 100
-  // times.
+  // A range read stops once it has returned this many bytes, whatever its limit. All reads of one
+  // transaction share this budget, because every member executes them, and a tiny transaction could
+  // otherwise read the same megabytes 100 times.
   static constexpr std::uint64_t range_bytes_max = std::uint64_t{4} << 20;
 
-  // Of a revision that is neither compacted nor yet to come.
+  // Returns the keys or the count that `op` selects, at op.revision, or at the current revision if
+  // that is 0. The result stops at op.limit or after about range_bytes_max. Requires: op.revision
+  // is neither compacted nor in the future.
   RangeResult range(const RangeOp& op) const;
-  // Returns the events in a range from revision `from` on, ordered by revision and then by the
-  // order of the operations. Stops after about 1 MiB, but never within a revision. Requires from >=
-  // history().retained() and from > 0.
+  // Returns the changes to keys in `range` from revision `from` on, ordered by revision and then by
+  // operation. With `prev_kv`, each event includes the replaced value. Stops after about 1 MiB of
+  // events or 20,000 scanned changes, but never within a revision; continue from the batch's
+  // next_revision. Requires: `from` >= history().retained() and `from` > 0.
   WatchBatch watch_events(const KeyRange& range, Revision from, bool prev_kv) const;
-  // What a transaction was told when it was carried out, though it was not remembered what it read
-  // and erased: that is read as it was then. Nothing: it is compacted, or lay between its writes.
+  // Reconstructs the result of an already applied transaction for a retry in a session, without
+  // changing the store. `cached` lacks the results of reads and deletes, so they are recomputed
+  // from the history. Returns nullopt if that is impossible: the revision is compacted, the branch
+  // has a nested transaction, or a result depended on an intermediate state of the transaction.
   std::optional<TxnResult> replay_txn(const Txn& txn, const CachedResult& cached) const;
 
+  // Returns the number of keys that currently exist.
   std::uint64_t size() const { return keys_.size(); }
 
-  // Of the state alone, however it came about: the sum over all keys, so that a write costs what it
-  // changes. Of the history it tells how far that goes.
+  // Returns a hash of the current keys, the leases and the current revision; the history is not
+  // included. It is a sum over the keys, so each write updates it incrementally.
   Digest digest() const {
     return {digest_ + leases_.digest().value + digest_of(revisions()).value};
   }
 
+  // Returns the amount that the current revision contributes to digest(): 0 at revision 1. The
+  // compacted revision is ignored.
   static Digest digest_of(const Revisions& revisions);
 
-  // What a key adds to it.
+  // Returns the amount that one key, with its value and metadata, contributes to digest().
   static Digest digest_of_key(std::string_view key, const VersionedValue& versioned);
 
-  // ---- for snapshots ----
+  // ---- Snapshots ----
 
-  // A key of a state that is put together again from its snapshot.
+  // Inserts a key while a snapshot is being loaded, without recording history or advancing the
+  // revision. Does nothing if the key already exists.
   void load(std::string_view key, VersionedValue versioned);
-  // What became of a key after that. Without a value but with counts: put, and its value follows.
+  // Replays a saved put or delete while a snapshot is being loaded from disk, without recording
+  // history. A write with no value but a nonzero version is a put of a large value, which
+  // update_value() supplies later.
   void update(const KeyWrite& write);
-  // The value of such a key, or one that has no counts.
+  // Sets the value and modification revision of `key` while a snapshot is being loaded from disk,
+  // for a large value that is stored separately. Keeps the key's other metadata, or creates the key
+  // with empty metadata.
   void update_value(std::string_view key, Revision revision, std::string_view value);
-  // Its history, of which all pages are loaded, and its leases. False: some pages are missing.
+  // Completes loading a snapshot, after all its keys and records: sets the revisions, adopts
+  // `history` and `leases`, and attaches the keys to their leases. Returns false if a key's lease
+  // or a history page is missing; the store is then unusable.
   bool finish_loading(const Revisions& revisions, History history, Leases leases);
 
+  // Returns the leases, with write access for saving snapshots.
   Leases& leases() { return leases_; }
 
   const Leases& leases() const { return leases_; }
 
+  // Returns the MVCC history, with write access for saving snapshots and freeing compacted changes.
   History& history() { return history_; }
 
   const History& history() const { return history_; }
 
-  // The state as it is now, for `reader`; one view a reader. It is read while writes go on.
+  // Opens a copy-on-write view of the current keys, for sending a snapshot to the follower `reader`
+  // while writes continue. Replaces that follower's earlier view, if any.
   void open_view(const NodeId& reader) { views_.insert_or_assign(reader, SnapshotView{}); }
 
+  // Discards the snapshot view of the follower `reader`, if there is one.
   void close_view(const NodeId& reader) { views_.erase(reader); }
 
+  // Returns true if a snapshot view is open for the follower `reader`.
   bool has_view(const NodeId& reader) const { return views_.contains(reader); }
 
+  // Returns the next keys of the follower's snapshot view in order, up to about `bytes_max`. Every
+  // returned key has a value. The result can be empty before is_view_finished() is true. Requires:
+  // has_view(reader).
   KeyValueMap read_view(const NodeId& reader, std::uint64_t bytes_max);
 
+  // Returns true once read_view() has returned all keys for `reader`. Requires: has_view(reader).
   bool is_view_finished(const NodeId& reader) const { return views_.at(reader).finished(); }
 
-  // Erases some keys of a state that nobody needs any more: all at once would take too long. True
-  // when none are left.
+  // Frees up to `count` history changes and `count` keys, so that a large obsolete store can be
+  // destroyed in steps without stalling the replica. Returns true if none remain. Afterward the
+  // store must not be read or written.
   bool discard_batch(std::uint64_t count);
 
  private:
@@ -165,24 +262,25 @@ class StateMachine {
                                                  bool prev_kv) const;
   void put(Revision revision, std::string_view key, std::string_view value, LeaseId lease = {});
   bool delete_key(Revision revision, std::string_view key);
+  // Stores a key while a snapshot is loaded. Updates the digest, but not the history or the leases.
   void set(std::string_view key, VersionedValue versioned);
   void preserve_for_views(std::string_view key, const VersionedValue* old);
   bool evaluate(const Comparison& comparison) const;
   ApplyResult apply_decoded(Index index, std::string_view payload);
   TxnError compact(const CompactHistory& compaction);
 
-  // Which way a transaction goes, and those inside it, each behind the one around it; and what is
-  // done on that way.
+  // The branches that a transaction and its nested transactions select, and the resulting
+  // operations.
   struct TxnPath {
-    std::vector<bool> branches;
-    std::vector<const Operation*> operations;
+    std::vector<bool> branches;                // True for then_ops; in preorder.
+    std::vector<const Operation*> operations;  // In execution order, with nesting flattened.
     std::uint64_t keys_compared = 0;
   };
 
-  // A transaction that is carried out.
+  // The state of a transaction while it executes.
   struct TxnContext {
     Index index;
-    Revision revision;
+    Revision revision;  // The revision that its writes get.
     std::vector<bool>::const_iterator next_branch;
     LeaseId new_lease_id;
     LeaseId granted_lease{};
@@ -190,13 +288,15 @@ class StateMachine {
     std::uint64_t bytes_read = 0;
   };
 
-  // Behind others, which have taken `bytes_listed`; its own are added.
+  // Reads a range within a shared byte budget. `bytes_read` is the amount used so far and is
+  // increased.
   RangeResult range(const RangeOp& op, std::uint64_t& bytes_read) const;
   template <class Visitor>
   void for_each_current(const KeyRange& range, Visitor visit) const;
   template <class Visitor>
   void for_each_at(const KeyRange& range, Revision revision, Visitor visit) const;
   std::uint64_t count(const RangeOp& op) const;
+  // Evaluates the comparisons of `txn` and its selected nested transactions, without writing.
   void resolve_path(const Txn& txn, TxnPath& path) const;
   TxnError validate(const std::vector<const Operation*>& operations, const AuthGuard& guard) const;
   TxnError validate(LeaseId lease_id, const GrantLeaseOp* grant, const AuthGuard& guard) const;
@@ -210,10 +310,11 @@ class StateMachine {
   std::uint64_t revoke_lease(Revision revision, LeaseId id);
   std::uint64_t count(const DeleteRangeOp& op) const;
   std::uint64_t delete_range(Revision revision, const DeleteRangeOp& op);
+  // Advances the store to `revision` and queues a put or delete for the next snapshot.
   void record_applied(Revision revision, const Payload& payload);
 
   KeyMap keys_;
-  std::uint64_t digest_ = 0;
+  std::uint64_t digest_ = 0;  // The sum of digest_of_key() over all keys.
   Revision revision_{1};
   History history_;
   Leases leases_;

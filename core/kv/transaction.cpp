@@ -11,7 +11,7 @@ enum class OperationKind : std::uint8_t {
   put = 1,
   delete_range = 2,
   range = 3,
-  put_with_lease = 4,  // to a lease
+  put_with_lease = 4,
   grant_lease = 5,
   revoke_lease = 6,
   update = 7,
@@ -199,6 +199,7 @@ void write_results(ByteWriter& out, const TxnResult& txn_result) {
   }
 }
 
+// The kind of each result is its index in the variant OperationResult.
 TxnResult read_results(ByteReader& in, int depth) {
   TxnResult txn_result;
   txn_result.succeeded = in.boolean();

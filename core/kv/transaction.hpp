@@ -10,139 +10,162 @@
 #include <variant>
 #include <vector>
 
+// Transactions, their operations and results, watch events, and the binary encoding of these types.
+
 namespace graftd::kv {
 
+// An operation that creates a key or overwrites its value.
 struct PutOp {
   std::string key;
   std::string value;
-  LeaseId lease{};  // to which it is tied; a key that is put without one is tied to none
+  LeaseId lease{};  // The lease to attach the key to; 0 detaches it from any lease.
   bool operator==(const PutOp&) const = default;
 };
 
-// All keys from `from` on that are less than `to`.
+// The half-open range of keys [from, to), in byte order.
 struct KeyRange {
   std::string from;
-  std::optional<std::string> to;  // nothing: to the last key
+  std::optional<std::string> to;  // nullopt means that there is no upper bound.
   bool operator==(const KeyRange&) const = default;
 
   bool contains(std::string_view key) const { return key >= from && (!to || key < *to); }
 };
 
+// Returns the range that contains only `key`.
 KeyRange single_key_range(std::string_view key);
+// Returns the range of all keys that start with `prefix`. An empty prefix matches every key.
 KeyRange prefix_range(std::string_view prefix);
 
+// The attribute of a key that a Comparison tests.
 enum class CompareTarget : std::uint8_t { value, version, create_revision, mod_revision, lease };
 
+// The operator of a Comparison. The key's attribute is the left operand.
 enum class Relation : std::uint8_t { equal, not_equal, greater, less };
 
-// Holds if it does for each key in the range. Where there is none, all numbers are 0, and there is
-// no value that anything could be compared with.
+// A condition of a transaction: `target` `relation` operand. It is true if it is true for every key
+// in `range`. If the range has no keys, a numeric target counts as 0, and a comparison of the value
+// is false.
 struct Comparison {
   KeyRange range;
   CompareTarget target = CompareTarget::value;
   Relation relation = Relation::equal;
-  std::string value;         // of the field `value`,
-  std::uint64_t number = 0;  // of the others
+  std::string value;         // The operand if `target` is CompareTarget::value.
+  std::uint64_t number = 0;  // The operand for all other targets.
   bool operator==(const Comparison&) const = default;
 };
 
-// Keys that one transaction can compare, and erase, or that one lease can hold. Part of the format:
-// all servers have to use the same. Each costs some microseconds in which a server does nothing
-// else.
+// The maximum number of keys that one transaction may compare, that it may delete, and that may be
+// attached to one lease. Each key blocks the replica for some microseconds. The limit affects the
+// result of applying an entry, so all members must use the same value.
 constexpr std::uint64_t txn_keys_max = 10'000;
 
+// An operation that deletes the keys in a range. The transaction fails with too_many_keys if it
+// would delete more than txn_keys_max keys.
 struct DeleteRangeOp {
   KeyRange range;
-  std::uint64_t limit = 0;  // the first so many; 0: all
+  std::uint64_t limit = 0;  // Delete only the first `limit` keys; 0 for all.
   bool operator==(const DeleteRangeOp&) const = default;
 };
 
-// What is told of a range.
+// Selects what a range read returns: the key-value pairs, the pairs and the total number of keys in
+// the range, or only that number.
 enum class RangeMode : std::uint8_t { keys, keys_and_count, count };
 
+// An operation that reads or counts the keys in a range. In a transaction, a read at revision 0
+// sees the writes of the preceding operations.
 struct RangeOp {
   KeyRange range;
-  std::uint64_t limit = 0;  // 0: all
-  Revision revision{};      // as they were then; 0: as they are
+  std::uint64_t limit = 0;  // The maximum number of keys to return; 0 for no limit.
+  Revision revision{};      // The revision to read at; 0 for the current state.
   RangeMode mode = RangeMode::keys;
   bool operator==(const RangeOp&) const = default;
 };
 
-// Writes a key that is there. What is not given stays as it was.
+// An operation that puts an existing key and keeps its value or its lease, like etcd's ignore_value
+// and ignore_lease. The transaction fails with key_not_found if the key does not exist.
 struct UpdateOp {
   std::string key;
-  std::optional<std::string> value;
-  std::optional<LeaseId> lease;
+  std::optional<std::string> value;  // nullopt keeps the current value.
+  std::optional<LeaseId> lease;      // nullopt keeps the current lease; 0 detaches the key.
   bool operator==(const UpdateOp&) const = default;
 };
 
-// A lease ends when its holder has given no sign of life for this time.
+// An operation that creates a lease, which expires after `ttl` without a keep-alive. It must be the
+// first operation that the transaction executes. The transaction fails with lease_exists otherwise,
+// or if `id` is in use.
 struct GrantLeaseOp {
-  LeaseId id{};  // 0: the store chooses one
+  LeaseId id{};  // 0 lets the store choose the ID.
   Duration ttl{};
   bool operator==(const GrantLeaseOp&) const = default;
 };
 
-// Of a KeyValue in the same list: the lease that was granted before it.
+// A placeholder for the lease of a PutOp or UpdateOp. It stands for the lease that a GrantLeaseOp
+// creates earlier in the same transaction, whose ID may not be known in advance.
 constexpr LeaseId lease_granted_in_txn{~std::uint64_t{0}};
 
-// With all its keys.
+// An operation that removes a lease and deletes all its keys. It must be the only operation that
+// the transaction executes. The transaction fails with lease_not_found otherwise, or if the lease
+// does not exist.
 struct RevokeLeaseOp {
   LeaseId id;
-  // For an expiry, the leader's applied index when it decided; 0 for a revocation. A lease with the
-  // same ID that was granted after that index is another lease and is left alone.
+  // For an expiry, the leader's applied index when it detected the expiry; 0 for a client's
+  // revocation. A lease with the same ID that was granted after that index is a different lease and
+  // is not revoked.
   Index as_of{};
   bool operator==(const RevokeLeaseOp&) const = default;
 };
 
 struct Txn;
 
-// A transaction in the place of an operation. Its comparisons are decided with those of the one
-// around it: before anything is written.
+// An operation that is itself a transaction. Its comparisons are evaluated together with those of
+// the enclosing transaction, before anything is written.
 struct NestedTxn {
-  std::vector<Txn> nested;  // always one: a type cannot hold itself
+  std::vector<Txn> nested;  // Exactly one element; the vector makes the recursive type possible.
   bool operator==(const NestedTxn& other) const;
 };
 
-// A KeyValue is put.
+// One operation in a branch of a transaction.
 using Operation =
     std::variant<PutOp, DeleteRangeOp, RangeOp, GrantLeaseOp, RevokeLeaseOp, UpdateOp, NestedTxn>;
 
-// The one kind of write, of which all others are small cases: if all comparisons hold, then these
-// operations, else those. It is decided when its entry is applied, on every server alike; each
-// operation sees those before it, and all that they change has one revision.
+// An atomic conditional write, like etcd's Txn: if all comparisons are true, then_ops are executed,
+// otherwise else_ops. Every member evaluates it when its log entry is applied. Each operation sees
+// the effects of the preceding ones, and all changes share one revision.
 struct Txn {
   std::vector<Comparison> comparisons;
   std::vector<Operation> then_ops;
   std::vector<Operation> else_ops;
-  // The ID for a GrantLease that names none, unless it is in use. The member that takes the request
-  // draws it at random; with 0, the entry's index is used. It is not part of the request's identity
-  // in a session, and is ignored in a nested transaction.
+  // The ID for a GrantLeaseOp whose own ID is 0; if it is in use, the next free ID is chosen. The
+  // member that receives the request draws it at random, and 0 stands for the entry's index. It is
+  // ignored in a nested transaction and when a session compares a retry with the original.
   LeaseId new_lease_id{};
   bool operator==(const Txn&) const = default;
 };
 
 inline bool NestedTxn::operator==(const NestedTxn& other) const { return nested == other.nested; }
 
-// Inside each other. Part of the format.
+// The maximum nesting depth of transactions. Decoding rejects deeper ones, so all members must use
+// the same value.
 constexpr int txn_depth_max = 16;
 
-// Null: it puts none.
+// Returns the key of a PutOp or UpdateOp, or null for any other operation.
 const std::string* key_written_by(const Operation& operation);
 
+// The result of a DeleteRangeOp or a RevokeLeaseOp: the number of keys that it deleted.
 struct DeleteResult {
   std::uint64_t deleted = 0;
   bool operator==(const DeleteResult&) const = default;
 };
 
-// Keys in their order.
+// The result of a range read.
 struct RangeResult {
-  std::vector<KeyValue> kvs;
-  bool more = false;        // there are some behind these
-  std::uint64_t count = 0;  // of all in the range, if it was asked for
+  std::vector<KeyValue> kvs;  // In key order; empty for RangeMode::count.
+  bool more = false;          // True if the key or byte limit cut off further keys.
+  std::uint64_t count = 0;    // All keys in the range, ignoring limits; 0 for RangeMode::keys.
   bool operator==(const RangeResult&) const = default;
 };
 
+// The result of a GrantLeaseOp: the ID and the TTL of the new lease.
 struct GrantLeaseResult {
   LeaseId id;
   Duration ttl;
@@ -151,31 +174,34 @@ struct GrantLeaseResult {
 
 struct TxnResult;
 
+// The result of a NestedTxn operation.
 struct NestedTxnResult {
-  std::vector<TxnResult> result;  // always one
+  std::vector<TxnResult> result;  // Exactly one element.
   bool operator==(const NestedTxnResult& other) const;
 };
 
-// Of a put there is nothing to tell; the end of a lease erases its keys.
+// The result of one operation of a transaction. A PutOp or UpdateOp yields std::monostate, and a
+// RevokeLeaseOp yields a DeleteResult.
 using OperationResult =
     std::variant<std::monostate, DeleteResult, RangeResult, GrantLeaseResult, NestedTxnResult>;
 
-// Why nothing was done.
+// The reason why a transaction or a compaction was rejected when it was applied. A rejected command
+// does not change the store.
 enum class TxnError : std::uint8_t {
   none,
-  lease_not_found,  // there is no such lease
-  lease_exists,     // there is one of that name already
-  too_many_keys,    // more than erased_max
-  key_not_found,    // that was to be changed
-  future_revision,  // a revision is in the future
-  compacted,        // a revision has been compacted
-  forbidden,        // a lease has keys that the caller may not write
+  lease_not_found,  // A lease does not exist, or a revocation is not the only operation.
+  lease_exists,     // A lease ID is in use, or a grant is not the first operation.
+  too_many_keys,    // The transaction exceeds txn_keys_max.
+  key_not_found,    // The key of an UpdateOp does not exist.
+  future_revision,  // A revision is newer than the current one.
+  compacted,        // A revision has been compacted.
+  forbidden,        // A lease has keys that the caller may not write.
 };
 
-// What came of a transaction: a result for each operation that was carried out.
+// The result of a transaction: which branch ran, and what each of its operations returned.
 struct TxnResult {
-  bool succeeded = false;  // all comparisons did
-  std::vector<OperationResult> results;
+  bool succeeded = false;  // True if all comparisons were true, which selects then_ops.
+  std::vector<OperationResult> results;  // One for each operation of the branch; empty on error.
   TxnError error = TxnError::none;
   bool operator==(const TxnResult&) const = default;
 };
@@ -187,49 +213,66 @@ inline bool NestedTxnResult::operator==(const NestedTxnResult& other) const {
 // The result of a write in a session, kept so that a retry gets the same response. A write that is
 // not a transaction sets only `revision`.
 struct CachedResult {
-  Revision revision;  // of the store after it
-  bool succeeded = false;
-  bool changed = false;  // it made that revision
+  Revision revision;       // The store's revision after the write.
+  bool succeeded = false;  // True if all comparisons of the transaction were true.
+  bool changed = false;    // True if the transaction changed keys, and so created `revision`.
   TxnError error = TxnError::none;
-  LeaseId granted_lease{};
+  LeaseId granted_lease{};  // The lease that the transaction granted, or 0.
   bool operator==(const CachedResult&) const = default;
 };
 
-// All but its numbers, in one byte. False: no decision has such a one.
+// Packs the fields `succeeded`, `changed` and `error` of a cached result into one byte.
 std::uint8_t encode_flags(const CachedResult& cached);
+// Sets the fields `succeeded`, `changed` and `error` of `cached` from a byte made by
+// encode_flags(). Returns false if the byte holds an unknown error.
 bool decode_flags(std::uint8_t flags, CachedResult& cached);
 
-// What happened to a key, as those who watch it are told.
+// A put or delete of one key, as reported to a watcher.
 struct WatchEvent {
   std::string key;
-  Revision revision;
-  std::optional<VersionedValue> current;   // nothing: it is gone
-  std::optional<VersionedValue> previous;  // nothing: it was not there, or nobody wanted to know
+  Revision revision;                       // The revision of the change.
+  std::optional<VersionedValue> current;   // The value written; nullopt for a delete.
+  std::optional<VersionedValue> previous;  // The replaced value; nullopt if none or not requested.
   bool operator==(const WatchEvent&) const = default;
 };
 
-// In the order of their revisions. Whoever wants to know more goes on from `next`.
+// A batch of watch events in revision order. It holds all matching events of the revisions that it
+// covers, and may be empty.
 struct WatchBatch {
   std::vector<WatchEvent> events;
-  Revision next_revision;
+  Revision next_revision;  // The first revision not covered; continue the watch from here.
   bool operator==(const WatchBatch&) const = default;
 };
 
-// With its counts.
+// Encodes a key with its value and all its MVCC metadata.
 void write_key_value(ByteWriter& out, const KeyValue& kv);
+// Decodes a key-value pair written by write_key_value(). Malformed input fails the reader.
 KeyValue read_key_value(ByteReader& in);
+// Encodes the result of a range read, for the response to a forwarded request.
 void write_range_result(ByteWriter& out, const RangeResult& result);
+// Decodes a result written by write_range_result(). Malformed input fails the reader.
 RangeResult read_range_result(ByteReader& in);
+// Encodes the result of a transaction, for the response to a forwarded request. TxnResult::error is
+// not encoded.
 void write_txn_result(ByteWriter& out, const TxnResult& txn_result);
+// Decodes a result written by write_txn_result(). Malformed input fails the reader.
 TxnResult read_txn_result(ByteReader& in);
 
+// Encodes a range read: its range, limit, revision and mode.
 void write_range_op(ByteWriter& out, const RangeOp& op);
+// Decodes a range read written by write_range_op(). Malformed input fails the reader.
 RangeOp read_range_op(ByteReader& in);
+// Encodes the lower bound and the optional upper bound of a key range.
 void write_key_range(ByteWriter& out, const KeyRange& range);
+// Decodes a range written by write_key_range(). Malformed input fails the reader.
 KeyRange read_key_range(ByteReader& in);
-// Omits new_lease_id.
+// Encodes the comparisons and both branches of a transaction, but not its new_lease_id. This form
+// is used for nested transactions and for recognizing a retry in a session.
 void write_txn_body(ByteWriter& out, const Txn& txn);
+// Encodes a complete transaction in the format used in log entries and forwarded requests.
 void write_txn(ByteWriter& out, const Txn& txn);
+// Decodes a transaction written by write_txn(). Malformed input, or nesting deeper than
+// txn_depth_max, fails the reader.
 Txn read_txn(ByteReader& in);
 
 }  // namespace graftd::kv

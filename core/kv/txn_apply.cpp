@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-// How a store decides a transaction.
+// The StateMachine methods that evaluate, validate and execute a transaction.
 
 namespace graftd::kv {
 
@@ -28,7 +28,7 @@ bool compare(const Value& actual, Relation relation, const Value& expected) {
   return false;
 }
 
-// Null: there is no such key.
+// Evaluates a comparison for one key. `versioned` is null if the key does not exist.
 bool compare(const VersionedValue* versioned, const Comparison& comparison) {
   std::uint64_t actual = 0;
   switch (comparison.target) {
@@ -67,7 +67,8 @@ bool StateMachine::evaluate(const Comparison& comparison) const {
   return true;
 }
 
-// As far as it matters.
+// Counts the keys that `op` would delete, but stops at txn_keys_max + 1, which is enough to reject
+// it.
 std::uint64_t StateMachine::count(const DeleteRangeOp& op) const {
   const std::uint64_t limit = op.limit == 0 ? txn_keys_max + 1 : op.limit;
   std::uint64_t keys = 0;
@@ -88,6 +89,7 @@ bool may_use(const Lease& lease, const AuthGuard& guard) {
 
 }  // namespace
 
+// Checks that a key may be attached to `lease_id`. `grant` is the transaction's own grant, or null.
 TxnError StateMachine::validate(LeaseId lease_id,
                                 const GrantLeaseOp* grant,
                                 const AuthGuard& guard) const {
@@ -111,8 +113,9 @@ TxnError StateMachine::validate(const RevokeLeaseOp& revoke, const AuthGuard& gu
   return may_use(*lease, guard) ? TxnError::none : TxnError::forbidden;
 }
 
-// What cannot be carried out as a whole is not begun. A lease is granted before all else, and ended
-// alone, so that no list contradicts itself, whoever has written it.
+// Checks all operations before any is executed, which makes a transaction atomic without rollback.
+// A grant must come first and a revocation must be alone, so that no list of operations, whatever
+// its source, can invalidate a lease that was checked here.
 TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
                                 const AuthGuard& guard) const {
   const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
@@ -227,9 +230,10 @@ OperationResult StateMachine::execute(const Operation& operation, TxnContext& ct
             return DeleteResult{delete_range(ctx.revision, op)};
           },
           [&](const RangeOp& op) -> OperationResult {
+            // A read at a past revision searches the history, which must be sorted including the
+            // changes that this transaction has made so far.
             if (op.revision != Revision{}) {
-              history_.end_revision();  // what was is found behind what this
-                                        // transaction has done so far
+              history_.end_revision();
             }
             return range(op, ctx.bytes_read);
           },
@@ -267,8 +271,8 @@ void StateMachine::update_key(const UpdateOp& op, const TxnContext& ctx) {
              ctx.revision);
 }
 
-// Returns the first unused ID from `wanted` on. IDs run from 1 to json_safe_limit - 1 and wrap
-// around.
+// Returns the first unused ID at or after `preferred`. IDs run from 1 to json_safe_limit - 1 and
+// wrap around.
 LeaseId StateMachine::unused_lease_id(LeaseId preferred) const {
   LeaseId id{preferred.value % json_safe_limit};
   while (id == LeaseId{} || leases_.find(id) != nullptr) {

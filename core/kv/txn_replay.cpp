@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <span>
 
-// What a transaction that comes again in its session is told: the same as the first time. Of its
-// reads nothing was kept, so they are done again in the store as it was before that revision, or
-// behind it, and never in a later one.
+// Reconstructs the original response for a transaction that is retried in a session. The results of
+// its reads were not stored, so the reads are repeated at the revision just before or just after
+// the transaction, never at a later one.
 
 namespace graftd::kv {
 
@@ -27,8 +27,9 @@ bool writes_to_range(const KeyRange& range, Operations operations) {
   });
 }
 
-// The revision that shows what one operation saw of these keys; nothing: none does, as it stood
-// between others that wrote there.
+// Returns the revision at which `range` looks as the operation at `position` saw it. Returns
+// nullopt if operations both before and after it wrote to the range, because no revision shows that
+// state.
 std::optional<Revision> revision_seen_by(const KeyRange& range,
                                          Operations operations,
                                          std::size_t position,
@@ -83,7 +84,7 @@ std::optional<TxnResult> StateMachine::replay_txn(const Txn& txn,
         overloaded{
             [&](const PutOp&) { return std::optional(OperationResult{}); },
             [&](const UpdateOp&) { return std::optional(OperationResult{}); },
-            // Which way it went was not kept.
+            // The branch that a nested transaction selected is not cached.
             [](const NestedTxn&) { return std::optional<OperationResult>(); },
             [&](const GrantLeaseOp& op) {
               return std::optional<OperationResult>(GrantLeaseResult{cached.granted_lease, op.ttl});

@@ -12,108 +12,139 @@
 #include <string>
 #include <vector>
 
+// The inputs and outputs of the Raft class, other than the messages themselves (message.hpp), and
+// the state from which it starts.
+
 namespace graftd::raft {
 
-// A message came from a peer whose cluster, name and directory the link has checked.
+// A Raft message as delivered by the transport, which has already verified the sender's cluster ID,
+// node ID and storage ID in the connection handshake.
 struct ReceivedMessage {
   Message message;
-  // The one that sent it, whatever the configuration says of the name; 0 = not known.
+  // The ID of the sender's data directory, from the handshake; 0 if unknown. It may differ from the
+  // storage ID that the configuration lists for the sender.
   StorageId storage_id = {};
 };
 
-// A Write is on the disk: its last entry, if it had any, and its term, if it had one. Entries are
-// reported by (index, term), so that a late report of an overwritten entry counts for nothing.
+// The input that reports that a LogWrite is durable. The last entry is identified by both index and
+// term, so that Raft can ignore a late report about an entry that has since been overwritten.
 struct Persisted {
-  Index last_index;
-  Term last_term;
-  Term hard_state_term;
-  bool without_vote = false;  // that term was written without a vote
+  Index last_index;           // The index of the last entry written; 0 if the write had no entries.
+  Term last_term;             // The term of that entry.
+  Term hard_state_term;       // The term of the HardState written; 0 if the write had none.
+  bool without_vote = false;  // True if the write had a HardState that contains no vote.
 };
 
-// The stream from this peer was opened or has broken: a hint, no more.
+// The input that reports that the connection from a peer has opened or broken. It is only a hint
+// that speeds up elections and retransmission; safety does not depend on it.
 struct PeerLinkChange {
   NodeId peer;
   bool up = false;
 };
 
-// So many of its last starts a directory knows and tells: who remembers an older one asks nothing.
+// The number of its own most recent incarnations (process starts) that a data directory stores and
+// sends to peers in the handshake. Older incarnations cannot be checked for a rollback.
 constexpr std::size_t incarnation_history_max = 64;
 
-// Whether a directory that tells of these starts, the newest first, is one that was started then.
+// Returns true if `incarnation` belongs to the history `incarnations` of a data directory (newest
+// first), or is too old to check because the history is full and begins after it. False means that
+// the directory is an older copy that never saw that incarnation (see incarnations.cpp).
 bool includes_incarnation(const std::vector<Incarnation>& incarnations, Incarnation incarnation);
 
-// A stream to this peer came about, in either direction, and its greeting told who that is.
+// The input that reports a completed handshake with a peer, on an inbound or outbound connection.
+// Raft uses it to detect that the peer's data directory, or this server's own, was rolled back to
+// an older copy (see incarnations.cpp).
 struct PeerHandshake {
   NodeId id;
   StorageId storage_id;
-  std::vector<Incarnation> incarnations;  // of its directory, the newest first: this one
-  std::optional<Incarnation>
-      our_last_incarnation;                 // the last start of this server that it knows of
-  std::uint8_t max_version = wire_version;  // the newest version that it supports
+  // The recent incarnations (process starts) of the peer's data directory, newest first. The first
+  // one is the running process.
+  std::vector<Incarnation> incarnations;
+  // The latest incarnation of this server that the peer has recorded, or nullopt if it has none.
+  std::optional<Incarnation> our_last_incarnation;
+  std::uint8_t max_version = wire_version;  // The newest wire version that the peer supports.
 };
 
-// What a server must never forget (thesis figure 3.1).
+// The current term and the vote cast in that term. Both must be durable before the server sends a
+// message that depends on them (thesis figure 3.1).
 struct HardState {
   Term term;
-  std::optional<NodeId> vote;
+  std::optional<NodeId> vote;  // nullopt if this server has not voted in `term`.
   bool operator==(const HardState&) const = default;
 };
 
-// Of another server, remembered on our disk.
+// The latest incarnation (process start) of another server that this server has seen in a
+// handshake. It is persisted, so that this server can detect if the peer later returns with an
+// older copy of its data directory.
 struct PeerIncarnation {
-  StorageId storage_id;
+  StorageId storage_id;  // The data directory that the peer was using.
   Incarnation incarnation;
-  std::uint8_t max_version = wire_version;  // the newest version that it knew then
+  std::uint8_t max_version = wire_version;  // The newest wire version that it supported.
   bool operator==(const PeerIncarnation&) const = default;
 };
 
+// The latest known incarnation (process start) of each peer, by node ID.
 using PeerIncarnations = std::map<NodeId, PeerIncarnation>;
 
-// Names of which the last start is remembered: members first.
+// The maximum number of peers for which Raft keeps incarnations and counts of rejected messages. It
+// bounds the memory that non-members can use up; their incarnations are evicted first.
 constexpr std::size_t tracked_peers_max = 64;
 
-// Why a server does not count: it does not know this start of its own.
+// Records that a peer's data directory was rolled back to an older copy, so that its votes and
+// acknowledgments must not count toward a quorum (see incarnations.cpp).
 struct Rollback {
-  StorageId storage_id{};
+  StorageId storage_id{};  // The affected data directory.
+  // An incarnation (process start) of the peer that its directory no longer knows. The peer counts
+  // again once its Member::min_incarnation is greater.
   Incarnation lost_incarnation{};
-  bool lost_entries = false;  // it knows its starts, and not what it has acknowledged since
-  Term reported_in_term{};    // to us, the leader of this term: from then on it votes for nobody
+  // True if the peer's incarnations are intact, but it has lost entries that it acknowledged.
+  bool lost_entries = false;
+  // The term in which the peer itself reported the rollback to this server as its leader, or 0. A
+  // peer that knows of its rollback grants no votes.
+  Term reported_in_term{};
 };
 
-// One transaction: first reset or truncate, then append, then compact, then term and vote.
+// The changes to the persistent Raft state that the caller must write in one atomic transaction, in
+// this order: reset or truncate the log, append entries, compact, and store the term and vote.
 struct LogWrite {
-  // All entries go; the log begins after this one, which is in the state on the disk.
+  // If set, delete all entries. The log then begins after this position, which the snapshot on disk
+  // includes.
   std::optional<Position> reset;
-  std::optional<Index> truncate_from;  // this entry and all after it go
-  std::vector<Entry> entries;
-  // This entry and all before it go: the state on the disk has them.
+  std::optional<Index> truncate_from;  // If set, delete this entry and all later ones.
+  std::vector<Entry> entries;          // The entries to append, in index order.
+  // If set, delete this entry and all earlier ones. The snapshot on disk includes them.
   std::optional<Position> compact_to;
-  std::optional<HardState> hard_state;
-  // All that are remembered from now on; nothing: as before. They do not wait for other news: a
-  // server may end before it has any, and has to know them when it comes back (catalogue M20).
+  std::optional<HardState> hard_state;  // If set, the new term and vote.
+  // If set, replaces all stored peer incarnations. They are written even if nothing else has
+  // changed, because the server may crash before its next log write and needs them after the
+  // restart. See failure case M20 (docs/internals/reliability.md).
   std::optional<PeerIncarnations> peer_incarnations{};
 
-  // Anything for the log and its hard state.
+  // Returns true if the write changes the log, the term or the vote, as opposed to only the peer
+  // incarnations.
   bool changes_log() const {
     return reset || truncate_from || !entries.empty() || compact_to || hard_state;
   }
 
   bool empty() const { return !changes_log() && !peer_incarnations; }
 
-  // Several steps make one batch: what a later one cuts off is not written at all.
+  // Adds the deletion of entry `from` and all later ones to this write. Affected entries that an
+  // earlier step added to `entries` are dropped, so they never reach the disk.
   void truncate(Index from);
+  // Adds the deletion of the whole log to this write, so that the log begins after `base`. Drops
+  // the entries, truncation and compaction that earlier steps added.
   void reset_to(Position base);
 };
 
-// What the replica is told when it is on the disk.
+// Returns the input that the caller must pass to Raft once `write` is durable.
 Persisted to_persisted(const LogWrite& write);
 
 // The output of Raft for one batch of inputs. The caller keeps Raft safe by observing this order:
 //
 // * `write` is one transaction on the disk.
-// * `speak` (votes and acknowledgments) and `events` wait until this write and all earlier ones are
-//   durable, so that they never report something that a crash could undo.
-// * `early` promises nothing about this server's disk and may be sent during the write. A leader
+// * `messages_after_persist` (votes and acknowledgments) and `events` wait until this write and all
+//   earlier ones are durable, so that they never report something that a crash could undo.
+// * `messages` do not depend on this server's disk and may be sent during the write. A leader
 //   replicates in parallel with its own write (thesis §10.2.1), and counts itself toward the quorum
 //   only when it receives Persisted.
 struct Effects {
@@ -135,15 +166,17 @@ struct StepContext : event::Context {
   Effects& out;
 };
 
-// Who this server is; does not change while it runs.
+// The IDs and addresses of the local server. They do not change while the process runs.
 struct Identity {
   ClusterId cluster;
   NodeId node;
-  StorageId storage_id;
-  Incarnation incarnation;  // of this start, already on the disk
-  // Those of its directory, the newest first: this one. At most starts_told_max.
+  StorageId storage_id;     // The random ID of the data directory.
+  Incarnation incarnation;  // Identifies this process start. Must already be durable.
+  // The recent incarnations of the data directory, newest first, beginning with `incarnation`. At
+  // most incarnation_history_max.
   std::vector<Incarnation> incarnations{};
-  // As the others reach it now, whatever the configuration says; may be empty.
+  // The addresses ("host:port") that this server currently advertises. They may be empty, and may
+  // differ from those in the configuration.
   std::string raft_address{};
   std::string http_address{};
 };

@@ -17,16 +17,18 @@ VoteReply make_vote_reply(const VoteRequest& request, bool granted) {
 
 }  // namespace
 
-// §4.2.3. A leader is alive to itself: check_quorum() sees to it that this does not last.
+// Thesis §4.2.3. A leader counts itself as alive; check_quorum() makes it step down if it is
+// isolated.
 bool Raft::leader_is_alive(Instant now) const {
   return is_leader() || (leader_ && last_leader_contact_ &&
                          now - *last_leader_contact_ < options_.election_timeout);
 }
 
-// §4.2.2: a voter that a change not yet committed would remove may still be needed to commit it.
+// Thesis §4.2.2: a voter whose removal is not committed yet may still be needed to commit that
+// removal, so it may campaign.
 bool Raft::can_campaign() const {
   if (disk_space_ == DiskSpace::none || is_rolled_back()) {
-    return false;  // its own vote could not be written, or may be the second of its term
+    return false;  // Its own vote could not be written, or might be its second vote in a term.
   }
   if (is_self_voter(configuration())) {
     return true;
@@ -35,15 +37,17 @@ bool Raft::can_campaign() const {
          is_self_voter(configurations_[configurations_.size() - 2].configuration);
 }
 
-// A wiped server that is sent the old configurations again finds its name in them, but not itself
-// (catalogue M16).
+// A wiped server that receives old configurations finds its node ID in them, but with the storage
+// ID of its previous data directory. It must not act as that voter. See failure case M16
+// (docs/internals/reliability.md).
 bool Raft::is_self_voter(const Configuration& configuration) const {
   const Member* member = configuration.find(self_);
   return member != nullptr && member->role == MemberRole::voter &&
          (member->storage_id.value == 0 || member->storage_id == storage_id_);
 }
 
-// A learner never asks for votes, so the time counts, too.
+// A learner never becomes a pre-candidate, so the role alone is not enough: the time since the last
+// contact is checked too.
 bool Raft::has_live_leader(Instant now) const {
   return is_leader() || (!std::holds_alternative<PreCandidate>(role_) && last_leader_contact_ &&
                          now - *last_leader_contact_ <= 2 * options_.election_timeout);
@@ -53,7 +57,8 @@ std::optional<NodeId> Raft::live_leader(Instant now) const {
   return has_live_leader(now) ? leader_ : std::nullopt;
 }
 
-// §9.6: nothing is promised by either side, so nothing is written.
+// Thesis §9.6. A pre-vote changes neither the term nor the vote on either side, so it needs no disk
+// write.
 void Raft::start_pre_vote(StepContext& ctx, std::string_view reason) {
   const RaftRole old_role = role();
   role_ = PreCandidate{.granted = {self_}, .rejected = {}};
@@ -65,15 +70,15 @@ void Raft::start_pre_vote(StepContext& ctx, std::string_view reason) {
   count_pre_votes(ctx);
 }
 
-// Split votes are tried again soon, at a time that differs between servers (§3.4).
+// A split vote is retried soon, after a random delay that differs between servers (thesis §3.4).
 void Raft::set_campaign_timer(Instant now) {
   election_timer_start_ = now;
   election_due_ =
       now + random_.between(options_.heartbeat_interval, 4 * options_.heartbeat_interval);
 }
 
-// A vote request or a vote leaves only now, so the wait for the response starts now. With a fast
-// disk the difference does not matter.
+// A vote request or a vote is sent only after this write, so the wait for the response starts here.
+// With a fast disk the difference does not matter.
 void Raft::on_vote_persisted(StepContext& ctx) {
   const Duration elapsed = ctx.now.mono - *std::exchange(vote_pending_since_, std::nullopt);
   vote_notice_due_.reset();
@@ -82,8 +87,8 @@ void Raft::on_vote_persisted(StepContext& ctx) {
   }
 }
 
-// Keeps the candidate waiting while our vote is being written. If the disk seems to hang, the
-// candidate must be free to try again with other voters.
+// Keeps the candidate waiting while this server's vote is being written. If the disk seems to hang,
+// the notices stop, so that the candidate can try again with other voters.
 void Raft::report_pending_vote(StepContext& ctx) {
   const Duration waited = ctx.now.mono - *vote_pending_since_;
   if (leader_ || disk_space_ == DiskSpace::none || waited > 4 * options_.disk_stall_timeout) {
@@ -94,7 +99,7 @@ void Raft::report_pending_vote(StepContext& ctx) {
   send(ctx, *hard_state_.vote, WriteInProgress{.waited = waited}, false);
 }
 
-// §3.4. Our own vote counts once it is on the disk: persisted() adds it.
+// Thesis §3.4. The candidate's own vote counts only once it is durable; on_persisted() adds it.
 void Raft::start_election(StepContext& ctx, bool transfer, std::string_view reason) {
   const std::string_view old_role =
       role() == RaftRole::pre_candidate ? "pre-candidate" : "follower";
@@ -159,7 +164,8 @@ void Raft::count_votes(StepContext& ctx) {
   }
 }
 
-// Only voters of the configuration in force count, ourselves included (catalogue M8, V16).
+// Only voters of the current configuration count, which also applies to this server's own vote. See
+// failure cases M8 and V16 (docs/internals/reliability.md).
 VoteOutcome Raft::tally_among_voters(const std::set<NodeId>& granted,
                                      const std::set<NodeId>& rejected) const {
   std::size_t granted_count = 0;
@@ -173,7 +179,7 @@ VoteOutcome Raft::tally_among_voters(const std::set<NodeId>& granted,
 }
 
 void Raft::become_leader(StepContext& ctx) {
-  ensure(hard_state_.vote == self_, "a leader has voted for itself");
+  ensure(hard_state_.vote == self_, "a leader has voted for itself in its term");
   const std::set<NodeId> votes = std::move(std::get<Candidate>(role_).granted);
   Leader leader;
   leader.noop_index = log_.last_index().next();
@@ -199,7 +205,7 @@ void Raft::become_leader(StepContext& ctx) {
   last_leader_contact_.reset();
   record_role_change(ctx, "candidate", "election-won", votes);
   append_as_leader(ctx, encode_noop_entry(), "", "propose");
-  // Everybody is told at once, and who has nothing to be sent gets a heartbeat.
+  // Announce the new leader at once. Every peer is probed, with the no-op entry if possible.
   send_heartbeats(ctx);
 }
 
@@ -217,7 +223,7 @@ std::string_view Raft::vote_rejection_reason(const Message& message,
   }
   if (request.pre_vote && vote_pending_since_ &&
       2 * (now - *vote_pending_since_) > options_.heartbeat_interval) {
-    return "disk-busy";  // terms must not advance faster than they can be persisted
+    return "disk-busy";  // Terms must not advance faster than they can be persisted.
   }
   if (is_rolled_back()) {
     return "forgot";
@@ -225,7 +231,8 @@ std::string_view Raft::vote_rejection_reason(const Message& message,
   if (!request.pre_vote && hard_state_.vote && hard_state_.vote != message.from) {
     return "already-voted";
   }
-  // §3.6.1: the later last term is more up to date; within a term, the longer log.
+  // Thesis §3.6.1: the log with the later last term is more up to date; if the terms are equal, the
+  // longer log is.
   if (std::pair(request.last_term, request.last_index) <
       std::pair(log_.last_term(), log_.last_index())) {
     return "log-behind";
@@ -255,8 +262,8 @@ void Raft::on_vote_request(StepContext& ctx, const Message& message, const VoteR
   send(ctx, message.from, make_vote_reply(request, granted), !request.pre_vote);
 }
 
-// §4.2.3: without taking up its term, so that a server that was removed, or was cut off, cannot
-// unseat a leader that works. The candidate learns our term, which is of no use to it.
+// Thesis §4.2.3. The candidate's term is not adopted, so that a removed or partitioned server
+// cannot depose a working leader. The reply carries this server's own term.
 void Raft::reject_vote_leader_alive(StepContext& ctx,
                                     const Message& message,
                                     const VoteRequest& request) {
@@ -271,12 +278,12 @@ void Raft::reject_vote_leader_alive(StepContext& ctx,
   send(ctx, message.from, make_vote_reply(request, false), !request.pre_vote);
 }
 
-// The term has been settled: this is an answer of the current one. Pre-votes and votes never mix
-// (catalogue V6).
+// check_term() has ensured that the reply belongs to the current term. Pre-votes and real votes are
+// never counted together. See failure case V6 (docs/internals/reliability.md).
 void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply) {
   const Position last = log_.last_position();
   if (reply.last_index != last.index || reply.last_term != last.term) {
-    return;  // to a question that we did not ask
+    return;  // The reply is for a request that this server did not send.
   }
   const bool granted = reply.granted && !is_fenced(message.from);
   if (auto* state = std::get_if<PreCandidate>(&role_); state != nullptr && reply.pre_vote) {
@@ -289,7 +296,7 @@ void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteRep
   }
 }
 
-// §3.10: the leader itself asks, so there is no need to ask whether we would win.
+// Thesis §3.10. The leader itself requests the election, so the pre-vote is skipped.
 void Raft::on_timeout_now(StepContext& ctx, const Message& message) {
   if (leader_ != message.from || is_leader() || !is_self_voter(configuration()) ||
       disk_space_ != DiskSpace::enough || is_rolled_back()) {

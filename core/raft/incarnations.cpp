@@ -4,17 +4,21 @@
 #include <string>
 #include <utility>
 
-// How an older copy of a data directory is told from the directory itself.
+// Detects data directories that were rolled back to an older copy, and readmits their servers.
 //
-// A machine that is restored or cloned brings back a directory that is whole, only older. Its
-// server has forgotten votes that it gave and entries that it acknowledged, and cannot notice. But
-// it does not know its own last start either, and the others do: whoever meets a server notes its
-// start on the disk. So each of them recognises the copy and tells it. From then on neither its
-// votes nor its acknowledgements count. The leader makes it a learner, with which all that it
-// promised before is void (Member::since), and it votes again when it has caught up (§4.2.1).
+// Restoring or cloning a machine brings back a directory that is intact but outdated. The restored
+// server has lost granted votes and acknowledged entries, and only the peers can detect that. Every
+// process start has a unique incarnation number, and a server persists the latest incarnation of
+// each peer that it sees in a handshake. An older copy lacks that incarnation in its history, so
+// each peer recognizes the copy, and the next handshake informs the copy too.
 //
-// A copy that was taken since the last start knows that start. The leader recognises it, too, when
-// it denies an entry that it had acknowledged.
+// The server is then fenced: neither its votes nor its acknowledgments count toward a quorum. The
+// leader readmits the server as a learner with a higher Member::min_incarnation, which voids all
+// earlier votes and acknowledgments. The learner becomes a voter again after catching up (thesis
+// §4.2.1).
+//
+// A copy that was taken after the latest process start has a complete history. The leader detects
+// such a copy when it rejects an entry that it had acknowledged.
 
 namespace graftd::raft {
 
@@ -25,8 +29,10 @@ bool includes_incarnation(const std::vector<Incarnation>& incarnations, Incarnat
 
 namespace {
 
-// What is remembered of a server may go when that is void for good. A change that is not committed
-// may be cut off again, and whoever knew the start that was forgotten would know it no more.
+// Returns true if the recorded incarnation of `server` must be kept: the server is a member of
+// `committed` with the same data directory, and has not been readmitted since that incarnation.
+// Only a committed configuration can release a record. An uncommitted readmission may be truncated,
+// and the evidence of the rollback would then be lost.
 bool is_record_needed(const PeerIncarnations& incarnations,
                       const Configuration& committed,
                       const NodeId& server) {
@@ -37,7 +43,7 @@ bool is_record_needed(const PeerIncarnations& incarnations,
          member->min_incarnation <= known->second.incarnation;
 }
 
-// The largest there can be has no later one, and no server has been started then.
+// Rejects the largest possible value. No server can have it, and no readmission could supersede it.
 bool is_plausible_incarnation(Incarnation incarnation) { return incarnation.next() > incarnation; }
 
 event::LogLine error_log_line(std::string message,
@@ -50,7 +56,7 @@ event::LogLine error_log_line(std::string message,
 
 }  // namespace
 
-// A member that was never met may run any version.
+// A member without a recorded handshake may run any version.
 bool Raft::all_members_support(std::uint8_t version) const {
   return std::ranges::all_of(configuration().members, [&](const auto& member) {
     const PeerIncarnation* known = find_peer_incarnation(member.first, member.second.storage_id);
@@ -88,8 +94,8 @@ bool Raft::is_fenced(const NodeId& peer) const {
          !is_superseded(peer, found->second.lost_incarnation);
 }
 
-// Answers that were under way when a server ended speak of a directory that may have been replaced
-// by an older copy since.
+// A reply that was in flight when its sender exited describes a data directory that may since have
+// been replaced by an older copy.
 bool Raft::is_reply_from_old_incarnation(const Message& message) const {
   const bool is_reply = std::holds_alternative<AppendReply>(message.body) ||
                         std::holds_alternative<InstallSnapshotReply>(message.body) ||
@@ -117,7 +123,9 @@ void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
   if (is_other_storage) {
     return;
   }
-  // A stranger could silence us. But an old copy from before the others joined knows none of them.
+  // Only members may report a rollback, because a non-member could use a false report to keep this
+  // server from voting. The exception is a configuration of at most one server: a copy from before
+  // the other members joined knows none of them.
   const bool can_report_rollback = member != nullptr || configuration().members.size() <= 1;
   if (can_report_rollback && peer.our_last_incarnation &&
       !includes_incarnation(incarnations_, *peer.our_last_incarnation)) {
@@ -142,9 +150,9 @@ void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
   }
 }
 
-// An older copy ran for a moment, and now the directory itself is back. That is harmless when the
-// copy promised nothing to anybody but us: it had admitted what it was while we led. What we know
-// of the log there is that of the copy.
+// An older copy ran briefly, and the up-to-date directory is back. That is harmless if the copy has
+// responded to no leader or candidate but this one, which is assumed if the copy reported the
+// rollback in this leader's term. The peer's Progress describes the log of the copy and is reset.
 void Raft::maybe_unfence(const PeerHandshake& peer) {
   const auto rollback = rollbacks_.find(peer.id);
   if (!is_leader() || rollback == rollbacks_.end() || rollback->second.reported_in_term != term() ||
@@ -161,7 +169,6 @@ void Raft::maybe_unfence(const PeerHandshake& peer) {
   }
 }
 
-// Strangers give way to members.
 bool Raft::evict_if_full(PeerIncarnations& incarnations) const {
   if (incarnations.size() < tracked_peers_max) {
     return true;
@@ -203,9 +210,11 @@ void Raft::on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation inc
   }
 }
 
-// The other side of an older copy. With a member that was away it made a majority that did not know
-// what had been confirmed, and nobody who knew was there. The cluster went on from that, and no
-// message can mend it: who remembers acknowledges nothing of such a log, and has to begin anew.
+// Divergence is the worst result of a rollback. A rolled-back server and a member that had been
+// offline formed a majority that lacked committed entries, while every server that could have
+// detected the rollback was unreachable. The cluster continued from that log, and no message can
+// repair it. A server that still has the lost entries acknowledges nothing of the new log, and must
+// rejoin with an empty data directory.
 bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request) {
   const auto conflicts = [&](Index index, Term leader_term) {
     const std::optional<Term> local_term = log_.term_at(index);
@@ -225,7 +234,7 @@ bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const Appen
   return diverged;
 }
 
-// Who leads has the log that counts, whatever a stranger said before.
+// A leader's log is authoritative, even if a forged request set the flag earlier.
 bool Raft::has_diverged() const { return diverged_ && !is_leader(); }
 
 void Raft::fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason) {
@@ -268,8 +277,9 @@ bool Raft::has_intact_quorum() const {
   return static_cast<std::size_t>(intact_voters) >= quorum_size(voters.size());
 }
 
-// What we promised before is void now. But who knows for whom we voted in this term: whoever asks
-// for the vote that we will have when we have caught up comes too late.
+// Readmission voids this server's earlier votes, but the server may have voted in the current term
+// before the rollback. Recording a vote for the leader prevents a second vote in this term after
+// the promotion.
 void Raft::spend_vote_on_readmission(StepContext& ctx, const Configuration& old) {
   const Member* member = configuration().find(self_);
   const Member* old_member = old.find(self_);
@@ -280,8 +290,8 @@ void Raft::spend_vote_on_readmission(StepContext& ctx, const Configuration& old)
   }
 }
 
-// Who was met before it was a member, or was taken back for good: from now on its present start is
-// the one that it has to know.
+// This covers a peer whose handshake came before it was a member, and one whose readmission has
+// been committed. Later handshakes are checked against the incarnation that is saved here.
 void Raft::save_member_incarnations(StepContext& ctx) {
   for (const auto& [id, member] : configuration().members) {
     const auto handshake = handshakes_.find(id);
@@ -296,7 +306,6 @@ void Raft::save_member_incarnations(StepContext& ctx) {
   }
 }
 
-// One at a time, and only when the others are a quorum without it.
 void Raft::readmit_fenced_members(StepContext& ctx) {
   if (rollbacks_.empty() || check_membership_change() || is_transferring()) {
     return;

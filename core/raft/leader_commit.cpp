@@ -4,8 +4,8 @@ namespace graftd::raft {
 
 namespace {
 
-// After a silence of so many periods it begins anew, or who was away would seem level with what was
-// long ago.
+// Sampling restarts after this many periods without a sample. Otherwise a follower that was
+// disconnected would seem caught up with a long outdated commit index.
 constexpr std::int64_t silent_periods_max = 4;
 
 }  // namespace

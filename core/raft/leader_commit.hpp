@@ -6,14 +6,19 @@
 
 namespace graftd::raft {
 
-// What a follower heard its leader to have committed lately: one that works has it by now. For
-// people and balancers only; the protocol never asks.
+// Tracks the commit index that the leader reported a short while ago. A healthy follower has
+// applied that index by now, even under constant writes, so it serves to decide whether the
+// follower is caught up. It is used only for status reports and load balancer checks, never by the
+// protocol.
 class LeaderCommitTracker {
  public:
-  // With each request of the leader. `period`: what is older than that was heard "lately".
+  // Records the leader's commit index. Call it for every AppendEntries request. At most one sample
+  // is kept per `period`.
   void observe(Instant now, Index commit, Duration period);
 
-  // Nothing: no leader was heard yet.
+  // Returns the leader's commit index from the second-newest sample, which is normally one to two
+  // periods old. Right after the first contact or a long silence, returns the newest sample
+  // instead. Returns nullopt if observe() was never called.
   std::optional<Index> recent_commit() const {
     return samples_ ? std::optional(samples_->previous) : std::nullopt;
   }
@@ -22,7 +27,7 @@ class LeaderCommitTracker {
   struct Samples {
     Index previous;
     Index latest;
-    Instant latest_at;  // of `last`
+    Instant latest_at;  // When `latest` was sampled.
   };
 
   std::optional<Samples> samples_;

@@ -34,7 +34,7 @@ std::optional<Term> Log::term_at(Index index) const {
 }
 
 const Entry& Log::at(Index index) const {
-  ensure(contains(index), "only entries that the log holds are read");
+  ensure(contains(index), "the log contains the entry that is read");
   return entries_[offset_of(index)];
 }
 
@@ -53,16 +53,16 @@ Position Log::last_possible_match(Index index, Term term) const {
 
 const Entry& Log::append(Entry entry) {
   const Position last = last_position();
-  ensure(entry.index == last.index.next(), "the log has no holes");
-  ensure(entry.term >= last.term, "terms never fall along a log");
+  ensure(entry.index == last.index.next(), "log indexes are consecutive");
+  ensure(entry.term >= last.term, "terms never decrease along the log");
   ensure(entry.log_hash == next_log_hash(last.log_hash, entry.term, entry.payload),
-         "the chain is whole");
+         "an entry's cumulative hash continues the log");
   bytes_ += approximate_bytes(entry);
   return entries_.emplace_back(std::move(entry));
 }
 
 void Log::truncate(Index from) {
-  ensure(from > base_.index, "nothing at or below the base is removed");
+  ensure(from > base_.index, "truncation starts after the base of the log");
   while (!entries_.empty() && entries_.back().index >= from) {
     bytes_ -= approximate_bytes(entries_.back());
     entries_.pop_back();
@@ -71,7 +71,7 @@ void Log::truncate(Index from) {
 
 void Log::compact(Index to, std::uint64_t entries_max) {
   for (; base_.index < to && entries_max > 0; --entries_max) {
-    ensure(!entries_.empty(), "only what the log holds is compacted");
+    ensure(!entries_.empty(), "compaction does not go beyond the last entry");
     base_ = position_of(entries_.front());
     bytes_ -= approximate_bytes(entries_.front());
     entries_.pop_front();
@@ -84,7 +84,7 @@ void Log::reset(Position base) {
   bytes_ = 0;
 }
 
-// Looks at no more entries than are kept.
+// Scans backward from `index`, so the cost is bounded by the number of entries that are retained.
 Index Log::compaction_limit(Index index, std::uint64_t entries_max, std::uint64_t bytes_max) const {
   std::uint64_t bytes = 0;
   Index boundary = std::min(index, last_index());

@@ -5,14 +5,20 @@
 #include <algorithm>
 #include <utility>
 
+// The parts of Raft that manage the cluster: configuration changes, learner promotion, the leader's
+// quorum check and leadership transfer.
+
 namespace graftd::raft {
 
 namespace {
 
+// Returns true if `peer` is not null and has replied less than `window` ago.
 bool was_active_within(const Progress* peer, Instant now, Duration window) {
   return peer != nullptr && peer->last_contact && now - *peer->last_contact < window;
 }
 
+// Returns true if `peer` has replied within three heartbeat intervals (at least 500 ms, at most an
+// election timeout) and its connection has not broken since.
 bool is_responsive(const Progress* peer, Instant now, const Options& options) {
   constexpr Duration window_min = std::chrono::milliseconds(500);
   const Duration window =
@@ -22,9 +28,10 @@ bool is_responsive(const Progress* peer, Instant now, const Options& options) {
 
 }  // namespace
 
-// One change at a time (§4.1), and none before the leader has committed in its own term: without
-// the second, two leaders could each remove another server and end with two majorities that do not
-// meet (Ongaro 2015, catalogue M1).
+// Only one change may be in progress (thesis §4.1), and none may start before the leader has
+// committed an entry in its own term. Without the second rule, two leaders could each remove a
+// different server and end up with disjoint majorities. See Ongaro's 2015 correction and failure
+// case M1 (docs/internals/reliability.md).
 std::optional<std::string> Raft::check_membership_change() const {
   ensure(is_leader(), "only a leader changes the membership");
   if (!has_committed_in_term()) {
@@ -74,7 +81,7 @@ bool Raft::has_quorum_acked(std::uint64_t round, const Configuration& proposed) 
 Position Raft::propose_configuration(StepContext& ctx,
                                      Configuration proposed,
                                      std::string_view kind) {
-  ensure(!check_membership_change().has_value(), "one change of the membership at a time");
+  ensure(!check_membership_change().has_value(), "no other membership change is in progress");
   append_as_leader(ctx, encode_configuration_entry(proposed), "", "propose");
   const Position position = log_.last_position();
   on_configuration_appended(ctx, log_.at(position.index), kind);
@@ -82,13 +89,13 @@ Position Raft::propose_configuration(StepContext& ctx,
   return position;
 }
 
-// In force from append on, committed or not (§4.1).
+// A configuration takes effect when it is appended, whether or not it is committed (thesis §4.1).
 void Raft::on_configuration_appended(StepContext& ctx, const Entry& entry, std::string_view kind) {
   if (!is_configuration_entry(entry.payload)) {
     return;
   }
   std::optional<Configuration> next = decode_configuration_entry(entry.payload);
-  ensure(next.has_value(), "a configuration entry can be read");
+  ensure(next.has_value(), "an appended configuration entry is decodable");
   const Configuration old = configuration();
   configurations_.push_back({entry.index, *std::move(next), kind});
   recorder_.record(ctx,
@@ -104,7 +111,8 @@ void Raft::on_configuration_appended(StepContext& ctx, const Entry& entry, std::
   save_member_incarnations(ctx);
 }
 
-// A change that is cut off never happened (catalogue M11).
+// A truncated configuration entry must have no further effect. See failure case M11
+// (docs/internals/reliability.md).
 void Raft::roll_back_configurations(StepContext& ctx, Index from) {
   while (configurations_.size() > 1 && configurations_.back().index >= from) {
     const ConfigurationEntry rolled_back = std::move(configurations_.back());
@@ -122,12 +130,13 @@ Configuration Raft::peers_to_connect() const {
   Configuration all = configuration();
   if (configuration_index() > commit_ && configurations_.size() > 1) {
     Configuration previous = configurations_[configurations_.size() - 2].configuration;
-    all.members.merge(previous.members);  // who is in both is as the new one says
+    all.members.merge(previous.members);  // For a member of both, the newer configuration wins.
   }
   return all;
 }
 
-// Configurations before the last committed one cannot come back.
+// Configurations before the latest committed one can never become current again, so they are
+// dropped.
 void Raft::commit_configurations(StepContext& ctx, Index old_commit) {
   const bool newly_committed =
       configuration_index() > old_commit && configuration_index() <= commit_;
@@ -145,7 +154,8 @@ void Raft::commit_configurations(StepContext& ctx, Index old_commit) {
                                               .old_voters = {}});
   save_member_incarnations(ctx);
   if (is_leader() && !configuration().is_voter(self_)) {
-    // §4.2.2: its own removal is committed. The others are told before it goes.
+    // Thesis §4.2.2: the leader's own removal is committed. It sends the new commit index to the
+    // followers before it steps down.
     send_heartbeats(ctx);
     become_follower(ctx, "removed");
   }
@@ -159,7 +169,7 @@ void Raft::update_peer_progress(StepContext&, const Configuration& old) {
     const Member* old_member = old.find(id);
     if (old_member != nullptr && (old_member->storage_id != member.storage_id ||
                                   old_member->min_incarnation != member.min_incarnation)) {
-      leader.peers.erase(id);  // an empty or forgetful server: nothing of it is known
+      leader.peers.erase(id);  // The server was wiped or rolled back, so its progress is invalid.
     }
     if (id != self_) {
       leader.peers.try_emplace(id, Progress(log_.last_index().next()));
@@ -175,8 +185,8 @@ bool Raft::is_caught_up(const NodeId& peer, Instant now) const {
              leader_state().last_index_at_previous_check.value;
 }
 
-// §4.2.1: a new server votes only when it has (almost) everything, so that it cannot hold up what
-// is committed.
+// Thesis §4.2.1: a new server becomes a voter only when it has almost the whole log, so that it
+// does not delay commits.
 void Raft::promote_learners(StepContext& ctx) {
   if (check_membership_change() || is_transferring()) {
     return;
@@ -198,8 +208,8 @@ void Raft::promote_learners(StepContext& ctx) {
   }
 }
 
-// A voter that has died for good, or was replaced under another name, is still counted: one more
-// death, and there is no majority.
+// A voter that has failed permanently, or was replaced under another name, still counts toward the
+// quorum size. One more failure may then cost the cluster its quorum.
 void Raft::check_unreachable_voters(StepContext& ctx) {
   constexpr Duration warning_timeout = std::chrono::minutes(10);
   const bool removal_enabled = options_.remove_unreachable_after > Duration::zero();
@@ -233,8 +243,6 @@ void Raft::check_unreachable_voters(StepContext& ctx) {
   }
 }
 
-// Returns true if the other voters could form a quorum whose disks are at least twice as fast as
-// our current write.
 bool Raft::has_faster_quorum(Instant now) const {
   std::size_t voters = 0;
   std::size_t faster = 0;
@@ -248,9 +256,10 @@ bool Raft::has_faster_quorum(Instant now) const {
   return faster >= quorum_size(voters);
 }
 
-// §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would keep its
-// quorum for ever, so it has to notice that by itself (catalogue V21). It stays if no faster quorum
-// exists, because an election would then only interrupt the service.
+// Thesis §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would
+// keep its quorum forever, and therefore checks its own write latency; see failure case V21
+// (docs/internals/reliability.md). The leader stays if no faster quorum exists, because an election
+// would then only interrupt the service.
 void Raft::check_quorum(StepContext& ctx) {
   Leader& leader = leader_state();
   if (write_pending_since_ && ctx.now.mono - *write_pending_since_ > options_.disk_stall_timeout &&
@@ -281,7 +290,7 @@ void Raft::check_quorum(StepContext& ctx) {
 }
 
 bool Raft::transfer_leadership(StepContext& ctx, std::optional<NodeId> to) {
-  ensure(is_leader(), "only a leader hands leadership over");
+  ensure(is_leader(), "only a leader transfers leadership");
   Leader& leader = leader_state();
   if (!to) {
     to = best_successor(ctx.now.mono, {});
@@ -322,8 +331,10 @@ void Raft::set_disk_space(StepContext& ctx, DiskSpace space) {
   }
 }
 
-// Another server may have the room that we have not (catalogue D6). One that has none either does
-// not take over, so the next one is asked, then all again; between two attempts is time for reads.
+// Another voter may have free disk space; see failure case D6 (docs/internals/reliability.md). A
+// voter that is short of space itself ignores TimeoutNow, so the voters are tried in turn,
+// repeatedly. Requests wait during a transfer, so the pause between attempts lets the leader serve
+// reads.
 void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
   if (!is_leader() || disk_space_ == DiskSpace::enough || is_transferring() ||
       ctx.now.mono < leader_state().successor_search_due) {
@@ -342,8 +353,9 @@ void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
   }
 }
 
-// §3.10. Given up after an election timeout, so that a successor that does not answer stops the
-// writes no longer than an election would (catalogue R6).
+// Thesis §3.10. The transfer is aborted after an election timeout, so that an unresponsive
+// successor blocks writes no longer than an election would. See failure case R6
+// (docs/internals/reliability.md).
 void Raft::advance_transfer(StepContext& ctx) {
   if (!is_transferring()) {
     return;

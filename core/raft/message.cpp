@@ -31,6 +31,7 @@ std::string_view kind_name(const MessageBody& body) {
 
 namespace {
 
+// The first byte of an encoded message. The values are part of the wire format.
 enum class Kind : std::uint8_t {
   append_request = 1,
   append_reply = 2,
@@ -57,7 +58,7 @@ void write_body(ByteWriter& out, const AppendRequest& request) {
   }
 }
 
-// Entries follow prev_index without a hole, so their indexes need not travel.
+// The entries follow prev_index without a gap, so their indexes are not encoded.
 AppendRequest read_append_request(ByteReader& in) {
   AppendRequest request;
   request.prev_index = {in.varint()};

@@ -9,63 +9,84 @@
 #include <variant>
 #include <vector>
 
+// The messages that servers exchange, and their wire encoding.
+
 namespace graftd::raft {
 
-// Also the heartbeat, when it has no entries (thesis §3.5).
+// The AppendEntries RPC, with which the leader replicates its log (thesis §3.5). Without entries it
+// is a heartbeat.
 struct AppendRequest {
-  Index prev_index;
-  Term prev_term;
-  Index commit;
-  // Grows with each confirmation of leadership that reads wait for (thesis §6.4).
+  Index prev_index;  // The index of the entry just before `entries`.
+  Term prev_term;    // The term of that entry.
+  Index commit;      // The leader's commit index.
+  // A counter that the reply echoes, so that the leader can determine whether a reply is to a
+  // request sent after a certain point. The leader increments it to confirm its leadership for
+  // reads (thesis §6.4), and to probe followers.
   std::uint64_t round = 0;
   std::vector<Entry> entries;
 };
 
+// A follower's response to an AppendRequest.
 struct AppendReply {
-  bool accepted = false;
-  // accepted: the last index known to match this request's leader: prev_index + entries.
-  // rejected: the request's prev_index, so that the leader can tell an old answer.
+  bool accepted = false;  // False if the log does not match at prev_index, or the term is stale.
+  // If accepted, the last index that is known to match the leader's log: prev_index plus the number
+  // of entries. If rejected, the request's prev_index, by which the leader recognizes a stale
+  // reply.
   Index match;
-  // rejected: the last entry that may match (conflict hint): its index and term.
+  // If rejected, the index and term of the follower's last entry that may match the leader's log
+  // (the conflict hint).
   Index hint_index;
   Term hint_term;
-  std::uint64_t round = 0;
-  // A start of the sender that it has forgotten (core/raft/incarnations.cpp); 0: none.
+  std::uint64_t round = 0;  // Echoes AppendRequest::round.
+  // If the sender knows that its data directory was rolled back, the incarnation that the directory
+  // has lost (core/raft/incarnations.cpp). Otherwise 0.
   Incarnation lost_incarnation{};
 };
 
-// A part of the leader's state, for a follower that lacks entries which the leader has compacted
-// (thesis §5.3, figure 5.3). One is under way at a time: the answer asks for the next.
+// The InstallSnapshot RPC: one chunk of the leader's snapshot, for a follower that needs entries
+// that the leader has compacted (thesis §5.3, figure 5.3). One chunk is in flight at a time, and
+// its reply requests the next one.
 struct InstallSnapshotRequest {
-  std::uint64_t transfer_id = 0;  // which attempt of this term: another attempt is another state
-  std::uint64_t chunk = 0;        // counted from 0
-  Position position;              // the last entry in the state
-  bool done = false;              // True for the last chunk.
-  std::uint64_t items = 0;        // The number of items in `data`. Raft only reports it in events.
-  std::string data{};             // Opaque to Raft.
+  // Identifies the transfer within a term. Each has its own snapshot.
+  std::uint64_t transfer_id = 0;
+  std::uint64_t chunk = 0;  // The chunk number, starting at 0.
+  Position position;        // The last entry that the snapshot includes.
+  bool done = false;        // True for the last chunk.
+  std::uint64_t items = 0;  // The number of items in `data`. Raft only reports it in events.
+  std::string data{};       // Opaque to Raft.
 };
 
+// A follower's response to an InstallSnapshotRequest. It requests another chunk or reports that the
+// transfer is complete.
 struct InstallSnapshotReply {
-  std::uint64_t transfer_id = 0;
-  // The part to send next. 0 after others were sent: the receiver has lost them, or never had them.
+  std::uint64_t transfer_id = 0;  // Echoes InstallSnapshotRequest::transfer_id.
+  // The number of the chunk to send next. 0 in reply to a later chunk means that the follower does
+  // not have the earlier ones, so the transfer must restart.
   std::uint64_t next_chunk = 0;
-  // The receiver has everything up to this entry of the leader's log; 0: not yet.
+  // Once the transfer is complete or unnecessary, the index up to which the follower matches the
+  // leader's log. Otherwise 0.
   Index match;
 };
 
-// Asks for a vote, or with `pre` whether one would be given (thesis §3.4, §9.6).
+// The RequestVote RPC (thesis §3.4), or a pre-vote (thesis §9.6).
 struct VoteRequest {
+  // If true, only asks whether the vote would be granted in the next term. The message then carries
+  // the sender's current term, and the receiver records no vote.
   bool pre_vote = false;
-  bool transfer = false;  // sent on the leader's order: it may unseat a live leader (§3.10)
-  Index last_index;
-  Term last_term;
+  // True if the leader requested this election with TimeoutNow. Voters then consider the request
+  // even though their leader is alive (thesis §3.10).
+  bool transfer = false;
+  Index last_index;  // The index of the candidate's last entry.
+  Term last_term;    // The term of that entry.
 };
 
+// A server's response to a VoteRequest: whether it grants the vote or pre-vote.
 struct VoteReply {
-  bool pre_vote = false;
+  bool pre_vote = false;  // Echoes VoteRequest::pre_vote.
   bool granted = false;
-  // Of the request. Somebody else may have asked in the candidate's name, with a longer log
-  // (catalogue V22).
+  // Echoed from the request. The candidate ignores a reply that does not match its own log, because
+  // a forged request in its name may have claimed a longer log. See failure case V22
+  // (docs/internals/reliability.md).
   Index last_index{};
   Term last_term{};
 };
@@ -75,27 +96,31 @@ struct VoteReply {
 // leader's quorum check, and a candidate would start new terms faster than the votes can be
 // persisted.
 struct WriteInProgress {
-  Duration waited{};        // how long the current write has taken so far
-  std::uint64_t round = 0;  // of the AppendRequest that it answers; 0 if a vote is being written
+  Duration waited{};  // How long the current write has taken so far.
+  // Echoes the round of the AppendRequest whose reply is delayed; 0 if a vote is being written.
+  std::uint64_t round = 0;
 };
 
-// The leader orders its successor to campaign at once (thesis §3.10).
+// The message with which a leader that is transferring leadership makes its successor start an
+// election immediately (thesis §3.10).
 struct TimeoutNow {};
 
-// A follower hands a client's request to the leader, one hop at most.
+// A client request that a follower forwards to the leader. The receiver never forwards it again.
 struct ForwardRequest {
-  Duration timeout{};  // the time left until the request's deadline
+  Duration timeout{};  // The time left until the request's deadline.
   std::string data{};  // The request. Opaque to Raft.
 };
 
+// The response to a ForwardRequest, which the follower passes on to its client.
 struct ForwardReply {
-  MessageId request_id;  // the id of the ForwardRequest's message: it outlives restarts
-  // The last entry that the leader had applied. The follower applies it before it answers its
-  // client.
+  MessageId request_id;  // The message ID of the ForwardRequest. It is unique across restarts.
+  // The index of the last entry that the leader had applied. The follower applies that entry before
+  // it responds to its client.
   Index applied{};
   std::string data{};  // The response. Opaque to Raft.
 };
 
+// The contents of a Message: one of the requests, replies and notices that servers exchange.
 using MessageBody = std::variant<AppendRequest,
                                  AppendReply,
                                  InstallSnapshotRequest,
@@ -107,31 +132,35 @@ using MessageBody = std::variant<AppendRequest,
                                  ForwardReply,
                                  WriteInProgress>;
 
+// A message from one server to another: the header that all kinds share, and the body.
 struct Message {
   NodeId from;
   NodeId to;
-  MessageId id;
-  Hlc hlc;
-  Term term;  // the sender's current term
+  MessageId id;  // Unique among all messages of the sender, across restarts.
+  Hlc hlc;  // The sender's hybrid logical clock. It orders events and does not affect the protocol.
+  Term term;  // The sender's current term.
   MessageBody body;
 };
 
-// "AppendEntries", "AppendEntriesReply", "RequestVote", ... as the event stream prints it.
+// Returns the name of the message's kind as it appears in events and logs, for example
+// "AppendEntries", "AppendEntriesReply" or "PreVote".
 std::string_view kind_name(const MessageBody& body);
 
-// The newest and the oldest version of the peer protocol and of the log entries that this build
-// understands. A link uses the newest version that both ends support (net/peers/handshake.hpp). A
-// later version may write a new kind of entry only when Raft::all_speak() is true for it.
+// The newest version of the peer protocol and of the log entry format that this build supports. A
+// connection uses the newest version that both ends support (net/peers/handshake.hpp). A later
+// version may write a new kind of entry only when Raft::all_members_support() is true for it.
 constexpr std::uint8_t wire_version = 7;
+// The oldest version of the peer protocol and of the log entry format that this build supports.
 constexpr std::uint8_t wire_version_min = 7;
 
-// A message as bytes, without length or checksum: those belong to the stream
-// (net/peers/stream.hpp). Integers are LEB128 varints, so that a heartbeat stays small. `from` and
-// `to` are not encoded: a stream joins two known servers.
+// Appends the encoding of `message` to `out`. The stream adds the length and checksum
+// (net/peers/stream.hpp). Integers are LEB128 varints, which keeps heartbeats small. `from` and
+// `to` are not encoded, because they are fixed for a connection.
 void encode_message(const Message& message, std::string& out);
 
-// Nothing for bytes that encode_message has not made. Sizes claimed in the bytes are never
-// trusted for an allocation. Opaque data is not validated: the receiver must do that.
+// Decodes the output of encode_message(), and sets the sender and receiver to `from` and `to`.
+// Returns nullopt if `bytes` is malformed. The input is untrusted: sizes in it are checked before
+// memory is allocated. The opaque `data` fields are not validated; the receiver must do that.
 std::optional<Message> decode_message(std::string_view bytes, NodeId from, NodeId to);
 
 }  // namespace graftd::raft

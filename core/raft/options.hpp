@@ -6,46 +6,52 @@
 
 namespace graftd::raft {
 
-// The timeouts and limits of the Raft protocol. ReplicaOptions (core/replica/options.hpp) adds
+// The timeouts and limits of the Raft protocol. replica::Options (core/replica/options.hpp) adds
 // those of the key-value store. The simulator draws both from its seed.
 struct Options {
-  // An election timer fires after a random time between this and twice this (thesis §3.4). Also
-  // how long a leader may go unheard before votes against it are given, and how long a leader
-  // goes on without a quorum.
+  // The election timer fires after a random time between this and twice this (thesis §3.4). A
+  // follower rejects vote requests for this long after its last contact with the leader, and a
+  // leader steps down if a quorum has not replied for this long.
   Duration election_timeout = std::chrono::milliseconds(500);
+  // The time between the leader's heartbeats. An undecided election is retried after a random one
+  // to four heartbeat intervals, because a vote takes only a round trip and a disk write. A
+  // candidate waits longer for voters that are still writing their votes.
   Duration heartbeat_interval = std::chrono::milliseconds(100);
-  // After the stream from the leader broke: campaign at a random time within this.
+  // When the connection from the leader breaks, a follower starts a pre-vote after a random delay
+  // of at most this, instead of waiting for the election timeout.
   Duration broken_link_delay_max = std::chrono::milliseconds(100);
-  // A campaign that has neither won nor lost is tried again after a random time between one and
-  // four heartbeat intervals: a vote takes a round trip and a write, not an election timeout.
-  // A candidate waits longer for voters that are still writing their votes.
-  // A leader whose own write takes longer than this steps down if a quorum of the others is faster.
+  // A leader whose own log write takes longer than this steps down if a quorum of the other voters
+  // has faster disks.
   Duration disk_stall_timeout = std::chrono::milliseconds(1500);
 
-  // Entries and bytes of one AppendEntries; at least one entry is always sent.
+  // The maximum number of entries and of bytes in one AppendEntries request. A single entry that
+  // exceeds the byte limit is sent anyway.
   std::uint64_t append_entries_max = 512;
   std::uint64_t append_bytes_max = 1 << 20;
-  // AppendEntries under way to one peer; at the limit the leader waits for an answer.
+  // The pipelining window: the maximum number and total size of unacknowledged AppendEntries
+  // requests per follower. At either limit the leader waits for a reply.
   std::uint64_t inflight_messages_max = 64;
   std::uint64_t inflight_bytes_max = 16 << 20;
 
   // A snapshot is due as soon as this many bytes of entries were applied since the last one. Raft
   // also derives from it how much of the log it retains for a follower that receives a snapshot.
   std::uint64_t snapshot_bytes_max = 4 << 20;
-  // Of the entries that a snapshot makes superfluous, so many are kept for followers that lag; one
-  // that lags further is sent the state. At either limit the oldest go.
+  // The maximum number and total size of entries that stay in the log although a snapshot includes
+  // them, so that lagging followers can catch up. A follower that lags further is sent a snapshot.
   std::uint64_t trailing_logs = 10240;
   std::uint64_t trailing_bytes_max = 16 << 20;
 
-  // A learner is promoted when it has all but this many of the entries that the leader had an
-  // election timeout ago.
+  // A learner can be promoted when it lacks at most this many of the entries that the leader had
+  // one to two election timeouts ago.
   std::uint64_t promote_lag_max = 256;
 
-  // A voter that has not been heard for so long is removed, when the others are a quorum without
-  // it. 0: never; then people are told of it.
+  // The leader removes a voter that has not replied for this long, provided that a quorum of the
+  // remaining voters is reachable. If 0, voters are never removed automatically, and the leader
+  // logs an error after ten minutes instead.
   Duration remove_unreachable_after{0};
 
-  // Of this server's own chance: election timeouts.
+  // The seed for the randomized election timeouts. It is combined with the node ID and the
+  // incarnation, so all servers may use the same value.
   std::uint64_t seed = 0;
 };
 

@@ -19,7 +19,8 @@ bool Progress::can_send(const Options& options) const {
 }
 
 void Progress::on_sent(Index last, std::uint64_t bytes) {
-  ensure(state_ != State::snapshot, "entries are not sent beside the state");
+  ensure(state_ != State::snapshot,
+         "no entries are sent to a follower that is waiting for a snapshot");
   if (state_ == State::probe) {
     probe_sent_ = true;
     return;
@@ -29,11 +30,12 @@ void Progress::on_sent(Index last, std::uint64_t bytes) {
   inflight_bytes_ += bytes;
 }
 
-// Where messages overtake each other, each of a window may be refused or accepted in any order.
-// Were a window sent anew after each such pair, they would multiply. So the answers to what was
-// sent before a probe say what they say of the log, and nothing about the way.
+// If the network reorders messages, the requests of one window can be rejected and accepted in any
+// order. Resending the window after each such pair of replies would multiply the traffic. A reply
+// to a request from before the current probe therefore updates the match index but not the state.
 void Progress::on_accepted(Index match, MessageId message, std::uint64_t request_round) {
-  // Answers may overtake each other: what was once known to match stays so (catalogue C7).
+  // Replies can be reordered, so the match index never decreases here. See failure case C7
+  // (docs/internals/reliability.md).
   match_ = std::max(match_, match);
   last_accept_id_ = std::max(last_accept_id_, message);
   const bool is_stale_reply = state_ == State::probe && request_round < probe_round_;
@@ -58,7 +60,7 @@ bool Progress::on_rejected(Index prev, Index hint, std::uint64_t request_round) 
   }
   become_probe();
   next_ = std::max(match_, std::min(hint, prev.prev())).next();
-  ensure(next_ > match_, "the leader never sends again what is known to match");
+  ensure(next_ > match_, "the next index is greater than the match index");
   return true;
 }
 
@@ -99,6 +101,7 @@ namespace {
 
 constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
 
+// Returns the highest value that a majority of `values` has reached. Reorders `values`.
 template <class Number>
 Number majority_value(std::vector<Number>& values, Number if_empty) {
   if (values.empty()) {

@@ -12,53 +12,81 @@
 
 namespace graftd::raft {
 
-// What the leader knows of one other server, and how much it may send it.
-//
-//   probe      where the logs agree is not known: one message at a time, until one is accepted;
-//   replicate  it is known: messages are sent without waiting, within a window;
-//   snapshot   the leader has compacted what it lacks: it is sent the state instead.
+// The leader's view of one follower or learner: how much of the log the follower has, and how much
+// more may be sent (flow control). Corresponds to Progress in etcd-io/raft.
 class Progress {
  public:
+  // How the leader currently replicates to the follower.
+  //   probe      The point where the logs agree is unknown. The leader sends one request at a
+  //              time until one is accepted.
+  //   replicate  That point is known. The leader pipelines requests within a window.
+  //   snapshot   The follower needs entries that the leader has compacted, and is sent a snapshot.
   enum class State : std::uint8_t { probe, replicate, snapshot };
 
+  // A `request_round` argument that is newer than every heartbeat round, so that the reply is never
+  // treated as stale.
   static constexpr std::uint64_t latest_round = std::numeric_limits<std::uint64_t>::max();
 
+  // Starts in the probe state with a match index of 0. `next` is the first index to send.
   explicit Progress(Index next) : next_(next) {}
 
   State state() const { return state_; }
 
+  // Returns the highest index that the follower is known to store (matchIndex), or 0.
   Index match() const { return match_; }
 
-  // What a majority is counted with: 0 for a server that has forgotten what it promised.
+  // Returns the match index that counts toward a commit quorum: match(), or 0 if the follower is
+  // fenced because its disk was rolled back.
   Index quorum_match() const { return fenced_ ? Index{} : match_; }
 
+  // Returns the heartbeat round that counts toward a quorum that confirms the leader: acked_round,
+  // or 0 if the follower is fenced because its disk was rolled back.
   std::uint64_t quorum_round() const { return fenced_ ? 0 : acked_round; }
 
+  // Returns the index of the next entry to send (nextIndex).
   Index next() const { return next_; }
 
+  // Returns the number of pipelined AppendEntries requests that are not acknowledged yet.
   std::uint64_t inflight() const { return inflight_.size(); }
 
-  // May entries be sent now? A heartbeat always may.
+  // Returns true if entries may be sent now: no probe is outstanding, the pipelining window has
+  // room, and the follower is not waiting for a snapshot. Heartbeats may always be sent.
   bool can_send(const Options& options) const;
 
+  // Records that an AppendEntries request with `bytes` of entries, ending at index `last`, was
+  // sent. A probe blocks further requests; a pipelined request advances next() and takes room in
+  // the window. Requires: the state is not `snapshot`.
   void on_sent(Index last, std::uint64_t bytes);
+  // Handles a reply that acknowledges the log up to `match`. Raises match(), frees room in the
+  // window, and enters the replicate state unless the request was sent before the current probe.
+  // `message` is the ID of the reply, and `request_round` is the heartbeat round that it echoes.
   void on_accepted(Index match, MessageId message = {}, std::uint64_t request_round = latest_round);
-  // The log there does not have `prev`; try again after `agreeing`. False: an old answer, which
-  // says nothing any more.
+  // Handles the rejection of a request whose prev_index was `prev`. `hint` is the last index at
+  // which the logs may agree, and `request_round` is the heartbeat round that the reply echoes.
+  // Enters the probe state, moves next() back and returns true. Returns false and changes nothing
+  // if the reply is stale or the follower is waiting for a snapshot.
   bool on_rejected(Index prev, Index hint, std::uint64_t request_round = latest_round);
 
-  // The probe after a refusal is the first message of this round.
+  // Records the heartbeat round in which the probe after a rejection is sent. Replies that echo an
+  // earlier round are stale: they neither restart nor end the probing.
   void set_probe_round(std::uint64_t round) { probe_round_ = round; }
 
-  // What it has acknowledged counts no more, nor what it will.
+  // Excludes the follower from quorums because its disk was rolled back: quorum_match() and
+  // quorum_round() return 0 for the rest of this object's life. Also resets match() and, unless a
+  // snapshot is being sent, returns to probing. Replication continues.
   void fence();
-  // Whether a refusal of `prev` in a later message than the last acceptance takes that one back.
+  // Returns true if a rejection shows that the follower has lost acknowledged entries: the rejected
+  // index `prev` is at most match(), and the reply, whose ID is `message`, was sent after the last
+  // acknowledgment. Always false in the snapshot state.
   bool is_ack_retracted(Index prev, MessageId message) const;
-  // What was under way is lost, or may be.
+  // Enters the probe state and treats all requests in flight as lost, for example after a
+  // connection has broken. Does nothing in the snapshot state.
   void become_probe();
+  // Enters the snapshot state, in which no entries are sent until on_accepted() is called.
   void become_snapshot();
 
-  // Without an answer to a probe for a whole heartbeat interval: it may be asked again.
+  // Allows another probe although the previous one is unanswered. The leader calls it with each
+  // heartbeat, so that a lost probe is repeated.
   void allow_probe() { probe_sent_ = false; }
 
   // Returns slowest_write, or 0 if it was reported more than 10 s ago.
@@ -66,14 +94,15 @@ class Progress {
     return now - slowest_write_at < std::chrono::seconds(10) ? slowest_write : Duration{};
   }
 
-  std::optional<Instant> last_contact;  // when the last answer in this term came
-  bool link_broken = false;             // since then
-  bool silence_logged = false;          // to people, since then
-  std::uint64_t acked_round = 0;        // the last confirmation round it answered
-  Duration slowest_write{};  // the longest wait for its disk that it has reported recently
-  Instant slowest_write_at{};
+  std::optional<Instant> last_contact;  // When the last reply in this term arrived, if any.
+  bool link_broken = false;             // The connection broke after last_contact.
+  bool silence_logged = false;          // The current silence has been logged as an error.
+  std::uint64_t acked_round = 0;        // The highest heartbeat round that a reply has echoed.
+  Duration slowest_write{};             // The longest recent disk wait reported by WriteInProgress.
+  Instant slowest_write_at{};           // When slowest_write was reported.
 
  private:
+  // An unacknowledged AppendEntries request: the index of its last entry, and its size.
   struct Inflight {
     Index last;
     std::uint64_t bytes = 0;
@@ -82,29 +111,32 @@ class Progress {
   State state_ = State::probe;
   Index match_;
   Index next_;
-  MessageId last_accept_id_;  // the newest message that accepted anything
-  std::uint64_t probe_round_ = 0;
+  MessageId last_accept_id_;       // The ID of the newest reply that was an acknowledgment.
+  std::uint64_t probe_round_ = 0;  // See set_probe_round().
   bool fenced_ = false;
   bool probe_sent_ = false;
   std::deque<Inflight> inflight_;
   std::uint64_t inflight_bytes_ = 0;
 };
 
-// Majority arithmetic, without any knowledge of Raft.
+// The state of an election: undecided, impossible to win, or won by a majority.
 
 enum class VoteOutcome { pending, lost, won };
 
-// The smallest number of voters of which any two sets have one in common.
+// Returns the size of a majority of `voters` servers. Any two such majorities overlap.
 inline std::size_t quorum_size(std::size_t voters) { return voters / 2 + 1; }
 
-// The highest index that a majority has reached; one number per voter, 0 for one not heard. With
-// no voters at all nothing holds it back: the largest index there is.
+// Returns the highest index that a majority of the voters has reached. `values` holds one match
+// index per voter, 0 if unknown. If it is empty, returns the largest possible index.
 Index majority_index(std::vector<Index> values);
 
-// The same for confirmation rounds.
+// Returns the highest heartbeat round that a majority of the voters has acknowledged. `values`
+// holds one round per voter. If it is empty, returns the largest possible value.
 std::uint64_t majority_round(std::vector<std::uint64_t> values);
 
-// With no voters, won: nobody can object.
+// Returns the state of an election among `voters` servers, given the numbers of granted and
+// rejected votes: `won` with a majority or if there are no voters, `lost` if a majority has become
+// impossible, and otherwise `pending`.
 VoteOutcome tally_votes(std::size_t granted, std::size_t rejected, std::size_t voters);
 
 }  // namespace graftd::raft

@@ -10,7 +10,7 @@ namespace graftd::raft {
 
 namespace {
 
-// Each start draws other numbers, and each server other ones than its peers.
+// Returns a random seed that differs between servers and between the starts of one server.
 std::uint64_t seed_for(const Identity& identity, const Options& options) {
   return digest_of(identity.node.text, {options.seed + identity.incarnation.value}).value;
 }
@@ -92,19 +92,20 @@ Raft::Raft(const Identity& identity,
       compact_to_(log_.compaction_limit(
           snapshot_.index, options.trailing_logs, options.trailing_bytes_max)) {
   recorder_.set_term(hard_state_.term);
-  ensure(log_.position_at(commit_) == snapshot_, "the log and the state on the disk meet");
+  ensure(log_.position_at(commit_) == snapshot_,
+         "the snapshot ends at the base of the log or at one of its entries");
   for (Index i = commit_.next(); log_.contains(i); i = i.next()) {
     const Entry& entry = log_.at(i);
     uncommitted_bytes_ += approximate_bytes(entry);
     if (is_configuration_entry(entry.payload)) {
       std::optional<Configuration> stored = decode_configuration_entry(entry.payload);
-      ensure(stored.has_value(), "a stored configuration can be read");
+      ensure(stored.has_value(), "a stored configuration entry is decodable");
       configurations_.push_back({i, *std::move(stored), ""});
     }
   }
   reset_election_timer(now.mono);
   if (configuration().voters() == std::vector<NodeId>{self_} && can_campaign()) {
-    election_due_ = now.mono;  // there is nobody else to hear of
+    election_due_ = now.mono;  // A sole voter has no leader to wait for.
   }
 }
 
@@ -116,7 +117,8 @@ void Raft::tick(StepContext& ctx) {
     if (is_leader() && ctx.now.mono >= leader_state().heartbeat_due) {
       recorder_.record_as_cause(ctx, event::TimerFire{.timer = "heartbeat"});
       if (leader_state().transfer) {
-        leader_state().transfer->timeout_now_sent = false;  // the order may have been lost
+        // Send TimeoutNow again; it may be lost.
+        leader_state().transfer->timeout_now_sent = false;
       }
       send_heartbeats(ctx);
       readmit_fenced_members(ctx);
@@ -151,7 +153,8 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
     reject_message(ctx, message, error);
     return false;
   }
-  // A leader that sends its state is as alive as one that sends entries (catalogue V17).
+  // A snapshot chunk shows that the leader is alive, just as AppendEntries does. See failure case
+  // V17 (docs/internals/reliability.md).
   const auto* append = std::get_if<AppendRequest>(&message.body);
   const bool resets_timer =
       (append != nullptr || std::holds_alternative<InstallSnapshotRequest>(message.body)) &&
@@ -185,10 +188,10 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
   return true;
 }
 
-// A later term always wins (§3.3). Requests of an earlier one are answered, so that the sender
-// learns of ours, and with nothing else: it may lead again by now, and would take a round or an
-// index for the answer to a question of this term (catalogue R3). Answers of an earlier one mean
-// nothing any more (catalogue V4, C9). False when there is nothing left to do.
+// A stale request gets an empty reply that carries only the current term. The sender may be the
+// leader again by the time the reply arrives, and would mistake an echoed round or index for a
+// reply in its new term; see failure case R3 (docs/internals/reliability.md). Stale replies are
+// dropped (failure cases V4 and C9). A stale VoteRequest is rejected by its own handler.
 bool Raft::check_term(StepContext& ctx, const Message& message) {
   if (message.term > term()) {
     adopt_term(ctx, message.term, "message");
@@ -207,7 +210,7 @@ bool Raft::check_term(StepContext& ctx, const Message& message) {
 }
 
 void Raft::adopt_term(StepContext& ctx, Term term, std::string_view reason) {
-  ensure(term > hard_state_.term, "terms only grow");
+  ensure(term > hard_state_.term, "terms only increase");
   const Term old_term = std::exchange(hard_state_.term, term);
   hard_state_.vote.reset();
   matched_ = {};
@@ -228,7 +231,8 @@ void Raft::save_hard_state(StepContext& ctx) {
       ctx, event::HardStatePersist{.term = hard_state_.term, .voted_for = hard_state_.vote});
 }
 
-// The vote of this term stays as it is (catalogue V3).
+// The vote of the current term must not be cleared. See failure case V3
+// (docs/internals/reliability.md).
 void Raft::become_follower(StepContext& ctx, std::string_view reason) {
   const RaftRole old_role = role();
   if (old_role == RaftRole::follower) {
@@ -258,7 +262,7 @@ void Raft::record_role_change(StepContext& ctx,
 }
 
 void Raft::on_leader_contact(StepContext& ctx, const NodeId& leader) {
-  ensure(!is_leader(), "a term has one leader");
+  ensure(!is_leader(), "a term has at most one leader");
   become_follower(ctx, "leader-seen");
   last_leader_contact_ = ctx.now.mono;
   if (leader_ != leader) {
@@ -276,6 +280,7 @@ void Raft::on_persisted(StepContext& ctx, const Persisted& written) {
   if (log_.term_at(written.last_index) == written.last_term && written.last_index > persisted_) {
     persisted_ = written.last_index;
   }
+  // An earlier write of this term, without the vote, has completed. The vote is still pending.
   const bool vote_follows = written.without_vote && hard_state_.vote;
   if (vote_pending_since_ && written.hard_state_term == term() && !vote_follows) {
     on_vote_persisted(ctx);
@@ -292,7 +297,8 @@ void Raft::on_persisted(StepContext& ctx, const Persisted& written) {
   }
 }
 
-// A hint: connections also break without anybody having died (catalogue V14, V19).
+// The change is only a hint, because connections also break while both servers are running. See
+// failure cases V14 and V19 (docs/internals/reliability.md).
 void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
   if (is_leader()) {
     Leader& leader = leader_state();
@@ -302,7 +308,7 @@ void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
       if (link.up) {
         send_append(ctx, peer->first, peer->second, false);
       } else if (leader.active_read_round) {
-        send_heartbeats(ctx);  // it may be the one that was asked
+        send_heartbeats(ctx);  // The read round may be waiting for this very peer.
       }
     }
     return;
@@ -353,10 +359,9 @@ Message Raft::make_message(StepContext& ctx, NodeId to, MessageBody&& body) {
           .body = std::move(body)};
 }
 
-// `promises`: it may leave only after everything decided so far is on the disk.
 void Raft::send(StepContext& ctx, NodeId to, MessageBody&& body, bool requires_persist) {
   if (requires_persist && disk_space_ == DiskSpace::none) {
-    return;  // who waits for it asks again; and nothing piles up until there is room
+    return;  // The peer will retry. Queuing the message would use memory while the disk is full.
   }
   Message message = make_message(ctx, std::move(to), std::move(body));
   record_send(ctx, message);

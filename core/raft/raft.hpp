@@ -19,52 +19,51 @@
 #include <variant>
 #include <vector>
 
-// Raft in one page. § numbers are those of Ongaro's thesis, "Consensus: Bridging Theory and
-// Practice" (2014).
+// The Raft consensus algorithm, as a deterministic state machine without I/O. Section numbers (§)
+// refer to Ongaro's thesis, "Consensus: Bridging Theory and Practice" (2014).
 //
-// Servers agree on a log. Time is cut into terms; a term has at most one leader, because a server
-// votes once a term, and never forgets it (§3.4): term and vote are on the disk before a vote
-// leaves. A server votes only for a candidate whose log is at least as up to date as its own
-// (§3.6.1), so that a leader has every committed entry.
+// Protocol. Servers agree on a log. Each term has at most one leader, because a server votes once
+// per term and persists its term and vote before it replies (§3.4). A server votes only for a
+// candidate whose log is at least as up to date as its own (§3.6.1), so a leader has every
+// committed entry. The leader appends client commands and replicates them. A follower accepts
+// entries only if it has the entry before them, and truncates any that conflict (§3.5), so two logs
+// that share an entry share all earlier ones. An entry of the leader's own term is committed, along
+// with all earlier entries, once it is durable on a majority (§3.6.2).
 //
-// The leader appends what clients ask for and sends it on. An AppendEntries names the entry before
-// its own; a follower that has that one takes the rest, and cuts off what differs (§3.5). So two
-// logs that share an entry share everything before it. An entry of the leader's own term that a
-// majority has on its disks is committed, and with it all before it (§3.6.2). Committed entries are
-// applied in order, by everybody.
-//
-// What we do beyond the basic protocol:
-//   pre-vote       a server asks whether it would win before it raises its term (§9.6), so one that
-//                  was cut off does not disturb the others when it comes back;
-//   check-quorum   a leader that does not hear a majority for an election timeout gives up (§6.2);
-//                  and votes against a leader that is alive are refused, without taking up the
-//                  candidate's term (§4.2.3);
-//   no-op          a new leader appends one, so that it can commit what earlier terms left (§6.4);
-//   conflict hints a rejected append says where the logs may agree: one round trip a term (§3.5);
-//   pipelining     AppendEntries follow each other without waiting, within a window (§10.2.2), and
-//                  leave while the leader's own write is under way (§10.2.1);
-//   reads          the leader notes its commit index, asks a majority whether it still
-//                  leads, and answers once it has applied that far (§6.4); no clocks;
-//   membership     one server at a time (§4.1), and only after a commit in the leader's own term
-//                  (Ongaro 2015); new servers come in as learners (§4.2.1);
-//   snapshots      what is in the state on the disk may go from the log; a follower that lacks such
-//                  entries is sent the state in parts, then goes on with the log behind it (§5);
-//   starts         a server that was put back to an older copy of its disk is recognised, and its
-//                  promises count again when it has caught up as a learner (starts.cpp);
-//   transfer       the leader brings its successor up to date and tells it to campaign (§3.10).
+// Extensions.
+//   pre-vote        A server checks that it could win before it increments its term (§9.6), so a
+//                   partitioned server does not disrupt the cluster when it reconnects.
+//   check-quorum    A leader steps down after an election timeout without a majority (§6.2).
+//                   While a leader is alive, its followers reject vote requests (§4.2.3).
+//   no-op entry     A new leader appends one in order to commit entries of earlier terms (§6.4).
+//   conflict hints  A rejection says where the logs may agree: one round trip per term (§3.5).
+//   pipelining      The leader sends a window of AppendEntries without waiting for replies
+//                   (§10.2.2), in parallel with its own disk write (§10.2.1).
+//   ReadIndex       The leader records its commit index, confirms its leadership with a majority,
+//                   and serves the read once that index is applied (§6.4). No clocks are involved.
+//   membership      One server changes at a time (§4.1), and only after a commit in the leader's
+//                   term (Ongaro 2015). New servers join as learners (§4.2.1).
+//   snapshots       Entries that the snapshot on disk includes are compacted. A follower that needs
+//                   them receives a snapshot in chunks, and then the log after it (§5).
+//   incarnations    A server whose disk was rolled back to an older copy is detected, and excluded
+//                   from quorums until it has caught up as a learner (incarnations.cpp).
+//   transfer        The leader brings a successor up to date and makes it campaign (§3.10).
 //
 // Slow disks make writes slower but do not cause elections. A member whose reply is waiting for its
-// disk says so (WriteInProgress), which counts for the leader's quorum check and makes a candidate
-// wait. While it writes a term or a vote, it neither campaigns nor grants pre-votes.
+// disk sends WriteInProgress, which counts for the leader's quorum check and makes a candidate
+// wait. While a server writes a term or a vote it does not campaign, and if that write is slow it
+// grants no pre-votes either.
 //
-// Where we differ: a broken connection to the leader ends the belief that it is alive and brings
-// the next pre-vote forward. That can cost a needless pre-vote, never more. A leader whose own disk
-// stalls steps down if the others are faster, because it could lead for ever without it. One whose
-// disk is full looks for a successor with room; a server that cannot write at all is silent where
-// it would have to promise, as if its messages were lost. Left out: joint consensus, leases.
+// Differences from the thesis. When the connection from the leader breaks, a follower stops
+// regarding the leader as alive and starts its pre-vote early; at worst that pre-vote is wasted. A
+// leader whose disk stalls steps down if the other voters are faster. A leader whose disk is full
+// transfers leadership. A server that cannot write at all drops the messages that depend on a
+// write. Joint consensus and leader leases are not implemented.
 //
-// Raft does not depend on the state machine. Commands, snapshot chunks and forwarded requests are
-// opaque bytes, which the caller (core/replica) encodes and decodes.
+// Interface. The caller (core/replica) passes each input to the Raft class along with the current
+// time, and executes the resulting Effects (effects.hpp). Commands, snapshot chunks and forwarded
+// requests are opaque bytes, so Raft does not depend on the state machine. Log (log.hpp) holds the
+// entries, Progress (progress.hpp) tracks each follower, and message.hpp defines the messages.
 
 namespace graftd::raft {
 
@@ -77,10 +76,14 @@ struct CommandInspector {
   event::EntrySummary (*summarize)(const Entry& entry);
 };
 
+// One server's instance of the Raft protocol. The class does no I/O and reads no clock: a function
+// that takes a StepContext gets the current time from `ctx.now` and appends disk writes, messages
+// and events to `ctx.out`, which the caller must execute as described at Effects. Not thread-safe.
 class Raft {
  public:
-  // `snapshot` must end at the base of the log or at one of its entries. `options` and `recorder`
-  // must outlive this object.
+  // Starts as a follower with the state recovered from disk. `snapshot_position` describes the
+  // snapshot on disk, which must end at the base of the log or at one of its entries. `options` and
+  // `recorder` must outlive this object.
   Raft(const Identity& identity,
        const Options& options,
        CommandInspector commands,
@@ -89,206 +92,336 @@ class Raft {
        Timestamps now,
        event::Recorder& recorder);
 
+  // Runs the timers that are due: on a leader the heartbeats, the quorum check and automatic
+  // membership changes, and otherwise the election timeout. Call it no later than deadline().
   void tick(StepContext& ctx);
-  // Forwards are the replica's business; everything else comes here. False: no member sends this,
-  // and nothing may be done about it.
+  // Handles a message from a peer. Returns false if the message is invalid, in which case the
+  // caller must ignore it too. For a ForwardRequest, ForwardReply or InstallSnapshotRequest, Raft
+  // processes only the term and the leader contact, and the caller then handles the contents.
   bool receive(StepContext& ctx, const ReceivedMessage& received);
+  // Handles the completion of a LogWrite. A candidate can then count its own vote, and a leader can
+  // count its own log toward the commit quorum.
   void on_persisted(StepContext& ctx, const Persisted& written);
+  // Handles a peer connection that has opened or broken. A leader returns to probing that peer. A
+  // follower that has lost the connection from its leader brings its next pre-vote forward.
   void on_peer_link_change(StepContext& ctx, const PeerLinkChange& link);
+  // Handles a completed handshake. Persists the peer's incarnation (process start), and checks
+  // whether the peer's data directory or this server's own was rolled back to an older copy. A
+  // rolled-back peer is excluded from quorums; see incarnations.cpp.
   void on_peer_handshake(StepContext& ctx, const PeerHandshake& peer);
+  // Returns the time at which tick() must be called next. Any input can change it.
   Instant deadline() const;
-  // A leader sends what was proposed and asked since the last one, once for all of it.
+  // Ends a batch of inputs. A leader sends the entries that were proposed in the batch, and starts
+  // one heartbeat round for all of its reads. Does nothing in other roles.
   void end_batch(StepContext& ctx);
+  // Returns true if this server is the leader and has proposals or reads that wait for end_batch().
   bool needs_batch_end() const;
 
-  // ---- only in a leader ----
+  // ---- Leader operations ----
 
-  // Appends; it is sent at the end of the batch, and committed when commit() reaches it and the
-  // entry there has this term.
+  // Appends a command to the log and returns its position. end_batch() replicates it. The command
+  // is committed if commit_index() reaches that index and the entry there still has the returned
+  // term. `op_id` identifies the client request in events and may be empty. Leader only.
   Position propose(StepContext& ctx, Payload payload, const std::string& op_id);
-  // Why no change of the membership can be made now; nothing when one can.
+  // Returns the reason why no membership change can start now, or nullopt if one can. A change has
+  // to wait for a commit in the leader's term, for the previous change to commit, and for free disk
+  // space. Leader only.
   std::optional<std::string> check_membership_change() const;
-  // Why the cluster would be left without a quorum of servers that answer.
+  // Returns nullopt if a majority of the voters of `proposed` is responsive and not excluded for a
+  // disk rollback. Otherwise returns a message that explains why that configuration would have no
+  // working quorum. Leader only.
   std::optional<std::string> check_live_quorum(const Configuration& proposed, Instant now) const;
+  // Appends `proposed` as a configuration entry, which takes effect immediately, starts replicating
+  // it, and returns its position. `kind` labels the change in events, for example "add", and must
+  // be a string literal. Requires: check_membership_change() returns nullopt. Leader only.
   Position propose_configuration(StepContext& ctx, Configuration proposed, std::string_view kind);
-  std::uint64_t start_heartbeat_round(
-      StepContext& ctx);  // for an answer, by whose number one knows it:
+  // Sends a heartbeat with a new round number to every peer and returns that number. Pass it to
+  // has_quorum_acked() to learn whether a quorum has replied since this call. Leader only.
+  std::uint64_t start_heartbeat_round(StepContext& ctx);
+  // Returns true if a majority of the voters of `proposed` has acknowledged heartbeat round `round`
+  // (from start_heartbeat_round()) or a later one. This server counts as having acknowledged it.
   bool has_quorum_acked(std::uint64_t round, const Configuration& proposed) const;
-  // A number that take_confirmed_reads() will give back, unless leadership is lost before.
+  // Queues a linearizable read (ReadIndex, thesis §6.4) and returns its ID. drain_confirmed_reads()
+  // returns the ID once a quorum has confirmed the leadership, or never if leadership is lost
+  // first. `op_id` identifies the client request in events and may be empty. Leader only.
   std::uint64_t request_read(StepContext& ctx, const std::string& op_id);
-  bool transfer_leadership(StepContext& ctx, std::optional<NodeId> to);  // false: nobody fits
+  // Starts a leadership transfer (thesis §3.10) to the voter `to`, or to the most up-to-date
+  // reachable voter if `to` is nullopt. Returns false if `to` is this server or not a voter, or if
+  // no voter is suitable. The transfer is aborted after an election timeout. Leader only.
+  bool transfer_leadership(StepContext& ctx, std::optional<NodeId> to);
 
+  // A linearizable read for which a quorum has confirmed this server's leadership.
   struct ConfirmedRead {
-    std::uint64_t id = 0;
-    Index index;  // the state as of this entry, or any later one, may be shown
+    std::uint64_t id = 0;  // The ID that request_read() returned.
+    Index index;           // The read may be served once the entry at this index has been applied.
   };
 
+  // Removes and returns the linearizable reads that a quorum has confirmed since the last call, in
+  // the order in which request_read() queued them.
   std::vector<ConfirmedRead> drain_confirmed_reads();
 
+  // Returns the peers that need a snapshot because the entries that they lack have been compacted.
+  // Empty unless this server is the leader.
   std::vector<NodeId> peers_awaiting_snapshot() const;
+  // Sends one chunk of a snapshot to `peer`. The caller builds the chunks, and resends them if they
+  // are not acknowledged. Leader only.
   void send_snapshot_chunk(StepContext& ctx, const NodeId& peer, InstallSnapshotRequest request);
 
+  // Returns the replication progress of `peer`, or null if this server is not the leader or `peer`
+  // is not another member. The pointer is valid until the next non-const call.
   const Progress* progress_of(const NodeId& peer) const;
+  // Returns true if this server is the leader and `peer` has replied within an election timeout.
   bool is_recently_active(const NodeId& peer, Instant now) const;
-  // Heard within some heartbeats, and its stream has not broken since.
+  // Returns true if this server is the leader, `peer` has replied within three heartbeat intervals
+  // (at least 500 ms, at most an election timeout), and its connection has not broken since.
   bool is_peer_responsive(const NodeId& peer, Instant now) const;
-  // Heard, and has nearly all that the log had an election timeout ago, however fast it grows.
+  // Returns true if `peer` is ready to become a voter: it is replicating, has replied recently, and
+  // lacks at most Options::promote_lag_max of the entries that the leader had one to two election
+  // timeouts ago. Using that older index lets a learner qualify however fast the log grows. Always
+  // false unless this server is the leader.
   bool is_caught_up(const NodeId& peer, Instant now) const;
-  // Returns true if a quorum, this server included, answers().
+  // Returns true if a majority of the voters is responsive in the sense of is_peer_responsive().
+  // This server counts if it is a voter. Leader only.
   bool has_quorum_contact(Instant now) const;
+  // Returns true if this server is the leader and a leadership transfer is in progress. The caller
+  // should propose nothing meanwhile, so that the successor can catch up.
   bool is_transferring() const;
 
+  // Returns the approximate total size of the entries after the commit index.
   std::uint64_t uncommitted_bytes() const { return uncommitted_bytes_; }
 
-  // ---- in any role ----
+  // ---- Operations in any role ----
 
   bool is_leader() const { return std::holds_alternative<Leader>(role_); }
 
-  // Leads, and has committed an entry of its own term: knows what is committed (§6.4).
+  // Returns true if this server is the leader and has committed an entry of its own term. Only then
+  // is its commit index known to be up to date (thesis §6.4).
   bool has_committed_in_term() const;
   RaftRole role() const;
 
-  // Takes the commit index from a message of the current leader other than AppendEntries.
+  // Advances a follower's commit index to `committed`, but no further than its log is known to
+  // match the leader's. The value must come from a message of the current leader, such as a
+  // ForwardReply. This saves waiting for the next AppendEntries.
   void learn_commit(StepContext& ctx, Index committed);
+  // Reports how much free space this server's disk has. With `low` or `none`, a leader tries to
+  // transfer leadership. With `none`, the server also stops campaigning and drops the messages that
+  // depend on a disk write.
   void set_disk_space(StepContext& ctx, DiskSpace space);
 
+  // Returns the value last passed to set_disk_space(); initially `enough`.
   DiskSpace disk_space() const { return disk_space_; }
 
   Term term() const { return hard_state_.term; }
 
-  bool is_rolled_back() const;  // what it promised: its directory is an older copy
-  bool has_diverged() const;    // by a majority that had forgotten what was confirmed here
-  // The last start of a server that was heard of; null when it had another directory then.
+  // Returns true if a peer has reported that this server's data directory is an older copy, and no
+  // leader has readmitted it as a learner yet. Meanwhile it neither votes nor campaigns.
+  bool is_rolled_back() const;
+  // Returns true if the leader's log conflicts with entries that this follower has committed. That
+  // happens if a majority that included a rolled-back disk lost those entries. The server cannot
+  // follow that leader and must rejoin with an empty data directory.
+  bool has_diverged() const;
+  // Returns the latest recorded incarnation (process start) of `server`, or null if there is none
+  // or it belongs to a data directory other than `storage_id`. The pointer is valid until the next
+  // non-const call.
   const PeerIncarnation* find_peer_incarnation(const NodeId& server, StorageId storage_id) const;
-  // Returns true if every member supported this wire version when it was last met.
+  // Returns true if every other member supported wire version `version` at its latest recorded
+  // handshake. Returns false if a member has no recorded handshake.
   bool all_members_support(std::uint8_t version) const;
-  // The start before which a joiner has promised nothing; 0: not known.
+  // Returns the Member::min_incarnation for a server that joins with the data directory
+  // `storage_id`: its latest recorded incarnation (process start), or 0 if there is none. The
+  // server has granted no votes and acknowledged no entries as a member before that incarnation.
   Incarnation min_incarnation_for_join(const NodeId& server, StorageId storage_id) const;
 
+  // Returns the candidate for which this server has voted in the current term, or nullopt.
   const std::optional<NodeId>& vote() const { return hard_state_.vote; }
 
+  // Returns the leader of the current term, or nullopt if it is unknown. That server may have
+  // failed since; see live_leader().
   const std::optional<NodeId>& leader() const { return leader_; }
 
-  // The leader as long as it is heard, for people: after that nobody knows whether it leads.
+  // Returns the current leader if has_live_leader() is true, otherwise nullopt. Status reports use
+  // it so that they do not name a leader that has gone silent.
   std::optional<NodeId> live_leader(Instant now) const;
+  // Returns true if this server is the leader, or has received a message from the leader within two
+  // election timeouts and is not running a pre-vote.
   bool has_live_leader(Instant now) const;
 
+  // Returns when the last message from the current leader arrived. Returns nullopt on the leader
+  // itself, if none has arrived in this term, or if the connection has broken since.
   std::optional<Instant> last_leader_contact() const { return last_leader_contact_; }
 
+  // Returns the commit index that a leader reported one to two election timeouts before its latest
+  // message, or nullopt if no AppendEntries has arrived. Status reports use it to decide whether
+  // this follower is caught up.
   std::optional<Index> recent_leader_commit() const { return leader_commit_.recent_commit(); }
 
   Index commit_index() const { return commit_; }
 
+  // Returns the index up to which the log is durable on this server's disk.
   Index persisted_index() const { return persisted_; }
 
   const Log& log() const { return log_; }
 
+  // Returns the current cluster configuration: the latest one in the log or the snapshot, whether
+  // or not it is committed (thesis §4.1). Empty on a server that has not joined a cluster.
   const Configuration& configuration() const { return configurations_.back().configuration; }
 
+  // Returns the index of the log entry that introduced the current configuration, or 0 if there is
+  // none.
   Index configuration_index() const { return configurations_.back().index; }
 
-  // The members in force and, until these are committed, those before, too: the leader that removes
-  // itself counts the answers of the others, and tells them what they have come to (catalogue M2).
+  // Returns the servers to keep connections to: the current members and, while the current
+  // configuration is uncommitted, those of the previous one. A leader that removes itself needs
+  // those connections to receive acknowledgments and to announce the commit. See failure case M2
+  // (docs/internals/reliability.md).
   Configuration peers_to_connect() const;
 
+  // Returns the position of the last entry that the snapshot on this server's disk includes.
   Position snapshot_position() const { return snapshot_; }
 
-  // Returns the metadata for a snapshot of the state after entry `applied`.
+  // Returns the metadata for a snapshot of the state after entry `applied`. Requires: `applied` is
+  // in the log or is its base, and is not before the latest committed configuration entry.
   SnapshotMetadata snapshot_metadata_at(Index applied) const;
+  // Reports that a snapshot up to `position` is durable, which allows compact() to remove the
+  // entries that it includes. Ignored if a newer snapshot was reported before.
   void on_snapshot_written(Position position);
+  // Removes up to 1,024 of the oldest entries per batch of Effects. Only entries that the snapshot
+  // on disk includes are removed, and Options::trailing_logs of those are retained. If
+  // `needed_after` is set, the entries after it are kept for a follower that is receiving a
+  // snapshot, unless the log has grown too large.
   void compact(StepContext& ctx, std::optional<Index> needed_after);
 
-  // Whether another entry is committed there.
+  // Returns true if this server's log has a committed entry at `position.index` with a different
+  // term or hash. Returns false if that index is uncommitted or before the base of the log.
   bool conflicts_with_committed(const Position& position) const;
+  // Returns true if a snapshot that ends at `position` need not be installed, because that entry is
+  // already committed or is in the log. In the latter case, commits up to it (thesis figure 5.3,
+  // rule 6). Requires: conflicts_with_committed(position) is false.
   bool try_skip_snapshot(StepContext& ctx, const Position& position);
-  // Replaces the log with a snapshot that is already on disk. `state_hash` is only for the event.
+  // Discards the whole log and continues from a snapshot that was received from the leader `from`
+  // and is already durable. `state_hash` is only reported in an event. Requires: this server is not
+  // the leader, and try_skip_snapshot() has returned false.
   void on_snapshot_installed(StepContext& ctx,
                              const SnapshotMetadata& snapshot,
                              Digest state_hash,
                              const NodeId& from);
+  // Sends `reply` to the leader that is transferring a snapshot, once all pending log writes are
+  // durable.
   void send_snapshot_reply(StepContext& ctx, const NodeId& leader, InstallSnapshotReply reply);
 
-  // Drops a message that no member sends: told once for each sender, then only counted.
+  // Records that `message` was dropped as invalid for the reason `error`. Every such message is
+  // counted, but only the first one from each sender is logged.
   void reject_message(StepContext& ctx, const Message& message, std::string_view error);
 
+  // Returns the number of messages that were dropped as invalid since the process started.
   std::uint64_t rejected_messages() const { return rejected_messages_; }
 
-  // The number that the next message gets, and its stamp; for the replica's own messages.
+  // Returns a message to `to` with the next message ID, the current term and a hybrid logical clock
+  // timestamp. To send the message, the caller must call record_send() and add the message to
+  // `ctx.out`. The replica uses this for forwarded requests and their replies.
   Message make_message(StepContext& ctx, NodeId to, MessageBody&& body);
+  // Records an event::MessageSend for `message` if the trace level is `full`. Does not send it.
   void record_send(StepContext& ctx, const Message& message);
 
  private:
   struct Follower {};
 
+  // The voters that have granted and rejected the pre-vote so far.
   struct PreCandidate {
     std::set<NodeId> granted;
     std::set<NodeId> rejected;
   };
 
+  // The voters that have granted and rejected the vote so far.
   struct Candidate {
-    std::set<NodeId> granted;  // itself only once its own vote is on the disk
+    std::set<NodeId> granted;  // Includes this server only once its own vote is durable.
     std::set<NodeId> rejected;
   };
 
+  // A leadership transfer in progress.
   struct LeadershipTransfer {
     NodeId to;
-    Instant deadline;
-    bool timeout_now_sent = false;
+    Instant deadline;               // When the transfer is aborted.
+    bool timeout_now_sent = false;  // Cleared at each heartbeat, so that TimeoutNow is repeated.
   };
 
+  // A group of linearizable reads that one heartbeat round confirms.
   struct ReadRound {
-    std::uint64_t number = 0;
-    Index index;
-    std::vector<std::uint64_t> reads;
+    std::uint64_t number = 0;          // The heartbeat round that a quorum must acknowledge.
+    Index index;                       // The commit index when the round started.
+    std::vector<std::uint64_t> reads;  // IDs from request_read().
   };
 
+  // The state that exists only while this server is the leader.
   struct Leader {
-    std::map<NodeId, Progress> peers;
-    Index noop_index;    // the no-op of this term
-    Instant elected_at;  // when this term began for us
-    Duration
-        quorum_timeout{};  // how long a follower may be silent before the quorum check misses it
+    std::map<NodeId, Progress> peers;  // All other members, including learners.
+    Index noop_index;                  // The index of the no-op entry that began this term.
+    Instant elected_at;
+    // The interval of the quorum check, and how long a follower may be silent and still count. It
+    // is the election timeout, or longer if the election was slow.
+    Duration quorum_timeout{};
     Instant heartbeat_due, quorum_check_due;
-    Index last_index_at_check,
-        last_index_at_previous_check;   // the last entries at the last two of these checks
-    bool has_unsent_proposals = false;  // since the last batch ended
-    std::uint64_t batch_cause = 0;      // the event that led to the last proposal or read of it
-    std::uint64_t round = 0;
-    std::vector<std::uint64_t> queued_reads;  // wait for the next round
+    // The last log index at the latest quorum check and at the one before; see is_caught_up().
+    Index last_index_at_check, last_index_at_previous_check;
+    bool has_unsent_proposals = false;  // Entries were proposed since the last end_batch().
+    // The number of the event that caused the latest proposal or read of this batch.
+    std::uint64_t batch_cause = 0;
+    std::uint64_t round = 0;  // The current heartbeat round; see AppendRequest::round.
+    std::vector<std::uint64_t> queued_reads;  // The reads that wait for the next round.
     std::optional<ReadRound> active_read_round;
     std::optional<LeadershipTransfer> transfer;
-    Instant successor_search_due;       // with too little room on the disk: find one
-    std::set<NodeId> tried_successors;  // in vain
+    // When a leader that is short of disk space may next try to transfer leadership.
+    Instant successor_search_due;
+    std::set<NodeId> tried_successors;  // The voters that such transfers have already tried.
   };
 
+  // A configuration and the index of the entry that introduced it.
   struct ConfigurationEntry {
     Index index;
     Configuration configuration;
-    std::string_view kind;
+    std::string_view kind;  // The label of the change in events; empty if unknown.
   };
 
-  // raft.cpp: terms, roles, time
+  // ---- Terms, roles and timers (raft.cpp) ----
+  //
+  // Applies the term rules (§3.3) to a message: adopts a higher term, and answers a stale
+  // AppendEntries or InstallSnapshot with the current term. Returns false if the message needs no
+  // further handling.
   bool check_term(StepContext& ctx, const Message& message);
+  // Moves to the higher term `term` as a follower with no vote and no known leader, and persists
+  // it.
   void adopt_term(StepContext& ctx, Term term, std::string_view reason);
+  // Adds the current term and vote to the pending disk write.
   void save_hard_state(StepContext& ctx);
+  // Becomes a follower in the current term, if not one already. A leader drops its pending reads.
   void become_follower(StepContext& ctx, std::string_view reason);
+  // Records an event::RoleChange from the role named `from` to the current one. For a new leader,
+  // `votes` holds the servers that elected it.
   void record_role_change(StepContext& ctx,
                           std::string_view from,
                           std::string_view reason,
                           const std::set<NodeId>& votes = {});
+  // Handles a request from the leader of the current term: becomes its follower and records the
+  // time of the contact.
   void on_leader_contact(StepContext& ctx, const NodeId& leader);
+  // Restarts the election timer with a random timeout of one to two election timeouts.
   void reset_election_timer(Instant now);
+  // Adds a message to `ctx.out`. With `requires_persist`, the message is sent only after all writes
+  // so far are durable, and is dropped if the disk is full.
   void send(StepContext& ctx, NodeId to, MessageBody&& body, bool requires_persist);
+  // Records an event::MessageReceive as the cause of this step's later events, if the trace level
+  // is `full`. `resets_timer` says whether the message has restarted the election timer.
   void record_receive(StepContext& ctx, const Message& message, bool resets_timer);
 
+  // Requires: is_leader().
   Leader& leader_state() { return std::get<Leader>(role_); }
 
   const Leader& leader_state() const { return std::get<Leader>(role_); }
 
-  // `see(progress)` for each voter; nullptr is this server. For a leader only.
+  // Calls `visit(const Progress*)` for each voter, with null for this server. Leader only.
   template <class Visitor>
   void for_each_voter(Visitor visit) const {
-    auto peer = leader_state().peers.begin();  // in the same order
+    auto peer = leader_state().peers.begin();  // Both maps are sorted by node ID.
     for (const auto& [id, member] : configuration().members) {
       if (member.role != MemberRole::voter) {
         continue;
@@ -300,121 +433,259 @@ class Raft {
       while (peer != leader_state().peers.end() && peer->first != id) {
         ++peer;
       }
-      ensure(peer != leader_state().peers.end(), "a leader knows all voters");
+      ensure(peer != leader_state().peers.end(), "the leader has a Progress for every other voter");
       visit(&peer->second);
     }
   }
 
-  // starts.cpp
+  // ---- Rolled-back data directories (incarnations.cpp) ----
+  //
+  // Returns true if `server` was added or readmitted after `incarnation` (its
+  // Member::min_incarnation is greater), so that losing the state of that incarnation is harmless.
   bool is_superseded(const NodeId& server, Incarnation incarnation) const;
+  // Returns true if `peer` is a member that is excluded from quorums, because its data directory
+  // was rolled back and it has not been readmitted yet.
   bool is_fenced(const NodeId& peer) const;
+  // Returns true if the voters that are not fenced form a majority.
   bool has_intact_quorum() const;
+  // Returns true if `message` is a reply from a member, sent by another incarnation than the one in
+  // that member's latest handshake. Such a reply must be ignored.
   bool is_reply_from_old_incarnation(const Message& message) const;
+  // Makes room for one more record, evicting that of a non-member if `incarnations` has
+  // tracked_peers_max records. Returns false if it is full and all records belong to members.
   bool evict_if_full(PeerIncarnations& incarnations) const;
+  // Records `incarnation` as the latest one of `peer`, and persists it if it has changed. Does
+  // nothing if the table has no room for a new peer.
   void save_peer_incarnation(StepContext& ctx,
                              const NodeId& peer,
                              const PeerIncarnation& incarnation);
+  // Handles the report by peer `from` that this server's data directory has lost `incarnation`.
+  // Unless that is already known or superseded, this server steps down and stops voting.
   void on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation incarnation);
+  // Returns true if `request` conflicts with an entry that this server has committed. In that case
+  // sets diverged_ and, if it was not set before, logs an error.
   bool detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request);
+  // On the leader, lifts the fence of a peer that has returned with its up-to-date data directory.
   void maybe_unfence(const PeerHandshake& peer);
+  // Excludes the member `peer` from quorums because it has lost data, and logs `reason`. Does
+  // nothing for a non-member or for a rollback that a readmission has superseded.
   void fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason);
+  // Proposes to demote one fenced member to a learner with a higher Member::min_incarnation, which
+  // lifts its fence. Waits until a membership change is allowed and the other voters are a
+  // responsive quorum. A former voter is promoted again when it has caught up. Leader only.
   void readmit_fenced_members(StepContext& ctx);
+  // If the change from `old` to the current configuration readmits this server, and it has no vote
+  // in this term, persists a vote for the current leader.
   void spend_vote_on_readmission(StepContext& ctx, const Configuration& old);
+  // After a configuration change, persists the incarnation from the latest handshake of each member
+  // whose record is missing or superseded.
   void save_member_incarnations(StepContext& ctx);
 
-  // flaws.cpp
+  // ---- Validation of untrusted messages (validation.cpp) ----
+  //
+  // Returns the reason why no correct server can have sent `message`, or an empty string if the
+  // message is acceptable. Checks only messages of the current term.
   std::string_view validate_message(const Message& message) const;
+  // Returns true, and rejects the message, if the message's term is implausibly far ahead. This
+  // server's term may still be raised part of the way.
   bool reject_implausible_term(StepContext& ctx, const ReceivedMessage& received);
 
-  // election.cpp
+  // ---- Elections (election.cpp) ----
+  //
+  // Returns true if vote requests must be rejected because this server is the leader or has
+  // received a message from the leader within one election timeout. Stricter than
+  // has_live_leader().
   bool leader_is_alive(Instant now) const;
+  // Returns true if `configuration` lists this server, with its current data directory, as a voter.
   bool is_self_voter(const Configuration& configuration) const;
+  // Returns true if this server may start an election: it is a voter or its removal is uncommitted,
+  // and its disk is neither full nor rolled back.
   bool can_campaign() const;
+  // Sets the election timer to retry an undecided election after one to four heartbeat intervals.
   void set_campaign_timer(Instant now);
+  // Sends WriteInProgress to the candidate for which this server's vote is still being written, and
+  // schedules the next notice. Stops if a leader is known or the disk is full or seems to hang.
   void report_pending_vote(StepContext& ctx);
+  // Handles the completed write of the term and vote. After a slow write, restarts the election
+  // timer unless there is a leader.
   void on_vote_persisted(StepContext& ctx);
+  // Becomes a pre-candidate and requests pre-votes. A sole voter starts its election at once.
   void start_pre_vote(StepContext& ctx, std::string_view reason);
+  // Increments the term, votes for this server and requests votes. `transfer` is true if the leader
+  // requested the election with TimeoutNow.
   void start_election(StepContext& ctx, bool transfer, std::string_view reason);
+  // Sends a VoteRequest to every other voter. A request for a real vote waits until the new term is
+  // durable.
   void request_votes(StepContext& ctx, bool pre_vote, bool transfer);
+  // Starts the election if the pre-vote is won, or becomes a follower if it is lost. Requires: this
+  // server is a pre-candidate.
   void count_pre_votes(StepContext& ctx);
+  // Becomes the leader if the election is won, or a follower if it is lost. Requires: this server
+  // is a candidate.
   void count_votes(StepContext& ctx);
+  // Turns a candidate into the leader: creates a Progress for each peer, appends the no-op entry
+  // and sends the first heartbeats.
   void become_leader(StepContext& ctx);
+  // Returns the reason to reject a vote or pre-vote, as it appears in events, or an empty string if
+  // the vote can be granted.
   std::string_view vote_rejection_reason(const Message& message,
                                          const VoteRequest& request,
                                          Instant now) const;
+  // Grants or rejects a vote or pre-vote and replies. A real vote is persisted before the reply is
+  // sent.
   void on_vote_request(StepContext& ctx, const Message& message, const VoteRequest& request);
+  // Rejects a vote or pre-vote because the leader is alive, without adopting the candidate's term.
   void reject_vote_leader_alive(StepContext& ctx,
                                 const Message& message,
                                 const VoteRequest& request);
+  // Counts a vote or pre-vote for the campaign in progress. A vote from a fenced peer counts as a
+  // rejection.
   void on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply);
+  // Starts an election without a pre-vote if the sender is the current leader and this server is a
+  // voter with enough disk space that is not rolled back.
   void on_timeout_now(StepContext& ctx, const Message& message);
+  // Returns the state of an election with these votes. Votes of servers that are not voters in the
+  // current configuration are ignored.
   VoteOutcome tally_among_voters(const std::set<NodeId>& granted,
                                  const std::set<NodeId>& rejected) const;
 
-  // replication.cpp
+  // ---- Log replication (replication.cpp) ----
+  //
+  // Appends an entry with `payload` in the current term, without sending it. `op_id` and `source`
+  // are only reported in events. Leader only.
   void append_as_leader(StepContext& ctx,
                         Payload payload,
                         const std::string& op_id,
                         std::string_view source);
+  // Appends `entry` to the in-memory log and to the pending disk write.
   void store_entry(StepContext& ctx, Entry entry);
+  // Calls replicate_to() for every peer. Leader only.
   void replicate(StepContext& ctx);
+  // Sends `peer` the entries that it lacks, as far as its flow control allows.
   void replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress);
+  // Sends one AppendEntries request that continues at `progress.next()`. If the preceding entry has
+  // been compacted, moves the peer to the snapshot state and sends a heartbeat instead.
   void send_append(StepContext& ctx, const NodeId& peer, Progress& progress, bool with_entries);
+  // Calls send_heartbeat() for every peer and restarts the heartbeat timer. Leader only.
   void send_heartbeats(StepContext& ctx);
+  // Sends `peer` at least one AppendEntries request: with entries if it lacks some and flow control
+  // allows them, otherwise an empty one.
   void send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progress);
+  // Handles AppendEntries on a follower: checks that the logs match, stores the entries, advances
+  // the commit index and replies. An invalid or diverging request gets no reply.
   void on_append_request(StepContext& ctx, const Message& message, const AppendRequest& request);
+  // Stores the entries of a verified request that the log does not have yet, after truncating the
+  // log at the first conflict.
   void accept_entries(StepContext& ctx, const AppendRequest& request);
+  // Returns true if the cumulative hash of each entry in `request` equals that of the same entry in
+  // the log, or correctly continues the preceding entry.
   bool verify_log_hashes(const AppendRequest& request) const;
+  // Returns true if `entry` holds a well-formed configuration or a command that the state machine
+  // can apply.
   bool is_decodable(const Entry& entry) const;
+  // Returns true if the term, the vote and the log up to `match` are durable and the disk is not
+  // full, so that a reply need not wait for a write.
   bool is_durable(Index match) const;
+  // Sends `reply`, at once if it depends only on durable state and otherwise after the pending
+  // write. If that write has already taken more than a heartbeat interval, sends WriteInProgress
+  // first.
   void reply_to_append(StepContext& ctx, const NodeId& leader, const AppendReply& reply);
+  // Handles a peer's notice that its disk is slow. A candidate extends its election timer. A leader
+  // counts the notice as contact and as an acknowledgment of the heartbeat round.
   void on_write_in_progress(StepContext& ctx,
                             const Message& message,
                             const WriteInProgress& notice);
+  // Removes the entry at `from` and all later ones from memory and disk, and undoes their
+  // configuration changes. Requires: this server is not the leader, and `from` is uncommitted.
   void truncate_log(StepContext& ctx, Index from);
+  // Records that `peer` has just replied and returns its Progress. Returns null if this server is
+  // not the leader or `peer` is not another member.
   Progress* mark_contact(const StepContext& ctx, const NodeId& peer);
+  // Handles a follower's reply on the leader: updates its Progress, commits entries, confirms
+  // reads, continues any leadership transfer or promotion, and sends further entries.
   void on_append_reply(StepContext& ctx, const Message& message, const AppendReply& reply);
+  // Commits up to the highest index that is durable on a majority of the voters, if that entry is
+  // from the current term. The leader steps down if this commits its own removal. Leader only.
   void advance_commit_by_quorum(StepContext& ctx);
+  // Raises the commit index to `to`, if that is higher, and handles newly committed configurations.
+  // `source` is only reported in the event. Requires: the log contains a higher `to`.
   void advance_commit(StepContext& ctx, Index to, std::string_view source);
+  // Records the LogAppend and LogPersist events for the entries after `prev`, if the trace level is
+  // `full`.
   void record_append(StepContext& ctx,
                      Position prev,
                      const std::string& op_id,
                      std::string_view source);
+  // Records an event::Progress for `peer`, if the trace level is `full`.
   void record_progress(StepContext& ctx, const NodeId& peer, const Progress& progress);
 
-  // snapshot.cpp
+  // ---- Snapshots (snapshot.cpp) ----
+  //
+  // Records the contact with a follower that is receiving a snapshot. If the reply reports that the
+  // transfer is complete, resumes log replication after the snapshot.
   void on_snapshot_reply(StepContext& ctx,
                          const Message& message,
                          const InstallSnapshotReply& reply);
 
-  // read.cpp
+  // ---- Linearizable reads (read_index.cpp) ----
+  //
+  // Returns true if reads are queued, no read round is active, and this server is a leader that has
+  // committed an entry in its term.
   bool can_start_read_round() const;
+  // If can_start_read_round(), starts a heartbeat round for all queued reads, with the commit index
+  // as their read index.
   void start_read_round(StepContext& ctx);
+  // Sends a heartbeat to just enough voters to form a majority, preferring those that replied most
+  // recently. Leader only.
   void send_heartbeats_to_quorum(StepContext& ctx);
+  // If a majority has acknowledged the active read round, moves its reads to confirmed_reads_ and
+  // starts the next round.
   void confirm_reads(StepContext& ctx);
 
-  // membership.cpp
+  // ---- Membership, quorum check and leadership transfer (membership.cpp) ----
+  //
+  // Makes the configuration in the newly appended `entry` the current one. Does nothing for other
+  // kinds of entries. `kind` labels the change in events.
   void on_configuration_appended(StepContext& ctx, const Entry& entry, std::string_view kind);
+  // Undoes the configuration changes at index `from` and later, after the log has been truncated.
   void roll_back_configurations(StepContext& ctx, Index from);
+  // Handles the configuration entries that were committed after `old_commit`. A leader that is not
+  // a voter in the newly committed configuration steps down.
   void commit_configurations(StepContext& ctx, Index old_commit);
+  // Adjusts the leader's Progress table to the change from `old` to the current configuration. The
+  // Progress of a replaced or readmitted member starts over.
   void update_peer_progress(StepContext& ctx, const Configuration& old);
+  // Proposes the promotion of one learner that has Member::auto_promote and has caught up, if a
+  // membership change is allowed and the new quorum is responsive. Leader only.
   void promote_learners(StepContext& ctx);
+  // Logs an error for each voter that has been silent for too long. If
+  // Options::remove_unreachable_after is set, also proposes to remove one of them. Leader only.
   void check_unreachable_voters(StepContext& ctx);
+  // Returns true if the other voters could form a quorum whose disks are at least twice as fast as
+  // this leader's pending write. Requires: a write is pending.
   bool has_faster_quorum(Instant now) const;
+  // Steps down if a majority has not replied within Leader::quorum_timeout, or if this server's
+  // disk has stalled and a faster quorum exists. Leader only.
   void check_quorum(StepContext& ctx);
+  // Continues a leadership transfer, if there is one: sends TimeoutNow once the successor has the
+  // whole log, or aborts if the deadline has passed or the successor has been removed.
   void advance_transfer(StepContext& ctx);
+  // Returns the recently active, unfenced voter with the highest match index, other than this
+  // server and those in `except`. Returns nullopt if there is none.
   std::optional<NodeId> best_successor(Instant now, const std::set<NodeId>& except) const;
+  // If this server is a leader that is short of disk space, starts a leadership transfer to the
+  // next untried voter, at most once per ten election timeouts.
   void maybe_transfer_for_disk_space(StepContext& ctx);
 
   NodeId self_;
   StorageId storage_id_;
   Incarnation incarnation_;
-  std::vector<Incarnation> incarnations_;  // of our directory, the newest first
-  PeerIncarnations peer_incarnations_;     // of the others, as on our disk
-  std::map<NodeId, Rollback> rollbacks_;
-  PeerIncarnations handshakes_;     // who was greeted last under each name
-  Incarnation lost_incarnation_{};  // a start of ours that we do not know
-  bool diverged_ = false;
+  std::vector<Incarnation> incarnations_;  // This directory's history, newest first.
+  PeerIncarnations peer_incarnations_;     // The latest of each peer, as persisted.
+  std::map<NodeId, Rollback> rollbacks_;   // The peers that were found to have lost data.
+  PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
+  Incarnation lost_incarnation_{};  // The incarnation that this server's disk has lost, or 0.
+  bool diverged_ = false;           // See has_diverged().
   const Options& options_;
   CommandInspector commands_;
   event::Recorder& recorder_;
@@ -422,31 +693,33 @@ class Raft {
 
   HardState hard_state_;
   Log log_;
-  std::vector<ConfigurationEntry> configurations_;  // the last is in force; never empty
+  // The latest committed configuration, followed by the uncommitted ones. The last one is current.
+  // Never empty.
+  std::vector<ConfigurationEntry> configurations_;
   Index commit_;
-  Index matched_;      // the log is known to match that of the current leader up to here
-  Index persisted_;    // our own disk has the log up to here
-  Position snapshot_;  // our own disk has the state up to here
-  Index compact_to_;   // the log is compacted up to here, step by step
+  Index matched_;      // The log is known to match the current leader's up to this index.
+  Index persisted_;    // The log is durable up to this index.
+  Position snapshot_;  // The last entry that the snapshot on disk includes.
+  Index compact_to_;   // The index that compact() works toward, one batch at a time.
   std::uint64_t uncommitted_bytes_ = 0;
   DiskSpace disk_space_ = DiskSpace::enough;
 
   std::variant<Follower, PreCandidate, Candidate, Leader> role_;
-  std::optional<NodeId> leader_;                // of the current term, once known
-  std::optional<Instant> last_leader_contact_;  // nothing: not believed to be alive
+  std::optional<NodeId> leader_;                // The leader of the current term, once known.
+  std::optional<Instant> last_leader_contact_;  // nullopt if no leader is presumed alive.
   LeaderCommitTracker leader_commit_;
   Instant election_due_;
-  Instant election_timer_start_;
-  std::optional<Instant>
-      vote_pending_since_;  // since when a term or a vote has been waiting for the disk
-  std::optional<Instant>
-      write_pending_since_;  // since when the disk has been busy without finishing a write
-  std::optional<Instant>
-      vote_notice_due_;  // the next WriteInProgress for the candidate we voted for
+  Instant election_timer_start_;  // When the election timer was last restarted.
+  // Since when the term or vote has been waiting to become durable; nullopt if both are durable.
+  std::optional<Instant> vote_pending_since_;
+  // Since when the disk has been busy without finishing a write; nullopt if it is idle.
+  std::optional<Instant> write_pending_since_;
+  // When to send the next WriteInProgress to the candidate that this server voted for.
+  std::optional<Instant> vote_notice_due_;
 
-  std::map<NodeId, std::uint64_t>
-      rejected_by_sender_;               // messages that no member sends, by who sent them
-  std::uint64_t rejected_messages_ = 0;  // of all of them
+  // The number of invalid messages from each sender. Only the first one is logged.
+  std::map<NodeId, std::uint64_t> rejected_by_sender_;
+  std::uint64_t rejected_messages_ = 0;  // The total over all senders.
   std::uint64_t last_message_number_ = 0;
   std::uint64_t last_read_id_ = 0;
   std::vector<ConfirmedRead> confirmed_reads_;

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+// Linearizable reads with the ReadIndex protocol (thesis §6.4).
+
 namespace graftd::raft {
 
-// §6.4. A read waits for a round of heartbeats that was sent after it was asked; all reads of a
-// batch share one round. While a round is under way, later ones gather for the next.
+// A read waits for a heartbeat round that starts after the read arrived. All reads of a batch share
+// one round. While a round is active, later reads are queued for the next one.
 std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
   ensure(is_leader(), "only a leader confirms reads");
   const std::uint64_t id = ++last_read_id_;
@@ -20,7 +22,8 @@ std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
   return id;
 }
 
-// Before its no-op is committed, a leader does not know what is (catalogue R2).
+// Until its no-op entry is committed, a leader's commit index may be outdated. See failure case R2
+// (docs/internals/reliability.md).
 bool Raft::can_start_read_round() const {
   return has_committed_in_term() && !leader_state().active_read_round &&
          !leader_state().queued_reads.empty();
@@ -38,9 +41,9 @@ void Raft::start_read_round(StepContext& ctx) {
   confirm_reads(ctx);
 }
 
-// A majority is enough, so of the others only as many are asked as make one with us: those that
-// answered last. Whoever else is woken works for nothing, a fifth of what a read costs three
-// servers. Where one of them does not answer, the next heartbeat asks all.
+// A majority is enough, and waking the other followers would add about a fifth to the cost of a
+// read in a cluster of three. If a chosen voter does not reply, the next periodic heartbeat carries
+// the round to all peers.
 void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
   std::vector<std::pair<const NodeId, Progress>*> others;
   for (auto& peer : leader_state().peers) {
@@ -59,8 +62,8 @@ void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
   }
 }
 
-// An answer counts for a round only when it echoes its number, and answers of earlier terms have
-// been dropped (catalogue R3).
+// A reply counts for a round only if it echoes that round's number or a later one. Replies from
+// earlier terms have already been dropped. See failure case R3 (docs/internals/reliability.md).
 void Raft::confirm_reads(StepContext& ctx) {
   if (!is_leader() || !leader_state().active_read_round) {
     return;

@@ -38,8 +38,8 @@ Position Raft::propose(StepContext& ctx, Payload payload, const std::string& op_
   return log_.last_position();
 }
 
-// §10.2.2. One message for a batch, not for an entry: a message costs both sides much more than an
-// entry in it.
+// Thesis §10.2.2. The leader sends one message per batch instead of one per entry, because a
+// message costs both sides much more than an additional entry does.
 void Raft::end_batch(StepContext& ctx) {
   if (!is_leader()) {
     return;
@@ -59,7 +59,7 @@ void Raft::append_as_leader(StepContext& ctx,
                             Payload payload,
                             const std::string& op_id,
                             std::string_view source) {
-  ensure(is_leader(), "only a leader appends of its own");
+  ensure(is_leader(), "only a leader creates entries");
   const Position prev = log_.last_position();
   Entry entry{.index = prev.index.next(),
               .term = term(),
@@ -107,7 +107,7 @@ void Raft::replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress
   }
 }
 
-// A probe asks where the logs agree and carries one entry at most: it may well be refused.
+// A probe carries at most one entry, because it is likely to be rejected.
 void Raft::send_append(StepContext& ctx,
                        const NodeId& peer,
                        Progress& progress,
@@ -117,7 +117,8 @@ void Raft::send_append(StepContext& ctx,
     progress.become_snapshot();
   }
   if (progress.state() == Progress::State::snapshot) {
-    // A heartbeat; and if the base is there after all, the answer will say so (catalogue S2).
+    // Send a heartbeat at the base of the log. If the follower has that entry after all, its reply
+    // ends the snapshot state. See failure case S2 (docs/internals/reliability.md).
     prev = log_.base();
     with_entries = false;
   }
@@ -155,8 +156,9 @@ void Raft::send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progre
   }
 }
 
-// §3.5. Everything up to our commit index is the same in every leader's log to come, so it is
-// neither compared nor cut off, however late a message arrives (catalogue C3, C4).
+// Thesis §3.5. Committed entries are in the log of every later leader, so a request that starts
+// before the commit index is never rejected as a mismatch and never truncates them, however late it
+// arrives. See failure cases C3 and C4 (docs/internals/reliability.md).
 void Raft::on_append_request(StepContext& ctx,
                              const Message& message,
                              const AppendRequest& request) {
@@ -189,16 +191,17 @@ void Raft::on_append_request(StepContext& ctx,
                        {"hint", "if this persists, restart this node to fetch the leader's log"}}});
     return;
   }
-  // What nobody can read would stop each server that has it at each start.
+  // An undecodable entry would crash every server that stores it, again after each restart.
   if (!std::ranges::all_of(request.entries,
                            [this](const Entry& entry) { return is_decodable(entry); })) {
     reject_message(ctx, message, "it brings an entry that this version cannot read");
     return;
   }
-  diverged_ = false;  // or it was a stranger's
+  diverged_ = false;  // An earlier conflicting request did not come from the real leader.
   accept_entries(ctx, request);
-  // Only what this request showed to match: our log may go on with entries of another leader
-  // (catalogue C2, C6).
+  // Commit and acknowledge only the entries that this request has shown to match. The log may
+  // continue with entries of another leader. See failure cases C2 and C6
+  // (docs/internals/reliability.md).
   const Index match{request.prev_index.value + request.entries.size()};
   matched_ = std::max(matched_, match);
   advance_commit(ctx, std::min(request.commit, match), "leader");
@@ -221,8 +224,8 @@ void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, const AppendR
   send(ctx, leader, reply, waits_for_disk);
 }
 
-// The notice may confirm a read (§6.4): the sender was in our term after the round began, and that
-// needs nothing on its disk.
+// The notice can confirm a read (thesis §6.4): it shows that the sender was in the leader's term
+// after the round began, which does not depend on the sender's disk.
 void Raft::on_write_in_progress(StepContext& ctx,
                                 const Message& message,
                                 const WriteInProgress& notice) {
@@ -251,20 +254,20 @@ bool Raft::is_decodable(const Entry& entry) const {
              : commands_.is_decodable(entry.payload);
 }
 
-// Whether our term and the log up to here are on the disk already. Then an answer need not wait for
-// the write under way: a leader would take us for dead where one takes a second (catalogue V18).
-// Without space we are silent as before, so that somebody else may lead.
+// If replies always waited for the write in progress, the leader would consider a follower with a
+// slow disk dead. See failure case V18 (docs/internals/reliability.md). A server with a full disk
+// stays silent, so that another server can become the leader.
 bool Raft::is_durable(Index match) const {
   return match <= persisted_ && !vote_pending_since_ && disk_space_ != DiskSpace::none;
 }
 
-// Of the entries that we will append, checked before anything is cut off.
+// This check runs before the log is truncated, so an invalid request has no effect on the log.
 bool Raft::verify_log_hashes(const AppendRequest& request) const {
   std::optional<Position> prev = log_.position_at(request.prev_index);
   for (const Entry& entry : request.entries) {
     const std::optional<Position> local = log_.position_at(entry.index);
     if (entry.index < log_.base().index) {
-      // In our snapshot, hence committed, hence the same.
+      // The entry is in the local snapshot, so it is committed and identical.
     } else if (local && local->term == entry.term) {
       if (local->log_hash != entry.log_hash) {
         return false;
@@ -299,8 +302,8 @@ void Raft::accept_entries(StepContext& ctx, const AppendRequest& request) {
 }
 
 void Raft::truncate_log(StepContext& ctx, Index from) {
-  ensure(!is_leader(), "a leader never removes entries of its own log");
-  ensure(from > commit_, "committed entries stay");
+  ensure(!is_leader(), "a leader never truncates its own log");
+  ensure(from > commit_, "committed entries are never truncated");
   const Index old_last = log_.last_index();
   for (Index i = from; log_.contains(i); i = i.next()) {
     uncommitted_bytes_ -= approximate_bytes(log_.at(i));
@@ -314,7 +317,6 @@ void Raft::truncate_log(StepContext& ctx, Index from) {
   roll_back_configurations(ctx, from);
 }
 
-// Of a peer that has answered; nothing when that is no use to anybody any more.
 Progress* Raft::mark_contact(const StepContext& ctx, const NodeId& peer) {
   if (!is_leader()) {
     return nullptr;
@@ -342,7 +344,8 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
           "a peer has seen a newer incarnation of this member");
   }
   if (reply.accepted) {
-    ensure(reply.match <= log_.last_index(), "nobody has entries of this term that we lack");
+    ensure(reply.match <= log_.last_index(),
+           "a follower acknowledges only entries that the leader has");
     progress->on_accepted(reply.match, message.id, reply.round);
     record_progress(ctx, message.from, *progress);
     advance_commit_by_quorum(ctx);
@@ -372,7 +375,8 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
   }
 }
 
-// §3.6.2: only an entry of our own term is committed by counting (figure 3.7, catalogue C1).
+// Thesis §3.6.2 and figure 3.7: only an entry of the leader's own term is committed by counting
+// replicas. See failure case C1 (docs/internals/reliability.md).
 void Raft::advance_commit_by_quorum(StepContext& ctx) {
   std::vector<Index> matches;
   matches.reserve(configuration().members.size());
@@ -389,7 +393,7 @@ void Raft::advance_commit(StepContext& ctx, Index to, std::string_view source) {
   if (to <= commit_) {
     return;
   }
-  ensure(log_.contains(to), "only entries that the log holds are committed");
+  ensure(log_.contains(to), "the log contains the entry that is committed");
   const Index old_commit = commit_;
   for (Index i = old_commit.next(); i <= to; i = i.next()) {
     uncommitted_bytes_ -= approximate_bytes(log_.at(i));

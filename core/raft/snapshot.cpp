@@ -4,29 +4,33 @@
 #include <algorithm>
 #include <utility>
 
+// Raft's part in snapshots: log compaction and the effect of a snapshot on the log (thesis §5). The
+// contents are produced, sent and stored by core/replica.
+
 namespace graftd::raft {
 
 namespace {
 
-// Compaction goes on in small steps: neither the loop nor the log's own writes wait for a long one.
+// The maximum number of entries that one write compacts, so that compaction delays neither the
+// event loop nor other log writes for long.
 constexpr std::uint64_t compaction_batch_max = 1024;
 
 }  // namespace
 
 SnapshotMetadata Raft::snapshot_metadata_at(Index applied) const {
   const std::optional<Position> position = log_.position_at(applied);
-  ensure(position.has_value(), "the log goes back to what is applied");
+  ensure(position.has_value(), "the last applied entry is in the log or is its base");
   const auto after = std::ranges::find_if(
       configurations_, [&](const ConfigurationEntry& entry) { return entry.index > applied; });
-  ensure(after != configurations_.begin(), "the configuration of what is applied is known");
+  ensure(after != configurations_.begin(), "the configuration at the last applied entry is known");
   const ConfigurationEntry& active = *std::prev(after);
   return {.position = *position,
           .configuration_index = active.index,
           .configuration = active.configuration};
 }
 
-// The state on the disk goes up to here, so that the log need not. A late report of an older one
-// changes nothing (catalogue S3).
+// A local snapshot can finish after a newer one was installed, and must then be ignored. See
+// failure case S3 (docs/internals/reliability.md).
 void Raft::on_snapshot_written(Position position) {
   if (position.index > snapshot_.index) {
     snapshot_ = position;
@@ -35,8 +39,9 @@ void Raft::on_snapshot_written(Position position) {
   }
 }
 
-// One step a batch. `needed_after`: a follower that is being sent the state needs what follows it,
-// unless it takes so long that the log grows beyond all that was meant to be kept.
+// A follower that is receiving a snapshot needs the entries after that snapshot. They are kept only
+// until the log reaches ten times its intended size, so that a slow transfer cannot make it grow
+// forever.
 void Raft::compact(StepContext& ctx, std::optional<Index> needed_after) {
   Index to = compact_to_;
   const std::uint64_t bytes_kept_max =
@@ -47,14 +52,14 @@ void Raft::compact(StepContext& ctx, std::optional<Index> needed_after) {
   if (to <= log_.base().index || ctx.out.write.compact_to) {
     return;
   }
-  ensure(to <= snapshot_.index, "only what is in the state on the disk is compacted");
+  ensure(to <= snapshot_.index, "only entries that the snapshot on disk includes are compacted");
   log_.compact(to, compaction_batch_max);
   ctx.out.write.compact_to = log_.base();
   recorder_.record(ctx,
                    event::LogCompact{.to = log_.base().index, .snapshot_index = snapshot_.index});
 }
 
-// ---- the leader's side ----
+// ---- On the leader ----
 
 std::vector<NodeId> Raft::peers_awaiting_snapshot() const {
   std::vector<NodeId> peers;
@@ -68,11 +73,11 @@ std::vector<NodeId> Raft::peers_awaiting_snapshot() const {
   return peers;
 }
 
-// What is committed is no secret and promises nothing about our disk.
+// A snapshot holds only committed entries, so a chunk need not wait for this server's disk.
 void Raft::send_snapshot_chunk(StepContext& ctx,
                                const NodeId& peer,
                                InstallSnapshotRequest request) {
-  ensure(is_leader(), "only a leader sends its state");
+  ensure(is_leader(), "only a leader sends snapshots");
   send(ctx, peer, std::move(request), false);
 }
 
@@ -80,8 +85,9 @@ void Raft::on_snapshot_reply(StepContext& ctx,
                              const Message& message,
                              const InstallSnapshotReply& reply) {
   Progress* progress = mark_contact(ctx, message.from);
-  // Beyond it: we were started again since we sent that state, and do not know yet how much is
-  // committed. The answers to the next heartbeats tell the same.
+  // A match beyond the commit index means that this server has restarted since it sent that
+  // snapshot and has not relearned the commit index yet. Replies to later heartbeats report the
+  // match again.
   if (progress != nullptr && reply.match.value > 0 && reply.match <= commit_) {
     progress->on_accepted(reply.match, message.id);
     record_progress(ctx, message.from, *progress);
@@ -92,7 +98,7 @@ void Raft::on_snapshot_reply(StepContext& ctx,
   }
 }
 
-// ---- the follower's side ----
+// ---- On the follower ----
 
 void Raft::send_snapshot_reply(StepContext& ctx, const NodeId& leader, InstallSnapshotReply reply) {
   send(ctx, leader, reply, true);
@@ -103,11 +109,9 @@ bool Raft::conflicts_with_committed(const Position& position) const {
   return position.index <= commit_ && local && *local != position;
 }
 
-// Whether all up to `position` is here already, or could be committed with what is in the log
-// (figure 5.3, rule 6): then there is nothing to install.
 bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {
   if (position.index <= commit_) {
-    ensure(!conflicts_with_committed(position), "committed entries are the same everywhere");
+    ensure(!conflicts_with_committed(position), "committed entries are identical on all servers");
     return true;
   }
   if (log_.position_at(position.index) == position) {
@@ -117,15 +121,16 @@ bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {
   return false;
 }
 
-// Figure 5.3, rule 7: the log does not hold the last entry of the state, so nothing of it counts,
-// least of all a conflicting rest (catalogue S1) or a configuration that was never committed
-// (catalogue S7). The state is on our disk already, and the next write says so of the log.
+// Thesis figure 5.3, rule 7: the log does not contain the snapshot's last entry, so the whole log
+// is discarded. That includes a conflicting suffix and any uncommitted configuration; see failure
+// cases S1 and S7 (docs/internals/reliability.md). The snapshot is already durable, and the next
+// log write resets the log on disk.
 void Raft::on_snapshot_installed(StepContext& ctx,
                                  const SnapshotMetadata& snapshot,
                                  Digest state_hash,
                                  const NodeId& from) {
-  ensure(!is_leader(), "a leader has all that is committed");
-  ensure(snapshot.position.index > commit_, "an installed state is newer than what is committed");
+  ensure(!is_leader(), "a leader never installs a snapshot");
+  ensure(snapshot.position.index > commit_, "an installed snapshot ends after the commit index");
   const Index old_commit = commit_;
   log_.reset(snapshot.position);
   ctx.out.write.reset_to(snapshot.position);

@@ -3,10 +3,15 @@
 #include <algorithm>
 #include <string>
 
+// Rejects messages that no correct server sends. Such a message may come from a non-member, from a
+// member with corrupt memory or a corrupt disk, or from another program. It must not be trusted,
+// and must not crash this server.
+
 namespace graftd::raft {
 
 namespace {
 
+// Returns true if both the node ID and the storage ID of the sender match a member.
 bool is_from_member(const Configuration& configuration, const ReceivedMessage& received) {
   const Member* member = configuration.find(received.message.from);
   return member != nullptr && received.storage_id.value != 0 &&
@@ -15,9 +20,6 @@ bool is_from_member(const Configuration& configuration, const ReceivedMessage& r
 
 }  // namespace
 
-// What no server that follows the protocol sends. It may come from a stranger, from a member whose
-// memory or disk is broken, or from another program: nothing of it is believed, and nothing here
-// ends because of it.
 std::string_view Raft::validate_message(const Message& message) const {
   if (message.term != term()) {
     return "";
@@ -31,7 +33,7 @@ std::string_view Raft::validate_message(const Message& message) const {
   if (reply != nullptr && is_leader() && reply->accepted && reply->match > log_.last_index()) {
     return "acknowledges entries that do not exist";
   }
-  // A read would take it for its own.
+  // A future round would confirm reads that have not even been requested yet.
   const auto* notice = std::get_if<WriteInProgress>(&message.body);
   const std::uint64_t round = reply != nullptr    ? reply->round
                               : notice != nullptr ? notice->round
@@ -42,15 +44,19 @@ std::string_view Raft::validate_message(const Message& message) const {
   return "";
 }
 
-// Strangers can drive terms up, and whoever goes on counting from the end of the numbers elects
-// nobody any more. So a message is believed up to the middle of the numbers that JSON can tell
-// apart, and beyond it as far as elections can have gone meanwhile. One that is farther ahead is
-// lost, but moves the server by a small part of that: who was away while the others went on follows
-// them all the same, and who was moved by a stranger stays within sight (catalogue V23). While a
-// leader is heard, only a member can be far ahead.
+// Forged messages can raise the term, and a cluster whose term has reached the maximum can never
+// elect a leader again. A higher term is therefore accepted only if it is at most 2^52, half the
+// range of exact JSON integers, or no further ahead than real elections can have advanced it.
+//
+// A message with a term beyond that is dropped, but moves this server's term a small step toward
+// it. A server that was offline while the other members moved on thus still catches up, and a
+// server that a forged message has moved stays within reach of the others. See failure case V23
+// (docs/internals/reliability.md). While the leader is alive, a term that is far ahead is accepted
+// only from a member.
 bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& received) {
   constexpr std::uint64_t plausible_term_max = std::uint64_t{1} << 52;
-  constexpr std::uint64_t elections_max = std::uint64_t{1} << 32;  // one a millisecond for 7 weeks
+  // One per millisecond for 7 weeks.
+  constexpr std::uint64_t elections_max = std::uint64_t{1} << 32;
   constexpr std::uint64_t step = elections_max / 1024;
   const std::uint64_t local_term = term().value;
   const std::uint64_t message_term = received.message.term.value;
@@ -71,7 +77,7 @@ bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& rece
 
 void Raft::reject_message(StepContext& ctx, const Message& message, std::string_view error) {
   ++rejected_messages_;
-  // Names that nobody has cost memory; who gives another one each time is told again.
+  // Bound the memory that invented sender names can use. Senders are logged again after the reset.
   if (rejected_by_sender_.size() >= tracked_peers_max &&
       !rejected_by_sender_.contains(message.from)) {
     rejected_by_sender_.clear();

@@ -80,6 +80,7 @@ class WriteSet {
   std::vector<const kv::KeyRange*> deleted_ranges_;
 };
 
+// Returns the number of comparisons and operations in both branches, including nested transactions.
 std::size_t count_operations(const kv::Txn& txn) {
   std::size_t count = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
   for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {

@@ -12,17 +12,18 @@ namespace graftd::replica {
 // or the member is overloaded. It checks local and forwarded requests alike.
 class AdmissionControl {
  public:
-  // What the member is already holding.
+  // The requests that the member is already holding, from which check() decides on overload.
   struct Load {
     std::uint64_t requests = 0;  // Pending requests, not counting parked watches.
     std::uint64_t watches = 0;   // Parked watches.
-    std::uint64_t bytes = 0;     // The weight of both.
+    std::uint64_t bytes = 0;     // The approximate total size of both kinds.
   };
 
+  // `options` must outlive this object.
   explicit AdmissionControl(const Options& options) : options_(options) {}
 
   // Returns nullopt if the request is admitted. Otherwise returns `busy` for overload,
-  // `bad_request` for a size or TTL beyond its limit, or `key_repeated` for a transaction that
+  // `bad_request` for a size or TTL beyond its limit, or `duplicate_key` for a transaction that
   // writes a key twice. The continuation of an accepted watch is always admitted.
   std::optional<kv::Error> check(const kv::Request& request, const Load& load) const;
 

@@ -11,6 +11,7 @@ namespace graftd::replica {
 
 namespace {
 
+// Returns the summary of a transaction's result that its session stores for retries.
 kv::CachedResult make_cached_result(const kv::TxnResult& txn_result,
                                     Revision revision,
                                     bool changed) {
@@ -32,14 +33,15 @@ AppliedState::AppliedState(kv::Snapshot& snapshot, Instant now)
     : store_(std::move(snapshot.state_machine)),
       sessions_(std::move(snapshot.sessions)),
       index_(snapshot.metadata.position.index) {
-  ensure(state_hash() == snapshot.metadata.state_hash, "a recovered snapshot matches its digest");
+  ensure(state_hash() == snapshot.metadata.state_hash,
+         "a recovered snapshot matches its state hash");
   sync_session_clock(now);
 }
 
 AppliedState::Result AppliedState::apply(const Entry& entry) {
   index_ = entry.index;
-  // A stale guard is rejected before the session sees the entry, so that the retry is not taken for
-  // a duplicate.
+  // A stale auth guard is rejected before the session sees the entry, so that the retry is not
+  // mistaken for a duplicate.
   if (const std::optional<kv::AuthGuard> guard = kv::guard_of(entry.payload);
       guard && store_.is_stale(*guard)) {
     return {stale_auth_error()};
@@ -49,7 +51,7 @@ AppliedState::Result AppliedState::apply(const Entry& entry) {
 
 AppliedState::Result AppliedState::apply_session_write(const Entry& entry) {
   const std::optional<kv::Command> command = kv::decode_command(entry.payload);
-  ensure(command.has_value(), "a committed entry can be read");
+  ensure(command.has_value(), "a committed entry is decodable");
   const auto& session_write = std::get<kv::SessionWrite>(*command);
   const kv::Sessions::CheckResult check = sessions_.register_write(entry.index, session_write);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {

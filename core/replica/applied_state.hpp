@@ -14,19 +14,20 @@ namespace graftd::replica {
 // identical on all members at the same index.
 class AppliedState {
  public:
-  // What applying one entry did.
+  // The result of applying one entry: the client's response, and the changes to leases.
   struct Result {
     kv::Response response;    // For the client that proposed the entry.
     LeaseId granted_lease{};  // The lease that the entry granted, or 0.
     LeaseId revoked_lease{};  // The lease that the entry revoked, or 0.
   };
 
-  // Moves the store and the sessions out of `snapshot`, which must match its digest. The head of
-  // the snapshot is left unchanged.
+  // Moves the store and the sessions out of `snapshot`, and leaves its metadata unchanged.
+  // Requires: the contents match the state hash in that metadata.
   AppliedState(kv::Snapshot& snapshot, Instant now);
 
   // Applies the committed entry that follows index(). A write that its session has already executed
-  // changes nothing and returns the first outcome (thesis §6.3; catalogue K1, K4).
+  // changes nothing and returns the result of the first execution. See thesis §6.3 and failure
+  // cases K1 and K4 (docs/internals/reliability.md).
   Result apply(const Entry& entry);
 
   // Replaces the state with a snapshot at `index`. Returns the old store, which the caller should
@@ -34,11 +35,12 @@ class AppliedState {
   kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
 
   // Makes the next save relative to an older snapshot that has replaced the one on disk. `store`
-  // and `sessions` are the contents of that snapshot. The state itself is unchanged (catalogue S3,
-  // S4).
+  // and `sessions` are the contents of that snapshot. The state itself is unchanged. See failure
+  // cases S3 and S4 (docs/internals/reliability.md).
   void rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions);
 
-  // Returns the changes since the previous call, as a disk write for the snapshot `head`.
+  // Returns the changes since the previous call, as the disk write that brings the snapshot on disk
+  // up to date. `metadata` must describe the current state.
   kv::SnapshotDelta drain_unsaved(kv::SnapshotMetadata metadata);
 
   // Advances the session clock to the latest timestamp in the applied entries. Call it after
@@ -56,16 +58,19 @@ class AppliedState {
 
   const kv::StateMachine& store() const { return store_; }
 
-  // For operations that are not replicated, such as opening a view or freeing compacted history.
+  // Returns the store for operations that are not replicated, such as opening a view or freeing
+  // compacted history. Replicated changes must go through apply().
   kv::StateMachine& store() { return store_; }
 
   const kv::Sessions& sessions() const { return sessions_; }
 
  private:
+  // Executes a write in a session, unless the session rejects it or has already executed it.
   Result apply_session_write(const Entry& entry);
-  // `session` is null for an entry outside a session.
+  // Applies `entry` to the store and caches the result in `session`, which is null for an entry
+  // outside a session.
   Result execute(const Entry& entry, const kv::SessionKey* session);
-  // Reconstructs the outcome of a transaction that was executed before.
+  // Reconstructs the response to a transaction that was executed before.
   kv::Response replay(const kv::Txn& txn, const kv::Sessions::Duplicate& duplicate) const;
 
   kv::StateMachine store_;

@@ -14,9 +14,9 @@ namespace graftd::replica {
 
 // Bounds the size of the MVCC history (core/kv/history.hpp).
 //
-// The leader proposes a compaction when the history exceeds ReplicaOptions::history_bytes_max. It
-// keeps revisions that are younger than ReplicaOptions::history_min, unless the history exceeds the
-// hard limit of ten times that size. Every member frees compacted history incrementally.
+// The leader proposes a compaction when the history exceeds Options::history_bytes_max. It keeps
+// revisions that are younger than Options::history_retention, unless the history exceeds the hard
+// limit of ten times that size. Every member frees compacted history incrementally.
 class AutoCompactor {
  public:
   AutoCompactor(const Options& options, raft::Raft& raft, AppliedState& state)
@@ -26,14 +26,16 @@ class AutoCompactor {
   // proposes the next compaction if one is due and the previous one has been applied.
   void advance(StepContext& ctx, Revision keep_from);
 
-  // Returns true if the history is larger than the hard limit.
+  // Returns true if the MVCC history is larger than its hard limit, which is ten times
+  // Options::history_bytes_max.
   bool exceeds_hard_limit() const;
 
-  // Returns the size of the history as a percentage of the hard limit.
+  // Returns the size of the MVCC history as a percentage of its hard limit, which is ten times
+  // Options::history_bytes_max. The result can exceed 100.
   std::uint64_t usage_percent() const;
 
  private:
-  // The store was at `revision` at the time `at`.
+  // The store was at `revision` at `time`.
   struct Sample {
     Revision revision;
     Instant time;
@@ -43,6 +45,7 @@ class AutoCompactor {
   static constexpr Duration sample_interval = std::chrono::seconds(1);
   static constexpr std::size_t samples_max = 4096;  // At the limit every other sample is dropped.
 
+  // Adds a sample, unless the previous one is younger than sample_interval.
   void sample_revision(Revision current, Instant now);
   // Returns the newest revision that is known to be at least `age` old, or 0.
   Revision revision_older_than(Duration age, Instant now) const;
@@ -50,8 +53,8 @@ class AutoCompactor {
   const Options& options_;
   raft::Raft& raft_;
   AppliedState& state_;
-  std::optional<Index>
-      proposed_index_;           // The entry of the last compaction that this member proposed.
+  // The index of the last compaction that this member proposed.
+  std::optional<Index> proposed_index_;
   std::vector<Sample> samples_;  // Oldest first; taken only while this member is the leader.
 };
 

@@ -16,40 +16,47 @@
 
 namespace graftd::replica {
 
-// Time has passed: no later than Replica::deadline().
+// The input that makes the replica run its timers. It must be given no later than
+// Replica::deadline().
 struct Tick {};
 
-// A client asks; exactly one Answer with this id will follow, by the deadline at the latest.
+// The input that submits a request from a client of this member. Exactly one ClientResponse with
+// the same `id` follows, at the latest when the deadline passes.
 struct ClientRequest {
   kv::RequestId id;
   kv::Request request;
   Instant deadline;
-  std::string op_id;  // the client's own id of the operation, or empty
+  std::string op_id;  // The client's own ID for the operation, reported in events; may be empty.
+  // The auth state under which the request was authorized. It is checked again when the request
+  // takes effect. nullopt skips that check.
   std::optional<kv::AuthGuard> guard{};
 };
 
-// The StateWrite under way is on the disk.
+// The input that reports that the Effects::snapshot_write in flight is durable.
 struct SnapshotWritten {
-  Duration elapsed{};
-  std::uint64_t bytes = 0;
+  Duration elapsed{};       // How long the write took. Only reported in events.
+  std::uint64_t bytes = 0;  // The size of the write. Only reported in events.
 };
 
-// How much room the disk has for writes has changed, as far as can be seen from outside. No promise
-// rests on it: what is durable is known from Persisted alone.
+// The input that reports a change in the free space of the data directory's disk. Safety does not
+// depend on this hint, because raft::Persisted alone determines what is durable.
 struct DiskSpaceChange {
   DiskSpace space = DiskSpace::enough;
-  std::uint64_t free_bytes = 0;
+  std::uint64_t free_bytes = 0;  // Only reported in events.
 };
 
-// All inputs that were there have been taken: what they ask of the peers can leave together.
+// The input that ends a batch, after all inputs that were ready have been processed. The leader
+// then sends the batch's proposals and read confirmations to its peers together.
 struct BatchEnd {};
 
-// Something the outside world wants on record, in this server's order of events.
+// The input that records an event from outside the replica, such as a log line, so that it is
+// numbered and ordered with the replica's own events.
 struct ExternalEvent {
   event::Body body;
 };
 
-// One thing that happened.
+// One input to Replica::step(): a timer tick, a peer message, a client request, or a notification
+// from the disk or the network.
 using Input = std::variant<Tick,
                            raft::ReceivedMessage,
                            ClientRequest,
@@ -61,43 +68,48 @@ using Input = std::variant<Tick,
                            BatchEnd,
                            ExternalEvent>;
 
+// The replica's response to a ClientRequest, with the member's state for the response header.
 struct ClientResponse {
-  kv::RequestId id;
+  kv::RequestId id;  // The ID of the ClientRequest.
   kv::Response body;
-  // As this server knew them when it answered.
+  // The term, applied index and leader as this member knew them when it responded.
   Term term;
   Index applied_index;
   std::optional<NodeId> leader;
-  // Of this member's state. A forwarded request is answered after the member has applied the state
-  // that produced the outcome, unless it has lost the leader or is receiving a snapshot.
+  // The current and the compacted revision of this member's store. A forwarded request is answered
+  // after the member has applied the state that produced the response, unless it has lost the
+  // leader or is receiving a snapshot.
   Revisions revisions{};
-  Digest cluster_hash{};  // the hash of the cluster ID
+  Digest cluster_hash{};  // The hash of the cluster ID.
 };
 
 // Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.
 enum class LeaderContact : std::uint8_t {
-  present,
-  absent,  // as during an ordinary election
-  lost,    // absent for three election timeouts
+  present,  // This member is the leader or has recently received a message from it.
+  absent,   // There is no live leader at the moment, as during an ordinary election.
+  lost,     // There has been no live leader for three election timeouts.
 };
 
-// The output of the replica for one batch of inputs. RaftEffects specifies the order of its part.
+// The output of the replica for one batch of inputs: Raft's effects, plus client responses and a
+// snapshot write. raft::Effects specifies the order in which its part must be executed.
 struct Effects : raft::Effects {
   // Responses may be sent during the write, because they report only what a quorum has stored.
   std::vector<ClientResponse> responses;
   // Waits for the log writes of this batch and all earlier ones, so that the snapshot on disk is
   // never ahead of the log and the term. A snapshot from the leader is the exception, because it
-  // replaces the log. At most one runs at a time, in the background; StateWritten reports its end.
+  // replaces the log. At most one runs at a time, in the background; SnapshotWritten reports its
+  // end.
   std::optional<kv::SnapshotWrite> snapshot_write;
 
   bool empty() const { return raft::Effects::empty() && responses.empty() && !snapshot_write; }
 };
 
-// The context of one call of Replica::step().
+// The context of one call of Replica::step(): the current time, and the batch that receives the
+// output.
 struct StepContext : raft::StepContext {
   StepContext(Timestamps time, Effects& effects) : raft::StepContext(time, effects), out(effects) {}
 
-  Effects& out;  // The same object as RaftTurn::out, with its full type.
+  Effects& out;  // Refers to raft::StepContext::out, with the derived type.
 };
 
 // Everything that a replica reads from its disk at startup. The snapshot ends at `base` or at one
@@ -106,7 +118,7 @@ struct RecoveredState : raft::RecoveredLog {
   kv::Snapshot snapshot{};
 };
 
-// Returns the part of a snapshot's head that concerns Raft.
+// Returns the part of a snapshot's metadata that concerns Raft: its position and configuration.
 inline raft::SnapshotMetadata to_raft_metadata(const kv::SnapshotMetadata& metadata) {
   return {.position = metadata.position,
           .configuration_index = metadata.configuration_index,

@@ -8,7 +8,7 @@ namespace graftd::replica {
 
 namespace {
 
-// What the stream shows of a value; the hash covers all of it.
+// The maximum number of bytes of a value that a summary includes. The log hash covers all bytes.
 constexpr std::size_t value_preview_bytes = 128;
 
 void describe(const kv::Noop&, event::EntrySummary& summary) { summary.op = "noop"; }
@@ -31,7 +31,7 @@ void describe(const kv::Delete& del, event::EntrySummary& summary) {
   summary.key = del.key;
 }
 
-// What it wrote is decided when it is applied.
+// The keys that a transaction writes are known only when it is applied.
 void describe(const kv::Txn&, event::EntrySummary& summary) { summary.op = "txn"; }
 
 void describe(const kv::SessionWrite& session_write, event::EntrySummary& summary) {

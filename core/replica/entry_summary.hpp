@@ -5,7 +5,9 @@
 
 namespace graftd::replica {
 
-// What the events tell of an entry: what it does, and to which key.
+// Decodes `entry` and describes it for the event stream: its position, its kind of operation and,
+// for a put or delete, the first key and up to 128 bytes of the value. The operation is
+// "unreadable" if the payload cannot be decoded.
 event::EntrySummary summarize_entry(const Entry& entry);
 
 }  // namespace graftd::replica

@@ -4,16 +4,18 @@
 
 namespace graftd::replica {
 
-// The errors that both reads and applied commands can produce. `store` holds the current and the
-// compacted revision, which the messages quote.
+// The errors that both reads and applied commands can produce.
 
-// Returns the error for a revision that has been compacted. A `requested` of 0 is not quoted.
+// Returns the `compacted` error for a request at revision `requested`. The message quotes the
+// oldest available revision from `revisions`, and `requested` unless it is 0.
 kv::Error compacted_error(Revision requested, const Revisions& revisions);
 
-// Returns the error for a revision that does not exist yet. A `requested` of 0 is not quoted.
+// Returns the `future_revision` error for a request at revision `requested`. The message quotes the
+// current revision from `revisions`, and `requested` unless it is 0.
 kv::Error future_revision_error(Revision requested, const Revisions& revisions);
 
-// Returns the error for a command that the state machine rejected with `flaw`.
+// Returns the client error for a command that the state machine rejected with `error`, which must
+// not be `none`. `revisions` are the store's revisions, which some messages quote.
 kv::Error command_error(kv::TxnError error, const Revisions& revisions);
 
 // Returns the error for a request that was authorized against outdated users or roles.

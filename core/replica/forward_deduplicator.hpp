@@ -11,19 +11,21 @@
 namespace graftd::replica {
 
 // Remembers which forwarded requests this member has accepted, so that a message that the network
-// delivers twice is executed once (catalogue K1).
+// delivers twice is executed once. See failure case K1 (docs/internals/reliability.md).
 //
 // A sender is identified by its name and its data directory, because a wiped member numbers its
 // messages from the start. Copies of its old messages may arrive after it was removed or replaced,
 // so configuration changes never erase an entry.
 class ForwardDeduplicator {
  public:
-  // The message numbers kept per sender. Older numbers count as duplicates.
+  // The number of message numbers remembered per sender. Older numbers count as duplicates.
   static constexpr std::size_t window_size = 16384;
-  // At this limit the least recently used sender is evicted. Its connections closed long ago.
+  // The maximum number of senders that are tracked. Beyond it the least recently used sender is
+  // evicted, whose connections closed long ago.
   static constexpr std::size_t senders_max = 64;
 
-  // Records the message and returns true, or returns false if it is or may be a duplicate.
+  // Records that the forwarded request `message` has arrived from `from`, whose data directory is
+  // `storage_id`, and returns true. Returns false if the message is or may be a duplicate.
   bool accept(const NodeId& from, StorageId storage_id, MessageId message);
 
  private:
@@ -31,7 +33,7 @@ class ForwardDeduplicator {
     Incarnation incarnation;
     std::uint64_t floor = 0;  // Numbers up to this one count as duplicates.
     std::set<std::uint64_t> accepted;
-    std::uint64_t last_used = 0;  // The value of messages_ at this sender's last message.
+    std::uint64_t last_used = 0;  // The value of message_count_ at this sender's last message.
   };
 
   Sender& find_or_add_sender(const NodeId& from, StorageId storage_id);

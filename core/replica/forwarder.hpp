@@ -13,12 +13,13 @@ namespace graftd::replica {
 
 // Forwards requests from a follower to the leader, over at most one hop, and handles the replies.
 //
-// A forwarded request is sent again only if the leader rejected it or if is_retryable() holds, so
-// no write is executed twice. Functions that queue a request again leave its dispatch to the
+// A forwarded request is sent again only if the leader rejected it or if is_retryable() is true for
+// it, so no write is executed twice. Functions that queue a request again leave its dispatch to the
 // caller.
 class Forwarder {
  public:
-  // `raft` must not have taken a step yet.
+  // `self` is this member's ID. `raft` must not have processed any input yet, because its term is
+  // taken as the last one in which a request may have been accepted before the restart.
   Forwarder(const NodeId& self,
             raft::Raft& raft,
             const AppliedState& state,
@@ -36,21 +37,22 @@ class Forwarder {
   // Sends a pending request to `leader` and moves it to phase::Forwarded.
   void forward(StepContext& ctx, PendingId pending_id, const NodeId& leader);
 
-  // Handles the leader's reply and its decoded `outcome`. The response is held until this member
-  // has applied the leader's state, so that the client can read its own writes here. If the sender
-  // no longer leads, the request is queued again, and its ticket is returned if it should be
-  // dispatched right away.
+  // Handles the leader's reply to a forwarded request; `response` is its decoded payload. The
+  // response is held until this member has applied the leader's state, so that the client can read
+  // its own writes here. If the sender is no longer the leader, the request is queued again.
+  // Returns the request's ID if the caller should dispatch it right away, otherwise nullopt.
   std::optional<PendingId> on_reply(StepContext& ctx,
                                     const raft::Message& message,
                                     const raft::ForwardReply& reply,
                                     kv::Response&& response);
 
-  // Sends the held responses whose entries have been applied. If `keeping_up` is false, sends all
-  // of them: they are still correct, and catching up may take longer than the client waits.
+  // Sends the leader's responses that were held until this member applied their entries. If
+  // `keeping_up` is false, sends all held responses: they are still correct, and catching up may
+  // take longer than the client waits.
   void release_responses(StepContext& ctx, bool keeping_up);
 
-  // Queues the retryable requests that were sent to `peer` again, and answers the others with
-  // Unknown.
+  // Handles a broken connection from `peer`. Queues the retryable requests that were forwarded to
+  // it again, and responds to the other ones with kv::UnknownOutcome.
   void on_disconnected(StepContext& ctx, const NodeId& peer);
 
   // Queues all retryable forwarded requests again. The others wait for their reply or deadline.
@@ -58,8 +60,9 @@ class Forwarder {
 
   // ---- On the member that receives a forwarded request ----
 
-  // Returns true if the ForwardRequest in `message` is certainly new. Otherwise the caller must
-  // drop it without a reply, because an error would claim that it had no effect (catalogue K1, K3).
+  // Returns true if the ForwardRequest in `message`, sent from the data directory `storage_id`, is
+  // certainly not a duplicate. Otherwise the caller must drop it without a reply, because an error
+  // would claim that it had no effect. See failure cases K1 and K3 (docs/internals/reliability.md).
   bool accept(const raft::Message& message, StorageId storage_id);
 
   // Makes accept() reject all requests up to the current term. Call it when the data directory

@@ -17,6 +17,7 @@ struct LeaderView {
   std::optional<NodeId> leader;  // Another member that leads and is believed to be alive.
   bool operator==(const LeaderView&) const = default;
 
+  // Returns true if this member is the leader or knows one that is believed to be alive.
   bool has_leader() const { return is_leader || leader.has_value(); }
 };
 
@@ -25,23 +26,29 @@ class LeaderTracker {
  public:
   LeaderTracker(const Options& options, const raft::Raft& raft, Instant now);
 
-  // Returns the view according to Raft's present state, which may be newer than view().
+  // Returns this member's role, term and leader according to Raft's present state, which may be
+  // newer than view().
   LeaderView current_view() const;
 
-  // Returns the view as of the last update_view().
+  // Returns this member's role, term and leader as of the last update_view().
   const LeaderView& view() const { return view_; }
 
   // Refreshes view(). Returns the previous view if it has changed, otherwise nullopt.
   std::optional<LeaderView> update_view(Instant now);
 
-  // Refreshes contact(). Returns true if it has just become LeaderContact::lost.
+  // Refreshes contact() from Raft's state. Returns true if this member has just reached three
+  // election timeouts without a leader (LeaderContact::lost).
   bool update_contact(Instant now);
 
-  // Refreshes last_heard().
+  // Refreshes last_contact() from Raft, which clears its own value when the term changes or the
+  // connection breaks.
   void update_last_contact();
 
+  // Returns whether this member is in contact with a leader, as of the last update_contact().
   LeaderContact contact() const { return contact_; }
 
+  // Returns true if this member had been without a leader for three election timeouts at the last
+  // update_contact().
   bool is_lost() const { return contact_ == LeaderContact::lost; }
 
   // Returns when an absent leader will count as lost; nullopt unless contact() is `absent`.
@@ -53,7 +60,8 @@ class LeaderTracker {
   // Returns the number of terms in which this member has known a leader since it started.
   std::uint64_t leader_changes() const { return leader_changes_; }
 
-  // Returns when this member first knew the leader of the latest such term.
+  // Returns when this member learned of the most recent leader, or Instant{} if it has never known
+  // one.
   Instant leader_since() const { return leader_since_; }
 
  private:

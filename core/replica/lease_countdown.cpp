@@ -10,8 +10,8 @@ void LeaseCountdown::start(const kv::Leases& leases, Instant now) {
   advanced_at_ = now;
   clock_ = started_at_ = logged_clock_ = leases.clock();
   next_check_ = clock_ + check_interval();
-  // Holders need a moment to find the new leader. The grace is counted from the logged deadline
-  // too, so that a series of elections does not add it again and again.
+  // Holders need a moment to find the new leader. The grace period is also bounded by the logged
+  // deadline, so that a series of elections does not add it again and again.
   const Duration grace = 2 * options_.election_timeout;
   for (const auto& [id, lease] : leases.all()) {
     if (lease.deadline == Duration{}) {

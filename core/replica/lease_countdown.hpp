@@ -30,71 +30,83 @@ class LeaseCountdown {
  public:
   explicit LeaseCountdown(const Options& options) : options_(options) {}
 
-  // Starts the countdown. The caller leads and has applied all entries of earlier terms.
+  // Starts a timer for each of `leases`, continuing from their checkpoints. Requires: this member
+  // is the leader and has applied all entries of earlier terms.
   void start(const kv::Leases& leases, Instant now);
-  // Drops all timers.
+  // Drops all timers. The countdown stays inactive until the next start().
   void stop();
 
   bool is_started() const { return is_started_; }
 
+  // Returns true if no lease has a timer.
   bool empty() const { return timers_.empty(); }
 
-  // Moves the lease clock. Must be called before the other functions whenever time has passed.
+  // Advances the lease clock to `now`, or leaves it paused if the leader is not in contact with a
+  // quorum. Must be called before the other functions whenever time has passed.
   void advance(Instant now, bool has_quorum);
 
-  // When the next lease expires or an early checkpoint is due, if the clock is running and that is
-  // in the future.
+  // Returns when the next lease expires or an early checkpoint is due. Returns nullopt if no timer
+  // is running, the lease clock is paused, or that time has already passed.
   std::optional<Instant> next_deadline() const;
 
   // Starts the timer of a lease with its full TTL.
   void grant(LeaseId id, Duration ttl);
   // Drops the timer of a lease, if it has one.
   void remove(LeaseId id);
-  // Returns nullopt if the lease is unknown or has expired.
+  // Returns the remaining time of a lease, or nullopt if the lease is unknown or drain_expired()
+  // has removed its timer.
   std::optional<Duration> time_left(LeaseId id) const;
 
-  // Restarts the countdown of a lease for which time_left() has a value. If this returns a
-  // checkpoint, the keep-alive may be acknowledged only after that checkpoint was committed.
+  // Handles a keep-alive by restarting the lease's timer with its full TTL. `applied` is the
+  // leader's applied index. If this returns a checkpoint, the keep-alive may be acknowledged only
+  // after that checkpoint is committed. Requires: time_left(id) has a value.
   std::optional<kv::LeaseCheckpoint> renew(LeaseId id, const kv::Lease& lease, Index applied);
 
-  // Stops the countdown until the entry `renewal` is applied. The holder is waiting for that entry,
-  // so a slow commit must not use up its TTL.
+  // Stops the timer of a lease until resume() finds the entry at index `renewal` applied. The
+  // holder is waiting for that entry, so a slow commit must not use up its TTL. Requires: the lease
+  // has a timer.
   void suspend(LeaseId id, Index renewal);
-  // Restarts the countdown of each suspended lease whose renewal is applied.
+  // Restarts, with its full TTL, the timer of each lease that suspend() stopped for an entry at or
+  // before the applied index `applied`.
   void resume(const kv::Leases& leases, Index applied);
 
-  // Removes and returns up to `limit` expired leases. The caller must propose their end.
+  // Removes and returns up to `limit` expired leases. The caller must propose their revocation.
   std::vector<LeaseId> drain_expired(std::size_t limit);
-  // Returns a checkpoint if one is due. The caller must propose it as the entry `index`.
+  // Returns a checkpoint of the lease clock and of lease deadlines if one is due, otherwise
+  // nullopt. `applied` is the leader's applied index. The caller must propose the checkpoint as the
+  // entry at `index`.
   std::optional<kv::LeaseCheckpoint> poll_checkpoint(Index applied, Index index);
 
  private:
   // All times are on the lease clock.
   struct Timer {
     Duration expiry{};
-    std::optional<Duration> checkpoint_due{};  // nullopt once the lease has a checkpoint
-    Index checkpoint_index{};                  // of the last one that this leader proposed for it
-    Index renewal{};  // the entry for which the countdown is suspended, or 0
+    std::optional<Duration> checkpoint_due{};  // nullopt once the lease has a checkpoint.
+    // The index of the last checkpoint that this leader proposed for the lease, or 0.
+    Index checkpoint_index{};
+    Index renewal{};  // The entry for which the timer is suspended, or 0.
   };
 
   using Queue = std::set<std::pair<Duration, LeaseId>>;
 
   void set_timer(LeaseId id, const Timer& timer);
+  // Restarts the timer with `ttl`, keeping its checkpoint_index.
   void restart(LeaseId id, Duration ttl);
+  // Returns the time between two checks for whether a checkpoint is due.
   Duration check_interval() const;
 
   const Options& options_;
   bool is_started_ = false;
-  bool is_running_ = false;
+  bool is_running_ = false;  // The leader had a quorum at the last advance().
   Instant advanced_at_;
-  Duration clock_{};
-  Duration started_at_{};
-  Duration logged_clock_{};
-  Duration next_check_{};  // for a checkpoint
+  Duration clock_{};         // The lease clock.
+  Duration started_at_{};    // The lease clock at start().
+  Duration logged_clock_{};  // The lease clock in the last periodic checkpoint.
+  Duration next_check_{};    // When poll_checkpoint() next considers a checkpoint.
   std::map<LeaseId, Timer> timers_;
   Queue by_expiry_;
   Queue by_checkpoint_due_;
-  std::deque<std::pair<Index, LeaseId>> renewals_;  // in log order
+  std::deque<std::pair<Index, LeaseId>> renewals_;  // The suspended leases, in log order.
 };
 
 }  // namespace graftd::replica

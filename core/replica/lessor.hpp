@@ -29,22 +29,25 @@ class Lessor {
   // revocation of up to 100 expired leases, and a checkpoint if one is due.
   void advance(StepContext& ctx);
 
-  // Returns when advance() must run next, or nullopt if no timer is running.
+  // Returns when advance() must run next to expire a lease or write a checkpoint, or nullopt if no
+  // timer is running.
   std::optional<Instant> next_deadline() const { return countdown_.next_deadline(); }
 
   // Handles a keep-alive. A quorum must have confirmed the leader since the request arrived,
-  // because a deposed leader must not extend a lease (catalogue L1).
+  // because a deposed leader must not extend a lease. See failure case L1
+  // (docs/internals/reliability.md).
   //
-  // Returns Renewed, Missing if the lease is unknown or has expired, or a checkpoint that must be
-  // committed first. In that case the caller proposes the checkpoint, calls suspend(), and responds
-  // with renewal_outcome() once the entry is applied.
+  // Returns a kv::KeepAliveResponse, kv::NotFound if the lease is unknown or has expired, or a
+  // checkpoint that must be committed first. In that case the caller proposes the checkpoint, calls
+  // suspend(), and responds with keep_alive_response() once the entry is applied.
   std::variant<kv::Response, kv::LeaseCheckpoint> renew(LeaseId id);
 
   // Stops the timer of a lease until the entry that is now last in the log is applied.
   void suspend(LeaseId id) { countdown_.suspend(id, raft_.log().last_index()); }
 
-  // Returns a LeasesReport on one lease and its keys, or on all leases without keys if `id` is 0.
-  // Returns Missing for an unknown lease. Only the leader reports a remaining time other than 0.
+  // Returns a kv::LeasesResponse with one lease and its keys, or with all leases but no keys if
+  // `id` is 0. Returns kv::NotFound for an unknown lease. Only the leader reports a remaining time
+  // other than 0.
   kv::Response lease_status(LeaseId id) const;
 
  private:
@@ -53,7 +56,9 @@ class Lessor {
   LeaseCountdown countdown_;
 };
 
-// Returns Renewed or Missing for a keep-alive whose checkpoint has just been applied to `leases`.
+// Returns the response to a keep-alive for lease `id` that had to wait for a log entry, which has
+// just been applied to `leases`: a kv::KeepAliveResponse, or kv::NotFound if the lease is gone or
+// the entry did not clear its logged deadline.
 kv::Response keep_alive_response(const kv::Leases& leases, LeaseId id);
 
 }  // namespace graftd::replica

@@ -7,7 +7,7 @@ namespace graftd::replica {
 
 namespace {
 
-// Returns the member other than `asking` that has this Raft address, or null.
+// Returns the member other than `excluded` that has this Raft address, or null.
 const NodeId* find_member_by_address(const Configuration& configuration,
                                      const std::string& raft_address,
                                      const NodeId& excluded) {
@@ -19,9 +19,10 @@ const NodeId* find_member_by_address(const Configuration& configuration,
   return nullptr;
 }
 
-// Returns the configuration entry for a joining server. `known` is its current entry, or null. A
+// Returns the Member record for a joining server. `existing` is its current record, or null. A
 // member keeps its role unless it returns with another data directory: then it has lost its votes
-// and restarts as a learner (catalogue M16). A new directory has made no promises before `start`.
+// and restarts as a learner. See failure case M16 (docs/internals/reliability.md). A new directory
+// has granted no votes and acknowledged no entries before `min_incarnation`.
 Member make_joined_member(const kv::JoinRequest& join,
                           const Member* existing,
                           Incarnation min_incarnation) {
@@ -48,6 +49,7 @@ Member make_joined_member(const kv::JoinRequest& join,
   return desired;
 }
 
+// Returns the label that events use for a join.
 std::string_view change_kind(const Member* existing, const Member& desired) {
   if (existing == nullptr) {
     return "add";
@@ -99,8 +101,8 @@ void MembershipController::advance_changes(StepContext& ctx) {
 }
 
 // A join succeeds once the server is a member, has responded, and is a voter if it is to become
-// one. Until then it is a learner, so the quorum does not depend on it (thesis §4.2.1, catalogue
-// M7).
+// one. Until then the server is a learner and does not affect the quorum. See thesis §4.2.1 and
+// failure case M7 (docs/internals/reliability.md).
 void MembershipController::advance_join(StepContext& ctx,
                                         PendingId pending_id,
                                         const kv::JoinRequest& join) {
@@ -108,7 +110,7 @@ void MembershipController::advance_join(StepContext& ctx,
   const bool is_other_storage = existing != nullptr && existing->storage_id.value != 0 &&
                                 join.storage_id.value != 0 &&
                                 existing->storage_id != join.storage_id;
-  // Only the member itself, which knows its directory ID, may change its address.
+  // Only the member itself, which knows its storage ID, may change its address.
   const bool moves_other_member = existing != nullptr && join.storage_id.value == 0 &&
                                   existing->raft_address != join.raft_address;
   if ((is_other_storage || moves_other_member) &&
@@ -184,7 +186,7 @@ void MembershipController::reject_duplicate(StepContext& ctx,
 }
 
 // A server that has just hung still looks alive, so the leader probes the voters of the new
-// configuration before it depends on them (catalogue M24).
+// configuration before it depends on them. See failure case M24 (docs/internals/reliability.md).
 bool MembershipController::probe_quorum(StepContext& ctx,
                                         PendingId pending_id,
                                         const Configuration& next) {
@@ -207,7 +209,7 @@ void MembershipController::propose_if_safe(StepContext& ctx,
     return;
   }
   if (!probe_quorum(ctx, pending_id, next)) {
-    return;  // If the voters stay silent, quorum_refusal() eventually fails the request.
+    return;  // If the voters stay silent, check_live_quorum() eventually fails the request.
   }
   const Position position = raft_.propose_configuration(ctx, std::move(next), kind);
   pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
@@ -238,7 +240,7 @@ void MembershipController::advance_removal(StepContext& ctx,
 }
 
 // Waits until the learner has caught up. A lagging voter would delay commits, and an absent one
-// would weaken the quorum (catalogue M7).
+// would weaken the quorum. See failure case M7 (docs/internals/reliability.md).
 void MembershipController::advance_promotion(StepContext& ctx,
                                              PendingId pending_id,
                                              const kv::PromoteRequest& promotion) {

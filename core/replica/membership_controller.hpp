@@ -38,8 +38,9 @@ class MembershipController {
   // with `conflict` if no voter can take over. Leader only.
   void start_transfer(StepContext& ctx, PendingId pending_id, const kv::TransferRequest& transfer);
 
-  // Proposes or answers each waiting request that is ready. A change that would leave the cluster
-  // without a responsive quorum is rejected.
+  // Proposes or answers each waiting membership request that is ready, and completes finished
+  // leadership transfers. A change that would leave the cluster without a responsive quorum is
+  // rejected. Call it after every input.
   void advance(StepContext& ctx);
 
   // Returns the current members. Only the leader knows the reachability and lag of the others.
@@ -56,7 +57,8 @@ class MembershipController {
   void reject_duplicate(StepContext& ctx, PendingId pending_id, const kv::JoinRequest& join);
   // Returns true once a majority of `next` has responded to a probe sent for this request.
   bool probe_quorum(StepContext& ctx, PendingId pending_id, const Configuration& next);
-  // Proposes `next` once its quorum has responded, or fails the request with `error_prefix`.
+  // Proposes `next` once its quorum has responded. Fails the request with a message that begins
+  // with `error_prefix` if that quorum is unreachable.
   void propose_if_safe(StepContext& ctx,
                        PendingId pending_id,
                        Configuration next,

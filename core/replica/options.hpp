@@ -23,11 +23,11 @@ struct Options : raft::Options {
   // Limits on pending requests, local and forwarded. Further requests are rejected with `busy`.
   std::uint64_t pending_requests_max = 8192;
   std::uint64_t pending_bytes_max = 64 << 20;
-  // Further watches are rejected with `busy`.
+  // The maximum number of waiting watches on this member. Further watches are rejected with `busy`.
   std::uint64_t watches_max = 16384;
 
   // Once per interval, the replica takes a snapshot if at least `snapshot_threshold` entries were
-  // applied since the last one. See also RaftOptions::snapshot_bytes_max.
+  // applied since the last one. See also raft::Options::snapshot_bytes_max.
   Duration snapshot_interval = std::chrono::seconds(120);
   std::uint64_t snapshot_threshold = 8192;
   // The size of a snapshot chunk that is sent to a follower. A single larger key is sent anyway.
@@ -38,8 +38,9 @@ struct Options : raft::Options {
   std::uint64_t sessions_max = 4096;
   Duration session_ttl = std::chrono::hours(1);
 
-  // The oldest revisions are compacted when the history (core/kv/history.hpp) exceeds this size.
-  // Revisions younger than `history_min` are retained until it reaches ten times this size.
+  // The oldest revisions are compacted when the MVCC history (core/kv/history.hpp) exceeds this
+  // size. Revisions younger than `history_retention` are retained until it reaches ten times this
+  // size.
   std::uint64_t history_bytes_max = 64 << 20;
   Duration history_retention = std::chrono::minutes(5);
 

@@ -16,34 +16,38 @@
 
 namespace graftd::replica {
 
-// The payload of a ForwardRequest.
+// The decoded payload of a raft::ForwardRequest: a client request, and the auth state under which
+// the follower authorized it, if any.
 struct GuardedRequest {
   kv::Request request;
   std::optional<kv::AuthGuard> guard{};
 };
 
-// The payload of an InstallRequest.
+// The decoded payload of a raft::InstallSnapshotRequest: one chunk of a snapshot.
 struct ChunkPayload {
-  std::vector<kv::StateRecord> records{};
-  std::vector<kv::KeyValue> kvs{};                 // Sorted by key.
+  std::vector<kv::StateRecord> records{};  // Sessions, leases and pages of the MVCC history.
+  std::vector<kv::KeyValue> kvs{};         // Sorted by key.
   std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
 };
 
-// Returns the data of a ForwardRequest. Status requests and watches must not be forwarded.
+// Encodes a request and its auth guard as the `data` of a raft::ForwardRequest. Status requests and
+// watches must not be forwarded.
 std::string encode_request(const kv::Request& request,
                            const std::optional<kv::AuthGuard>& guard = {});
 
-// Returns the data of a ForwardReply. `outcome` must be that of a request that can be forwarded.
+// Encodes `response` as the `data` of a raft::ForwardReply. It must be the response to a request
+// that can be forwarded, so not to a status request or a watch.
 std::string encode_response(const kv::Response& response);
 
 // Encodes `chunk` into `request.data` and sets the fields that describe it, `done` and `items`.
 void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk);
 
-// The decoded data of a message; monostate for the kinds of messages that have none.
+// The decoded `data` field of a peer message: a forwarded request, its response or a snapshot
+// chunk. It is monostate for the kinds of messages that have no such field.
 using MessagePayload = std::variant<std::monostate, GuardedRequest, kv::Response, ChunkPayload>;
 
-// Decodes the data of a message, which is untrusted. Returns nullopt if the data is malformed or
-// contradicts the fields that describe it.
+// Decodes the untrusted `data` field of a peer message; the result is monostate if the message has
+// none. Returns nullopt if the data is malformed or contradicts the fields that describe it.
 std::optional<MessagePayload> decode_payload(const raft::MessageBody& body);
 
 }  // namespace graftd::replica

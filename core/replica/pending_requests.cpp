@@ -19,7 +19,7 @@ PendingId PendingRequests::add(PendingRequest request) {
 
 PendingRequest PendingRequests::remove(PendingId pending_id) {
   const auto found = requests_.find(pending_id);
-  ensure(found != requests_.end(), "a request is answered once");
+  ensure(found != requests_.end(), "a pending request is removed only once");
   PendingRequest request = std::move(found->second);
   requests_.erase(found);
   bytes_ -= request.bytes;
@@ -35,7 +35,7 @@ std::variant<kv::Put, kv::Delete> PendingRequests::extract_write(PendingId pendi
     return keep ? kv::Put{put->pairs} : kv::Put{std::move(put->pairs)};
   }
   auto* del = std::get_if<kv::DeleteRequest>(&request);
-  ensure(del != nullptr, "only a write is proposed as one");
+  ensure(del != nullptr, "extract_write() is called only for a put or a delete");
   return keep ? kv::Delete{del->key} : kv::Delete{std::move(del->key)};
 }
 
@@ -76,7 +76,7 @@ void PendingRequests::remove_from_index(PendingId pending_id, const Phase& phase
     const auto [from, to] = by_index_.equal_range(proposed->index);
     const auto found =
         std::find_if(from, to, [&](const auto& item) { return item.second == pending_id; });
-    ensure(found != to, "what is proposed is listed by its index");
+    ensure(found != to, "a proposed request is listed under its log index");
     by_index_.erase(found);
     return;
   }

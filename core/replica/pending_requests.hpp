@@ -18,50 +18,55 @@
 
 namespace graftd::replica {
 
-// What a pending request is waiting for.
+// The phases of a pending request. Each one names the event that the request is waiting for.
 namespace phase {
 
-// Waits until a leader is known and accepts requests.
+// The phase of a request that waits until a leader is known and accepts requests.
 struct Queued {};
 
-// Was sent to `leader` in `message`, and waits for the reply.
+// The phase of a request that was forwarded to `leader` in `message` and waits for the reply.
 struct Forwarded {
   NodeId leader;
   MessageId message;
 };
 
-// Was appended to the log, and waits until any entry at `index` is applied.
+// The phase of a request that was appended to the log at `index` in `term`. It waits until any
+// entry at that index is applied, and has succeeded only if that entry has the same term.
 struct Proposed {
   Index index;
   Term term;
 };
 
-// Waits until a quorum confirms the leader (ReadIndex, thesis §6.4).
+// The phase of a linearizable read that waits until a quorum confirms the leader (ReadIndex, thesis
+// §6.4).
 struct Reading {
-  std::uint64_t read_id = 0;  // From Raft::request_read().
+  std::uint64_t read_id = 0;  // From raft::Raft::request_read().
 };
 
-// A membership change waits for earlier changes, or for a server to respond or catch up.
+// The phase of a membership change that waits for earlier changes, or for a server to respond or
+// catch up.
 struct Reconfiguring {
   std::uint64_t round = 0;  // The heartbeat round that probes the new quorum; 0 before it starts.
 };
 
-// A leadership transfer waits for the successor to take over.
+// The phase of a leadership transfer request that waits for the successor to take over.
 struct Transferring {};
 
-// A watch is parked in the WatchHub.
+// The phase of a watch that waits in the WatchHub for one of its keys to change.
 struct Watching {};
 
-// The leader has answered. The outcome is held until this member has applied the entry `index`, so
-// that a client finds its own writes in later local reads and watches.
+// The phase of a forwarded request that the leader has answered. The response is held until this
+// member has applied the entry at `index`, so that a client finds its own writes in later local
+// reads and watches.
 struct Applying {
   Index index;
-  std::shared_ptr<kv::Response>
-      response;  // not by value, which would double the size of every request
+  // Not stored by value, which would double the size of every pending request.
+  std::shared_ptr<kv::Response> response;
 };
 
 }  // namespace phase
 
+// The current phase of a pending request, which says what the request is waiting for.
 using Phase = std::variant<phase::Queued,
                            phase::Forwarded,
                            phase::Proposed,
@@ -86,58 +91,63 @@ struct PendingRequest {
   Instant deadline{};
   std::string op_id{};  // Identifies the request in events; may be empty.
   Phase phase{};
-  std::optional<kv::AuthGuard> guard{};
-  bool maybe_applied = false;  // An earlier attempt by this member may have taken effect.
-  std::uint64_t bytes = 0;     // The approximate size in bytes; set by PendingRequests::add().
+  std::optional<kv::AuthGuard> guard{};  // Checked again when the request takes effect.
+  bool maybe_applied = false;            // An earlier attempt by this member may have taken effect.
+  std::uint64_t bytes = 0;  // The approximate size in bytes; set by PendingRequests::add().
 };
 
-// Identifies a pending request. Tickets increase in order of arrival and are never reused.
+// Identifies a request in PendingRequests. IDs increase in order of arrival and are never reused.
 using PendingId = std::uint64_t;
 
 // The table of pending requests, indexed by deadline and by what each request is waiting for.
 //
-// A function that takes a ticket requires that the request is still pending. Lists of tickets are
-// copies, so the caller may change the table while it iterates over one.
+// A function that takes a PendingId requires that the request is still pending. Returned lists of
+// IDs are copies, so the caller may change the table while it iterates over one.
 class PendingRequests {
  public:
+  // Adds a request to the table and returns its new ID. Sets the request's `bytes`.
   PendingId add(PendingRequest request);
 
   // Removes and returns a request. The caller must send its response; see Responder.
   PendingRequest remove(PendingId pending_id);
 
-  // The reference is valid until the request is removed.
+  // Returns a pending request. The reference is valid until the request is removed.
   const PendingRequest& at(PendingId pending_id) const { return requests_.at(pending_id); }
 
   // Returns the command for a put or delete request. The data is moved out of the request, unless
   // the write is in a session and may therefore be proposed again.
   std::variant<kv::Put, kv::Delete> extract_write(PendingId pending_id);
 
+  // Moves a request to another phase and updates the lookup indexes.
   void set_phase(PendingId pending_id, Phase phase);
 
-  // Queues a request again whose last attempt may still take effect, and records that it may.
+  // Moves a request back to phase::Queued although its last attempt may still take effect. Sets
+  // `maybe_applied` unless the request is read-only. The caller must dispatch the request again.
   void retry(PendingId pending_id);
 
   std::size_t size() const { return requests_.size(); }
 
-  // Returns the total weight that the requests had when they were added.
+  // Returns the approximate total size that the pending requests had when they were added.
   std::uint64_t bytes() const { return bytes_; }
 
   // Returns the request that was forwarded in this message, if it still waits for the reply.
   std::optional<PendingId> find_forwarded(MessageId message) const;
 
-  // Returns the request that waits for the confirmation of this read, if any.
+  // Returns the request that waits for Raft to confirm the read `read_id`, or nullopt.
   std::optional<PendingId> find_read(std::uint64_t read_id) const;
 
-  // Returns all requests in the phase Reading, in the order of their reads.
+  // Returns all linearizable reads that wait for confirmation (phase::Reading), ordered by read ID.
   std::vector<PendingId> reads() const;
 
-  // Returns the earliest proposal at this index, if any. Several terms may propose at one index.
+  // Returns the earliest pending request that was proposed at this log index, or nullopt. Requests
+  // of several terms may have been proposed at one index.
   std::optional<PendingId> find_proposed(Index index) const;
 
-  // Returns the proposals at or below this index, in log order.
+  // Returns the pending requests that were proposed at or below this log index, in log order.
   std::vector<PendingId> proposed_up_to(Index index) const;
 
-  // Returns the request in the phase Applying with the lowest index, if that is at most `index`.
+  // Returns the forwarded request whose held response (phase::Applying) waits for the lowest log
+  // index, if that is at most `index`. Otherwise returns nullopt.
   std::optional<PendingId> find_applying(Index index) const;
 
   // Returns the requests whose deadline is at or before `now`, earliest first.
@@ -154,6 +164,7 @@ class PendingRequests {
     return {pending_ids.begin(), pending_ids.end()};
   }
 
+  // Returns true if any request is in phase P, which must not be Proposed, Reading or Applying.
   template <class P>
   bool any_in_phase() const {
     return !ids_in_phase<P>().empty();
@@ -178,7 +189,7 @@ class PendingRequests {
   std::pmr::set<std::pair<Instant, PendingId>> by_deadline_{&pool_};
   std::pmr::map<MessageId, PendingId> by_message_{&pool_};
   std::pmr::map<std::uint64_t, PendingId> by_read_{&pool_};
-  std::pmr::multimap<Index, PendingId> by_index_{&pool_};
+  std::pmr::multimap<Index, PendingId> by_index_{&pool_};  // Proposed requests, by log index.
   std::pmr::set<std::pair<Index, PendingId>> by_applying_{&pool_};
   std::pmr::vector<IdSet> by_phase_{std::variant_size_v<Phase>, &pool_};
   std::uint64_t bytes_ = 0;

@@ -24,17 +24,19 @@ class Proposer {
   // Responds with `busy` instead if the log or its uncommitted part is at its limit. Leader only.
   void propose(StepContext& ctx, PendingId pending_id, const kv::Command& command);
 
-  // Like propose(), for a put, delete or transaction request. A write in a session is stamped with
-  // the leader's session clock and limits, so that all members expire sessions alike.
+  // Appends the command for a pending put, delete or transaction request to the log, or responds
+  // with `busy` if the log is at a size limit. A write in a session is stamped with the leader's
+  // session clock and limits, so that all members expire sessions alike. Leader only.
   void propose_write(StepContext& ctx, PendingId pending_id);
 
   // Responds to the requests that were proposed at the index of `entry`, which has just been
-  // applied with `outcome`. A request that was proposed in another term fails with `not_leader`.
+  // applied with the result `response`. A request that was proposed in another term fails with
+  // `not_leader`.
   void on_applied(StepContext& ctx, const Entry& entry, const kv::Response& response);
 
-  // Handles a proposal whose index was covered by an installed snapshot, so that its outcome is
+  // Handles a proposal whose index was covered by an installed snapshot, so that its result is
   // unknown. Returns true if the request was queued for a retry, which the caller must dispatch.
-  // Otherwise responds with Unknown.
+  // Otherwise responds with kv::UnknownOutcome and returns false.
   bool abandon(StepContext& ctx, PendingId pending_id);
 
  private:

@@ -31,7 +31,8 @@ void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
 
 void ReadService::serve_confirmed(StepContext& ctx) {
   for (const raft::Raft::ConfirmedRead& read : raft_.drain_confirmed_reads()) {
-    ensure(state_.index() >= read.index, "a leader has applied what it has committed");
+    ensure(state_.index() >= read.index,
+           "the leader has applied the read index before it serves a read");
     if (const std::optional<PendingId> pending_id = pending_.find_read(read.id)) {
       serve(ctx, *pending_id);
     }

@@ -12,7 +12,7 @@
 
 namespace graftd::replica {
 
-// The read path: get, list and lease queries. Keep-alives take this path too, because they need a
+// The read path: get, range and lease queries. Keep-alives take this path too, because they need a
 // confirmed leader but usually no log entry.
 //
 // A local read is served at once from this member's state. A linearizable read is served by the
@@ -36,16 +36,21 @@ class ReadService {
   // `auth_changed` or `forbidden` if the request's auth guard no longer allows it.
   void serve(StepContext& ctx, PendingId pending_id);
 
-  // Starts a linearizable read. A sole voter serves it before this call returns. Leader only.
+  // Queues a pending read for confirmation by a quorum (ReadIndex) and moves it to phase::Reading.
+  // The confirmation starts at the end of the batch, and serve_confirmed() then responds. Leader
+  // only.
   void start_linearizable(StepContext& ctx, PendingId pending_id);
 
   // Serves the reads that Raft has confirmed. All committed entries must have been applied.
   void serve_confirmed(StepContext& ctx);
 
  private:
+  // Returns an error if the request's auth guard is stale or does not cover the keys of its lease.
   std::optional<kv::Error> check_guard(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;
   kv::Response read_range(const kv::RangeRequest& request) const;
+  // Serves a keep-alive. If a checkpoint must be committed first, proposes it, or queues the
+  // request again during a leadership transfer.
   void renew_lease(StepContext& ctx, PendingId pending_id, LeaseId id);
 
   raft::Raft& raft_;

@@ -76,9 +76,11 @@ class Replica::Impl {
                           const raft::Message& message,
                           Duration timeout,
                           GuardedRequest&& guarded);
+  // Checks `request` with AdmissionControl under the current load.
   std::optional<kv::Error> check_admission(const kv::Request& request) const;
   void dispatch(StepContext& ctx, PendingId pending_id);
   void dispatch_queued(StepContext& ctx);
+  // Passes a pending request to the component that executes its kind on the leader.
   void execute_as_leader(StepContext& ctx, PendingId pending_id);
   void start_watch(StepContext& ctx, PendingId pending_id);
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
@@ -87,8 +89,10 @@ class Replica::Impl {
   void advance(StepContext& ctx);
   void apply_committed(StepContext& ctx);
   void apply_entry(StepContext& ctx, const Entry& entry);
+  // Returns the oldest revision that watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
+  // Responds to the pending requests whose deadline has passed.
   void expire_requests(StepContext& ctx);
 
   // A component refers only to members that are declared before it.
@@ -303,7 +307,7 @@ void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange
   raft_.set_disk_space(ctx, change.space);
 }
 
-// Completes the events that describe the replica's state, and records the event.
+// Records an external event. The replica's own state is first filled into a NodeStart or NodeStat.
 void Replica::Impl::on_external_event(StepContext& ctx, event::Body body) {
   if (auto* start = std::get_if<event::NodeStart>(&body)) {
     start->trace = options_.trace;
@@ -314,7 +318,7 @@ void Replica::Impl::on_external_event(StepContext& ctx, event::Body body) {
     start->restored_vote = raft_.vote();
     start->restored_last = raft_.log().last_position();
     start->restored_snapshot = raft_.snapshot_position();
-    // A consumer that has seen a later start can tell that the directory is an old copy.
+    // A consumer that has seen a later incarnation can detect that the directory is an older copy.
     if (identity_.incarnations.size() > 1) {
       start->params.push_back(
           {"previous_start", static_cast<std::int64_t>(identity_.incarnations[1].value)});

@@ -14,8 +14,8 @@
 // messages, restarts and snapshots.
 //
 // Design. Replica::step() takes one input and appends effects (disk writes, messages, responses and
-// events), which ReplicaLoop executes in a safe order. A coordinator in replica.cpp routes the
-// input to a component, and then lets the components catch up in a fixed order:
+// events), which Loop (replica_loop.hpp) executes in a safe order. A coordinator in replica.cpp
+// routes the input to a component, and then lets the components catch up in a fixed order:
 //
 //   AppliedState          the store and the client sessions; applies committed entries
 //   PendingRequests       the requests without a response, and what each is waiting for
@@ -35,7 +35,7 @@
 //
 // A put on a follower passes AdmissionControl, enters PendingRequests and goes through the
 // Forwarder to the leader, whose Proposer appends it. When the entry is applied, the leader's
-// Responder sends the outcome back, and the follower responds once it has applied the entry too.
+// Responder sends the response back, and the follower responds once it has applied the entry too.
 //
 // Components receive their dependencies as constructor references, which must outlive them. The
 // dependencies have no cycles, and no component refers to the coordinator. None is thread-safe.
@@ -44,53 +44,68 @@
 //   * The same inputs produce the same effects in the same order. There are no clocks, threads or
 //     unseeded random numbers here.
 //   * Each client request gets exactly one response, by its deadline at the latest.
-//   * Refused means that the request had no effect and never will. If that is not certain, the
-//     outcome is Unknown.
+//   * A kv::Error means that the request had no effect and never will. If that is not certain, the
+//     response is kv::UnknownOutcome.
 //   * The replica retries a request only if it had no effect or is safe to execute twice.
 //   * At the end of each step, all committed entries are applied.
 //   * Only a leader that a quorum has confirmed serves a linearizable read or renews a lease.
 //
-// Authentication, wire protocols and storage are outside this module. "Catalogue" numbers refer to
-// the failures listed in docs/internals/reliability.md.
+// Authentication, wire protocols and storage are outside this module.
 
 namespace graftd::replica {
 
-// The whole replica without its outside world: Raft, key-value state, waiting requests. It never
-// blocks, never fails, never looks at a clock. One owner calls it, from one thread at a time:
-// cmd/node/node in the program, cmd/sim in the simulator.
+// One member of the key-value store as a deterministic state machine: Raft, the store and the
+// pending requests. A Replica does no I/O, never blocks and reads no clock. The owner (cmd/node, or
+// the simulator in cmd/sim) supplies the inputs and executes the effects, normally through a Loop.
+// Not thread-safe.
 class Replica {
  public:
+  // Starts as a follower with the log and snapshot in `recovered`, which come from the disk or, for
+  // a new cluster, from bootstrap().
   Replica(raft::Identity identity, Options options, RecoveredState recovered, Timestamps now);
   ~Replica();
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
 
-  // One thing happened; what to do about it is added to `out`. Several steps make one batch.
+  // Processes one input and appends the resulting disk writes, messages, responses and events to
+  // `out`. The caller may collect several steps in one Effects and execute them as a batch.
   void step(Timestamps now, Input&& input, Effects& out);
 
-  // step(Tick{}) no later than this.
+  // Returns the time by which step() must be called with a Tick. Any step can change it.
   Instant deadline() const;
-  // Something waits for a step(BatchEnd{}), which should come soon.
+  // Returns true if proposals or reads are waiting to be sent to the peers. The caller should then
+  // pass BatchEnd to step() as soon as no other input is ready.
   bool needs_batch_end() const;
 
-  // The configuration in force.
+  // Returns the current cluster configuration, which may be uncommitted. It is empty if this server
+  // has not joined a cluster. The reference is valid until the next step.
   const Configuration& configuration() const;
-  // Then nothing can take it back, and it names all servers to keep peer links with.
+  // Returns true if the current configuration is committed. It can then no longer be rolled back,
+  // and it equals peers_to_connect().
   bool configuration_is_committed() const;
-  // The servers to keep peer links with: also who is on the way out.
+  // Returns the servers to keep peer connections to: the current members, and any member whose
+  // removal is not committed yet.
   Configuration peers_to_connect() const;
-  // As the answer to a StatusRequest, without a request.
+  // Returns this member's status (role, term, indexes and statistics), as a kv::StatusRequest
+  // would, but synchronously.
   kv::StatusResponse status(Instant now) const;
+  // Returns whether this member is in contact with a leader, as of the last step.
   LeaderContact leader_contact() const;
-  // A key as this server has applied it, until the next step. Null: there is none.
+  // Returns the value of `key` in this member's applied state, or null if the key does not exist.
+  // The read is not linearizable. The pointer is valid until the next step.
   const kv::VersionedValue* find(std::string_view key) const;
-  // Of the log, as far as it goes back.
+  // Returns the term and cumulative hash of the log at `index`. Returns nullopt if `index` is after
+  // the last entry or before the last compacted one.
   std::optional<Position> position_at(Index index) const;
-  // The same for a MembersRequest; only a leader knows more than the configuration.
+  // Returns the member list as this member knows it, without contacting the leader. Only the leader
+  // reports the reachability and lag of the other members.
   kv::MembersResponse members(Instant now) const;
-  // The log entry that it came with: of two configurations the one of the later entry is newer.
+  // Returns the index of the log entry that introduced the current configuration, or 0 if there is
+  // none. Of two configurations, the one with the higher index is newer.
   Index configuration_index() const;
-  // What another server should know of itself (core/raft/incarnations.cpp).
+  // Returns the latest recorded incarnation (process start) of `peer` with the data directory
+  // `storage_id`, or nullopt. The handshake sends it to that peer, which can then detect that its
+  // directory is an older copy (core/raft/incarnations.cpp).
   std::optional<Incarnation> last_incarnation_of(const NodeId& peer, StorageId storage_id) const;
 
  private:
@@ -98,7 +113,8 @@ class Replica {
   std::unique_ptr<Impl> impl_;
 };
 
-// The log of a new cluster of one: its first entry, and the term it belongs to.
+// Returns the initial state of a new cluster whose only member is `node`: term 1 and a log with one
+// configuration entry. The caller must persist this state before starting a Replica.
 RecoveredState bootstrap(const NodeId& node, const Member& member);
 
 }  // namespace graftd::replica

@@ -8,13 +8,14 @@ namespace graftd::replica {
 
 namespace {
 
-// Events that wait for the write under way; those beyond are dropped, and the stream has a gap. A
-// disk may be full for days.
+// The maximum number of events that wait for the next log write. Further events are dropped and
+// reported as a gap, because a full disk can block the write for days.
 constexpr std::size_t pending_events_max = 65'536;
-// Of a list that was handed out, for the next one.
+// A drained vector is kept for reuse only if its capacity is at most this.
 constexpr std::size_t spare_capacity_max = 256;
 
-// All in `list`; meanwhile more may come into it.
+// Passes each item of `queue` to `callback`, which may add new items to `queue`; those stay queued.
+// `spare` provides the new storage for `queue` and receives the old one.
 template <class Item>
 void drain_to(std::vector<Item>& queue,
               std::vector<Item>& spare,
@@ -32,7 +33,8 @@ void drain_to(std::vector<Item>& queue,
   }
 }
 
-// Known only when the write is done, which is also when the events are told.
+// Sets the duration of the log write in the events that report it. It is known only when the write
+// completes, which is also when the events are emitted.
 void set_persist_duration(std::vector<event::Event>& events, Duration elapsed) {
   for (event::Event& event : events) {
     if (auto* log_persist = std::get_if<event::LogPersist>(&event.body)) {
@@ -80,7 +82,7 @@ void Loop::tick() {
   step(Tick{});
 }
 
-// What promises nothing about our disk leaves now, whatever is being written.
+// Effects that do not depend on this server's disk are executed even while a write is in flight.
 void Loop::flush() {
   if (replica_.needs_batch_end()) {
     step(BatchEnd{});
@@ -95,8 +97,9 @@ void Loop::flush() {
 }
 
 void Loop::start_batch() {
-  // Only what waits for the disk. An answer that was just given may have made the client ask again,
-  // so that there are new messages and answers to leave at the next flush.
+  // Take only the effects that wait for the disk. A response that was just delivered may have
+  // caused a new client request, whose messages and responses must stay in next_ for the next
+  // flush.
   raft::LogWrite write = std::exchange(next_.write, {});
   std::swap(batch_.messages_after_persist, next_.messages_after_persist);
   batch_.events = std::exchange(next_.events, {});
@@ -114,7 +117,7 @@ void Loop::start_batch() {
 }
 
 void Loop::on_log_written(Duration elapsed) {
-  ensure(writing_, "only a write under way can end");
+  ensure(writing_, "a log write is in flight when its completion is reported");
   writing_ = false;
   finish_batch(elapsed);
   step(persisted_);

@@ -9,61 +9,88 @@
 
 namespace graftd::replica {
 
-// Where effects go. All called from the thread that calls ReplicaLoop.
+// The functions through which a Loop reads the time and performs I/O. The Loop calls all of them on
+// the thread that calls the Loop.
 struct Callbacks {
+  // Returns the current monotonic and wall-clock time.
   std::function<Timestamps()> now;
-  // Makes it durable; then ReplicaLoop::written() must be called. Never called again before that.
+  // Starts a durable log write. When it completes, the owner must call Loop::on_log_written(). At
+  // most one log write is in flight.
   std::function<void(raft::LogWrite)> write_log;
-  // Makes it durable beside all else; then StateWritten must be taken. Never called again before.
+  // Starts a durable snapshot write in the background. When it completes, the owner must pass
+  // SnapshotWritten to Loop::step(). At most one snapshot write is in flight.
   std::function<void(kv::SnapshotWrite)> write_snapshot;
+  // Sends a message to a peer. Delivery need not be reliable.
   std::function<void(raft::Message)> send;
+  // Delivers the response to a ClientRequest.
   std::function<void(ClientResponse)> respond;
+  // Publishes events, after the log write of their batch is durable.
   std::function<void(std::vector<event::Event>)> emit;
-  // Call ReplicaLoop::flush() soon, but after the inputs that are already there.
+  // Requests a call of Loop::flush() soon, but after the inputs that are already waiting.
   std::function<void()> schedule_flush;
-  // Call ReplicaLoop::tick() at this time; the last call counts.
+  // Requests a call of Loop::tick() at the given time. Replaces the previous request.
   std::function<void(Instant)> schedule_tick;
-  // Before answers leave: entries may have been applied.
+  // Runs in each flush before responses are delivered, so that the owner can react to newly applied
+  // entries first. It also runs if no entry was applied.
   std::function<void()> on_applied = [] {};
 };
 
-// Carries effects out, in one place and in one order: write, speak, answer, tell
-// (core/raft/effects.hpp). While the disk works, what further inputs ask for gathers in the next
-// batch: group commit and pipelining come from this alone.
+// Drives a Replica: passes inputs to it and executes its effects through Callbacks, in the order
+// that Raft's safety requires (core/raft/effects.hpp). Responses and messages that do not depend on
+// the disk are sent at the next flush. Votes, acknowledgments, events and snapshot writes wait
+// until the log write of their batch is durable.
+//
+// Only one log write is in flight at a time. The effects of further inputs accumulate in the next
+// batch meanwhile, which yields group commit and pipelining. Not thread-safe.
 class Loop {
  public:
+  // Schedules the first tick through `callbacks`. `replica` must outlive this object.
   Loop(Replica& replica, Callbacks callbacks);
 
+  // Passes one input to the replica and adds its effects to the next batch. Executes none of them,
+  // but schedules a flush and reschedules the tick as needed.
   void step(Input&& input);
+  // Runs the replica's timers. Call it at the time requested by Callbacks::schedule_tick.
   void tick();
+  // Ends the current batch of inputs. Sends the responses and the messages that do not depend on
+  // the disk, and starts the next log write unless one is in flight. Call it when
+  // Callbacks::schedule_flush requests it.
   void flush();
+  // Reports that the write started by Callbacks::write_log is durable and took `elapsed`. Sends the
+  // messages and events that waited for it, informs the replica, and flushes. Requires:
+  // is_writing().
   void on_log_written(Duration elapsed);
 
+  // Returns true while a log write is in flight.
   bool is_writing() const { return writing_; }
 
  private:
+  // Drops the events that exceed the limit for the next batch, and records the gap.
   void limit_events();
+  // Moves the effects that depend on the disk from next_ to batch_ and starts their log write.
+  // Finishes the batch at once if there is nothing to write.
   void start_batch();
+  // Executes the effects in batch_, whose log write took `elapsed`.
   void finish_batch(Duration elapsed);
 
   Replica& replica_;
   Callbacks callbacks_;
 
-  // Leaves when its write is done.
+  // The effects that wait for the log write in flight.
   struct Batch {
     std::vector<raft::Message> messages_after_persist;
     std::vector<event::Event> events;
     std::optional<kv::SnapshotWrite> snapshot_write;
   };
 
-  Effects next_;  // gathers
-  std::optional<event::TraceGap> gap_;
+  Effects next_;                        // The effects that accumulate for the next batch.
+  std::optional<event::TraceGap> gap_;  // The range of dropped events that is not reported yet.
   Batch batch_;
-  std::vector<raft::Message> spare_messages_;  // empty, with room
-  std::vector<ClientResponse> spare_responses_;
-  raft::Persisted persisted_;
+  std::vector<raft::Message> spare_messages_;    // Empty; kept to reuse its capacity.
+  std::vector<ClientResponse> spare_responses_;  // Empty; kept to reuse its capacity.
+  raft::Persisted persisted_;  // The input to give the replica when the write in flight completes.
   bool writing_ = false;
-  bool flush_due_ = false;
+  bool flush_due_ = false;  // A flush has been scheduled.
   Instant scheduled_tick_;
 };
 

@@ -8,21 +8,23 @@
 namespace graftd::replica {
 
 // Records the events that describe client requests and their results. All functions do nothing
-// unless the trace level is Trace::full. Long values and lists of keys are truncated.
+// unless the trace level is event::TraceLevel::full. Long values and lists of keys are truncated.
 class RequestTracer {
  public:
   explicit RequestTracer(event::Recorder& recorder) : recorder_(recorder) {}
 
-  // Records event::ClientAsk, as the cause of the later events of this step.
+  // Records an event::ClientRequest for a newly arrived request, as the cause of the later events
+  // of this step.
   void trace_request(event::Context& ctx, const PendingRequest& request);
 
-  // Records event::ClientAnswer.
+  // Records an event::ClientResponse with the status and latency of the response to `request`.
   void trace_response(event::Context& ctx,
                       const PendingRequest& request,
                       const kv::Response& response);
 
-  // Records event::Decide for the transaction in `entry`, which has just been applied to `store`.
-  // `before` is the revision that the store had before.
+  // Records an event::TxnApply for the transaction in `entry`, which has just been applied to
+  // `store` with the result `response`. `old_revision` is the store's revision before the
+  // transaction.
   void trace_txn(event::Context& ctx,
                  const Entry& entry,
                  Revision old_revision,

@@ -8,7 +8,7 @@
 
 namespace graftd::replica {
 
-// Completes requests. It removes a request from the table and sends the outcome to the local
+// Completes requests. It removes a request from the table and sends the response to the local
 // client, or to the follower that forwarded the request. All responses pass through this class.
 class Responder {
  public:
@@ -18,16 +18,19 @@ class Responder {
             PendingRequests& pending,
             RequestTracer& tracer);
 
-  // Completes a pending request, which invalidates the ticket and all references to the request.
-  // Refused promises that the request had no effect, so it becomes Unknown if an earlier attempt
-  // may have been applied (catalogue K3).
+  // Completes a pending request with `response`, which invalidates `pending_id` and all references
+  // to the request. A kv::Error guarantees that the request had no effect, so it becomes
+  // kv::UnknownOutcome if an earlier attempt may have been applied. See failure case K3
+  // (docs/internals/reliability.md).
   void respond(StepContext& ctx, PendingId pending_id, kv::Response response);
 
-  // Responds to a local request that is not in the table. Records no event.
+  // Responds to a local client's request that is not in PendingRequests, such as one that was
+  // rejected on arrival. Records no event.
   void respond_to_client(StepContext& ctx, kv::RequestId id, kv::Response response);
 
-  // Completes a request whose deadline has passed, other than a parked watch. The outcome is
-  // Unknown if the request may still take effect. `has_leader` selects the error message.
+  // Completes a request whose deadline has passed, other than a parked watch. The response is
+  // kv::UnknownOutcome if the request may still take effect. `has_leader`, whether this member
+  // knows a leader, selects the error message.
   void respond_timed_out(StepContext& ctx, PendingId pending_id, bool has_leader);
 
  private:

@@ -56,7 +56,7 @@ void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_af
 void SnapshotManager::on_snapshot_written(StepContext& ctx,
                                           const SnapshotWritten& written,
                                           const std::function<void()>& on_restored) {
-  ensure(in_flight_.has_value(), "only a write under way can end");
+  ensure(in_flight_.has_value(), "a snapshot write is in flight when its completion is reported");
   const DiskWrite completed = *std::exchange(in_flight_, std::nullopt);
   if (const auto* delta = std::get_if<DeltaWrite>(&completed)) {
     on_delta_written(ctx, *delta, written);
@@ -81,7 +81,8 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
   return now.mono + (into_interval < Duration::zero() ? -into_interval : interval - into_interval);
 }
 
-// The entry threshold is checked once per interval, the byte limit in every step (catalogue S16).
+// The entry threshold is checked once per interval, the byte limit in every step. See failure case
+// S16 (docs/internals/reliability.md).
 bool SnapshotManager::check_save_due(const Timestamps& now) {
   const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
   const bool is_check_time = now.mono >= next_check_;
@@ -126,7 +127,9 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     return;
   }
   if (incoming_ && incoming_->metadata) {
-    return;  // A complete snapshot is being written and must not be interrupted (catalogue S14).
+    // A complete snapshot is being written and must not be interrupted. See failure case S14
+    // (docs/internals/reliability.md).
+    return;
   }
   if (raft_.try_skip_snapshot(ctx, request.position)) {
     incoming_.reset();
@@ -155,7 +158,8 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   }
   incoming_->last_message_at = ctx.now.mono;
   if (request.chunk > incoming_->durable_chunks) {
-    // This member restarted, and then received a late copy of the first chunk (catalogue S10).
+    // This member restarted, and then received a late copy of the first chunk. See failure case S10
+    // (docs/internals/reliability.md).
     incoming_.reset();
     raft_.send_snapshot_reply(
         ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
@@ -239,7 +243,8 @@ void SnapshotManager::on_chunk_written(StepContext& ctx,
 }
 
 // The snapshot is durable. If the log has caught up with it in the meantime, the applied state
-// stays: its unsaved changes include everything after this snapshot (catalogue S3, S4).
+// stays: its unsaved changes include everything after this snapshot. See failure cases S3 and S4
+// (docs/internals/reliability.md).
 void SnapshotManager::install(StepContext& ctx,
                               IncomingSnapshot snapshot,
                               const std::function<void()>& on_restored) {

@@ -14,15 +14,17 @@
 
 namespace graftd::replica {
 
-// Returns the head of a snapshot of `state` as it is now.
+// Returns the metadata for a snapshot of `state` as it is now: its log position, configuration,
+// state hash and revisions.
 kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state);
 
 // Maintains the snapshot on this member's disk (thesis §5). It saves the applied state
-// incrementally, compacts the log behind it, and installs snapshots that a leader sends.
+// incrementally, compacts the entries that the snapshot includes, and installs snapshots that a
+// leader sends.
 //
-// Both kinds of write go to Effects::state, and only one is in flight at a time. The last chunk of
-// a received snapshot therefore never overwrites a newer save. A chunk is acknowledged only when it
-// is durable (catalogue S9).
+// Both kinds of write go to Effects::snapshot_write, and only one is in flight at a time. The last
+// chunk of a received snapshot therefore never overwrites a newer save. A chunk is acknowledged
+// only when it is durable. See failure case S9 (docs/internals/reliability.md).
 class SnapshotManager {
  public:
   SnapshotManager(const NodeId& self,
@@ -32,26 +34,28 @@ class SnapshotManager {
                   event::Recorder& recorder,
                   Timestamps now);
 
-  // Counts an applied entry toward ReplicaOptions::snapshot_bytes_max.
+  // Counts a newly applied entry toward Options::snapshot_bytes_max, at which a snapshot is saved.
   void on_applied(const Entry& entry) { unsaved_bytes_ += approximate_bytes(entry); }
 
-  // Starts a save if one is due, compacts the log, and frees part of a replaced store. Entries
-  // after `keep_log_after` are kept for followers unless the log grows too large.
+  // Starts saving a snapshot if one is due, compacts the log, and frees part of a store that an
+  // installed snapshot replaced. Entries after `keep_log_after` are kept for followers unless the
+  // log grows too large. Call it after every input.
   void advance(StepContext& ctx, std::optional<Index> keep_log_after);
 
-  // Returns when advance() must run next.
+  // Returns when advance() must run next, for the periodic check whether a snapshot is due.
   Instant next_deadline() const { return next_check_; }
 
-  // Handles a chunk of the leader's snapshot. A chunk that is out of order or corrupt is answered
-  // with the number of the chunk to send next (catalogue S13).
+  // Handles a chunk of the leader's snapshot; `chunk` is the decoded payload of `request`. A chunk
+  // that is out of order or corrupt is answered with the number of the chunk to send next. See
+  // failure case S13 (docs/internals/reliability.md).
   void on_snapshot_request(StepContext& ctx,
                            const raft::Message& message,
                            const raft::InstallSnapshotRequest& request,
                            ChunkPayload&& chunk);
 
-  // Handles the completion of the write in flight. If that write completes a snapshot which
-  // replaces the applied state, `on_restored` runs after the replacement and before the
-  // acknowledgment.
+  // Handles the completion of the snapshot write in flight. If that write completes a received
+  // snapshot that replaces the applied state, `on_restored` runs after the replacement and before
+  // the acknowledgment to the leader.
   void on_snapshot_written(StepContext& ctx,
                            const SnapshotWritten& written,
                            const std::function<void()>& on_restored);
@@ -74,8 +78,8 @@ class SnapshotManager {
     kv::History history{};             // Moved into `store` with the last chunk.
     kv::Leases leases{};               // Moved into `store` with the last chunk.
     bool has_unwritten_chunk = false;  // The next chunk is loaded but not durable yet.
-    std::optional<kv::SnapshotChunk>
-        queued_chunk{};  // That chunk, while another write is in flight.
+    // That chunk, while it waits for another write to complete.
+    std::optional<kv::SnapshotChunk> queued_chunk{};
     std::optional<kv::SnapshotMetadata> metadata{};  // Set once the last chunk is loaded.
   };
 
@@ -91,14 +95,16 @@ class SnapshotManager {
 
   using DiskWrite = std::variant<DeltaWrite, ChunkWrite>;
 
+  // Returns the time of this member's next periodic check whether a snapshot is due.
   Instant next_check_after(const Timestamps& now) const;
-  // Also schedules the next periodic check.
+  // Returns true if a snapshot should be saved now. Also schedules the next periodic check.
   bool check_save_due(const Timestamps& now);
   void save(StepContext& ctx);
   void on_delta_written(StepContext& ctx, const DeltaWrite& delta, const SnapshotWritten& written);
 
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
   bool load_chunk(const ChunkPayload& chunk);
+  // Loads the next chunk and writes it to disk, or restarts the transfer if the chunk is corrupt.
   void accept_chunk(StepContext& ctx, ChunkPayload&& chunk);
   void write_chunk(StepContext& ctx, kv::SnapshotChunk chunk);
   void on_chunk_written(StepContext& ctx,

@@ -28,7 +28,8 @@ void SnapshotSender::advance(StepContext& ctx) {
     const bool lost_history =
         reader && !state_.store().history().revision_needed_by(*reader);  // Restarted below.
     if (lost_history || std::ranges::find(awaiting, peer) == awaiting.end()) {
-      // The follower may have caught up or been removed (catalogue S12), or the leader has changed.
+      // The follower may have caught up or been removed, or the leader has changed. See failure
+      // case S12 (docs/internals/reliability.md).
       state_.store().close_view(peer);
       transfer = transfers_.erase(transfer);
     } else {
@@ -77,7 +78,7 @@ ChunkPayload SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer) 
   if (bytes >= bytes_max) {
     return chunk;
   }
-  // The end of the history shares a part with the first keys, so a small state takes one round
+  // The end of the history shares a chunk with the first keys, so a small snapshot takes one round
   // trip.
   for (std::uint64_t with_history = bytes; transfer.history;) {
     if (state_.store().history().revision_needed_by(*transfer.history) > transfer.history->up_to) {
@@ -122,7 +123,8 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
     set_chunk(transfer.in_flight, next_chunk(message.from, transfer));
     send_chunk(ctx, message.from, transfer);
   } else if (reply.next_chunk == 0 && transfer.in_flight.chunk > 0) {
-    // The follower has lost its chunks. advance() starts over with a fresh view (catalogue S10).
+    // The follower has lost its chunks. advance() starts over with a fresh view. See failure case
+    // S10 (docs/internals/reliability.md).
     state_.store().close_view(message.from);
     transfers_.erase(found);
   }

@@ -29,13 +29,13 @@ class SnapshotSender {
   // resends chunks that have been unacknowledged for an election timeout.
   void advance(StepContext& ctx);
 
-  // Sends the next chunk, or ends the transfer if the follower has installed the snapshot or lost
-  // its chunks. Ignores replies to other transfers.
+  // Handles a follower's reply to a snapshot chunk. Sends the next chunk, or ends the transfer if
+  // the follower has installed the snapshot or lost its chunks. Ignores replies to other transfers.
   void on_snapshot_reply(StepContext& ctx,
                          const raft::Message& message,
                          const raft::InstallSnapshotReply& reply);
 
-  // Resends the chunk in flight to `peer`, if there is one.
+  // Handles a new connection from `peer` by resending the snapshot chunk in flight to it, if any.
   void on_connected(StepContext& ctx, const NodeId& peer);
 
   // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
@@ -43,12 +43,14 @@ class SnapshotSender {
   // have caught up or have been silent for ten seconds.
   std::optional<Index> log_needed_after(Instant now);
 
-  // Returns the oldest revision that a transfer has yet to read, or json_safe_limit. A snapshot
-  // must carry the history that the leader had at its index, or members would disagree on what is
+  // Returns the oldest revision of the MVCC history that a snapshot transfer has yet to read, or
+  // json_safe_limit if there is none. The caller must keep that history in memory: a snapshot must
+  // carry the history that the leader had at its index, or members would disagree on what is
   // compacted. A silent follower pins nothing, and its transfer restarts if the history is freed.
   Revision oldest_pinned(Instant now) const;
 
  private:
+  // A snapshot that is being sent to one follower.
   struct Transfer {
     std::uint64_t id = 0;
     kv::SnapshotMetadata metadata;
@@ -56,7 +58,7 @@ class SnapshotSender {
     std::vector<kv::StateRecord> records;
     std::size_t records_sent = 0;
     std::optional<kv::History::Reader> history;  // nullopt once all of it has been read.
-    raft::InstallSnapshotRequest in_flight;
+    raft::InstallSnapshotRequest in_flight;      // The unacknowledged chunk, kept for resending.
     Instant sent_at;
   };
 

@@ -133,7 +133,7 @@ kv::Response WatchHub::deliver(kv::WatchBatch batch, Instant now) {
 
 void WatchHub::unpark(PendingId pending_id) {
   const auto found = parked_.find(pending_id);
-  ensure(found != parked_.end(), "a watch is unparked once");
+  ensure(found != parked_.end(), "only a parked watch is unparked");
   index_.remove(pending_id, found->second.request->range);
   parked_.erase(found);
 }

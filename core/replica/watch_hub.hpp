@@ -18,10 +18,11 @@ namespace graftd::replica {
 // which the next request continues. A request with nothing to report is parked here until one of
 // its keys changes. No events are buffered, so a slow client costs no memory.
 //
-// The hub only computes outcomes; the caller sends them. A watch is no longer parked once its
-// outcome has been returned. `leader_lost` means that the member's LeaderContact is `lost`.
+// The hub only computes responses; the caller sends them. A watch is no longer parked once its
+// response has been returned. `leader_lost` means that the member's LeaderContact is `lost`.
 class WatchHub {
  public:
+  // A response that the caller must send to the watch request `pending_id`.
   struct Result {
     PendingId pending_id = 0;
     kv::Response response;
@@ -29,30 +30,32 @@ class WatchHub {
 
   explicit WatchHub(const kv::StateMachine& store) : store_(store) {}
 
-  // Serves a request, or parks it under `ticket` and returns nullopt. The outcome is Watched,
-  // `compacted` if the start revision is gone, or `no_quorum` if a request that requires a leader
-  // would have to wait without one. A parked `request` is not copied, and must stay valid.
+  // Returns the response to a watch request, or parks the request under `pending_id` and returns
+  // nullopt if it has to wait for changes. The response is a kv::WatchResponse, `compacted` if the
+  // start revision is gone, or `no_quorum` if the request requires a leader and would have to wait
+  // while `leader_lost` is true. A parked `request` is not copied, and must stay valid.
   std::optional<kv::Response> watch(PendingId pending_id,
                                     const kv::WatchRequest& request,
                                     Instant now,
                                     bool leader_lost);
 
-  // Returns the outcomes of the parked watches whose keys have changed since the last call, in
-  // ticket order. Call it after the store has changed and before compacted history is freed.
+  // Unparks the watches whose keys have changed since the last call and returns their responses, in
+  // order of arrival. Call it after the store has changed and before compacted history is freed.
   std::vector<Result> notify(Instant now, bool leader_lost);
 
   // Ends a parked watch at its deadline. Returns an empty batch with the revision to continue at.
   kv::Response expire(PendingId pending_id, Instant now);
 
-  // Fails the parked watches that require a leader with `no_quorum`, in ticket order.
+  // Unparks the watches that require a leader and returns a `no_quorum` error for each, in order of
+  // arrival. Call it when the member has had no leader for three election timeouts.
   std::vector<Result> on_leader_lost();
 
-  // Returns the oldest revision that must stay in memory, or json_safe_limit if there is none. Each
-  // batch pins its revisions for one to two seconds. Otherwise a compaction between two polls would
-  // cancel a watch that is keeping up.
+  // Returns the oldest revision that must stay in memory for watches, or json_safe_limit if there
+  // is none. Each batch of events pins its revisions for one to two seconds. Otherwise a compaction
+  // between two polls would cancel a watch that is keeping up.
   Revision oldest_pinned(Instant now);
 
-  // Returns the number of parked watches.
+  // Returns the number of parked watches, that is, watch requests that are waiting for a change.
   std::size_t size() const { return parked_.size(); }
 
  private:
@@ -64,13 +67,13 @@ class WatchHub {
   static constexpr Duration pin_period = std::chrono::seconds(1);
   static constexpr Revision nothing_pinned{json_safe_limit};
 
-  // Returns the outcome of `watch`, or advances watch.next and returns nullopt if it has to wait.
-  // `oldest` is the first revision that it may read.
+  // Returns the response to `watch`, or advances watch.next_revision and returns nullopt if it has
+  // to wait. `oldest` is the first revision that it may read.
   std::optional<kv::Response> poll(ParkedWatch& watch,
                                    Revision oldest,
                                    Instant now,
                                    bool leader_lost);
-  // Pins the revisions of a batch and returns it as an outcome.
+  // Pins the revisions of a batch and returns it as a response.
   kv::Response deliver(kv::WatchBatch batch, Instant now);
   void unpark(PendingId pending_id);
 

@@ -15,10 +15,10 @@ namespace graftd::replica {
 // thousands, are looked up by name. Other ranges are scanned.
 class WatchIndex {
  public:
-  // Each ticket may be in the index once.
+  // Registers the watch `pending_id` for the keys in `range`. Requires: it is not in the index yet.
   void add(PendingId pending_id, const kv::KeyRange& range);
 
-  // Requires that the ticket was added with the same range.
+  // Removes the watch `pending_id`. Requires: it was added with the same `range`.
   void remove(PendingId pending_id, const kv::KeyRange& range);
 
   // Adds the watches whose range contains `key` to `matches`.
@@ -27,7 +27,7 @@ class WatchIndex {
  private:
   using KeyTable = std::map<std::string, std::set<PendingId>, std::less<>>;
 
-  // Returns keys_ or prefixes_, or null if the range is neither a single key nor a prefix.
+  // Returns by_key_ or by_prefix_, or null if the range is neither a single key nor a prefix.
   KeyTable* table_for(const kv::KeyRange& range);
 
   KeyTable by_key_;

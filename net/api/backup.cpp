@@ -8,16 +8,18 @@ namespace graftd::api {
 
 namespace {
 
-// Who reads and writes meanwhile waits for no more than one of them to be put together.
+// Chunks are small because concurrent reads and writes wait while one is assembled.
 constexpr std::uint64_t chunk_bytes_target = 64 << 10;
-// A key that was written since the backup began is followed back, write by write.
+// The number of keys is limited too, because a key that was written since the backup began has to
+// be traced back through the history, change by change.
 constexpr std::uint64_t chunk_keys_max = 500;
 constexpr Duration request_timeout = std::chrono::seconds(10);
 constexpr Duration leader_read_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
-// When a quarter of what it can afford is gone.
+// Pausing ends when a quarter of the safety margin is gone: the history has grown by 25% of its
+// size limit, or a quarter of the initial history has been compacted.
 bool BackupThrottle::should_pause(const kv::StatusResponse& status) {
   const std::uint64_t compacted = status.revisions.compacted.value;
   const std::uint64_t history_length =
@@ -36,8 +38,8 @@ BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
   header_.time_us = time_us;
 }
 
-// The read through the leader brings this member up to date. Without a leader, this member's state
-// is the best backup that there is.
+// The linearizable read brings this member up to date. Without a leader, this member's state is the
+// best backup available, so a failure of that read is ignored.
 void BackupStream::start(StartCallback done) {
   on_started_ = std::move(done);
   const kv::RangeRequest barrier{.range = kv::single_key_range(""), .mode = kv::RangeMode::count};
@@ -51,7 +53,8 @@ void BackupStream::start(StartCallback done) {
           });
 }
 
-// Goes on with the wanted outcome, and ends with any other.
+// Submits `request` and calls `on_success` if the response is an `Expected`. Any other response
+// ends the startup and is passed to the start callback.
 template <class Expected>
 void BackupStream::submit_step(kv::Request request,
                                void (BackupStream::*on_success)(const Expected&)) {
@@ -86,7 +89,8 @@ void BackupStream::write_header(const kv::LeasesResponse& response) {
   std::exchange(on_started_, nullptr)(writer_.begin(header_));
 }
 
-// The replica has the clock: a rest is a watch of no keys, which is answered when its time is up.
+// This class has no timer. It pauses by watching an empty key range, which the replica responds to
+// when the timeout expires.
 void BackupStream::next_chunk(ChunkCallback on_chunk) {
   if (!has_concurrent_writes_) {
     return read_chunk(std::move(on_chunk));
@@ -157,7 +161,9 @@ void handle_backup(const RouteContext& route,
     response.body = std::move(std::get<std::string>(header));
     response.next_chunk = [backup](const http::ChunkWriter& write_chunk) {
       backup->next_chunk([write_chunk](std::optional<http::Chunk> chunk) {
-        if (chunk) {  // else the connection ends, so that nobody takes it for a whole one
+        // On failure, dropping `write_chunk` closes the connection, so the client cannot mistake a
+        // partial backup for a complete one.
+        if (chunk) {
           write_chunk(*std::move(chunk));
         }
       });

@@ -14,22 +14,34 @@
 #include <string>
 #include <variant>
 
+// Online backups, streamed by GET /v1/snapshot and by etcd's Snapshot RPC.
+
 namespace graftd::api {
 
+// Parses GET /v1/snapshot, which has no parameters of its own and never fails. The returned request
+// is only a placeholder: the caller serves the route with handle_backup().
 ParseResult parse_backup(const RouteRequest& input);
 
-// At full speed a backup has the loop to itself, and each write waits behind several of its pieces.
-// So it rests after each piece while others write. But it lives on the history from its revision
-// on: it hurries before that is forgotten, for its size or its age.
+// Decides whether a backup pauses between two chunks to let concurrent writes through.
+//
+// At full speed a backup monopolizes the replica's event loop, and each write waits behind several
+// chunks. But the backup reads the MVCC history at its starting revision, and must finish before
+// that revision is compacted because of the history's size or age. So it stops pausing when
+// compaction comes closer.
 class BackupThrottle {
  public:
+  // The length of one pause between two chunks of a backup.
   static constexpr Duration pause_duration = std::chrono::milliseconds(2);
+  // The limit on the sum of all pauses of one backup.
   static constexpr Duration total_pause_max = std::chrono::seconds(60);
 
+  // Creates a throttle for a backup that starts when the member has the status `initial`.
   explicit BackupThrottle(const kv::StatusResponse& initial)
       : initial_revisions_(initial.revisions), initial_history_percent_(initial.history_percent) {}
 
-  // Counts the rest. Once it has said no, it does so for good.
+  // Returns true if the backup should pause for pause_duration before its next chunk, and counts
+  // that pause. Returns false, from then on, once total_pause_max is used up or the member's
+  // current `status` shows that compaction is approaching the backup's revision.
   bool should_pause(const kv::StatusResponse& status);
 
  private:
@@ -38,22 +50,34 @@ class BackupThrottle {
   Duration pause_budget_ = total_pause_max;
 };
 
-// A backup while it is made (core/kv/backup.hpp): read from the store's history piece by piece, so
-// that nothing is held up and nothing is copied in advance.
+// Produces a consistent backup of the store at one revision, in the format of core/kv/backup.hpp.
+// It reads the MVCC history chunk by chunk, so it does not block other requests or copy the store
+// in advance.
+//
+// Not thread-safe. Must be owned by a shared_ptr.
 class BackupStream : public std::enable_shared_from_this<BackupStream> {
  public:
-  // Its beginning, or the answer that says why there is none.
+  // Receives the first bytes of the backup (its header), or the error response that explains why
+  // the backup could not start.
   using StartCallback = std::function<void(std::variant<std::string, replica::ClientResponse>)>;
-  // Nothing: it cannot be had, and what there is so far is worth nothing.
+  // Receives the next chunk of the backup; the final one has `last` set. Receives nullopt if the
+  // read failed, in which case the backup is incomplete and must be discarded.
   using ChunkCallback = std::function<void(std::optional<http::Chunk>)>;
 
-  // `time_us`: since 1970, for people.
+  // Creates a backup that reads from the replica through `submit`. `time_us`, in microseconds since
+  // the Unix epoch, is stored in the backup's header for information only.
   BackupStream(SubmitFunction submit, std::int64_t time_us);
 
+  // Chooses the backup's revision and passes the encoded header, or an error response, to `done`.
+  // If a leader is reachable, the backup contains all writes committed before this call; otherwise
+  // it contains this member's local state. Call it once.
   void start(StartCallback done);
-  // After begin(), one at a time.
+  // Reads the next chunk of keys and passes it to `on_chunk`, after a short pause if clients are
+  // writing. Requires: start() has succeeded, and the previous chunk has been delivered and was not
+  // the last.
   void next_chunk(ChunkCallback on_chunk);
 
+  // Returns the revision that the backup captures. Valid once start() has succeeded.
   Revision revision() const { return header_.revision; }
 
  private:
@@ -65,17 +89,19 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
 
   SubmitFunction submit_;
   StartCallback on_started_;
-  Revision min_revision_;  // that the leader had when it was asked for
+  Revision min_revision_;  // From the linearizable read in start(); 0 if that read failed.
   kv::BackupHeader header_;
   kv::BackupWriter writer_;
   std::optional<BackupThrottle> throttle_;
-  Revision last_seen_revision_;                    // of the store, at the last piece
-  bool has_concurrent_writes_ = false;             // since the one before it
-  std::uint64_t keys_per_chunk_ = 16;              // then as many as are large enough
-  kv::KeyRange remaining_ = kv::prefix_range("");  // that is not there yet
+  Revision last_seen_revision_;         // The store's revision at the previous chunk.
+  bool has_concurrent_writes_ = false;  // The revision changed between the last two reads.
+  std::uint64_t keys_per_chunk_ = 16;   // Adapts to the size of the keys and values.
+  kv::KeyRange remaining_ = kv::prefix_range("");  // The keys that have not been read yet.
 };
 
-// Answers with the whole store as it is now.
+// Serves GET /v1/snapshot: streams a backup of the whole store as the response body, or responds
+// with an error if the backup cannot start. A later failure closes the connection, so that the
+// client can detect the incomplete backup.
 void handle_backup(const RouteContext& route,
                    const NodeInfo& node,
                    const SubmitFunction& submit,

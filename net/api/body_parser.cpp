@@ -25,8 +25,8 @@ http::Response too_large_error(std::string_view subject, std::size_t limit) {
       fmt::format("{} is longer than {} bytes; nothing was written", subject, limit));
 }
 
-// Collects the pairs while Boost.JSON parses: no tree is built, and a body that is wrong or too
-// large is left at the first byte that shows it.
+// A Boost.JSON SAX handler that collects the key-value pairs. It builds no tree, and stops parsing
+// as soon as the body proves to be invalid or too large.
 class PairsHandler {
  public:
   static constexpr std::size_t max_object_size = static_cast<std::size_t>(-1);
@@ -163,6 +163,8 @@ std::optional<StorageId> parse_storage_id(std::string_view text) {
   return storage_id;
 }
 
+// Moves out the value of the field `name` and clears its key, so that only unknown fields keep a
+// key. Returns nullopt if there is no such field.
 std::optional<std::string> extract_field(std::vector<kv::PutOp>& pairs, std::string_view name) {
   for (kv::PutOp& pair : pairs) {
     if (pair.key == name) {
@@ -207,7 +209,8 @@ bool is_valid_node_id(std::string_view text, const Limits& limits) {
          text.find_first_not_of(allowed) == std::string_view::npos;
 }
 
-// An address as all members write it, however it was typed. Nothing for what is none.
+// Returns the canonical form of a host:port address, so that all members spell it identically.
+// Returns nullopt if `text` is not a valid address.
 std::optional<std::string> normalize_address(std::string_view text) {
   const auto parsed = parse_endpoint(text);
   const HostPort* address = std::get_if<HostPort>(&parsed);

@@ -25,7 +25,7 @@ namespace json = boost::json;
 constexpr Duration delay_max = std::chrono::minutes(10);
 constexpr Duration ttl_max = std::chrono::hours(24 * 7);
 constexpr double nanoseconds_per_microsecond = 1000.0;
-// Every JSON reader keeps numbers up to 2^53 exact.
+// Limits a seed to 53 bits, which every JSON parser represents exactly.
 constexpr std::uint64_t json_safe_mask = (std::uint64_t{1} << 53) - 1;
 
 constexpr std::array<std::string_view, 12> link_fault_fields = {"peer",
@@ -41,7 +41,8 @@ constexpr std::array<std::string_view, 12> link_fault_fields = {"peer",
                                                                 "ttl_ns",
                                                                 "seed"};
 
-// Reads fields one by one; the first thing wrong is what the user is told.
+// Reads the fields of a JSON object and keeps the first error for the client. A null field counts
+// as absent, except in has().
 class FieldReader {
  public:
   explicit FieldReader(const json::object& fields) : fields_(fields) {}
@@ -175,6 +176,7 @@ bool has_effect(const peers::LinkFault& fault) {
          fault.delay > Duration::zero() || fault.jitter > Duration::zero();
 }
 
+// Reads the fields that define what happens to a message, and checks that they are consistent.
 void parse_effects(FieldReader& reader, peers::LinkFault& fault) {
   fault.partition = reader.boolean("cut");
   fault.drop = reader.fraction("drop");

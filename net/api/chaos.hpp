@@ -7,30 +7,38 @@
 #include <string_view>
 #include <variant>
 
+// The fault injection API of a node that was started with -chaos. It injects faults into the node's
+// connections to its peers.
+//
+//   PUT    /chaos/links/{id}   adds a fault, or replaces the one with that ID
+//   DELETE /chaos/links/{id}   removes a fault
+//   DELETE /chaos              removes all faults
+//   GET    /chaos              lists the active faults: {"faults":[{"id":…,…,"counts":{…}}]}
+//
+// Any other path below /chaos returns 404.
+
 namespace graftd::api {
 
-// The fault API of a node that was started with -chaos:
-//
-//   PUT    /chaos/links/{id}   begins a fault, or changes it in place
-//   DELETE /chaos/links/{id}   ends it
-//   DELETE /chaos              ends all
-//   GET    /chaos              lists those in force: {"faults":[{"id":…,…,"counts":{…}}]}
-//
-// Another path below /chaos is 404.
+// Returns true if `path` is /chaos or lies below it, and so belongs to the fault injection API.
 bool is_chaos_path(std::string_view path);
 
-// Answers what was asked of such a path.
+// Serves a request to the fault injection API (/chaos): lists, adds or removes link faults in
+// `faults`. Returns the JSON result or an error response. Fault TTLs are measured from `now`.
 http::Response handle_chaos(const http::Request& request, peers::LinkFaults& faults, Instant now);
 
-// A fault that makes no sense, or is not ours to make; `why` is a sentence.
+// The reason why parse_link_fault() rejected a fault as invalid or unsupported.
 struct LinkFaultError {
-  std::string message;
+  std::string message;  // Human-readable.
 };
 
-// {"peer":"node1","direction":"out","rpc":"append","delay_ns":…,"jitter_ns":…,"drop":0.1,
-//  "duplicate":0.01,"reorder":0.05,"mode":"drop","ttl_ns":…,"seed":…}. Shares are from 0 to 1.
-// "cut":true, or "mode":"drop" alone, lets nothing pass. Without "seed" chance starts from the
-// fault's words, so that the same fault does the same again.
+// Parses the JSON description of a fault on a peer connection, or returns the first error:
+//
+//   {"peer":"node1","direction":"out","rpc":"append","delay_ns":…,"jitter_ns":…,"drop":0.1,
+//    "duplicate":0.01,"reorder":0.05,"mode":"drop","ttl_ns":…,"seed":…}
+//
+// "peer" and at least one effect are required. "drop", "duplicate" and "reorder" are probabilities
+// from 0 to 1. "cut":true, or "mode":"drop" without another effect, drops all messages. The default
+// random seed is a hash of `json`, so the same description reproduces the same behavior.
 std::variant<peers::LinkFault, LinkFaultError> parse_link_fault(std::string_view json);
 
 }  // namespace graftd::api

@@ -10,7 +10,7 @@ namespace graftd::api {
 
 namespace {
 
-// "<client>:<sequence>"; the name may have colons of its own.
+// Splits "<client>:<sequence>" at the last colon, because the client name may contain colons.
 std::variant<std::optional<kv::SessionKey>, http::Response> parse_session_key(
     const RouteRequest& input) {
   const std::string* text = input.http_request.header("idempotency-key");
@@ -34,7 +34,7 @@ std::variant<std::optional<kv::SessionKey>, http::Response> parse_session_key(
   return key;
 }
 
-// A second one would leave open which of them names the write.
+// With two headers it would be ambiguous which one identifies the write.
 std::optional<http::Response> check_single_idempotency_key(const http::Request& request) {
   const auto count =
       std::count_if(request.headers.begin(), request.headers.end(), [](const auto& header) {

@@ -8,11 +8,14 @@
 
 namespace graftd::api {
 
-// The session of a write: what its Idempotency-Key names, if it has one; or a refusal.
+// Parses the request's `Idempotency-Key: CLIENT:NUMBER` header into the session key that
+// deduplicates retries of a write. Returns nullopt if the header is absent, or a 400 response if it
+// is malformed or repeated.
 std::variant<std::optional<kv::SessionKey>, http::Response> parse_idempotency_key(
     const RouteRequest& input);
 
-// The write in its session, or a refusal.
+// Returns `write`, a put, delete or transaction request, with its `session` set from the
+// Idempotency-Key header, if there is one. Returns a 400 response if that header is invalid.
 template <class Write>
 ParseResult with_session(const RouteRequest& input, Write write) {
   auto session = parse_idempotency_key(input);

@@ -6,6 +6,8 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/core.h>
 
+// Implements make_join_request(), which is declared in routes.hpp.
+
 namespace graftd::api {
 
 http::Request make_join_request(const kv::JoinRequest& join, Duration timeout) {

@@ -37,7 +37,11 @@ bool has_precondition(const RouteRequest& input) {
          input.http_request.header(if_none_match) != nullptr;
 }
 
-// If-Match: "<revision>", or any that is there: *. If-None-Match: *, none.
+// Converts the conditional header into a comparison, or returns nullopt if it is invalid.
+// Requires: has_precondition(input).
+//   If-Match: "7"      the key's mod revision is 7
+//   If-Match: *        the key exists
+//   If-None-Match: *   the key does not exist
 std::optional<kv::Comparison> parse_precondition(const RouteRequest& input) {
   const std::string* match = input.http_request.header(if_match);
   const std::string* none_match = input.http_request.header(if_none_match);
@@ -63,8 +67,9 @@ std::optional<kv::Comparison> parse_precondition(const RouteRequest& input) {
   return parse_number(etag, condition.number) ? std::optional(condition) : std::nullopt;
 }
 
-// A write that is refused unless its condition holds, if it has one; then the answer tells what
-// there is.
+// Builds a transaction that executes `writes` if the request has no precondition or the
+// precondition is true. Otherwise it reads the key, so that the 412 response can report its
+// revision.
 ParseResult make_conditional_write(const RouteRequest& input, std::vector<kv::Operation> writes) {
   const std::optional<kv::Comparison> condition =
       has_precondition(input) ? parse_precondition(input) : std::nullopt;

@@ -134,7 +134,7 @@ std::variant<LeaseOption, http::Response> parse_lease_option(const RouteRequest&
   return option;
 }
 
-// Every lease renewal is answered here, so the body is written without building a JSON tree.
+// Every lease renewal passes through here, so the body is written without building a JSON tree.
 http::Response render_lease_grant(const kv::GrantLeaseResult& granted) {
   return http::json_response(201,
                              "{\"lease\":" + std::to_string(granted.id.value) + ",\"ttl_ms\":" +

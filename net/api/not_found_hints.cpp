@@ -95,7 +95,7 @@ bool matches_pattern(std::string_view pattern, std::string_view path) {
                                 : path == pattern;
 }
 
-// Without what is easily typed too much: capitals, and slashes at the end.
+// Undoes common typing mistakes: converts to lowercase and removes trailing slashes.
 std::string normalize_path(std::string_view path) {
   const std::size_t end = std::max<std::size_t>(path.find_last_not_of('/') + 1, 1);
   return to_lower(std::string(path.substr(0, end)));
@@ -117,7 +117,8 @@ std::string list_endpoints() {
   return "available endpoints: " + endpoints;
 }
 
-// Of a path that is written plainly.
+// Returns the advice for a normalized path: the correct spelling if it matches a route, otherwise
+// the hint with the longest matching pattern, otherwise the list of all endpoints.
 std::string hint_for(std::string_view path) {
   for (const RouteInfo& route : list_routes()) {
     if (matches_pattern(route.pattern, path)) {

@@ -6,16 +6,19 @@
 
 namespace graftd::api {
 
-// What people ask a node for by habit: paths of etcd, Consul, rqlite and others that mean something
-// that a node has, or lacks.
+// A hint for the 404 response to a path that users try out of habit, such as an endpoint of etcd,
+// Consul or rqlite.
 struct PathHint {
-  std::string_view pattern;  // one that ends in '*' is the beginning of a path
-  std::string_view hint;     // how it is done here, or that it is not
+  std::string_view pattern;  // An exact path, or a prefix followed by '*'.
+  std::string_view hint;     // Names graftd's equivalent, or says that there is none.
 };
 
+// Returns the table of all hints for unknown paths. If several patterns match a path,
+// not_found_message() uses the longest.
 const std::vector<PathHint>& path_hints();
 
-// For a path that no route has: "there is nothing at /health; /livez tells ...".
+// Returns the 404 message for a path that matches no route, for example "no endpoint at /health;
+// use /livez for liveness and /readyz for readiness". Lists all endpoints if no hint applies.
 std::string not_found_message(std::string_view path);
 
 }  // namespace graftd::api

@@ -14,14 +14,14 @@ namespace {
 
 namespace json = boost::json;
 
-// Of a route, by its method and pattern.
+// The documentation of the route that has this method and pattern.
 struct RouteDoc {
   std::string_view method;
   std::string_view pattern;
-  std::string_view path;  // with a name for what '*' stands for
+  std::string_view path;  // The OpenAPI path template, with a name in place of '*'.
   std::string_view summary;
-  std::string_view request_type = {};   // what is sent: its media type
-  std::string_view response_type = {};  // the same of what comes back, where it is no JSON
+  std::string_view request_type = {};   // The media type of the request body; empty if none.
+  std::string_view response_type = {};  // The media type of the response; empty for JSON.
 };
 
 constexpr std::string_view json_media_type = "application/json";
@@ -214,7 +214,8 @@ json::object operation_json(const RouteDoc& doc, const RouteInfo& route) {
   return operation;
 }
 
-// {"error":{"code":"busy","message":"...","retryable":true}}
+// Returns the OpenAPI response object for errors, whose bodies look like
+// {"error":{"code":"busy","message":"...","retryable":true}}.
 json::value error_response_json() {
   const json::value error = {{"type", "object"},
                              {"properties",

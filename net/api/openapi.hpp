@@ -7,10 +7,9 @@
 
 namespace graftd::api {
 
-// What programs that write programs want to know of the API: an OpenAPI document (3.0.3) of all
-// routes, made out of the table by which they are found. What that table does not tell stands in
-// net/api/openapi.cpp; test/net/api/openapi_test.cpp sees to it that neither has more than the
-// other.
+// Returns the OpenAPI 3.0.3 description of the HTTP API as JSON, with `version` as the API version.
+// It is generated from the route table and from the summaries in openapi.cpp;
+// test/net/api/openapi_test.cpp checks that both list the same routes.
 std::string openapi_document(std::string_view version);
 
 }  // namespace graftd::api

@@ -183,8 +183,9 @@ std::string applied_line(const kv::StatusResponse& status) {
              : applied + " and is waiting for the leader's commit index";
 }
 
-// What is refused all the same. It hinders no others from being started, and reads from being
-// answered, so it is told to people alone.
+// Returns a warning line if the node is rejecting some requests, or an empty string. The warning is
+// only for operators and does not affect readiness, so that it blocks neither the start of other
+// nodes nor the reads that this node can serve.
 std::string warning_line(const kv::StatusResponse& status) {
   if (!status.unavailable_reason.empty()) {
     return fmt::format("warning: {}\n", status.unavailable_reason);
@@ -192,7 +193,7 @@ std::string warning_line(const kv::StatusResponse& status) {
   return status.disk_space == DiskSpace::enough ? "" : "warning: the disk is full\n";
 }
 
-// For balancers, who look at the status, and for people who ask why.
+// Renders /readyz. Load balancers use the status code, and the body explains it to operators.
 http::Response render_readiness(const kv::StatusResponse& status) {
   const std::array<std::pair<bool, std::string>, 3> checks = {{
       {has_leader_contact(status), leader_line(status)},
@@ -218,7 +219,8 @@ http::Response render_version(const NodeInfo& node) {
   return http::json_response(200, json::serialize(body));
 }
 
-// Whoever restarts a node for this helps it: only the thread that does all the work can hang so.
+// Renders /livez. It fails only if the replica's event loop hangs, a condition that a restart
+// fixes.
 http::Response render_liveness(const NodeInfo& node) {
   const std::string stalled_for = fmt::format("{} s", node.loop_stall / std::chrono::seconds(1));
   return node.loop_stall < loop_stall_max
@@ -301,7 +303,8 @@ http::Response render_unknown(const kv::UnknownOutcome& unknown,
                           {.leader = leader_name(result), .retryable = false});
 }
 
-constexpr std::size_t typical_header_count = 6;  // of keys, with those that every answer has
+// The number of headers in a key response, including those that render_response() adds.
+constexpr std::size_t typical_header_count = 6;
 
 http::Response render_get(const RouteContext& route, kv::GetResponse get) {
   if (route.kind == RouteKind::get_raw) {
@@ -314,13 +317,14 @@ http::Response render_get(const RouteContext& route, kv::GetResponse get) {
     return response;
   }
   std::string body = "{";
-  body.reserve(route.key.size() + get.value.size() + sizeof(R"({"":""})"));  // and a newline
+  // The terminator's byte leaves space for the newline.
+  body.reserve(route.key.size() + get.value.size() + sizeof(R"({"":""})"));
   bool lossless = append_json_string(body, route.key);
   body += ':';
   lossless = append_json_string(body, get.value) && lossless;
   body += '}';
   http::Response response = http::json_response(200, std::move(body));
-  response.body.pop_back();  // the demo that graftd replaces has no newline there
+  response.body.pop_back();  // The original Go demo sends no trailing newline here.
   if (!lossless) {
     response.headers.emplace_back("X-Graftd-Lossy", "true");
   }
@@ -360,8 +364,8 @@ http::Response render_status(const RouteContext& route,
   return http::json_response(200, status_json(status, node));
 }
 
-// X-Graftd-Index: of the entry that a write made; for a read, up to where this server had applied
-// the log, which is never older than what the read saw.
+// Returns the value of X-Graftd-Index. For a write it is the index of the write's log entry. For a
+// read it is this member's applied index, which is never older than the data that was read.
 Index response_index(const replica::ClientResponse& result) {
   if (const auto* txn = std::get_if<kv::TxnResponse>(&result.body)) {
     return txn->index;

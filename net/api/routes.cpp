@@ -23,7 +23,7 @@ namespace graftd::api {
 
 namespace {
 
-// Of a body that goes first.
+// The body size limit on priority paths (see is_priority_path()).
 constexpr std::size_t priority_body_bytes_max = 64 << 10;
 
 ParseResult parse_nothing(const RouteRequest& /*request*/) { return std::monostate{}; }
@@ -87,16 +87,15 @@ ParseResult parse_transfer(const RouteRequest& input) {
   return kv::TransferRequest{NodeId{*to}};
 }
 
-// All routes. A pattern that ends in '*' matches any rest, with or without slashes. `parameters`
-// are allowed in the query besides `timeout`.
+// A row of the route table. A pattern that ends in '*' matches any suffix, including slashes.
 struct Route {
   std::string_view method;
   std::string_view pattern;
   auth::RequiredPermission required;
   RouteKind kind;
   ParseResult (*parse)(const RouteRequest&);
-  std::string_view parameters = {};  // with spaces between them
-  bool accepts_body = true;          // of interest for POST and PUT only
+  std::string_view parameters = {};  // Space-separated query parameters, other than `timeout`.
+  bool accepts_body = true;          // Relevant only for POST and PUT.
   void (*auth_handler)(const AuthCall&) = nullptr;
 };
 
@@ -143,7 +142,7 @@ constexpr std::array routes = {
           RouteKind::watch,
           parse_watch,
           "key prefix start_revision prev_kv progress_interval"},
-    Route{"POST", "/v1/txn", auth::RequiredPermission::keys, RouteKind::txn, read_txn},
+    Route{"POST", "/v1/txn", auth::RequiredPermission::keys, RouteKind::txn, parse_txn_request},
     Route{"POST",
           "/v1/compact",
           auth::RequiredPermission::admin,
@@ -245,7 +244,8 @@ constexpr std::array routes = {
     auth_route("DELETE", "/v1/tokens/*", auth::RequiredPermission::admin, handle_revoke_token),
 };
 
-// The rest behind the pattern's '*', raw; empty when there is no '*'.
+// Returns the undecoded part of `path` that the pattern's '*' matches, an empty string for a match
+// without '*', or nullopt if `path` does not match.
 std::optional<std::string_view> match_path(std::string_view pattern, std::string_view path) {
   if (!pattern.ends_with('*')) {
     return pattern == path ? std::optional(std::string_view{}) : std::nullopt;
@@ -254,6 +254,8 @@ std::optional<std::string_view> match_path(std::string_view pattern, std::string
   return path.starts_with(pattern) ? std::optional(path.substr(pattern.size())) : std::nullopt;
 }
 
+// Responds to a request that matches no route: with the allowed methods for OPTIONS, 405 if only
+// the method is wrong, and 404 otherwise.
 http::Response render_unmatched(const http::Request& request) {
   std::string allowed;
   for (const Route& route : routes) {
@@ -290,7 +292,7 @@ std::string format_seconds(Duration duration) {
   return fmt::format("{}s", std::chrono::duration_cast<std::chrono::seconds>(duration).count());
 }
 
-// "a b c" as "a, b, c".
+// Converts "a b c" to "a, b, c".
 std::string join_with_commas(std::string_view list) {
   std::string text;
   for (const char c : list) {
@@ -304,7 +306,8 @@ bool list_contains(std::string_view name, std::string_view list) {
          (fmt::format(" {} ", list)).find(fmt::format(" {} ", name)) != std::string::npos;
 }
 
-// Sets timeout and trace; returns a refusal when one of them, or a parameter, is wrong.
+// Sets the timeout and trace ID of `call`. Returns a 400 response if one of them is invalid, or if
+// the query has a parameter other than `timeout` and those in `parameters`.
 std::optional<http::Response> parse_common_options(Call& call,
                                                    const RouteRequest& input,
                                                    std::string_view parameters) {
@@ -337,7 +340,7 @@ std::optional<http::Response> parse_common_options(Call& call,
   return std::nullopt;
 }
 
-// For HttpResponse::route.
+// Returns the route's 1-based position in the table, for http::Response::route.
 std::size_t route_id(const Route& route) {
   return static_cast<std::size_t>(&route - routes.data()) + 1;
 }

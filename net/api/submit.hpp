@@ -7,7 +7,8 @@
 
 namespace graftd::api {
 
-// Asks the replica; `done` is called later, on the thread that asks.
+// Submits `request` to the replica with the given timeout. `done` receives the response, which may
+// be an error, later and on the calling thread.
 using SubmitFunction =
     std::function<void(kv::Request request,
                        Duration timeout,

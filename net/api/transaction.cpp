@@ -23,7 +23,7 @@ namespace {
 
 namespace json = boost::json;
 
-// Why a body is none; caught where it is read.
+// Reports an invalid transaction body. parse_txn_request() catches it and returns a 400 response.
 struct TxnParseError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -32,7 +32,8 @@ constexpr std::string_view txn_example =
     R"({"if":[{"key":"a","mod_revision":7}],"then":[{"put":"a","value":"x"}],)"
     R"("else":[{"get":"a"}]})";
 
-// The fields of one object, each to be taken once: what is left is a mistake.
+// Extracts the fields of one JSON object, each at most once, so that check_all_read() can reject
+// unknown fields. Throws TxnParseError for invalid input.
 class TxnFieldReader {
  public:
   TxnFieldReader(const json::value& value, std::string_view description)
@@ -69,7 +70,7 @@ class TxnFieldReader {
     return value ? std::optional(static_cast<std::uint64_t>(value->get_int64())) : std::nullopt;
   }
 
-  // The text itself, or its bytes under NAME_base64.
+  // Returns the decoded bytes of the field NAME_base64 if present, otherwise the string in NAME.
   std::optional<std::string> extract_bytes(const std::string& name) {
     const std::optional<std::string> encoded = extract_string(name + "_base64");
     if (!encoded) {
@@ -82,7 +83,8 @@ class TxnFieldReader {
     return bytes;
   }
 
-  // One key, or all that begin with a text.
+  // Returns the range for the single key in `key_field` or the prefix in `prefix_field`, or nullopt
+  // if both are absent.
   std::optional<kv::KeyRange> extract_range(const std::string& key_field,
                                             const std::string& prefix_field) {
     if (const std::optional<std::string> key = extract_bytes(key_field)) {
@@ -199,7 +201,7 @@ http::Response with_revision(http::Response response, Revision revision) {
   return response;
 }
 
-// The bytes alone, or all that is known.
+// Renders one key as its raw value or, with ?json, as a JSON object with its metadata.
 http::Response render_key(const RouteContext& route, kv::KeyValue kv) {
   const Revision revision = kv.versioned.mod_revision;
   http::Response response;
@@ -226,7 +228,8 @@ http::Response render_ndjson(const kv::RangeResponse& result, bool keys_only) {
   return response;
 }
 
-// What the key was: {"prev_kv":{"key":"a","value":"x","mod_revision":7,...}}, or null.
+// Renders the key's state before a put: {"prev_kv":{"key":"a","value":"x","mod_revision":7,...}},
+// or {"prev_kv":null} if the key did not exist.
 http::Response render_prev_kv(const kv::TxnResponse& txn) {
   std::string body = "{\"prev_kv\":";
   for (const kv::OperationResult& result : txn.result.results) {
@@ -239,7 +242,7 @@ http::Response render_prev_kv(const kv::TxnResponse& txn) {
   return http::json_response(200, body + "null}");
 }
 
-// What there is instead of what was wanted.
+// Renders the 412 response with the key's current revision, which the else branch has read.
 http::Response render_precondition_failed(const kv::TxnResponse& txn) {
   const std::vector<kv::OperationResult>& results = txn.result.results;
   const auto* current = results.empty() ? nullptr : std::get_if<kv::RangeResult>(&results.front());
@@ -261,7 +264,7 @@ http::Response render_precondition_failed(const kv::TxnResponse& txn) {
 
 std::string format_etag(Revision revision) { return fmt::format("\"{}\"", revision.value); }
 
-ParseResult read_txn(const RouteRequest& input) {
+ParseResult parse_txn_request(const RouteRequest& input) {
   boost::system::error_code ec;
   const json::value body = json::parse(input.http_request.body, ec);
   if (ec) {

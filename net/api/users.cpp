@@ -24,7 +24,8 @@ constexpr std::array<std::pair<std::string_view, bool auth::Permissions::*>, 3> 
      {"chaos", &auth::Permissions::chaos},
      {"observe", &auth::Permissions::observe}}};
 
-// An object of texts and lists of them. What is wrong with it is never quoted: it has passwords.
+// Reads a JSON object whose fields are strings or arrays of strings. Errors never quote the body,
+// because it may contain passwords.
 class AuthBodyReader {
  public:
   explicit AuthBodyReader(const std::string& body) {
@@ -54,7 +55,7 @@ class AuthBodyReader {
     return strings;
   }
 
-  // All of it was asked for, and was of the right kind.
+  // Returns true if the body is an object, and every field has been read and had the expected type.
   bool is_valid() const { return is_valid_ && unread_.empty(); }
 
  private:
@@ -83,7 +84,8 @@ void respond_json(const AuthCall& call, const json::object& body) {
   call.respond(std::move(response));
 }
 
-// Clients of etcd say when; here the first administrator does it.
+// Extends `edit` to enable authentication as soon as an administrator exists. etcd clients call
+// AuthEnable instead, but the HTTP API has no such request.
 auth::AuthEdit with_auto_enable(auth::AuthEdit edit) {
   return [edit = std::move(edit)](auth::AuthState& state) {
     auth::AuthResult error = edit(state);
@@ -96,13 +98,15 @@ void apply_edit(const AuthCall& call, auth::AuthEdit edit) {
   auth::update_auth_state(call.op, with_auto_enable(std::move(edit)), [call] { call.respond({}); });
 }
 
+// Returns true if `grant` can be shown in a role's "read" or "write" list of prefixes.
 bool is_utf8_prefix_grant(const auth::KeyGrant& grant) {
   std::string text;
   return grant.read && grant.range == kv::prefix_range(grant.range.from) &&
          append_json_string(text, grant.range.from);
 }
 
-// `ranges` are what only clients of etcd can grant.
+// "ranges" lists the grants that are not readable UTF-8 prefixes, which only etcd clients can
+// create.
 json::object to_json(const std::string& name, const auth::Permissions& permissions) {
   json::object role = {{"name", name}};
   for (const char* field : {"permissions", "read", "write", "ranges"}) {
@@ -142,6 +146,7 @@ json::object to_json(const std::string& id, const auth::AccessToken& token) {
   return object;
 }
 
+// Responds with the latest users, roles or tokens, as chosen by `selector`, in the array `field`.
 template <class Selector>
 void respond_with_list(const AuthCall& call, std::string_view field, Selector selector) {
   auth::read_auth_state(call.op, [=](const auth::ActiveAuthState& active) {
@@ -161,7 +166,8 @@ auth::TokenCallback respond_with_token(const AuthCall& call) {
   };
 }
 
-// A token has the rights of its user: who names others must not be left to believe in them.
+// Creates the user with `roles`, or returns `conflict` if the user exists with other roles. A token
+// has its user's permissions, so the client must not be led to believe that it has `roles`.
 auth::AuthResult ensure_user(auth::AuthState& state,
                              const std::string& name,
                              const auth::RoleNames& roles) {
@@ -175,8 +181,9 @@ auth::AuthResult ensure_user(auth::AuthState& state,
   return auth::set_user(state, name, roles);
 }
 
-// A whole token is easily given for its id, or for a name. But names have dots too: they are cut
-// only where what follows is long enough to be half a secret.
+// Removes a possible token secret from `path`, because users easily pass a whole "ID.SECRET" in
+// place of a token ID or a name. Names may contain dots too, so a name is truncated only if the
+// rest is long enough to be half a secret.
 std::string_view redact_secret(std::string_view path) {
   constexpr std::size_t name_suffix_bytes_max = 16;
   const bool is_name_path = path.starts_with("/v1/users/") || path.starts_with("/v1/roles/");

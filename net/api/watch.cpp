@@ -32,7 +32,8 @@ void append_event(std::string& out, const kv::WatchEvent& event) {
   out += '}';
 }
 
-// One message of the stream. Empty data is no event to a browser, but it remembers the id.
+// Appends one message of the stream; empty `data` makes it a progress notification. A browser
+// dispatches no event for such a message, but remembers its ID.
 void append_message(std::string& out,
                     const ResponseFormat& format,
                     Revision revision,
@@ -46,7 +47,8 @@ void append_message(std::string& out,
   out += data.empty() ? "\n" : fmt::format("data: {}\n\n", data);
 }
 
-// A watch from a future revision has not got further than the store.
+// Returns the revision up to which all changes have been sent. It is capped at `current`, because a
+// watch may start at a future revision.
 Revision progress_revision(const kv::WatchBatch& batch, Revision current) {
   return std::min(batch.next_revision.prev(), current);
 }
@@ -69,7 +71,7 @@ ParseResult parse_watch(const RouteRequest& input) {
       start != nullptr && !parse_number(*start, watch.start_revision.value)) {
     return http::bad_request("start_revision must be a revision number, 1 or more");
   }
-  // A browser that comes back asks for the same again, and says what it has seen.
+  // A browser that reconnects repeats the original URL and reports the last ID that it received.
   if (const std::string* last_event_id = input.http_request.header("last-event-id")) {
     Revision revision;
     if (!parse_number(*last_event_id, revision.value, 0)) {

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view bearer_prefix = "bearer ";  // RFC 6750 §2.1
 
+// Returns true if `permissions` are sufficient for a route that needs `required`.
 bool satisfies(const Permissions& permissions, RequiredPermission required) {
   switch (required) {
     case RequiredPermission::admin:
@@ -49,7 +50,8 @@ kv::Error forbidden_error(const std::string& user, const std::string& action) {
               "{} may not {}; ask an administrator for a role with this permission", user, action)};
 }
 
-// What the route alone does not tell the audit. Empty: nothing.
+// Describes the target of an administrative request for the audit log, because the route alone may
+// not show it. Returns an empty string for other requests.
 std::string describe_admin_action(const kv::Request& request) {
   return std::visit(
       overloaded{[](const kv::JoinRequest& join) {
@@ -94,7 +96,7 @@ AuthContext::AuthContext(Authorizer& authorizer,
   }
 }
 
-// ---- who calls ----
+// ---- Authentication ----
 
 void AuthContext::authenticate(AuthCallback done) {
   if (required_ == RequiredPermission::none || is_member_request()) {
@@ -111,8 +113,9 @@ void AuthContext::authenticate(AuthCallback done) {
       });
 }
 
-// What a node has applied when it starts may be from before the roster was closed, or a token was
-// revoked. How the node is, people have to see even so: that is when they look.
+// The auth state of a node that has just started may predate the enabling of authentication or the
+// revocation of a token. Status routes are exempt, because operators need them most when a node
+// cannot reach a leader.
 bool AuthContext::needs_fresh_auth_state() {
   if (authorizer_.service().has_caught_up()) {
     return false;
@@ -175,13 +178,13 @@ const AccessToken* AuthContext::find_token() {
   return is_valid ? &found->second : nullptr;
 }
 
-// Nodes find each other, and join, before they know any roster.
+// Nodes discover each other and join a cluster before they have any auth state.
 bool AuthContext::is_member_request() const {
   return has_certificate() && credentials_.certificate->is_member && !has_token() &&
          (required_ == RequiredPermission::join || required_ == RequiredPermission::observe);
 }
 
-// ---- what its route needs ----
+// ---- Route authorization ----
 
 AuthResult AuthContext::authorize_route() {
   if (required_ == RequiredPermission::none || is_member_request()) {
@@ -230,9 +233,8 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
           : "perform this operation, which requires the permission " + permission_name);
 }
 
-// ---- the keys that it reaches ----
+// ---- Key authorization ----
 
-// Null: it may reach all keys. Good until the gate is asked for its roster again.
 const Permissions* AuthContext::key_restrictions() {
   static const Permissions none;
   const ActiveAuthState& active = authorizer_.current_state();
@@ -259,8 +261,8 @@ void AuthContext::submit(PendingRequest&& pending) {
                  "the certificate belongs to {}, so it cannot join as {}", user_, join->id.text)}),
         std::move(pending.done));
   }
-  // Read first: another thread may install a newer roster at any time, and the guard must not claim
-  // it.
+  // Read the revision first: another thread may install a newer auth state at any time, and the
+  // guard must not claim a newer revision than the one that allowed the request.
   pending.auth_revision = authorizer_.current_state().revision;
   KeyAccess access = key_access_of(pending.request);
   if (AuthResult error = authorize_keys(access)) {
@@ -271,7 +273,8 @@ void AuthContext::submit(PendingRequest&& pending) {
     }
     return authorizer_.post_error(audit_denial(*std::move(error)), std::move(pending.done));
   }
-  // Sessions are few and common to all, and what only reads may be carried out twice.
+  // Idempotency sessions are limited in number and shared by all users, so a read-only user must
+  // not occupy any. That user's transactions only read, and are safe to execute twice.
   auto* txn = std::get_if<kv::TxnRequest>(&pending.request);
   if (const Permissions* permissions = txn != nullptr ? key_restrictions() : nullptr;
       permissions != nullptr && std::ranges::none_of(permissions->grants, &KeyGrant::write)) {
@@ -298,7 +301,7 @@ kv::AuthGuard AuthContext::make_guard(const KeyAccess& access, Revision auth_rev
   return guard;
 }
 
-// The request is copied, because it has to be sent again if its guard turns out stale.
+// The request is copied, because it must be sent again if its guard turns out to be stale.
 void AuthContext::forward(PendingRequest&& pending, KeyAccess access) {
   RequestOrigin origin = pending.origin;
   if (!is_member_request()) {
@@ -325,9 +328,9 @@ void AuthContext::on_response(PendingRequest&& pending,
     return resubmit(std::move(pending));
   }
   if (rejection != nullptr && rejection->code == kv::ErrorCode::forbidden) {
-    audit_denial(*rejection);  // for the audit log
+    audit_denial(*rejection);  // The replica denied the request, so it has not been audited yet.
   }
-  // A watch waits for a long time, and its events must still be allowed.
+  // A watch can wait for a long time, so check that the user may still read its keys.
   const bool is_watch = std::holds_alternative<kv::WatchRequest>(pending.request);
   if (const AuthResult error = is_watch ? authorize_keys(access) : std::nullopt) {
     replica::ClientResponse denial = response;
@@ -337,7 +340,8 @@ void AuthContext::on_response(PendingRequest&& pending,
   pending.done(response);
 }
 
-// The new roster may be the first that has the caller's token.
+// A client whose token was not recognized is identified again, because the new auth state may be
+// the first that contains the token.
 void AuthContext::resubmit(PendingRequest&& pending) {
   const Instant deadline = pending.deadline;
   const bool has_newer_state = authorizer_.current_state().revision > pending.auth_revision;
@@ -353,7 +357,7 @@ void AuthContext::resubmit(PendingRequest&& pending) {
                   : authorizer_.refresh_state(deadline, std::move(identify));
 }
 
-// ---- what becomes of it ----
+// ---- Revocation and audit log ----
 
 void AuthContext::on_access_revoked(std::function<void(const kv::Error&)> callback) {
   if (!std::exchange(on_access_revoked_, std::move(callback))) {
@@ -368,7 +372,8 @@ void AuthContext::reauthorize() {
 }
 
 kv::Error AuthContext::audit_denial(kv::Error error) {
-  const std::string reason = error.message.substr(0, error.message.rfind("; "));  // not the advice
+  // Drops the advice.
+  const std::string reason = error.message.substr(0, error.message.rfind("; "));
   authorizer_.service().audit({.user = user_,
                                .remote_address = credentials_.remote_address,
                                .action = action_,

@@ -10,95 +10,164 @@
 #include <string>
 #include <string_view>
 
+// Authentication and role-based authorization, shared by the HTTP API and the etcd API.
+//
+// Users, roles and tokens form the auth state. It is stored as the value of one reserved key, so
+// Raft replicates it like any other data. Each member authorizes requests against the copy that it
+// has applied, which normally costs no round trip to the leader.
+//
+// That copy can be out of date. Three rules cover this:
+//   * An allowed request carries a kv::AuthGuard with the revision of the auth state that
+//     allowed it. The replica rejects a stale guard, and the request is authorized again.
+//   * Before a member rejects an unknown token or denies an identified user, it reads the auth
+//     state through the leader once, because the token or the permission may be new.
+//   * A restarted member that has not caught up yet reads the auth state through the leader
+//     first, if authentication is enabled or TLS is required. Status requests are exempt.
+//
+// Passwords and token secrets are stored only as scrypt hashes. Hashing is slow, so it runs on a
+// worker thread with a bounded queue, and verified token secrets are cached. Denials and
+// administrative actions are written to the audit log.
+//
+// Main types and files:
+//   AuthContext           One per HTTP request or etcd RPC: identifies the client, checks access.
+//   Authorizer            One per server thread: caches, and the path to the replica.
+//   AuthService           One per node: the current auth state, hash worker and audit log.
+//   AuthState             The replicated users, roles and tokens, and their encoding.
+//   RequiredPermission    The permission that an HTTP route or etcd method requires.
+//   key_access.hpp        The keys and leases that a request uses, and whether grants cover them.
+//   auth_edits.hpp        Synchronous changes to a copy of an AuthState.
+//   auth_operations.hpp   Login, and reading and updating the replicated auth state.
+//
+// This module does not verify certificates (see net/tls) or parse protocol messages (see net/api
+// and net/etcd).
+
 namespace graftd::auth {
 
-// Who calls, by their own word and that of their connection.
+// The credentials that a client presented with a request, and the client's address.
 struct Credentials {
-  std::string remote_address{};
+  std::string remote_address{};  // "ip:port"
+  // The identity in the verified TLS client certificate, or null if the client presented none.
   std::shared_ptr<const net::PeerIdentity> certificate{};
-  std::string authorization{};  // "Bearer ID.SECRET", or without the first word as etcd has it
+  // "Bearer ID.SECRET" (RFC 6750 §2.1), or "ID.SECRET" as etcd clients send it. Empty if absent.
+  // Not verified yet.
+  std::string authorization{};
 };
 
-// One request or call, from who sent it to all that the replica is asked for it. It is judged
-// twice: admit() by what its route needs, and Gate::ask() by the keys that it reaches. Both
-// protocols come through here, so a right means the same in each.
+// Authenticates and authorizes one HTTP request or etcd RPC, including every replica request made
+// on its behalf. Both APIs use this class, so a permission means the same in each.
 //
-// A token identifies the caller; without one, the name in the certificate does. Until the roster is
-// closed, a node that requires TLS serves only callers with a certificate, and other nodes serve
-// anyone.
+// Access is checked in two steps: authenticate() identifies the client and checks the permission
+// that the route requires, then Authorizer::submit() checks the keys and leases of each request.
 //
-// This member's roster may be out of date. An allowed request therefore carries an AuthGuard, and
-// is authorized again if the guard turns out stale. Before a known user is denied, the roster is
-// read from the leader once.
+// A token identifies the user; without a token, the name in the certificate does. While
+// authentication is disabled, a node that requires TLS serves only clients with a certificate, and
+// other nodes serve every client.
 //
-// On the thread of its gate, owned by a shared_ptr.
+// This member's auth state may be out of date. An allowed request therefore carries an AuthGuard,
+// and is authorized again if the guard turns out to be stale. Before an identified user is denied,
+// the auth state is read through the leader, at most once per context.
+//
+// Not thread-safe: use it only on its Authorizer's thread. Must be owned by a shared_ptr.
 class AuthContext : public std::enable_shared_from_this<AuthContext> {
  public:
-  // `what`: for the audit, as "PUT /v1/kv/a".
+  // Creates the context for a request to a route that needs `required_permission`. `action`
+  // describes the request in the audit log, for example "PUT /v1/kv/a". `authorizer` must outlive
+  // this object.
   AuthContext(Authorizer& authorizer,
               Credentials credentials,
               RequiredPermission required_permission,
               std::string action);
 
-  // First of all. `done` is called at once, or when a secret was tried or the leader asked.
+  // Identifies the client and checks the route's permission. Call it before submitting requests.
+  // `done` receives nullopt on success, `unauthenticated` or `forbidden` (both audited) on denial,
+  // or another error, such as `busy` or `no_quorum`, if the check could not be made. `done` runs
+  // before this call returns unless a token must be hashed or the leader must be queried.
   void authenticate(AuthCallback done);
 
-  // Of one that may last: told once, as soon as it would not be admitted any more. The last counts.
+  // Sets a callback for a long-lived request such as a watch. The callback runs at most once, when
+  // a change of the auth state makes authorize_route() fail. Replaces any earlier callback.
   void on_access_revoked(std::function<void(const kv::Error&)> callback);
 
-  // By the roster that is in force now.
+  // Checks the route's permission for the identified client against this member's current auth
+  // state. Returns nullopt if access is allowed, otherwise the error. Does not write to the audit
+  // log.
   AuthResult authorize_route();
-  // Tells the audit, and returns it.
+  // Writes the denial of this request to the audit log and returns `error` unchanged.
   kv::Error audit_denial(kv::Error error);
+  // Writes `action` to the audit log as an allowed action of this client.
   void audit_allowed(std::string action);
 
   Authorizer& authorizer() { return authorizer_; }
 
+  // Returns the permission that the request's HTTP route or etcd method requires.
   RequiredPermission required_permission() const { return required_; }
 
+  // Returns true if the client presented a verified TLS certificate of any kind.
   bool has_certificate() const { return credentials_.certificate != nullptr; }
 
-  // Returns true for a certificate that was issued to a client, not to a member or to vizor.
+  // Returns true if the client's certificate was issued to a client, not to a member or to vizor.
   bool has_client_certificate() const {
     return has_certificate() && !credentials_.certificate->is_member &&
            !credentials_.certificate->is_server;
   }
 
-  // Empty: not known, or none.
+  // Returns the user name from the verified token, the certificate or set_user(). Empty if the
+  // client has not been identified.
   const std::string& user() const { return user_; }
 
+  // Returns the ID part of the presented token, valid or not; empty if it is absent or malformed.
   const std::string& token_id() const { return token_id_; }
 
+  // Returns true if the client sent an authorization value, valid or not.
   bool has_token() const { return !credentials_.authorization.empty(); }
 
-  // Who has told the password.
+  // Sets the user name without verifying it. Login calls this before it checks the password, so
+  // that the audit log names the user of a failed attempt.
   void set_user(std::string user) { user_ = std::move(user); }
 
  private:
   friend class Authorizer;
 
+  // A replica request that is being authorized or is waiting for its response.
   struct PendingRequest {
     kv::Request request;
     Instant deadline;
     RequestOrigin origin;
     ResponseCallback done;
-    Revision auth_revision{};  // the revision of the roster that allowed it
+    Revision auth_revision{};  // The revision of the auth state that allowed the request.
   };
 
+  // Returns true if the node has not caught up and this route needs the leader's auth state.
   bool needs_fresh_auth_state();
+  // Returns true for the first `forbidden` error of this context, and false otherwise.
   bool should_refresh_before_denial(const kv::Error& denial);
+  // Hashes the token's secret unless the result is cached, then calls finish_authentication().
   void verify_token(const AuthCallback& done);
+  // Sets the user from the verified token or the certificate, and authorizes the route.
   void finish_authentication(const AuthCallback& done);
+  // Returns null if the token ID is unknown or has expired. Does not check the secret.
   const AccessToken* find_token();
+  // Returns true for a member certificate, without a token, on a join or observe route.
   bool is_member_request() const;
+  // Returns the permissions that restrict key access, or null if all keys are accessible. The
+  // pointer is valid until the next call of Authorizer::current_state().
   const Permissions* key_restrictions();
+  // Checks that the identified user exists and has the route's permission.
   AuthResult authorize_user(const ActiveAuthState& active) const;
+  // Checks the route's permission again, and then the user's grants for `access`.
   AuthResult authorize_keys(const KeyAccess& access);
+  // Runs the on_access_revoked() callback if the route is no longer allowed.
   void reauthorize();
+  // Authorizes the request and passes it to forward(), or responds with the denial.
   void submit(PendingRequest&& pending);
+  // Calls submit() again with a newer auth state, after the replica has rejected a stale guard.
   void resubmit(PendingRequest&& pending);
+  // Builds the guard that the replica checks. If the request uses leases, the guard lists the key
+  // ranges that the user may access, because only the replica knows the keys of a lease.
   kv::AuthGuard make_guard(const KeyAccess& access, Revision auth_revision);
+  // Attaches the guard and passes the authorized request to the replica.
   void forward(PendingRequest&& pending, KeyAccess access);
+  // Delivers the replica's response, or retries the request if its guard was stale.
   void on_response(PendingRequest&& pending,
                    const KeyAccess& access,
                    const replica::ClientResponse& response);
@@ -108,9 +177,9 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   const RequiredPermission required_;
   const std::string action_;
   std::string token_id_;
-  std::string_view token_secret_;  // in visitor_
+  std::string_view token_secret_;  // Points into credentials_.authorization.
   std::string user_;
-  bool has_refreshed_ = false;  // the roster was read from the leader before a denial
+  bool has_refreshed_ = false;  // The auth state has been refreshed before a denial.
   std::function<void(const kv::Error&)> on_access_revoked_;
 };
 

@@ -59,6 +59,7 @@ std::string describe(const User& user) {
 
 std::string describe(const AccessToken& token) { return " for user " + token.user; }
 
+// Lists the created, changed and removed entries of a map. Each item begins with "; ".
 template <class Map>
 std::string describe_map_changes(const Map& before, const Map& after, const std::string& kind) {
   std::string text;

@@ -7,40 +7,56 @@
 #include <optional>
 #include <string>
 
-// What administrators do to a roster. Each returns why it cannot be, or nothing; a roster for which
-// something was refused is thrown away.
+// Administrative changes to a copy of the auth state. update_auth_state() (auth_operations.hpp)
+// replicates the result. An edit that returns an error may have modified its argument, so the
+// caller must discard that copy.
 
 namespace graftd::auth {
 
-// Of one user; with the next one the oldest ends.
+// Maximum number of login tokens per user. A further login revokes the user's oldest one.
 constexpr std::size_t login_tokens_max = 64;
 
-// They make the user or role where there is none.
+// Replaces the roles of user `name`, creating the user if necessary. Returns nullopt on success,
+// `not_found` if a role does not exist, or `bad_request` if the name is invalid. Discard `state`
+// after an error.
 std::optional<kv::Error> set_user(AuthState& state,
                                   const std::string& name,
                                   const RoleNames& roles);
+// Creates role `name` or replaces its permissions. Returns nullopt on success, `conflict` for a
+// built-in role, or `bad_request` if the name is invalid. Discard `state` after an error.
 std::optional<kv::Error> set_role(AuthState& state,
                                   const std::string& name,
                                   const Permissions& permissions);
 
-// Ends the logins that were made with the one before.
+// Sets the password hash of `user` and revokes the tokens of that user's earlier logins. Returns
+// nullopt on success, or `not_found` if the user does not exist.
 std::optional<kv::Error> set_password(AuthState& state, const std::string& user, std::string hash);
 
-// With their tokens; and from all who have it.
+// Removes user `name` and all tokens of that user. Returns nullopt on success, or `not_found`.
 std::optional<kv::Error> remove_user(AuthState& state, const std::string& name);
+// Removes role `name` from the state and from all users. Returns nullopt on success, `conflict` for
+// a built-in role, or `not_found`.
 std::optional<kv::Error> remove_role(AuthState& state, const std::string& name);
 
+// Stores `token` under `id`. A login token evicts the user's oldest one if the user already has
+// login_tokens_max of them. Returns nullopt on success, or `not_found` if the user does not exist.
 std::optional<kv::Error> add_token(AuthState& state,
                                    const std::string& id,
                                    const AccessToken& token);
+// Removes the token with the ID `id`. Returns nullopt on success, or `not_found`.
 std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id);
 
-// Whether `after` would lock out the administrators; `by` has made it of `before`.
+// Returns `conflict` if the change from `before` to `after` would lock out all administrators,
+// otherwise nullopt. That is the case if authentication would be enabled without any administrator,
+// or if the change enables it and no administrator has a password or a token. `acting_user`, who
+// makes the change, is assumed to have credentials.
 std::optional<kv::Error> check_lockout(const AuthState& before,
                                        const AuthState& after,
                                        const std::string& acting_user);
 
-// What differs, for the audit: "made user ann with app; removed token 3f2a of bob".
+// Describes the differences between two auth states for the audit log, for example "created user
+// ann with role app; removed token 3f2a for user bob". The text contains no secrets, and is empty
+// if the states are equal.
 std::string describe_changes(const AuthState& before, const AuthState& after);
 
 }  // namespace graftd::auth

@@ -16,12 +16,15 @@ const Callbacks& callbacks_of(const AuthOperation& op) {
   return op.context->authorizer().callbacks();
 }
 
+// Returns a callback that runs `next` on success and passes an error to `op.fail`.
 AuthCallback on_success(const AuthOperation& op, std::function<void()> next) {
   return
       [op, next = std::move(next)](const AuthResult& error) { error ? op.fail(*error) : next(); };
 }
 
-// Else whoever came first could make a cluster their own, and secrets would travel as they are.
+// Checks that the client may make this change. While authentication is disabled, a change requires
+// a client certificate. Otherwise the first client to connect could take over the cluster, and
+// secrets would be sent in plaintext.
 AuthResult validate_change(AuthContext& auth_context,
                            const AuthState& before,
                            const AuthState& after) {
@@ -44,7 +47,8 @@ kv::Request make_compare_and_swap(Revision expected_revision, const std::string&
   return kv::TxnRequest{std::move(txn)};
 }
 
-// `lost`: somebody else has changed it since `before`.
+// Replaces `before` with `after` by compare-and-swap and audits the change. Calls `on_conflict` if
+// another update was committed since `before` was read.
 void write_auth_state(const AuthOperation& op,
                       const ActiveAuthState& before,
                       const AuthState& after,
@@ -81,6 +85,7 @@ void hash_secret_async(const AuthOperation& op,
       on_success(op, [hash, done = std::move(done)] { done(*hash); }));
 }
 
+// Returns an empty string if the user does not exist or has no password.
 std::string password_hash_of(const AuthState& state, const std::string& user) {
   const auto found = state.users.find(user);
   return found == state.users.end() ? "" : found->second.password_hash;
@@ -90,7 +95,8 @@ kv::Error invalid_login_error() {
   return {kv::ErrorCode::unauthenticated, "invalid user name or password"};
 }
 
-// To who has told the password of which `hash` is.
+// Issues or reuses a token for a client whose password matched `hash`. Fails if the password has
+// been changed in the meantime.
 void issue_login_token(const AuthOperation& op,
                        const LoginRequest& login,
                        const std::string& hash,
@@ -192,7 +198,8 @@ void log_in(const AuthOperation& op, LoginRequest login, TokenCallback done) {
                     "authentication is not enabled because this cluster has no administrator"});
     }
     const std::string hash = password_hash_of(authorizer.current_state().state, login.user);
-    op.context->set_user(hash.empty() ? "" : login.user);  // what is no name may be a password
+    // Do not audit an unknown name: it may be a password that was typed into the wrong field.
+    op.context->set_user(hash.empty() ? "" : login.user);
     const auto matches = std::make_shared<bool>(false);
     authorizer.run_hash_job(
         AuthService::HashPriority::password,

@@ -9,45 +9,70 @@
 #include <string>
 #include <variant>
 
-// How a visit that was admitted reads and changes the roster of its cluster, in either protocol.
+// Asynchronous operations that read and change the cluster's auth state on behalf of a client. The
+// HTTP API and the etcd API share them. Call them on the thread of the client's Authorizer. Each
+// operation ends by calling either its `done` callback or AuthOperation::fail.
 
 namespace graftd::auth {
 
+// How long a token that was issued by log_in() is valid.
 constexpr Duration login_token_ttl = std::chrono::hours(12);
+// Minimum length of a new password.
 constexpr std::size_t password_bytes_min = 8;
+// Maximum length of a password, both when it is set and at login.
 constexpr std::size_t password_bytes_max = 1024;
 
-// A visit, for as long as it may take, and who is told if nothing comes of it: Refused or Unknown.
+// The arguments that all asynchronous auth operations share: the client, the deadline and the
+// failure callback.
 struct AuthOperation {
-  std::shared_ptr<AuthContext> context;
-  Instant deadline;
+  std::shared_ptr<AuthContext> context;  // The client. Its authenticate() must have succeeded.
+  Instant deadline;  // For the replica requests of the operation, including retries.
+  // Called instead of the operation's `done` callback, with a kv::Error or a kv::UnknownOutcome.
   std::function<void(const kv::Response&)> fail;
 };
 
-// See net/auth/auth_edits.hpp. It is made anew when somebody else has changed the roster meanwhile.
+// Modifies a copy of the auth state, usually with the functions in auth_edits.hpp. Returns nullopt
+// on success, or an error that aborts the update. It runs again on a fresh copy after a concurrent
+// update, so it must be repeatable.
 using AuthEdit = std::function<std::optional<kv::Error>(AuthState&)>;
+// Receives a token that was issued successfully, including its secret.
 using TokenCallback = std::function<void(const IssuedToken&)>;
 
-// The last one.
+// Reads the latest auth state with a linearizable read and passes it to `done`. Calls `op.fail`
+// instead if the read fails or if that state denies the client's route.
 void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done);
 
+// Applies `edit` to the latest auth state and replicates the result by compare-and-swap, retrying
+// on conflicts until `op.deadline`. Also drops expired tokens and audits the change. Calls `done`
+// once the change is committed, or without writing if `edit` changes nothing.
+//
+// Calls `op.fail` instead if `edit`, the read or the write fails, if the change would lock out the
+// administrators, or if authentication is disabled and the client has no client certificate.
 void update_auth_state(const AuthOperation& op, AuthEdit edit, std::function<void()> done);
 
-// Refuses one that is too short or too long.
+// Hashes `password` on the hash worker and passes the hash to `done`. Calls `op.fail` with
+// `bad_request` unless the password has 8 to 1,024 bytes, or with `busy` if the hash queue is full.
 void hash_new_password(const AuthOperation& op,
                        std::string password,
                        std::function<void(const std::string& hash)> done);
 
-// Gives `token` its id and secret. It is added together with what `before` does.
+// Generates a random ID and secret for `token`, adds the token to the replicated auth state and
+// passes it to `done`. `prepare` runs first in the same atomic update, for example to create the
+// user; it must not be empty. Calls `op.fail` if hashing or the update fails.
 void issue_token(const AuthOperation& op, AccessToken token, AuthEdit prepare, TokenCallback done);
 
+// The arguments of log_in(): a user name and a plaintext password.
 struct LoginRequest {
   std::string user;
   std::string password;
-  bool reuse_token = false;  // with other logins of the user that do
+  // Whether the login may return the token of an earlier login that also set this flag. A token is
+  // reused while more than half of its TTL remains.
+  bool reuse_token = false;
 };
 
-// A token for login_time. A wrong name and a wrong password are refused alike: unauthenticated.
+// Verifies the password and passes `done` a token that expires after login_token_ttl (sooner if it
+// is reused). Calls `op.fail` with `unauthenticated` for an unknown user and a wrong password
+// alike, with `conflict` if authentication is disabled, or with the error of a failed step.
 void log_in(const AuthOperation& op, LoginRequest login, TokenCallback done);
 
 }  // namespace graftd::auth

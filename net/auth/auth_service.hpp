@@ -13,65 +13,85 @@
 
 namespace graftd::auth {
 
-// A refusal, or an administrative act. It never holds a secret.
+// An entry of the audit log: a denied request or an administrative action. It never contains a
+// password or a token secret.
 struct AuditRecord {
-  std::string user;            // a user; empty: not known
+  std::string user;            // Empty if the client was not identified.
   std::string remote_address;  // "ip:port"
-  std::string action;
+  std::string action;          // For example "PUT /v1/kv/a".
   bool allowed = false;
-  std::string denial_reason{};  // of a refusal
+  std::string denial_reason{};  // Empty if the action was allowed.
 };
 
-// A roster as a node judges by it.
+// One revision of the auth state, with each user's effective permissions precomputed. A node
+// authorizes requests against the newest one that it knows.
 struct ActiveAuthState {
-  Revision revision{};  // 0: the cluster has none
+  // The mod revision of kv::auth_state_key, or 0 if no auth state has been stored.
+  Revision revision{};
   AuthState state{};
-  std::map<std::string, Permissions, std::less<>> permissions{};  // of each user
+  std::map<std::string, Permissions, std::less<>> permissions{};  // By user name.
 };
 
-// What a node asks of connections.
+// Whether a node uses TLS: `disabled` if it has no certificates, `optional` if it has certificates
+// but also accepts plaintext (-insecure), and `required` otherwise.
 enum class TlsMode : std::uint8_t { disabled, optional, required };
 
-// What the threads of a node have in common to judge who may: the roster, the thread for slow
-// hashes, and the audit. Any thread may call it.
+// The authentication resources that all threads of a node share: the current auth state, the worker
+// thread for slow password hashes, and the audit log. Thread-safe, except for
+// set_change_callback().
 class AuthService {
  public:
-  // Slow hashes that wait, of each urgency. Who would need one more is told to come again.
+  // Maximum number of queued hash jobs per priority. A request that needs one more gets `busy`.
   static constexpr std::size_t queued_hashes_max = 32;
-  // Refusals that are told in a second. Of more the number is told, with the next.
+  // Maximum number of denials written to the audit log per second. Further denials are only
+  // counted, and the count is logged with the first record after that second.
   static constexpr std::size_t denials_per_second_max = 200;
 
-  // `tell` is called by whatever thread has something to tell.
+  // Creates the service with an empty auth state. `audit_sink` receives the audit records on the
+  // thread that calls audit(), so it must be thread-safe.
   AuthService(TlsMode tls_mode, std::function<void(const AuditRecord&)> audit_sink);
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
 
   TlsMode tls_mode() const { return tls_mode_; }
 
-  // The value of roster_key. One that is older than that in force is overlooked.
+  // Decodes `encoded`, the value of kv::auth_state_key with the mod revision `revision`, makes it
+  // the current auth state and runs the change callback. Does nothing unless `revision` is newer
+  // than the current one.
   void update_state(Revision revision, std::string_view encoded);
 
-  // Before other threads call: it is told of each new roster, by the thread that brought it.
+  // Sets the callback that runs after each change of the auth state, on the thread that called
+  // update_state(). Call this before other threads use the service.
   void set_change_callback(std::function<void()> callback) { on_change_ = std::move(callback); }
 
+  // Returns the revision of the current auth state, or 0 if none is known. Takes no lock.
   Revision revision() const { return {revision_.load()}; }
 
+  // Returns an immutable snapshot of the current auth state; never null.
   std::shared_ptr<const ActiveAuthState> current_state() const;
 
-  // A node starts with the roster of its last snapshot, and applies the later ones when it hears of
-  // a leader. From then on it knows at least what it knew before.
+  // Records that this node has caught up with a leader since it started. A node starts with the
+  // auth state of its last snapshot, which may be outdated. Once it has caught up, its auth state
+  // is at least as new as it was before the restart.
   void mark_caught_up() { has_caught_up_ = true; }
 
+  // Returns true once mark_caught_up() has been called. Until then the auth state may be older than
+  // it was before the node restarted.
   bool has_caught_up() const { return has_caught_up_; }
 
-  // Anybody can make a node try a password, so that must not keep others waiting.
+  // The queue for a hash job. `token` jobs (verifying tokens, hashing new secrets) run before
+  // `password` jobs (logins), because any client can attempt logins and must not delay the others.
   enum class HashPriority : std::uint8_t { token, password };
 
-  // On a thread of its own. False: too much waits already.
+  // Queues `job` to run on the hash worker thread. Returns false, and never runs the job, if the
+  // queue for `priority` is full or the worker has been stopped.
   bool submit_hash_job(HashPriority priority, std::function<void()> job);
-  // Waits for what is being done, and forgets the rest.
+  // Stops the hash worker thread: waits for the running job and never runs the queued ones. Call it
+  // before destroying an Authorizer, because the jobs refer to it.
   void stop_hash_worker();
 
+  // Passes `record` to the audit sink. Drops a denial if denials_per_second_max have already been
+  // logged in the current one-second window, which is measured with `now`.
   void audit(const AuditRecord& record, Instant now);
 
  private:
@@ -84,7 +104,7 @@ class AuthService {
   mutable std::mutex mutex_;
   std::shared_ptr<const ActiveAuthState> current_state_ = std::make_shared<ActiveAuthState>();
   Instant audit_window_start_{};
-  std::size_t denials_in_window_ = 0;  // in that second
+  std::size_t denials_in_window_ = 0;  // Includes the dropped denials.
 
   net::Worker hash_worker_{{.thread_name = "graftd-secrets", .max_queued = queued_hashes_max}};
 };

@@ -13,13 +13,15 @@
 
 namespace graftd::auth {
 
-// Who may do what in a cluster: its users, their roles and their tokens.
+// The access control data of a cluster: its users, roles and tokens.
 //
-// All of it is the value of one key, so that it is replicated, saved and restored as any other, and
-// changed by compare-and-swap: no two administrators can each remove the other. That key,
-// roster_key, is the empty one. No client can name it, so it takes none away from anybody, and it
-// lies before all others, so that one step keeps it out of every range (net/auth/key_access.hpp).
+// All of it is stored as the value of one key, so it is replicated, saved and restored like any
+// other data. It is changed by compare-and-swap, so two administrators cannot each remove the
+// other. That key, kv::auth_state_key, is the empty string. It is not a valid client key, so
+// clients lose no key name. It also sorts before all other keys, so moving the start of a range is
+// enough to exclude it (see exclude_auth_key() in key_access.hpp).
 
+// Permission to read, write, or read and write the keys in a range. Part of a role.
 struct KeyGrant {
   kv::KeyRange range;
   bool read = false;
@@ -27,52 +29,64 @@ struct KeyGrant {
   bool operator==(const KeyGrant&) const = default;
 };
 
-// Of a role, or of all roles of a user together.
+// The permissions of one role, or the union of all roles of a user.
 struct Permissions {
-  std::vector<KeyGrant> grants{};
-  bool observe = false;
-  bool chaos = false;
-  bool admin = false;  // has all others, and all keys
+  std::vector<KeyGrant> grants{};  // The accessible key ranges.
+  bool observe = false;            // May read status, members, metrics and the list of leases.
+  bool chaos = false;              // May inject faults.
+  bool admin = false;              // Implies all other permissions and access to all keys.
   bool operator==(const Permissions&) const = default;
 };
 
+// The names of the roles that are assigned to a user.
 using RoleNames = std::set<std::string>;
 
+// A user account. The user's name is its key in AuthState::users.
 struct User {
   RoleNames roles{};
-  std::string password_hash{};  // net/password_hash.hpp; empty: there is no password
+  std::string password_hash{};  // From net::hash_password(); empty if there is no password.
   bool operator==(const User&) const = default;
 };
 
+// The stored form of a bearer token "ID.SECRET". The ID is its key in AuthState::tokens, and the
+// secret is stored only as a hash.
 struct AccessToken {
-  std::string user;
-  std::string secret_hash{};
-  std::optional<WallInstant> expires_at{};  // nothing: when it is revoked
-  bool from_login = false;                  // it was given for the password, and goes with that
+  std::string user;                         // The token has this user's permissions.
+  std::string secret_hash{};                // From net::hash_password().
+  std::optional<WallInstant> expires_at{};  // nullopt: valid until revoked.
+  bool from_login = false;                  // Issued by a login; a password change revokes it.
   bool operator==(const AccessToken&) const = default;
 };
 
+// All users, roles and tokens of a cluster. It is replicated as the value of kv::auth_state_key.
 struct AuthState {
-  bool auth_enabled = false;  // what is not allowed is refused; then there is an administrator
-  std::map<std::string, Permissions, std::less<>> roles{};  // besides those that are built in
-  std::map<std::string, User, std::less<>> users{};
-  std::map<std::string, AccessToken, std::less<>> tokens{};  // by their ids
+  // Whether permissions are enforced. While this is true, edits must leave an administrator.
+  bool auth_enabled = false;
+  std::map<std::string, Permissions, std::less<>> roles{};   // By name; excludes built-in roles.
+  std::map<std::string, User, std::less<>> users{};          // By name.
+  std::map<std::string, AccessToken, std::less<>> tokens{};  // By token ID.
   bool operator==(const AuthState&) const = default;
 };
 
-// One for each right, and "root", as etcd calls admin.
+// Returns the roles that always exist and cannot be changed, by name: "admin", "chaos" and
+// "observe", each with the permission of that name, and "root", which is etcd's name for "admin".
 const std::map<std::string, Permissions, std::less<>>& built_in_roles();
 
-// Null: there is none.
+// Returns the permissions of the built-in or user-defined role `name`, or null if there is no such
+// role. The pointer is valid until `state` is modified.
 const Permissions* find_role(const AuthState& state, std::string_view name);
 
-// With the grants in the order of their first keys.
+// Returns the union of the permissions of all roles of `user`. The grants are sorted by their start
+// key, as can_read() and can_write() require.
 Permissions effective_permissions(const AuthState& state, const User& user);
 
+// Returns true if at least one user has a role with the admin permission.
 bool has_administrator(const AuthState& state);
 
+// Serializes `state` in the versioned binary format that is stored under kv::auth_state_key.
 std::string encode_auth_state(const AuthState& state);
-// What cannot be read, as that of a later version, lets nobody in.
+// Decodes the output of encode_auth_state(). Fails closed: for malformed bytes or an unknown format
+// version, returns a state with authentication enabled and no users.
 AuthState decode_auth_state(std::string_view bytes);
 
 }  // namespace graftd::auth

@@ -35,6 +35,7 @@ const ActiveAuthState& Authorizer::current_state() {
   if (current_state_ == nullptr || current_state_->revision != service_.revision()) {
     current_state_ = service_.current_state();
     const auto& tokens = current_state_->state.tokens;
+    // Keep cached secrets and login tokens only for the tokens that still exist.
     std::map<std::string, std::string> old_secrets = std::exchange(verified_secrets_, {});
     for (const auto& [id, token] : tokens) {
       verified_secrets_.insert(old_secrets.extract(token.secret_hash));
@@ -104,7 +105,7 @@ std::optional<bool> Authorizer::check_cached_secret(std::string_view secret,
              : std::optional(net::constant_time_equal(secret, found->second));
 }
 
-// A thousand connections that come with one token cost one hash.
+// Concurrent verifications of the same token share one hash job.
 void Authorizer::verify_secret(const std::string& secret,
                                const std::string& hash,
                                AuthCallback done) {
@@ -128,7 +129,7 @@ void Authorizer::verify_secret(const std::string& secret,
       });
 }
 
-// `done` stays on this thread, with all that it holds.
+// `done` is not passed to the worker, so its captures are used and destroyed only on this thread.
 void Authorizer::run_hash_job(AuthService::HashPriority priority,
                               std::function<void()> job,
                               AuthCallback done) {
@@ -144,6 +145,7 @@ void Authorizer::run_hash_job(AuthService::HashPriority priority,
 }
 
 void Authorizer::register_stream(const std::shared_ptr<AuthContext>& auth_context) {
+  // Pruning only when the list has doubled keeps the amortized cost constant.
   if (streams_.size() > 2 * streams_after_prune_) {
     std::erase_if(streams_, [](const auto& stream) { return stream.expired(); });
     streams_after_prune_ = streams_.size();

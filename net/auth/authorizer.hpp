@@ -16,43 +16,56 @@ namespace graftd::auth {
 
 class AuthContext;
 
-// Of a request that a client sent.
+// Metadata that accompanies a client's request to the replica, for tracing, latency metrics and
+// authorization.
 struct RequestOrigin {
-  std::string op_id;                     // its own id of the operation
-  Instant received_at{};                 // when the first byte was there; 0: now
-  std::optional<kv::AuthGuard> guard{};  // set by the visit
+  std::string op_id;                     // The client's trace ID (X-Graftd-Trace); may be empty.
+  Instant received_at{};                 // When the first byte arrived; 0 means now.
+  std::optional<kv::AuthGuard> guard{};  // Set by AuthContext when it allows the request.
 };
 
+// Receives the response to a replica request, which may be an error. Called once per request.
 using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
-// Nothing: it may go on.
+// The outcome of an authentication or authorization step: nullopt on success, otherwise the error
+// for the client.
 using AuthResult = std::optional<kv::Error>;
+// Receives the outcome of an asynchronous auth step: nullopt on success, otherwise the error.
 using AuthCallback = std::function<void(const AuthResult&)>;
 
+// The functions through which an Authorizer reaches the clocks, the replica and its own thread.
 struct Callbacks {
-  std::function<Instant()> now;
-  std::function<WallInstant()> wall_now;
-  std::function<void(kv::Request&&, Instant deadline, RequestOrigin&&, ResponseCallback&&)>
-      submit;                                       // the replica
-  std::function<void(std::function<void()>)> post;  // from any thread, to that of the gate
+  std::function<Instant()> now;           // The monotonic clock, for deadlines.
+  std::function<WallInstant()> wall_now;  // The wall clock, for token expiry.
+  // Passes a request to the replica. The response callback must run later, on the Authorizer's
+  // thread.
+  std::function<void(kv::Request&&, Instant deadline, RequestOrigin&&, ResponseCallback&&)> submit;
+  // Schedules a task on the Authorizer's thread. Must be callable from any thread.
+  std::function<void(std::function<void()>)> post;
 };
 
-// "ID.SECRET", as it is told once.
+// A token together with its plaintext secret, as it is returned to the client that requested it.
+// The secret cannot be recovered from the auth state later.
 struct IssuedToken {
   std::string id;
-  std::string bearer_token;
-  AccessToken stored;
+  std::string bearer_token;  // "ID.SECRET"
+  AccessToken stored;        // The entry in AuthState::tokens.
 };
 
-// What the visits of one thread have in common. Only that thread calls it, and is called back. It
-// outlives the work of its warden.
+// The entry point through which one server thread submits client requests to the replica. It also
+// holds what the AuthContexts of that thread share: a snapshot of the auth state, caches of
+// verified secrets and login tokens, and the open streams.
+//
+// Not thread-safe: only its own thread may call it, and its `done` callbacks run on that thread.
+// Call AuthService::stop_hash_worker() before destroying it, because hash jobs refer to it.
 class Authorizer {
  public:
-  // How long search() waits for the leader.
+  // How long try_refresh_state() waits for the leader to confirm the auth state.
   static constexpr Duration refresh_timeout = std::chrono::seconds(1);
-  // Unknown tokens that are looked for at the leader at once. More are told to come again.
+  // Maximum number of try_refresh_state() calls in flight. Further calls fail with `busy`.
   static constexpr std::size_t pending_refreshes_max = 256;
 
+  // Creates the authorizer for one thread. `service` must outlive it.
   Authorizer(AuthService& service, Callbacks callbacks)
       : service_(service), callbacks_(std::move(callbacks)) {}
 
@@ -63,51 +76,70 @@ class Authorizer {
 
   const Callbacks& callbacks() const { return callbacks_; }
 
-  // Until the next call.
+  // Returns the newest auth state that this node knows, without contacting the leader. The
+  // reference is valid until the next call of this function.
   const ActiveAuthState& current_state();
 
-  // A node without certificates in a cluster without users: there is nothing to judge.
+  // Returns true if this node has no TLS certificates and knows no stored auth state. There is
+  // nothing to check then, so key requests may be submitted without an AuthContext.
   bool can_skip_auth() const {
     return service_.tls_mode() == TlsMode::disabled && service_.revision() == Revision{};
   }
 
-  // The replica, for a visit that was admitted; or for nobody (null), while it stands open. What is
-  // not allowed is Refused, and not carried out. Only a visit that needs admin reaches the roster:
-  // a backup has it.
+  // Authorizes `request` for the client of `auth_context` and passes it to the replica. `done` runs
+  // later with the response; a denied request gets a kv::Error and has no effect.
+  //
+  // `auth_context` must have been authenticated. It may be null while can_skip_auth() is true,
+  // which skips authorization. Only routes that require admin, such as backup, can access the key
+  // that stores the auth state. A lease that the request grants without an ID gets a random one.
   void submit(AuthContext* auth_context,
               kv::Request&& request,
               Instant deadline,
               RequestOrigin&& origin,
               ResponseCallback&& done);
-  // Later, as the replica does.
+  // Schedules `done` to run on this thread with `error` as the response. As with a response from
+  // the replica, `done` never runs before this call returns.
   void post_error(kv::Error error, ResponseCallback done);
 
-  // ---- whether the roster is the last one ----
+  // ---- Refreshing the auth state ----
 
-  // Reads it by the leader; or tells why that cannot be.
+  // Brings the node's auth state up to date with a linearizable read, and marks the node as caught
+  // up. `done` receives nullopt on success, or an error such as `no_quorum` if the read fails or
+  // does not finish by `deadline`.
   void refresh_state(Instant deadline, AuthCallback done);
-  // The same for somebody who is not known, and may be in a roster that is on its way here.
+  // Brings the node's auth state up to date with a linearizable read, within limits that make it
+  // safe to call for an unauthenticated client, whose token may be too new for this member. `done`
+  // receives nullopt on success, an error after at most refresh_timeout, or `busy` at once if
+  // pending_refreshes_max calls are in flight.
   void try_refresh_state(AuthCallback done);
 
-  // ---- secrets ----
+  // ---- Secrets ----
 
-  // Whether it is the one that a token's hash was made of. Nothing: not known without try_secret().
+  // Returns whether `secret` matches the token hash `hash`, using only the cache of verified
+  // secrets. Returns nullopt if nothing is cached for `hash`; call verify_secret() then.
   std::optional<bool> check_cached_secret(std::string_view secret, const std::string& hash) const;
-  // Then knows_secret() says yes if it is. Refused only when too many wait.
+  // Checks `secret` against `hash` on the hash worker and caches it if it matches. `done` receives
+  // nullopt whether or not the secret matches, or `busy` if the hash queue is full. Afterwards
+  // check_cached_secret() returns true if the secret matched.
   void verify_secret(const std::string& secret, const std::string& hash, AuthCallback done);
 
-  // `slow` on the warden's thread, then `done` on this one; refused when too many wait.
+  // Runs `job` on the hash worker thread, then calls `done` with nullopt on this thread. If the
+  // queue is full, calls `done` at once with `busy` and does not run `job`.
   void run_hash_job(AuthService::HashPriority priority,
                     std::function<void()> job,
                     AuthCallback done);
 
-  // By user. Clients of etcd log in with each connection: they are given the same token again.
+  // Returns this thread's reusable login tokens, by user name. etcd clients log in on every
+  // connection, so log_in() returns a cached token instead of writing a new one each time.
   std::map<std::string, IssuedToken>& login_token_cache() { return login_token_cache_; }
 
-  // ---- streams ----
+  // ---- Streams ----
 
-  // For as long as it lives, it is judged again by each new roster.
+  // Registers the context of a long-lived request, such as a watch, with reauthorize_streams().
+  // Holds only a weak reference, so the context needs no deregistration.
   void register_stream(const std::shared_ptr<AuthContext>& auth_context);
+  // Checks every registered stream against the current auth state, and runs the on_access_revoked()
+  // callback of each one that is denied. Call it after each change of the auth state.
   void reauthorize_streams();
 
  private:
@@ -116,14 +148,17 @@ class Authorizer {
   std::shared_ptr<const ActiveAuthState> current_state_;
   std::size_t pending_refreshes_ = 0;
 
-  std::map<std::string, std::string> verified_secrets_;  // of the roster's tokens, by their hashes
-  std::map<std::string, std::vector<AuthCallback>> pending_verifications_;  // by hash and secret
-  std::map<std::uint64_t, AuthCallback> hash_job_callbacks_;
+  // The verified secrets of existing tokens, by their hashes.
+  std::map<std::string, std::string> verified_secrets_;
+  // The callbacks that wait for a verification, by the concatenation of hash and secret.
+  std::map<std::string, std::vector<AuthCallback>> pending_verifications_;
+  std::map<std::uint64_t, AuthCallback> hash_job_callbacks_;  // By job ID.
   std::uint64_t last_job_id_ = 0;
   std::map<std::string, IssuedToken> login_token_cache_;
 
   std::vector<std::weak_ptr<AuthContext>> streams_;
-  std::size_t streams_after_prune_ = 0;  // when those that have ended were last taken out
+  // The size of streams_ after expired entries were last removed.
+  std::size_t streams_after_prune_ = 0;
 };
 
 }  // namespace graftd::auth

@@ -8,6 +8,7 @@
 namespace graftd::auth {
 namespace {
 
+// The smallest key that a client can use: the successor of the empty auth state key.
 constexpr std::string_view first_key("\0", 1);
 constexpr std::size_t displayed_key_bytes_max = 100;
 
@@ -20,7 +21,7 @@ bool exclude_auth_key_from(kv::KeyRange& range) {
 
 bool exclude_auth_key_from(kv::Txn& txn);
 
-// A request, or a part of one.
+// Handles a request, operation or comparison according to the fields that its type has.
 template <class Part>
 bool exclude_auth_key_from(Part& part) {
   if constexpr (requires { part.range; }) {
@@ -46,7 +47,8 @@ bool exclude_auth_key_from(kv::Txn& txn) {
          std::ranges::all_of(txn.else_ops, excludes_auth_key);
 }
 
-// Each kind of request and operation is named: a new one does not compile until it is judged here.
+// Collects the KeyAccess of a request. The visitors list every kind of request and operation, so a
+// new kind does not compile until its access is defined here.
 struct AccessCollector {
   void add_write(const std::string& key, LeaseId lease = {}) {
     access.write_ranges.push_back(kv::single_key_range(key));
@@ -99,7 +101,7 @@ struct AccessCollector {
               access.inspects_leases = true;
               add_lease(leases.lease);
             },
-            // Of the cluster: what their routes need is enough.
+            // Cluster operations name no keys, so the route's permission is sufficient.
             [](const kv::JoinRequest&) {},
             [](const kv::RemoveRequest&) {},
             [](const kv::PromoteRequest&) {},
@@ -113,10 +115,12 @@ struct AccessCollector {
   KeyAccess access;
 };
 
+// Returns true if the grants that have `permission` cover `range` without a gap, or if the user is
+// an administrator. One pass suffices because the grants are sorted by start key.
 bool is_granted(const Permissions& permissions,
                 const kv::KeyRange& range,
                 bool KeyGrant::*permission) {
-  std::string_view first_uncovered = range.from;  // the first that no grant so far holds
+  std::string_view first_uncovered = range.from;  // The first key that no earlier grant covers.
   for (const KeyGrant& grant : permissions.grants) {
     if (!(grant.*permission) || !grant.range.contains(first_uncovered)) {
       continue;

@@ -8,33 +8,45 @@
 #include <string>
 #include <vector>
 
-// Which keys a request reaches, in whatever protocol it came.
+// Determines which keys and leases a replica request accesses, and whether a user's permissions
+// cover them. The checks are independent of the protocol in which the request arrived.
 
 namespace graftd::auth {
 
-// Ranges that begin before all keys begin behind the roster. False: it names the roster itself.
+// Keeps `request` away from kv::auth_state_key, the empty key that stores the auth state. Every
+// range that starts at that key is changed to start just after it. Returns false if the request
+// names the key directly, in which case the caller must reject the request.
 [[nodiscard]] bool exclude_auth_key(kv::Request& request);
 
+// The keys and leases that a request may access, which its user must have permissions for.
 struct KeyAccess {
-  std::vector<kv::KeyRange> read_ranges;  // or compared: that tells as much
+  std::vector<kv::KeyRange> read_ranges;  // Includes comparisons, which also reveal data.
   std::vector<kv::KeyRange> write_ranges;
-  // Whose keys it ends, keeps alive or joins: that is writing them. Or, for `shows_leases`, tells.
+  // The leases that the request revokes, renews or attaches keys to, which counts as writing their
+  // keys. If `inspects_leases` is set, the request only reads these leases and their keys.
   std::set<LeaseId> leases;
   bool inspects_leases = false;
-  bool grants_lease = false;
+  bool grants_lease = false;  // The request creates a lease.
 };
 
-// Of a transaction both ways, whichever it will go.
+// Returns the keys and leases that `request` may access. For a transaction these include the
+// comparisons and both branches, whichever will be executed.
 KeyAccess key_access_of(const kv::Request& request);
 
-// Whether it is carried out by the leader, or confirmed by it.
+// Returns true if the leader must execute or confirm `request`. Returns false for status requests,
+// watches and local reads, which any member serves on its own.
 bool involves_leader(const kv::Request& request);
 
-// All of them: several grants may hold a range together. `rights` are as rights_of() gives them.
+// Returns true if `permissions` allow reading every key in `range`; several grants may cover it
+// together. Requires: the grants are sorted by start key, as effective_permissions() returns them.
 bool can_read(const Permissions& permissions, const kv::KeyRange& range);
+// Returns true if `permissions` allow writing every key in `range`; several grants may cover it
+// together. Requires: the grants are sorted by start key, as effective_permissions() returns them.
 bool can_write(const Permissions& permissions, const kv::KeyRange& range);
 
-// "write \"a\"": what of it is not allowed, besides the keys of leases. Nothing: all is.
+// Describes the first part of `access` that `permissions` do not allow, such as `write "a"`, for an
+// error message. Returns nullopt if all of it is allowed. Does not check the keys that are attached
+// to leases; the replica does that with the request's kv::AuthGuard.
 std::optional<std::string> first_denied_access(const Permissions& permissions,
                                                const KeyAccess& access);
 

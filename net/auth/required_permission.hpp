@@ -7,25 +7,27 @@
 
 namespace graftd::auth {
 
-// What a route or a method wants of who calls it. The strictest is first: it is what a row has that
-// says nothing.
+// The permission that a client needs to call an HTTP route or etcd method. The strictest value is
+// first, so a table entry that omits the permission requires admin.
 enum class RequiredPermission : std::uint8_t {
-  admin,
-  join,  // the certificate of the node that wants to, or admin
-  chaos,
-  observe,
-  keys,           // some; which ones is judged for each request (net/auth/key_access.hpp)
-  authenticated,  // whoever is known
-  none,
+  admin,          // The admin permission.
+  join,           // The member certificate of the joining node, or admin.
+  chaos,          // The chaos (fault injection) permission, or admin.
+  observe,        // The observe permission, admin, or a member certificate.
+  keys,           // Any key grant, or admin. Each request's keys are checked separately.
+  authenticated,  // Any existing user.
+  none,           // No credentials are needed.
 };
 
+// Returns the name of `required` as it appears in error messages and the OpenAPI document.
 constexpr std::string_view name_of(RequiredPermission required) {
   constexpr std::array<std::string_view, 7> names = {
       "admin", "join", "chaos", "observe", "keys", "user", "nothing"};
   return names.at(static_cast<std::size_t>(required));
 }
 
-// Such calls are told to the audit also when they are allowed.
+// Returns true for admin, join and chaos. Requests that need one of these permissions are written
+// to the audit log even when they are allowed.
 constexpr bool is_administrative(RequiredPermission required) {
   return required <= RequiredPermission::chaos;
 }

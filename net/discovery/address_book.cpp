@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t encoded_bytes_max = 8192;
 
 std::size_t encoded_size(const NodeId& id, const PeerAddress& address) {
+  // Upper bounds for two varints and three length prefixes.
   constexpr std::size_t overhead = 2 * 10 + 3 * 2;
   return id.text.size() + address.raft_address.size() + address.http_address.size() + overhead;
 }

@@ -8,27 +8,52 @@
 #include <map>
 #include <string>
 
+// The discovery module lets members find each other after their addresses have changed.
+//
+// The Raft configuration records the address of every member, but only a leader can change it. If
+// most members restart at new addresses, they cannot reach each other at the configured ones, and
+// so cannot elect the leader that would record the new ones. See failure case M17
+// (docs/internals/reliability.md).
+//
+// Each server therefore keeps an AddressBook in memory and gossips it: net/peers sends the book in
+// every handshake, and on all open connections whenever it changes. Each entry carries the
+// incarnation (which increases with each restart) in which its server announced the address, and
+// the higher incarnation wins. address_selection.hpp decides which received entries to trust and in
+// which order to dial a member's addresses.
+//
+// An address is only a hint about where to dial. It never changes the membership, and the peer
+// handshake still checks which server has answered. The module performs no I/O and does not use DNS
+// records or a discovery service, so some server must be able to reach another at a known address.
+
 namespace graftd::discovery {
 
-// Where a server was last seen, as it said itself.
+// An entry of the address book: the last known addresses of one server, and the storage ID and
+// incarnation with which that server announced them.
 struct PeerAddress {
   StorageId storage_id;
-  Incarnation incarnation;   // in which it said so; 0: somebody else said it
-  std::string raft_address;  // "host:port"
-  std::string http_address;
+  // The incarnation in which the server announced these addresses, or 0 for a hint from another
+  // source, such as a configuration.
+  Incarnation incarnation;
+  std::string raft_address;  // "host:port" for peer connections.
+  std::string http_address;  // "host:port" for clients; may be empty.
   bool operator==(const PeerAddress&) const = default;
 };
 
-// The addresses of the members, as they are told on with each greeting. The configuration has them,
-// too, but can only change when there is a leader, and there is none when all have moved.
+// The last known address of each server, which peers exchange in every handshake. It supplements
+// the Raft configuration, whose addresses cannot be updated while there is no leader, as happens
+// when all members have moved. Not thread-safe.
 class AddressBook {
  public:
+  // The maximum number of entries. A full book ignores additional servers.
   static constexpr std::size_t servers_max = 64;
 
-  // True when this was news: a later start knows better, and anybody more than nobody. An
-  // impossible start is no news: nothing could ever correct it.
+  // Stores `address` for the server `id` if the book has no entry for it or only one with a lower
+  // incarnation. Returns true if the book changed. Ignores an invalid Raft address, a new server if
+  // the book is full, and an incarnation above incarnation_max, which no later update could
+  // correct.
   bool update(const NodeId& id, const PeerAddress& address);
 
+  // Returns the entry for the server `id`, or null if there is none.
   const PeerAddress* find(const NodeId& id) const;
 
   const std::map<NodeId, PeerAddress>& entries() const { return entries_; }
@@ -39,8 +64,11 @@ class AddressBook {
   std::map<NodeId, PeerAddress> entries_;
 };
 
-// As much of it as fits into a greeting.
+// Encodes `book` for a peer handshake. Writes the entries in order of node ID, and omits those that
+// do not fit into 8 KiB.
 void write_address_book(ByteWriter& out, const AddressBook& book);
+// Decodes the output of write_address_book(), skipping entries that AddressBook::update() rejects.
+// Malformed input puts `in` into its failed state, which the caller must check.
 AddressBook read_address_book(ByteReader& in);
 
 }  // namespace graftd::discovery

@@ -20,7 +20,7 @@ std::vector<std::string> dial_addresses(const NodeId& peer,
     addresses.insert(address->incarnation.value > 0 ? addresses.begin() : addresses.end(),
                      address->raft_address);
   }
-  // Two may have exchanged their addresses: then the peer is where this server was.
+  // Two members may have swapped addresses, in which case the peer is at this server's old address.
   const Member* configured_self = configuration.find(self);
   const PeerAddress* current_self = book.find(self);
   if (configured_self != nullptr && current_self != nullptr &&

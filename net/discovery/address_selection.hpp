@@ -7,29 +7,38 @@
 #include <string>
 #include <vector>
 
-// Where a server looks for the others: its address book, held against the configuration.
+// Combines the address book with the Raft configuration: which addresses to dial, and which
+// received addresses to trust.
 
 namespace graftd::discovery {
 
-// Both directories are known, and they differ: this is not the server that became the member.
+// Returns true if a server with `storage_id` has a different data directory than the one with which
+// `member` joined, for example because its disk was wiped. Returns false if either storage ID is
+// unknown (0).
 bool is_replaced(StorageId storage_id, const Member& member);
 
-// The addresses at which `self` dials a member, one after the other. What that said itself comes
-// before the configuration, and what others said after it.
+// Returns the addresses at which the server `self` should try to reach `peer`, in order; never
+// empty. An address in `book` comes before the configured one if the peer announced it, and after
+// it if it is only a hint. If `self` has moved, its own configured address comes last, in case the
+// two swapped addresses. Requires: `peer` is in `configuration`.
 std::vector<std::string> dial_addresses(const NodeId& peer,
                                         const NodeId& self,
                                         const Configuration& configuration,
                                         const AddressBook& book);
 
-// Who is told where others are.
+// The state of the local server that merge_addresses() uses to decide which received addresses to
+// trust. A view holds references, so create one only for the duration of the call.
 struct LocalView {
   const NodeId& self;
   const Configuration& configuration;
+  // Returns true if this server's outbound link to the given peer is up.
   std::function<bool(const NodeId&)> is_connected_to;
 };
 
-// True when there was news. Where a link is up, only the peer itself knows better: anybody who can
-// connect may greet.
+// Merges `update`, received from the peer `sender` (empty if unknown), into `book`. Returns true if
+// `book` changed. Ignores entries for this server itself, for a member's replaced data directory,
+// and for a connected peer other than `sender`. The last rule keeps any process that can send a
+// handshake from redirecting a working link.
 bool merge_addresses(AddressBook& book,
                      const AddressBook& update,
                      const NodeId& sender,

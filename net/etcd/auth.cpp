@@ -16,7 +16,8 @@ using AuthResponder = Responder<pb::AuthResponse>;
 
 constexpr std::string_view etcd_error_prefix = "etcdserver: ";
 
-// A precondition that failed, as etcd says it.
+// Returns an error that to_auth_status() converts to FAILED_PRECONDITION with etcd's message
+// `text`.
 kv::Error precondition_error(std::string_view text) {
   return {kv::ErrorCode::conflict, std::string(etcd_error_prefix).append(text)};
 }
@@ -25,6 +26,7 @@ kv::Error user_not_found() { return precondition_error("user name not found"); }
 
 kv::Error role_not_found() { return precondition_error("role name not found"); }
 
+// Converts a failed response to a gRPC status, keeping the message of a precondition_error().
 grpc::Status to_auth_status(const kv::Response& body) {
   const auto* error = std::get_if<kv::Error>(&body);
   return error != nullptr && error->message.starts_with(etcd_error_prefix)
@@ -32,7 +34,7 @@ grpc::Status to_auth_status(const kv::Response& body) {
              : to_grpc_status(body);
 }
 
-// One call, and its way back.
+// The state of one Auth RPC. Callbacks copy it, which keeps the context and the responder alive.
 template <class ProtoResponse>
 struct AuthCall {
   AuthCall(ServiceContext& service_context, const Responder<ProtoResponse>& responder)
@@ -42,7 +44,8 @@ struct AuthCall {
            service_context.authorizer().callbacks().now() + ServiceContext::request_timeout,
            [responder](const kv::Response& body) { responder(to_auth_status(body)); }} {}
 
-  // The header is asked for in nobody's name: the call may have taken its caller's rights.
+  // Adds a header to `response` and sends it. The header is read without the client's credentials,
+  // because this call may have revoked the client's own permissions.
   void send_response(ProtoResponse response = {}) const {
     const auto anonymous = context->with_auth_context(nullptr);
     anonymous->submit(
@@ -53,10 +56,13 @@ struct AuthCall {
         });
   }
 
+  // Applies `edit` to the replicated auth state, then sends an empty response or the error.
   void update_state(auth::AuthEdit edit) const {
     auth::update_auth_state(op, std::move(edit), [call = *this] { call.send_response(); });
   }
 
+  // Reads the current auth state and sends the response that `fill` writes, or the error that
+  // `fill` returns.
   void read_state(
       std::function<auth::AuthResult(const auth::ActiveAuthState&, ProtoResponse&)> fill) const {
     auth::read_auth_state(op, [call = *this, fill](const auth::ActiveAuthState& active) {
@@ -73,7 +79,8 @@ struct AuthCall {
 
 using UpdateCall = AuthCall<pb::AuthResponse>;
 
-// etcdctl says "all keys" by the first that there can be.
+// Converts the key range of a permission. etcdctl expresses "all keys" as the unbounded range that
+// starts at "\0", the smallest possible key.
 kv::KeyRange granted_range(const std::string& key, const std::string& end) {
   const kv::KeyRange range = to_key_range(key, end);
   return !range.to && key == std::string(1, '\0') ? kv::prefix_range("") : range;
@@ -90,7 +97,8 @@ void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
   }
 }
 
-// In the place of the one that the role has for these keys; one that allows nothing takes it away.
+// Replaces the role's grant for exactly `grant.range`. A grant that allows neither reads nor writes
+// removes the existing one. The role "root" is left unchanged because it can access all keys.
 auth::AuthResult set_grant(auth::AuthState& state,
                            const std::string& role,
                            const auth::KeyGrant& grant) {
@@ -106,8 +114,7 @@ auth::AuthResult set_grant(auth::AuthState& state,
   } else if (removed == 0) {
     return precondition_error("permission is not granted to the role");
   }
-  return role == "root" ? auth::AuthResult()
-                        : auth::set_role(state, role, permissions);  // which has all keys
+  return role == "root" ? auth::AuthResult() : auth::set_role(state, role, permissions);
 }
 
 }  // namespace
@@ -257,7 +264,8 @@ void handle_user_revoke_role(ServiceContext& context,
   });
 }
 
-// etcd's guide has people make "root", which is built in.
+// etcd's documentation instructs operators to create the role "root". That role is built in here,
+// so adding it succeeds without effect.
 void handle_role_add(ServiceContext& context,
                      const pb::AuthRoleGrantRequest& request,
                      const AuthResponder& respond) {

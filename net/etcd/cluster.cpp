@@ -26,7 +26,7 @@ void write_members(google::protobuf::RepeatedPtrField<pb::Member>& out,
   }
 }
 
-// The member that etcd's clients know by this number.
+// Returns the name of the member whose numeric etcd ID is `id`, or nullopt if there is none.
 std::optional<NodeId> find_member(const kv::MembersResponse& list, std::uint64_t id) {
   const auto found = std::ranges::find_if(list.members, [id](const kv::MemberStatus& member) {
     return to_etcd_id(member.id.text) == id;
@@ -34,7 +34,8 @@ std::optional<NodeId> find_member(const kv::MembersResponse& list, std::uint64_t
   return found == list.members.end() ? std::nullopt : std::optional(found->id);
 }
 
-// As this node knows them: it answers without a quorum, too.
+// Reads the local member list, which needs no quorum, and calls `callback(context, result,
+// members)`. Passes an error to `respond` instead.
 template <class ProtoResponse, class Callback>
 void with_members(ServiceContext& context,
                   const Responder<ProtoResponse>& respond,
@@ -48,6 +49,7 @@ void with_members(ServiceContext& context,
                  });
 }
 
+// Reads this member's status, lets `callback(response, status)` fill in the response, and sends it.
 template <class ProtoResponse, class Callback>
 void with_status(ServiceContext& context,
                  const Responder<ProtoResponse>& respond,
@@ -66,7 +68,8 @@ void with_status(ServiceContext& context,
                  });
 }
 
-// Changes the member of this number, and tells who there is then.
+// Submits `make_request(name)` for the member whose etcd ID is `id`, then responds with the updated
+// member list.
 template <class ProtoResponse, class MakeRequest>
 void change_member(ServiceContext& context,
                    std::uint64_t id,
@@ -154,7 +157,8 @@ void handle_status(ServiceContext& context,
   with_status(context, respond, [](pb::StatusResponse& response, const kv::StatusResponse& status) {
     response.set_version(std::string(net::etcd_server_version));
     response.set_storageversion(std::string(net::etcd_cluster_version));
-    // What is kept of the log: its state is in files of its own, which no request measures.
+    // Only the size of the Raft log is reported. The state machine is stored in separate files,
+    // whose size no replica request returns.
     response.set_dbsize(static_cast<std::int64_t>(std::max<std::uint64_t>(status.log_bytes, 1)));
     response.set_dbsizeinuse(response.dbsize());
     response.set_raftindex(status.commit_index.value);

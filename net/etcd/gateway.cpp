@@ -12,7 +12,7 @@ namespace graftd::etcd {
 
 namespace {
 
-// /v3alpha is gone in etcd 3.4, but python3-etcd3gw still asks there.
+// etcd 3.4 removed /v3alpha, but python3-etcd3gw still uses it.
 constexpr std::array<std::string_view, 3> gateway_prefixes = {"/v3/", "/v3beta/", "/v3alpha/"};
 
 // Returns one line of a streamed body. Clients parse each chunk separately, so the message and its
@@ -79,6 +79,8 @@ void respond_with_output(const Method& method,
   });
 }
 
+// Parses the body into request messages, passes them to a new handler, and responds with the
+// handler's output.
 void call_method(const Method& method,
                  const std::shared_ptr<ServiceContext>& context,
                  const http::Request& request,

@@ -6,12 +6,17 @@
 #include <memory>
 #include <string_view>
 
+// etcd's JSON gateway: the etcd API as JSON over HTTP/1.1.
+
 namespace graftd::etcd {
 
-// Whether etcd's clients mean this path: /v3/..., as its JSON gateway has them, and /health.
+// Returns true if handle_gateway_request() serves the HTTP path `path`: it is "/health" or starts
+// with "/v3/", "/v3beta/" or "/v3alpha/".
 bool is_gateway_path(std::string_view path);
 
-// Etcd's calls as JSON over HTTP/1.1 carries them.
+// Serves one HTTP request of etcd's JSON gateway, such as POST /v3/kv/put, or etcd's /health check.
+// Calls `respond` once, immediately or later, with the result or a JSON error. A streaming method
+// gets a chunked response with one JSON object per line. Requires: is_gateway_path(request.path).
 void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,
                             const http::Request& request,
                             const http::Responder& respond);

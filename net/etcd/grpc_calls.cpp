@@ -14,7 +14,7 @@ namespace {
 
 std::string to_binary(const ProtoMessage& message) { return message.SerializeAsString(); }
 
-// "/etcdserverpb.KV/Nope" as etcd names it.
+// Returns etcd's error for an unknown method name such as "/etcdserverpb.KV/Nope".
 grpc::Status unknown_method(std::string_view name) {
   const std::size_t slash = name.rfind('/');
   const std::string service(name.substr(std::min<std::size_t>(1, name.size()), slash - 1));

@@ -7,7 +7,8 @@
 
 namespace graftd::etcd {
 
-// Etcd's calls as gRPC carries them.
+// Returns the factory that a gRPC connection uses to create the handler for each etcd RPC. The
+// factory rejects unknown methods with UNIMPLEMENTED. Use it only on the thread of `context`.
 grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context);
 
 }  // namespace graftd::etcd

@@ -15,9 +15,23 @@
 #include <variant>
 #include <vector>
 
-// Each etcd RPC is served by one handler object, whether it arrived by gRPC (grpc_calls.cpp) or by
-// the JSON gateway (gateway.cpp). A method derives from UnaryHandler or StreamHandler. Their base
-// class EtcdHandler does what is common to all methods:
+// The etcd module implements the etcd v3 API on top of the replica, so that etcdctl, Kubernetes and
+// etcd's client libraries work with graftd. It translates each RPC into the kv::Requests that
+// graftd's own HTTP API also uses, and translates results and errors back. It keeps no replicated
+// state. docs/guides/etcd-compatibility.md lists the differences from etcd.
+//
+//   grpc_calls.hpp, gateway.hpp   the transports: gRPC, and JSON over HTTP/1.1 (json.hpp)
+//   methods.hpp                   the table of methods, with their paths and permissions
+//   service_context.hpp           access to the replica, response headers, error mapping
+//   ranges.hpp, transactions.hpp  the KV service (with txn_convert.hpp and submit_txn.hpp)
+//   watches.hpp, leases.hpp       the Watch and Lease services
+//   cluster.hpp, snapshots.hpp    the Cluster and Maintenance services
+//   auth.hpp, lock_election.hpp   the Auth, Lock and Election services
+//
+// Each RPC is served by one handler object, whichever transport it arrived by. A method with state
+// of its own derives from UnaryHandler or StreamHandler. The other methods are handle_*()
+// functions, which methods.cpp wraps in a UnaryHandler; each calls its Responder exactly once,
+// immediately or later. The base class Handler does what is common to all methods:
 //
 // * It authenticates the client, and buffers the requests that arrive in the meantime.
 // * It enforces etcd's "hasleader" metadata.
@@ -29,12 +43,13 @@
 // if_alive(). The transport may release the handler from within send() or finish(); if_alive() and
 // pull() keep the handler alive until they return.
 //
-// Handlers are not thread-safe: use them only on the thread of their EtcdStore.
+// Handlers are not thread-safe: use them only on the thread of their ServiceContext.
 
 namespace graftd::etcd {
 
 struct Method;
 
+// The base class of all protobuf request and response messages.
 using ProtoMessage = google::protobuf::Message;
 
 // Completes a unary call with a response or an error. Must be called exactly once.
@@ -50,7 +65,9 @@ struct CallOptions {
   std::string (*encode)(const ProtoMessage& response) = nullptr;
 };
 
-// The base class of UnaryHandler and StreamHandler. The public functions are for the transport.
+// Serves one etcd RPC: authenticates the client, passes its requests to the method, and holds each
+// response until the transport pulls it. Methods derive from the subclasses UnaryHandler and
+// StreamHandler. The public functions are for the transport, which owns the handler.
 class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> {
  public:
   // Creates the handler for one call of `method` and starts authentication. Never returns null: the
@@ -65,12 +82,15 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Accepts a request that the transport has parsed. It must have the method's request type.
   void on_parsed_message(std::unique_ptr<ProtoMessage> request);
 
+  // Records that the client will send no more requests.
   void on_half_close() final;
+  // Requests the next output: an encoded response, or the status that ends the call. `callback`
+  // runs at most once, immediately or when output becomes available. Only one pull may be pending.
   void pull(grpc::OutputCallback callback) final;
 
  protected:
-  // Returns the store, which submits requests with this client's permissions. Not available in
-  // constructors.
+  // Returns the service context, which submits requests with this client's permissions. Not
+  // available in constructors.
   ServiceContext& context() const { return *context_; }
 
   // Sends a response. Only one response can wait for the transport, so each response after the
@@ -107,12 +127,14 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Called when is_half_closed() becomes true while the call is running.
   virtual void on_requests_done() {}
 
+  // Checks the leader requirement and begins authentication, unless the call needs none.
   void start(auth::Credentials credentials, bool requires_leader);
   // Authenticates the client if a linearizable read through `anonymous` succeeds within an election
   // timeout, and aborts the call otherwise.
   void await_election(ServiceContext& anonymous);
   void authenticate();
   void on_authenticated();
+  // Aborts the call with the etcd status for an authentication or authorization error.
   void deny(const kv::Error& error);
   // Ends the call with `status` immediately, discarding any waiting response or status.
   void abort(grpc::Status status);
@@ -122,7 +144,7 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   const Method* method_ = nullptr;
   std::shared_ptr<ServiceContext> context_;
   std::string (*encode_)(const ProtoMessage& response) = nullptr;
-  // Registered with the store, which holds only a weak pointer to it.
+  // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;
 
   bool is_running_ = false;  // The client has been authenticated, or does not need to be.
@@ -168,7 +190,8 @@ class StreamHandler : public Handler {
   // requests, even if the method is declared with a single one.
   virtual void on_request(const Request& request) = 0;
 
-  // Sends a response, under the conditions of send_message().
+  // Sends a response. Each response after the first requires is_writable(). Does nothing if the
+  // call has ended.
   void send(const Response& response) { send_message(response); }
 
  private:

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-// Messages as etcd's JSON gateway has them.
+// The JSON encoding of requests, responses and errors that etcd's JSON gateway uses.
 
 namespace graftd::etcd {
 
@@ -29,12 +29,19 @@ std::optional<JsonBody> split_json(std::string_view body, const google::protobuf
 // Parses one document from split_json() into `message`, ignoring unknown fields. Returns an error
 // message, or an empty string on success.
 std::string parse_json(std::string_view text, ProtoMessage& message);
+// Serializes `message` in protobuf's JSON mapping, with the field names of the .proto file. Returns
+// "{}" if serialization fails.
 std::string to_json(const ProtoMessage& message);
 
+// Returns the HTTP status code that etcd's JSON gateway uses for the gRPC status `code`, for
+// example 404 for NOT_FOUND.
 unsigned to_http_status(grpc::StatusCode code);
-// {"error":T,"message":T,"code":C}. etcd 3.6 has dropped "error", but Patroni 3 still reads it.
+// Returns the HTTP response for a failed unary call, with the body
+// {"error":TEXT,"message":TEXT,"code":GRPC_CODE}. etcd 3.6 omits "error", but Patroni 3 still reads
+// it.
 http::Response json_error_response(const grpc::Status& status);
-// The same where a stream of messages was to come.
+// Returns the line that ends a failed streaming response: {"error":{...}} with the message and the
+// gRPC and HTTP codes of `status`, followed by a newline.
 std::string stream_error_line(const grpc::Status& status);
 
 }  // namespace graftd::etcd

@@ -13,7 +13,7 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-// etcd's smallest one, with its default timers; and its largest.
+// etcd's minimum lease TTL (with its default election timeout) and its maximum.
 constexpr std::int64_t ttl_seconds_min = 2;
 constexpr std::int64_t ttl_seconds_max = 9'000'000'000;
 
@@ -137,7 +137,7 @@ void handle_lease_time_to_live(ServiceContext& context,
     }
     respond(std::move(response));
   };
-  // 0 would ask for all leases; there is none of that name.
+  // In a LeasesRequest, ID 0 selects all leases. Substitute a reserved ID that no lease can have.
   const LeaseId lease = request.id() == 0 ? kv::lease_granted_in_txn : to_lease_id(request.id());
   context.submit(kv::LeasesRequest{.lease = lease},
                  [send_response, respond](const replica::ClientResponse& result) {

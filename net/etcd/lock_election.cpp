@@ -20,10 +20,11 @@ namespace pb = etcdserverpb;
 namespace {
 
 constexpr Duration watch_timeout = std::chrono::seconds(10);
-constexpr Duration default_lease_ttl = std::chrono::seconds(60);  // of who brings none
+constexpr Duration default_lease_ttl = std::chrono::seconds(60);  // For requests without a lease.
 
 kv::KeyRange waiter_range(const std::string& name) { return kv::prefix_range(name + "/"); }
 
+// Returns "NAME/LEASE_ID", with the ID in hexadecimal and without leading zeros, as in etcd.
 std::string waiter_key(const std::string& name, LeaseId lease) {
   std::string hex;
   append_hex(hex, lease.value);
@@ -44,15 +45,16 @@ bool is_compacted(const kv::Response& body) {
   return error != nullptr && error->code == kv::ErrorCode::compacted;
 }
 
-// Null: there is none.
+// Returns the key with the lowest create revision, or null if `kvs` is empty.
 const kv::KeyValue* oldest_key(const std::vector<kv::KeyValue>& kvs) {
   const auto found = std::ranges::min_element(
       kvs, {}, [](const kv::KeyValue& kv) { return kv.versioned.metadata.create_revision; });
   return found == kvs.end() ? nullptr : &*found;
 }
 
-// A key that waits until no older one is left below its name. Nobody waits for it any more: then it
-// goes.
+// One contender for a lock or an election. It creates its key, waits until no older key remains
+// under the same name, and then calls `done` with the last range response, or with an error.
+// Destroying a Waiter that is still waiting deletes its key.
 class Waiter : public std::enable_shared_from_this<Waiter> {
  public:
   using DoneCallback = std::function<void(std::variant<replica::ClientResponse, grpc::Status>)>;
@@ -102,8 +104,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Revision create_revision;
 
  private:
-  // Goes on with the wanted outcome. After a compaction the queue is read again; any other outcome
-  // ends the wait.
+  // Submits `request` and calls `on_success` if the outcome is an `Expected`. After a compaction
+  // the waiters are read again; any other outcome ends the wait.
   template <class Expected, class Callback>
   void submit(kv::Request request, Duration timeout, Callback on_success) {
     context_->submit(std::move(request),
@@ -156,7 +158,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
         });
   }
 
-  // Waits for the one right before it alone, so that each end wakes one.
+  // Finishes if this waiter's key is the oldest or is missing. Otherwise watches only the key
+  // created just before it, so that each deletion wakes only one waiter.
   void on_waiters(const replica::ClientResponse& result, const kv::RangeResponse& range) {
     const kv::KeyValue* predecessor = nullptr;
     bool has_own_key = false;
@@ -210,7 +213,7 @@ void write_owner_key(pb::CampaignResponse& response, const Waiter& waiter) {
   leader.set_lease(static_cast<std::int64_t>(waiter.lease.value));
 }
 
-// Serves Lock and Campaign. Canceling the call destroys the Place, which deletes the waiting key.
+// Serves Lock and Campaign. Canceling the call destroys the Waiter, which deletes the waiting key.
 template <class Request, class Response>
 class AcquireHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
@@ -241,7 +244,7 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
   std::shared_ptr<Waiter> waiter_;
 };
 
-// What only the leader may do.
+// Executes `operation` only if the key `leader` still exists with its create revision.
 template <class ProtoResponse>
 void submit_if_leader(ServiceContext& context,
                       const pb::LeaderKey& leader,
@@ -293,7 +296,7 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     context().submit(std::move(request), timeout, if_alive(on_response));
   }
 
-  // Reads the candidates as of revision `at`, so that no leader and no proclaimed value is skipped.
+  // Reads the candidates as of `revision`, so that no leader and no proclaimed value is skipped.
   // This member has that revision, since its watch reported it. With 0 the current ones are read.
   void read_candidates(Revision revision = {}) {
     const kv::ReadConsistency consistency =

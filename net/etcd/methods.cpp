@@ -20,6 +20,7 @@ namespace pb = etcdserverpb;
 
 namespace {
 
+// Handles the standard gRPC health check, which always reports SERVING.
 void handle_health_check(ServiceContext& /*context*/,
                          const ::grpc::health::v1::HealthCheckRequest& /*request*/,
                          const Responder<::grpc::health::v1::HealthCheckResponse>& respond) {

@@ -9,25 +9,35 @@
 
 namespace graftd::etcd {
 
-// What clients of etcd can call, in both forms.
+// Describes one method of the etcd API: its gRPC name, its JSON gateway path, and how to serve it.
 struct Method {
-  auth::RequiredPermission required{};
-  std::string_view name;    // "/etcdserverpb.KV/Put"
-  std::string_view path{};  // of JSON, behind "/v3": "/kv/put"; empty: it has none
-  const ProtoMessage& (*request_prototype)() = nullptr;  // an empty one
-  std::shared_ptr<Handler> (*make_handler)() = nullptr;  // Used by EtcdHandler::open().
-  bool is_streaming = false;
-  bool is_blocking = false;       // for as long as it takes, so that it must not hold up others
-  std::string_view alias_path{};  // another path
+  auth::RequiredPermission required{};  // The permission needed to call the method.
+  // The full gRPC name, for example "/etcdserverpb.KV/Put".
+  std::string_view name;
+  // The JSON gateway path after "/v3", for example "/kv/put". Empty if the method is gRPC only.
+  std::string_view path{};
+  // Returns an empty message of the request type, from which requests are created for parsing.
+  const ProtoMessage& (*request_prototype)() = nullptr;
+  // Creates the handler for one call. Used by Handler::open().
+  std::shared_ptr<Handler> (*make_handler)() = nullptr;
+  bool is_streaming = false;  // True if the method has a stream of responses.
+  // True if the first response can take indefinitely long, as with Lock. The transport must not
+  // make other calls wait for it.
+  bool is_blocking = false;
+  std::string_view alias_path{};  // A second JSON gateway path; empty if there is none.
 
   // Returns true if a call can stay open indefinitely.
   bool is_long_lived() const { return is_streaming || is_blocking; }
 };
 
+// Returns the static table of all methods that graftd serves.
 std::span<const Method> all_methods();
 
-// Null: there is none.
+// Returns the method with the full gRPC name `name`, such as "/etcdserverpb.KV/Put", or null if
+// there is none.
 const Method* find_method(std::string_view name);
+// Returns the method with the JSON gateway path `path`, given without the version prefix
+// ("/kv/put"), or null if there is none.
 const Method* find_method_by_path(std::string_view path);
 
 }  // namespace graftd::etcd

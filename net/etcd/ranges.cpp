@@ -13,7 +13,7 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-// The store gives a large range in parts. Together they have so many bytes at most.
+// The store returns a large range in pages. No further page is read once they total more than this.
 constexpr std::size_t response_bytes_max = 64 << 20;
 
 bool needs_sort(const pb::RangeRequest& request) {
@@ -64,7 +64,8 @@ void sort_kvs(std::vector<kv::KeyValue>& kvs, const pb::RangeRequest& request) {
   });
 }
 
-// One range on its way, a part after the other, all of one revision.
+// Serves one Range request by reading page after page, all at the revision of the first page. The
+// callback of the pending read keeps the reader alive.
 class RangeReader : public std::enable_shared_from_this<RangeReader> {
  public:
   RangeReader(ServiceContext& context,
@@ -127,8 +128,8 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
     respond_(std::move(response));
   }
 
-  // A compaction may remove the revision of the first part. A client that asked for the current
-  // revision did nothing wrong, so the read starts again.
+  // A compaction may remove the revision of the first page. That is not an error for a client that
+  // requested the current revision, so the read restarts.
   void fail(const replica::ClientResponse& result) {
     constexpr int restarts_max = 5;
     const auto* error = std::get_if<kv::Error>(&result.body);
@@ -145,10 +146,10 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
 
   std::shared_ptr<ServiceContext> context_;
   const pb::RangeRequest request_;
-  kv::RangeOp remaining_;  // what is not there yet
+  kv::RangeOp remaining_;  // The part of the range that has not been read yet.
   Responder<pb::RangeResponse> respond_;
   kv::RangeResult accumulated_;
-  Revision revision_;
+  Revision revision_;  // The store's revision at the first page, for the response header.
   std::size_t bytes_ = 0;
   bool has_first_page_ = false;
   int restarts_ = 0;
@@ -188,7 +189,7 @@ kv::RangeOp to_range_op(const pb::RangeRequest& request) {
   const bool needs_all =
       request.sort_order() != pb::RangeRequest::NONE || has_revision_filter(request);
   if (!needs_all && request.limit() > 0) {
-    // Without an order, etcd sorts the first of them and one more.
+    // With a sort target but no sort order, etcd reads the first limit + 1 keys and sorts those.
     op.limit = static_cast<std::uint64_t>(request.limit()) + (needs_sort(request) ? 1 : 0);
   }
   op.revision = {static_cast<std::uint64_t>(std::max<std::int64_t>(request.revision(), 0))};

@@ -42,6 +42,7 @@ void ServiceContext::write_header(etcdserverpb::ResponseHeader& header,
 
 void ServiceContext::bind_to_leader(const std::shared_ptr<std::function<void()>>& end_stream) {
   auto& [streams, size_after_prune] = *leader_bound_;
+  // Prune only when the list has doubled, so that registration takes amortized constant time.
   if (streams.size() > 2 * size_after_prune) {
     std::erase_if(streams, [](const auto& stream) { return stream.expired(); });
     size_after_prune = streams.size();
@@ -97,7 +98,8 @@ grpc::Status to_grpc_status(const kv::Error& error) {
   return {grpc::StatusCode::invalid_argument, "graftd: " + error.message};
 }
 
-// Of a write whose outcome nobody knows, clients must not believe that it can be sent again.
+// A write with an unknown outcome may have been applied, so its status must not be one that clients
+// consider safe to retry.
 grpc::Status to_grpc_status(const kv::Response& body) {
   if (const auto* error = std::get_if<kv::Error>(&body)) {
     return to_grpc_status(*error);

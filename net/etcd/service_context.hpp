@@ -15,58 +15,79 @@
 
 namespace graftd::etcd {
 
-// The numbers by which etcd's clients know clusters and members: the same on every node, and for
-// ever.
+// Returns the nonzero numeric ID by which etcd clients know the member called `name`. The ID is a
+// hash of the name, so it is the same on every node and never changes.
 std::uint64_t to_etcd_id(std::string_view name);
 
+// The settings of the etcd API on one node.
 struct Options {
-  NodeId node_id;
+  NodeId node_id;  // This member's name.
+  // Returns whether this member is currently in contact with a leader.
   std::function<replica::LeaderContact()> leader_contact = [] {
     return replica::LeaderContact::present;
   };
+  // How long a new stream that requires a leader waits for an election to finish.
   Duration election_timeout = std::chrono::milliseconds(500);
-  // A request beyond them is too large.
+  // A put with a longer key or value is rejected with "request is too large".
   std::size_t key_bytes_max = 1024;
   std::size_t value_bytes_max = 1 << 20;
-  std::string scheme = "http://";  // of the URLs of members
+  std::string scheme = "http://";  // The prefix of the URLs in member lists.
 
+  // Returns true if this member is currently in contact with a leader.
   bool has_leader() const { return leader_contact() == replica::LeaderContact::present; }
 };
 
-// The replica, as calls in etcd's words ask it. What they mean is decided by the same transactions,
-// reads, watches and leases as for everybody else.
+// Gives etcd handlers access to the replica: it submits their requests through the authorizer and
+// fills in response headers. Each HTTP worker thread has one context without credentials, from
+// which with_auth_context() derives a copy for each call that must be authorized.
+//
+// Not thread-safe: use it only on its Authorizer's thread. Must be owned by a shared_ptr.
 class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
  public:
+  // Receives the replica's response to a submitted request, which may be an error.
   using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
+  // The default time limit for one request to the replica.
   static constexpr Duration request_timeout = std::chrono::seconds(5);
 
-  // Asks in nobody's name.
+  // Creates a context without credentials, whose requests are not checked against any user's
+  // permissions. `authorizer` must outlive this object and its copies.
   ServiceContext(auth::Authorizer& authorizer, Options options);
 
-  // The same store, asked in that of a visit.
+  // Returns a copy of this context that authorizes its requests as the client of `auth_context`, or
+  // does not authorize them if `auth_context` is null.
   std::shared_ptr<ServiceContext> with_auth_context(
       std::shared_ptr<auth::AuthContext> auth_context) const;
 
+  // Returns the client on whose behalf requests are submitted, or null if they are not authorized.
   const std::shared_ptr<auth::AuthContext>& auth_context() const { return auth_context_; }
 
   auth::Authorizer& authorizer() { return authorizer_; }
 
+  // Authorizes `request` and submits it to the replica with the default request_timeout. `done`
+  // receives the result or the error.
   void submit(kv::Request request, ResponseCallback done) {
     submit(std::move(request), request_timeout, std::move(done));
   }
 
+  // Authorizes `request` and submits it to the replica with a deadline of `timeout` from now.
+  // `done` receives the result or the error, on this context's thread.
   void submit(kv::Request request, Duration timeout, ResponseCallback done);
 
-  // Fills in a response header. `revision` must be that of the state that produced the response;
-  // without it, the header has the revision of this member's state when the replica answered.
+  // Fills in the cluster ID, member ID, Raft term and revision of an etcd response header from
+  // `result`. `revision` must be that of the state that produced the response; without it, the
+  // header has the revision of this member's state when the replica responded.
   void write_header(etcdserverpb::ResponseHeader& header,
                     const replica::ClientResponse& result,
                     std::optional<Revision> revision = {}) const;
 
-  // Calls `end` from end_leader_bound_streams() for as long as the caller keeps it alive.
+  // Registers `end_stream` to be called when this member loses its leader (see
+  // end_leader_bound_streams()). Only a weak pointer is kept, so the caller unregisters by
+  // releasing `end_stream`.
   void bind_to_leader(const std::shared_ptr<std::function<void()>>& end_stream);
-  // To be called when this member has been without a leader for three election timeouts.
+  // Calls and unregisters every callback passed to bind_to_leader() on this context or its copies,
+  // which aborts the streams whose clients require a leader. Call it when this member has been
+  // without a leader for three election timeouts.
   void end_leader_bound_streams();
 
   const Options& options() const { return options_; }
@@ -74,21 +95,26 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
  private:
   struct LeaderBoundStreams {
     std::vector<std::weak_ptr<std::function<void()>>> streams;
-    std::size_t size_after_prune = 0;  // when the ended ones were last removed
+    std::size_t size_after_prune = 0;  // The size after expired entries were last removed.
   };
 
   auth::Authorizer& authorizer_;
   std::shared_ptr<auth::AuthContext> auth_context_;
   Options options_;
   std::uint64_t member_id_;
-  std::shared_ptr<LeaderBoundStreams> leader_bound_ =
-      std::make_shared<LeaderBoundStreams>();  // shared by for_visit()
+  // Shared with the copies that with_auth_context() makes.
+  std::shared_ptr<LeaderBoundStreams> leader_bound_ = std::make_shared<LeaderBoundStreams>();
 };
 
-// What etcd says in such a case, word by word: clients compare it.
+// Returns a status with the message "etcdserver: " followed by `text`. `text` must match etcd's
+// wording exactly, because clients identify errors by comparing messages.
 grpc::Status etcd_error(grpc::StatusCode code, std::string_view text);
+// Converts a replica error to the status and message that etcd returns in the same situation.
+// Errors without an etcd equivalent keep their own message, prefixed with "graftd: ".
 grpc::Status to_grpc_status(const kv::Error& error);
-// Of an outcome that is not what was asked for.
+// Converts a replica response that is not the expected result to an error status. A kv::Error
+// becomes the equivalent etcd error. Anything else means that the outcome is unknown, and becomes
+// UNKNOWN with "context deadline exceeded".
 grpc::Status to_grpc_status(const kv::Response& body);
 
 }  // namespace graftd::etcd

@@ -14,7 +14,8 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-// Pages, and a checksum behind them: no other size is a snapshot to `etcdctl snapshot save`.
+// Returns the zeros to append to a backup of `bytes` bytes. `etcdctl snapshot save` accepts only a
+// size that is a multiple of 512 plus 32 bytes for a checksum.
 std::string padding_after(std::size_t bytes) {
   constexpr std::size_t page_bytes = 512;
   constexpr std::size_t checksum_bytes = 32;
@@ -27,7 +28,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
     if (backup_ != nullptr) {
       return;  // The method has one request; any others are ignored.
     }
-    // The backup can outlive this handler while a read is pending, so it shares the store.
+    // The backup can outlive this handler while a read is pending, so it shares the context.
     const auto submit =
         [shared_context = context().shared_from_this()](
             kv::Request request, Duration timeout, ServiceContext::ResponseCallback done) {

@@ -6,8 +6,8 @@
 
 namespace graftd::etcd {
 
-// Creates a handler for Snapshot, which streams a graftd backup (core/kv/backup.hpp), padded to a
-// size that etcd clients accept.
+// Creates a handler for Maintenance.Snapshot, which streams a graftd backup (core/kv/backup.hpp),
+// padded to a size that etcd clients accept.
 std::shared_ptr<Handler> make_snapshot_handler();
 
 }  // namespace graftd::etcd

@@ -7,8 +7,9 @@
 
 namespace graftd::etcd {
 
-// Carries it out, and gives the answer, with its header, to `write(told, decided)`, which replies.
-// What could not be decided is replied here.
+// Submits `txn` to the replica. If it is applied, whichever branch ran, calls `on_success(response,
+// txn_response)` with a ProtoResponse whose header is filled in; `on_success` must then call
+// `respond`. Otherwise passes the error to `respond`.
 template <class ProtoResponse, class Callback>
 void submit_txn(ServiceContext& context,
                 kv::Txn txn,
@@ -27,7 +28,8 @@ void submit_txn(ServiceContext& context,
                  });
 }
 
-// One operation of whose outcome nothing but the header is told.
+// Submits `operation` as an unconditional transaction, and calls `respond` with a ProtoResponse
+// that has only a header, or with the error.
 template <class ProtoResponse>
 void submit_txn(ServiceContext& context,
                 kv::Operation operation,

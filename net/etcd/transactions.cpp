@@ -18,7 +18,8 @@ grpc::Status response_too_large_error() {
           "ranges in separate requests"};
 }
 
-// Those that are one operation.
+// Submits the `operations` of one put or delete as an unconditional transaction, and responds with
+// their result.
 template <class ProtoResponse, class ProtoRequest>
 void submit_single_op(ServiceContext& context,
                       std::vector<kv::Operation> operations,
@@ -35,7 +36,8 @@ void submit_single_op(ServiceContext& context,
       });
 }
 
-// A write that has nothing to decide: it tells its revision.
+// Submits a write that is not a transaction, and responds with only a header that has the write's
+// revision.
 template <class ProtoResponse>
 void submit_write(ServiceContext& context,
                   kv::Request request,
@@ -69,7 +71,7 @@ void handle_put(ServiceContext& context,
     put.pairs.push_back(std::move(*op));
     return submit_write(context, std::move(put), respond);
   }
-  pb::PutRequest response_options;  // what the answer depends on
+  pb::PutRequest response_options;  // Only prev_kv affects the response; avoid copying the value.
   response_options.set_prev_kv(request.prev_kv());
   submit_single_op(context, std::move(operations), response_options, respond);
 }

@@ -30,7 +30,8 @@ std::int64_t compare_operand(const pb::Compare& request) {
   }
 }
 
-// No number of a key is negative: a comparison with one always holds, or never.
+// Rewrites a comparison with a negative number, which the store's unsigned operand cannot hold.
+// Versions and revisions are never negative, so the comparison is always true or always false.
 void compare_with_negative(kv::Comparison& comparison) {
   const bool is_always_true = comparison.relation == kv::Relation::greater ||
                               comparison.relation == kv::Relation::not_equal;
@@ -39,6 +40,7 @@ void compare_with_negative(kv::Comparison& comparison) {
 }
 
 kv::Comparison to_comparison(const pb::Compare& request) {
+  // Both tables are indexed by the values of etcd's enums.
   constexpr std::array relations = {
       kv::Relation::equal, kv::Relation::greater, kv::Relation::less, kv::Relation::not_equal};
   constexpr std::array targets = {kv::CompareTarget::version,
@@ -170,7 +172,7 @@ ValidationError convert_txn(kv::Txn& out,
   return add_operations(out.else_ops, request.failure(), options, depth);
 }
 
-// A listing ends behind some megabytes, whatever was asked for.
+// The store truncates reads at a size limit (4 MiB), regardless of the requested number of keys.
 const kv::RangeResult& ResultCursor::next_range(std::uint64_t limit) {
   const kv::RangeResult& range = next<kv::RangeResult>();
   if (range.more && (limit == 0 || range.kvs.size() < limit)) {
@@ -201,6 +203,7 @@ void write_result(pb::DeleteRangeResponse& out,
 
 namespace {
 
+// Returns true if the operation wrote or deleted a key. The result of a put is std::monostate.
 bool changes_keys(const kv::OperationResult& result) {
   const auto* deletion = std::get_if<kv::DeleteResult>(&result);
   const auto* nested = std::get_if<kv::NestedTxnResult>(&result);
@@ -209,7 +212,9 @@ bool changes_keys(const kv::OperationResult& result) {
                              : std::holds_alternative<std::monostate>(result);
 }
 
-// Each operation tells the revision alone: that of the store behind it.
+// Writes the per-operation responses of a transaction. As in etcd, the header of each contains only
+// the revision of the store after that operation: the previous revision until the first change, and
+// the new one from then on.
 class TxnResponseWriter {
  public:
   explicit TxnResponseWriter(Revision revision) : revision_(revision) {}
@@ -252,7 +257,7 @@ class TxnResponseWriter {
     return static_cast<std::int64_t>((has_changed_ ? revision_ : revision_.prev()).value);
   }
 
-  const Revision revision_;  // that its changes have
+  const Revision revision_;  // The revision that the transaction's changes have, or would have.
   bool has_changed_ = false;
 };
 

@@ -17,20 +17,22 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-constexpr Duration poll_timeout = std::chrono::seconds(10);  // also the interval of progress_notify
-constexpr std::size_t watches_max = 10'000;                  // per stream
-constexpr std::size_t queued_requests_max = 10'000;          // that wait for earlier ones
+constexpr Duration poll_timeout = std::chrono::seconds(10);  // Also the progress_notify interval.
+constexpr std::size_t watches_max = 10'000;                  // Per stream.
+constexpr std::size_t queued_requests_max = 10'000;          // Per stream; see requests_.
+// The watch ID of a response that does not belong to a single watch.
 constexpr std::int64_t no_watch = -1;
 
+// The state of one watch.
 struct Cursor {
   pb::WatchCreateRequest options;
   kv::KeyRange range;
-  Revision next_revision;     // all events before it have been queued
-  std::uint64_t poll_id = 0;  // the number of the poll whose answer is awaited; 0 if there is none
-  bool is_immediate_poll = false;
-  bool is_created = false;
+  Revision next_revision;          // All events before this revision have been queued.
+  std::uint64_t poll_id = 0;       // The ID of the pending poll, or 0 if there is none.
+  bool is_immediate_poll = false;  // The latest poll returns at once, even without events.
+  bool is_created = false;         // The first poll has returned.
   bool has_queued_response = false;
-  bool has_events_at_next = false;  // which could not be queued yet
+  bool has_events_at_next = false;  // An event at next_revision could not be queued yet.
 };
 
 class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchResponse> {
@@ -50,14 +52,14 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   struct QueuedResponse {
     std::unique_ptr<pb::WatchResponse> response;
-    std::int64_t watch_id = no_watch;  // whose events or progress it carries
+    std::int64_t watch_id = no_watch;  // The watch whose events or progress the response carries.
   };
 
   // A progress request. Its response promises one revision for all watches of the stream, so each
   // of them must reach that revision, and none may pass it, before the response is queued.
   struct Barrier {
-    replica::ClientResponse status;  // has the revision
-    std::set<std::int64_t> lagging;  // watches that have yet to reach it
+    replica::ClientResponse status;  // The status response that fixed the revision.
+    std::set<std::int64_t> lagging;  // The watches that have yet to reach the revision.
 
     Revision revision() const { return status.revisions.current; }
   };
@@ -87,6 +89,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     start_requests();
   }
 
+  // Reads this member's status, which response headers need, and passes it to `callback`.
   template <class Callback>
   void with_status(Callback callback) {
     context().submit(kv::StatusRequest{},
@@ -96,7 +99,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
                      }));
   }
 
-  // With no_watch, rejects a create request.
+  // Queues the response that cancels watch `id`, and finishes the current request. With no_watch,
+  // the response rejects a create request.
   void confirm_cancel(std::int64_t id, std::string reason) {
     with_status([this, id, reason = std::move(reason)](const replica::ClientResponse& status) {
       queue_cancel(id, status, reason);
@@ -178,7 +182,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   // ---- polling ----
 
-  // The last revision whose events may be queued for this watch now.
+  // Returns the last revision whose events may be queued for this watch now, or 0 if none may.
   Revision revision_limit(const Cursor& cursor) const {
     if (cursor.has_queued_response) {
       return {};
@@ -216,7 +220,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
                       const replica::ClientResponse& result) {
     const auto found = cursors_.find(id);
     if (found == cursors_.end() || found->second.poll_id != poll_id) {
-      return;  // canceled, or replaced by a later poll
+      return;  // The watch was canceled, or a later poll replaced this one.
     }
     Cursor& cursor = found->second;
     cursor.poll_id = 0;
@@ -254,6 +258,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   // ---- responses ----
 
+  // Queues the events of `batch` up to revision_limit(), or a progress notification if one is due,
+  // and advances the cursor. Later events are read again by another poll.
   void queue_events(std::int64_t id,
                     Cursor& cursor,
                     const replica::ClientResponse& result,
@@ -347,12 +353,12 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     send(*first.response);
   }
 
-  std::map<std::int64_t, Cursor> cursors_;
+  std::map<std::int64_t, Cursor> cursors_;  // By watch ID.
   std::int64_t next_id_ = 0;
   std::uint64_t last_poll_id_ = 0;
   std::optional<Barrier> barrier_;
-  std::deque<pb::WatchRequest> requests_;
-  bool is_busy_ = false;  // with the request before those
+  std::deque<pb::WatchRequest> requests_;  // Requests that wait for the current one to finish.
+  bool is_busy_ = false;                   // True while a request is being handled.
   std::deque<QueuedResponse> queued_;
   std::optional<grpc::Status> final_status_;  // Sent after the queued responses.
 };

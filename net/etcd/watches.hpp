@@ -6,8 +6,8 @@
 
 namespace graftd::etcd {
 
-// Creates a handler for Watch, which multiplexes many watches on one stream. Each watch is a cursor
-// into the store's history that advances only as fast as the client reads.
+// Creates a handler for Watch.Watch, which multiplexes many watches on one stream. Each watch is a
+// cursor into the MVCC history that advances only as fast as the client reads.
 std::shared_ptr<Handler> make_watch_handler();
 
 }  // namespace graftd::etcd

@@ -11,9 +11,12 @@
 #include <string_view>
 #include <variant>
 
+// The interface between the gRPC transport and the services that implement RPCs.
+
 namespace graftd::grpc {
 
-// How a call ends (grpc.io, "Status codes and their use in gRPC").
+// The gRPC status codes that graftd uses, with their wire values (grpc.io, "Status codes and their
+// use in gRPC").
 enum class StatusCode : std::uint8_t {
   ok = 0,
   unknown = 2,
@@ -28,6 +31,7 @@ enum class StatusCode : std::uint8_t {
   unauthenticated = 16,
 };
 
+// The final result of an RPC, sent to the client as grpc-status and grpc-message.
 struct Status {
   StatusCode code = StatusCode::ok;
   std::string message;
@@ -36,6 +40,7 @@ struct Status {
 
 // The next output of a call: a serialized response message, or the status that ends the call.
 using Output = std::variant<std::string, Status>;
+// Receives the output that Call::pull() requested. Must be called on the connection's thread.
 using OutputCallback = std::function<void(Output)>;
 
 // The interface between a connection and the handler of one RPC. The connection treats messages as
@@ -59,24 +64,33 @@ class Call {
   virtual void pull(OutputCallback callback) = 0;
 };
 
+// The method and request metadata of an RPC, and the identity of its client.
 struct CallMetadata {
-  std::string method;               // "/etcdserverpb.KV/Put"
-  std::optional<Duration> timeout;  // that the client set itself
-  bool requires_leader = false;     // etcd's metadata "hasleader: true"
-  std::string authorization{};      // or "token", as etcd calls it
-  // Of the connection.
+  std::string method;               // For example, "/etcdserverpb.KV/Put".
+  std::optional<Duration> timeout;  // From grpc-timeout; nullopt if absent or malformed.
+  // True if the client sent etcd's "hasleader: true", which asks the member to fail the call while
+  // it has no leader.
+  bool requires_leader = false;
+  // The value of the "authorization" metadata, or of etcd's "token". Empty if absent. Not verified.
+  std::string authorization{};
+  // The client's "ip:port".
   std::string remote{};
+  // The identity in the verified TLS client certificate, or null if the client presented none.
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
 };
 
+// The handler that a CallFactory has created for an RPC, and how the connection schedules it.
 struct AcceptedCall {
   std::shared_ptr<Call> call;
-  // May hear, or be answered by, more than one message, or take any time: others do not wait for
-  // it.
+  // True if the call may receive or send several messages, or may block indefinitely. Such a call
+  // starts immediately and does not count toward Limits::active_calls_max. Other calls receive
+  // exactly one message.
   bool is_streaming = false;
 };
 
-// Nobody answers such a method: then its end.
+// Creates the handler for a new RPC, or returns the status with which to reject the RPC, such as
+// `unimplemented` for an unknown method. Called on the connection's thread when the request headers
+// have arrived.
 using CallFactory = std::function<std::variant<AcceptedCall, Status>(const CallMetadata& metadata)>;
 
 }  // namespace graftd::grpc

@@ -6,13 +6,14 @@
 #include <array>
 #include <utility>
 
-// What a connection does for its calls.
+// The part of Connection that runs calls: delivering requests, pulling output and flow control.
 
 namespace graftd::grpc {
 
 namespace {
 
-// The end of a call as header fields, which refer to this. Most ends have no message.
+// The grpc-status and grpc-message header fields for a status. The fields point into this object.
+// grpc-message is omitted if it is empty.
 class StatusFields {
  public:
   explicit StatusFields(const Status& status)
@@ -61,7 +62,7 @@ void Connection::on_headers(std::int32_t id) {
 void Connection::on_data(std::int32_t id, std::string_view bytes) {
   Stream* const stream = find(id);
   if (stream == nullptr || stream->handler.call == nullptr || stream->final_status) {
-    return;  // nobody listens any more
+    return;  // The call is closed, rejected or finished.
   }
   partial_message_bytes_ -= stream->decoder.size();
   stream->decoder.feed(bytes);
@@ -69,6 +70,8 @@ void Connection::on_data(std::int32_t id, std::string_view bytes) {
   partial_message_bytes_ += stream->decoder.size();
 }
 
+// Passes each complete message of a streaming call to its handler. Queues the first message of a
+// unary call and ignores further ones.
 void Connection::deliver_messages(Stream& stream) {
   while (!stream.final_status) {
     auto next = stream.decoder.next(limits_.message_bytes_max);
@@ -131,12 +134,13 @@ void Connection::on_stream_close(std::int32_t id) {
   active_calls_ -= stream->is_active ? 1U : 0U;
   stream->out.clear();
   if (stream->queued_request) {
-    std::erase(queued_calls_, id);  // else who begins and cancels calls makes it grow without end
+    // Otherwise a client that starts and cancels calls could grow the queue without bound.
+    std::erase(queued_calls_, id);
   }
   destroy_later(std::move(stream));
 }
 
-// Its call may be on the stack: it goes when that has returned.
+// Destroys `stream` from the event loop, because its handler may be on the stack right now.
 void Connection::destroy_later(std::unique_ptr<Stream> stream) {
   if (closed_streams_.empty()) {
     boost::asio::post(socket_.get_executor(),
@@ -145,7 +149,7 @@ void Connection::destroy_later(std::unique_ptr<Stream> stream) {
   closed_streams_.push_back(std::move(stream));
 }
 
-// The connection owns the call, so it is there whenever that gives something.
+// The callback may capture `this`: the connection owns the call and therefore outlives it.
 void Connection::pull_output(Stream& stream) {
   if (stream.pull_pending || stream.final_status) {
     return;
@@ -189,7 +193,8 @@ void Connection::finish_streaming_calls(const std::string& reason) {
   }
 }
 
-// An end without a message before it is the whole answer.
+// Starts the HTTP/2 response, or resumes a paused one. A status without a preceding message is sent
+// as a Trailers-Only response.
 void Connection::submit_response(Stream& stream) {
   schedule_flush();
   if (stream.headers_sent) {
@@ -225,6 +230,8 @@ void Connection::submit_response(Stream& stream) {
   nghttp2_submit_response(session_, stream.id, fields.data(), 2, &provider);
 }
 
+// Copies as much of the pending message as fits into `buffer`, and frees the message when it is
+// fully copied. Returns the number of bytes copied.
 std::size_t Connection::copy_output(Stream& stream, std::span<std::uint8_t> buffer) {
   const std::size_t size = std::min(buffer.size(), stream.out.size() - stream.out_offset);
   std::copy_n(stream.out.data() + stream.out_offset, size, buffer.data());
@@ -237,8 +244,9 @@ std::size_t Connection::copy_output(Stream& stream, std::span<std::uint8_t> buff
   return size;
 }
 
-// The next message is asked for when this one is taken, and goes along if it is there at once; so
-// does the end.
+// Supplies nghttp2 with the payload of the next DATA frame. Pulls the next output as soon as the
+// current message is copied. If that output is available immediately, a message joins the same
+// frame, and a status is submitted as trailers.
 ssize_t Connection::fill_data_frame(Stream& stream,
                                     std::span<std::uint8_t> buffer,
                                     std::uint32_t& flags) {

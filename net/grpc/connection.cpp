@@ -14,11 +14,12 @@ namespace graftd::grpc {
 namespace {
 
 constexpr std::size_t write_batch_bytes = 64 << 10;
-constexpr std::int32_t window_bytes = 1 << 20;  // that all calls together may send unasked
+// The connection-level flow control window for incoming data, shared by all calls.
+constexpr std::int32_t window_bytes = 1 << 20;
 
 }  // namespace
 
-// nghttp2 copies both, and writes to neither.
+// The const_cast is safe: nghttp2 copies the name and the value and modifies neither.
 nghttp2_nv http2_field(std::string_view name, std::string_view value) {
   const auto bytes = [](std::string_view text) {
     return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
@@ -93,7 +94,8 @@ void Connection::make_session() {
         }
         stream->header_bytes += name_size + value_size;
         if (stream->header_bytes > from_user_data(self).limits_.header_bytes_max) {
-          return static_cast<int>(NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE);  // ends the call alone
+          // Resets only this stream.
+          return static_cast<int>(NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE);
         }
         stream->header_parser.add({reinterpret_cast<const char*>(name), name_size},
                                   {reinterpret_cast<const char*>(value), value_size});
@@ -136,8 +138,8 @@ void Connection::make_session() {
 }
 
 void Connection::open_session(const nghttp2_session_callbacks& callbacks) {
-  // Some clients in Go give a whole URL as :authority, which nghttp2's own check refuses; what a
-  // call needs of its head, GrpcHeadReader looks at.
+  // Disable nghttp2's validation of HTTP semantics, because some Go clients send a whole URL as
+  // :authority, which nghttp2 rejects. HeaderParser checks the headers that a call needs.
   nghttp2_option* options = nullptr;
   nghttp2_option_new(&options);
   nghttp2_option_set_no_http_messaging(options, 1);
@@ -162,7 +164,8 @@ void Connection::read() {
       });
 }
 
-// What is no HTTP/2 ends the connection, with a frame that says why.
+// Passes received bytes to nghttp2. On a fatal protocol error, flushes any pending frames, such as
+// a GOAWAY, and closes the connection.
 void Connection::feed(std::string_view bytes) {
   const ssize_t consumed = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
@@ -183,7 +186,7 @@ void Connection::close_with_reason(const std::string& reason) {
   close();
 }
 
-// Once for all answers that one turn of the loop brings.
+// Posts a single flush for all the output that the current loop iteration produces.
 void Connection::schedule_flush() {
   if (!std::exchange(flush_scheduled_, true)) {
     boost::asio::post(socket_.get_executor(), [self = shared_from_this()] {
@@ -216,7 +219,7 @@ void Connection::flush() {
     }
     out_.clear();
   }
-  start_queued_calls();  // there may be room again
+  start_queued_calls();  // Writing may have made room for more calls.
   const bool is_finished = !is_closed_ && !writing_ && nghttp2_session_want_read(session_) == 0 &&
                            nghttp2_session_want_write(session_) == 0;
   if (is_finished) {

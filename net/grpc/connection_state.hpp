@@ -19,12 +19,17 @@
 
 namespace graftd::grpc {
 
+// Returns an nghttp2 header field that points to `name` and `value`. Both must stay valid until the
+// field has been submitted to nghttp2.
 nghttp2_nv http2_field(std::string_view name, std::string_view value);
 
-// Frames and the socket are connection.cpp's, the calls calls.cpp's, pings pings.cpp's.
+// The server side of one gRPC connection, created by serve(). It must be owned by a shared_ptr, and
+// is used only on its socket's thread. connection.cpp implements the socket I/O and HTTP/2 frames,
+// calls.cpp the calls, and pings.cpp the PING acknowledgments.
 class Connection : public http::UpgradedConnection,
                    public std::enable_shared_from_this<Connection> {
  public:
+  // Takes over the socket in `handoff`. No I/O happens until start().
   Connection(http::ConnectionHandoff handoff, const Limits& limits, CallFactory factory)
       : socket_(std::move(handoff.socket)),
         remote_(std::move(handoff.remote)),
@@ -38,9 +43,13 @@ class Connection : public http::UpgradedConnection,
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  // What came before it was known to be HTTP/2.
+  // Sends the server's HTTP/2 settings, processes `received`, and starts reading. `received` holds
+  // the bytes that the HTTP server had read before it handed over the connection.
   void start(const std::string& received);
+  // Sends GOAWAY and ends streaming calls with `unavailable`. The connection closes when the
+  // remaining calls have finished.
   void drain() override;
+  // Closes the socket immediately and cancels all calls. Idempotent.
   void close() override;
 
  private:
@@ -51,6 +60,8 @@ class Connection : public http::UpgradedConnection,
   void schedule_flush();
   void flush();
   void write_async();
+  // Logs why the connection is closed, then closes it. `reason` is a verb phrase whose subject is
+  // the client.
   void close_with_reason(const std::string& reason);
 
   void on_headers(std::int32_t id);
@@ -62,6 +73,7 @@ class Connection : public http::UpgradedConnection,
   static constexpr std::size_t ping_bytes = 8;
   void on_ping(std::span<const std::uint8_t, ping_bytes> bytes);
   void ack_ping();
+  // Counts outgoing bytes, and acknowledges a delayed PING once enough have been sent.
   void record_sent(std::size_t bytes);
 
   void deliver_messages(Stream& stream);
@@ -75,7 +87,8 @@ class Connection : public http::UpgradedConnection,
   ssize_t fill_data_frame(Stream& stream, std::span<std::uint8_t> buffer, std::uint32_t& flags);
   std::size_t copy_output(Stream& stream, std::span<std::uint8_t> buffer);
 
-  // Null: it is closed. Good until the loop's next turn.
+  // Returns the stream `id`, or null if it is closed. The pointer stays valid until control returns
+  // to the event loop.
   Stream* find(std::int32_t id) const {
     const auto found = streams_.find(id);
     return found == streams_.end() ? nullptr : found->second.get();
@@ -93,17 +106,17 @@ class Connection : public http::UpgradedConnection,
   const CallFactory call_factory_;
 
   nghttp2_session* session_ = nullptr;
-  // No hash table: the client chooses the numbers.
+  // Not a hash table, because the client chooses the IDs and could force collisions.
   std::map<std::int32_t, std::unique_ptr<Stream>> streams_;
-  std::vector<std::unique_ptr<Stream>> closed_streams_;  // in this turn
-  std::deque<std::int32_t> queued_calls_;                // until there is room for their work
-  std::size_t active_calls_ = 0;
+  std::vector<std::unique_ptr<Stream>> closed_streams_;  // Waiting for destroy_later().
+  std::deque<std::int32_t> queued_calls_;                // Unary calls that wait to start.
+  std::size_t active_calls_ = 0;                         // Unary calls that have started.
   std::size_t unsent_bytes_ = 0;
   std::size_t partial_message_bytes_ = 0;
 
-  std::optional<std::array<std::uint8_t, ping_bytes>> pending_ping_;  // that waits for its echo
+  std::optional<std::array<std::uint8_t, ping_bytes>> pending_ping_;  // Not acknowledged yet.
   http::Timer ping_ack_timer_{socket_.get_executor()};
-  http::SteadyClock::time_point ping_ack_due_;
+  http::SteadyClock::time_point ping_ack_due_;  // Earliest time for the next acknowledgment.
   std::size_t sent_since_ping_ack_ = 0;
 
   std::array<char, read_bytes> in_;

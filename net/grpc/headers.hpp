@@ -8,18 +8,21 @@
 
 namespace graftd::grpc {
 
-// "2951261u"; units are H M S m u n. Nothing for anything else.
+// Parses a grpc-timeout value such as "2951261u": up to eight digits and a unit (H, M, S, m, u or
+// n). Rounds nanoseconds down to microseconds. Returns nullopt if `text` is malformed.
 std::optional<Duration> parse_timeout(std::string_view text);
 
-// For a header: what is not visible ASCII, and '%', as %XX.
+// Encodes `text` for the grpc-message header: '%' and all bytes outside printable ASCII become %XX.
 std::string encode_status_message(std::string_view text);
 
-// The header fields of a request, as they come.
+// Collects the HTTP/2 header fields of one request into a CallMetadata.
 class HeaderParser {
  public:
+  // Records one header field, whose `name` must be lowercase. Ignores unknown fields.
   void add(std::string_view name, std::string_view value);
 
-  // Nothing: it is no call of gRPC.
+  // Returns the collected metadata, without the client's address and identity. Returns nullopt if
+  // the request is not gRPC, that is, not a POST with an application/grpc content type.
   std::optional<CallMetadata> finish() &&;
 
  private:

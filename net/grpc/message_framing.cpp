@@ -8,7 +8,7 @@ namespace graftd::grpc {
 
 namespace {
 
-constexpr std::size_t prefix_bytes = 5;  // whether it is compressed, and its length
+constexpr std::size_t prefix_bytes = 5;  // The compression flag and the 4-byte length.
 
 }  // namespace
 

@@ -13,42 +13,48 @@
 
 namespace graftd::grpc {
 
-// A message with its length before it, as gRPC frames it: not compressed.
+// Returns `message` with gRPC's 5-byte prefix: a zero byte for "not compressed" and the big-endian
+// length.
 std::string frame_message(std::string_view message);
 
-// Puts messages together from the bytes of a stream.
+// Reassembles length-prefixed gRPC messages from the DATA frames of one HTTP/2 stream.
 class MessageDecoder {
  public:
+  // Appends received bytes to the buffer. Call next() to extract the messages.
   void feed(std::string_view bytes) { buffer_ += bytes; }
 
-  // Nothing: the next one is not whole yet; or why it never will be.
+  // Removes and returns the next message, without its prefix. Returns monostate if the message is
+  // still incomplete, or an error status if it is compressed or larger than `bytes_max`.
   std::variant<std::monostate, std::string, Status> next(std::size_t bytes_max);
 
+  // Returns the number of buffered bytes that next() has not extracted yet.
   std::size_t size() const { return buffer_.size(); }
 
  private:
   std::string buffer_;
 };
 
-// One call on its connection.
+// The state of one RPC, which is one HTTP/2 stream of a Connection.
 struct Stream {
   explicit Stream(std::int32_t stream_id) : id(stream_id) {}
 
   const std::int32_t id;
   HeaderParser header_parser;
-  std::size_t header_bytes = 0;
+  std::size_t header_bytes = 0;  // Total size of the header names and values received.
 
   AcceptedCall handler;
   MessageDecoder decoder;
-  std::optional<std::string> queued_request;  // a request that is not begun yet
+  // The request message of a unary call that is waiting to start.
+  std::optional<std::string> queued_request;
 
-  std::string out;  // the message that the client is taking
-  std::size_t out_offset = 0;
-  bool is_active = false;
-  bool pull_pending = false;  // GrpcCall::pull is under way
-  bool headers_sent = false;  // the answer's header is out
-  bool is_paused = false;     // HTTP/2 asks for no more until it is told that there is some
-  std::optional<Status> final_status;
+  // The framed response message that is being sent, or empty if there is none.
+  std::string out;
+  std::size_t out_offset = 0;  // Bytes of `out` already passed to nghttp2.
+  bool is_active = false;  // A unary call that has started; counts toward Limits::active_calls_max.
+  bool pull_pending = false;           // Call::pull() has not delivered its output yet.
+  bool headers_sent = false;           // The response headers have been submitted to nghttp2.
+  bool is_paused = false;              // nghttp2 requests no data until the stream is resumed.
+  std::optional<Status> final_status;  // Set when the call has ended; sent after `out`.
 };
 
 }  // namespace graftd::grpc

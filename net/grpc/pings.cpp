@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-// gRPC's clients size their windows by what comes between a ping and its echo, and ping again with
-// the next message. Echoed at once, each small answer costs both sides another write, read and
-// wake-up. So a ping that comes right after an echo waits: until the pause is over, another one
-// comes, or so much was sent that windows matter.
+// Delayed PING acknowledgments. gRPC clients size their flow control windows by the data that
+// arrives between a PING and its acknowledgment, and send a new PING with the next message. If
+// every PING were acknowledged immediately, each small response would cost both sides an extra
+// write, read and wakeup. A PING that closely follows an acknowledgment therefore waits until
+// Limits::ping_ack_delay has passed, another PING arrives, or enough data has been sent for the
+// window size to matter.
 
 namespace graftd::grpc {
 
@@ -39,8 +41,8 @@ void Connection::ack_ping() {
 }
 
 void Connection::record_sent(std::size_t bytes) {
-  constexpr std::size_t ack_threshold_bytes =
-      32 << 10;  // half of the window that a client begins with
+  // Half of a client's initial flow control window.
+  constexpr std::size_t ack_threshold_bytes = 32 << 10;
   sent_since_ping_ack_ += bytes;
   if (sent_since_ping_ack_ >= ack_threshold_bytes) {
     ping_ack_due_ = {};

@@ -16,7 +16,8 @@ int hex_digit(char c) {
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : no_digit;
 }
 
-// A CR is where a line ends, and what follows it is checked.
+// Returns true for a control character other than tab and CR. A CR ends the line, and the state
+// machine checks that an LF follows.
 bool is_forbidden(char c) {
   return (static_cast<std::uint8_t>(c) < 0x20 && c != '\t' && c != '\r') || c == 0x7f;
 }
@@ -51,7 +52,7 @@ ChunkedDecoder::Status ChunkedDecoder::consume(char c) {
     case State::size_lf:
       return c == '\n' ? begin_data() : Status::malformed;
     case State::data:
-      break;  // read() takes it whole
+      break;  // decode() copies chunk data in bulk.
     case State::data_cr:
       return expect(c, '\r', State::data_lf);
     case State::data_lf:

@@ -30,6 +30,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
+// Resolves `endpoint` and connects to it within `timeout`. Returns the socket's descriptor.
 boost::system::result<int, ClientError> open_connection(const HostPort& endpoint,
                                                         Duration timeout) {
   const std::string prefix = fmt::format("cannot connect to {}: ", to_string(endpoint));
@@ -47,6 +48,7 @@ boost::system::result<int, ClientError> open_connection(const HostPort& endpoint
   return {boost::system::in_place_value, *socket};
 }
 
+// Converts the return value of send() or recv(). EINTR is reported as would_block.
 tls::IoResult to_io_result(ssize_t size) {
   if (size < 0) {
     return {.error = {errno == EINTR ? EAGAIN : errno, boost::system::system_category()}};
@@ -56,7 +58,7 @@ tls::IoResult to_io_result(ssize_t size) {
 
 }  // namespace
 
-// The bytes of an HttpConnection, in TLS or not. It blocks.
+// The connection of a Client: a TCP socket, with or without TLS, with blocking operations.
 class BlockingTransport {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
@@ -66,20 +68,24 @@ class BlockingTransport {
   BlockingTransport(const BlockingTransport&) = delete;
   BlockingTransport& operator=(const BlockingTransport&) = delete;
 
+  // Connects and, if `credentials` has certificates, performs the TLS handshake. Returns nullopt on
+  // success.
   std::optional<ClientError> open(const HostPort& endpoint,
                                   Duration timeout,
                                   const Credentials& credentials);
 
-  // An idle connection has nothing to read: if it has, the other side has closed it, or talks when
-  // it was not asked.
+  // Returns true if the idle connection is readable and therefore must not be reused: the server
+  // has either closed it or sent unsolicited data.
   bool is_stale() const;
 
-  // Nothing when all of it is with the kernel.
+  // Writes all of `text` to the socket. Returns nullopt on success.
   std::optional<ClientError> send_all(std::string_view text, Deadline deadline);
-  // At least a byte, or an error: eof, or would_block at the deadline.
+  // Waits for at least one byte. Reports eof if the server has closed the connection, and
+  // would_block at the deadline.
   tls::IoResult receive(std::span<char> buffer, Deadline deadline);
 
-  // After an error of that: the server has refused our certificate, and read no request.
+  // Returns an error if the server rejected the client certificate, and thus read no request. In
+  // TLS 1.3 this becomes known only when receive() fails.
   std::optional<ClientError> certificate_rejection() const;
 
  private:
@@ -147,7 +153,7 @@ bool BlockingTransport::is_stale() const {
 }
 
 std::optional<ClientError> BlockingTransport::send_all(std::string_view text, Deadline deadline) {
-  bool sent_some = tls_ != nullptr;  // it does not tell of a part
+  bool sent_some = tls_ != nullptr;  // A TLS write does not report partial progress.
   while (!text.empty()) {
     const tls::IoResult sent =
         tls_ ? tls_->write(socket_, {&text, 1})
@@ -222,6 +228,8 @@ std::string serialize_request(const Request& request,
   return fmt::format("{}\r\n{}", text, request.body);
 }
 
+// Returns true if the method, target or headers contain a byte that could inject a header or a
+// second request.
 bool has_line_break(const Request& request) {
   const auto contains_break = [](std::string_view text) {
     return text.find_first_of(std::string_view("\r\n\0", 3)) != std::string_view::npos;
@@ -375,7 +383,7 @@ boost::system::result<Response, ClientError> Client::call(const Request& request
                          .max_body_bytes = limits_.body_bytes_max,
                          .skip_body = request.method == "HEAD"});
   std::optional<ClientError> failure = transport_->send_all(text, deadline);
-  // A server that refuses a request early may have answered before it had all of it.
+  // Read even if sending failed: a server may reject a request before it has received all of it.
   std::optional<ClientError> read_failure =
       read_response(*transport_, parser, failure ? Clock::now() : deadline);
   if (read_failure) {

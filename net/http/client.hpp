@@ -21,33 +21,44 @@ namespace graftd::http {
 
 class BlockingTransport;
 
+// Describes why Client could not obtain a complete HTTP response.
 struct ClientError {
-  // False: the request surely did not reach the server. True: it may have been carried out.
+  // True if the server may have executed the request. False if it certainly did not, so that a
+  // retry is safe.
   bool maybe_handled = false;
-  std::string message;        // a sentence: what, and why
-  bool is_permanent = false;  // until somebody changes a certificate or a flag
+  std::string message;  // What failed and why, for display to the user.
+  // True if retrying cannot succeed until a certificate or a flag is changed.
+  bool is_permanent = false;
 };
 
-// Makes boost::system::result<T, HttpFailure>::value() throw std::runtime_error with the message.
+// Throws std::runtime_error with the message of `failure`. Boost calls this hook when value() is
+// used on a boost::system::result<T, ClientError> that holds an error.
 [[noreturn]] void throw_exception_from_error(const ClientError& failure,
                                              const boost::source_location& where);
 
+// The largest response header and body that a Client accepts. A larger response is an error.
 struct ClientLimits {
   std::size_t header_bytes_max = 16 << 10;
   std::size_t body_bytes_max = 64 << 20;
 };
 
+// The TLS configuration and the token with which a Client connects and authenticates.
 struct Credentials {
-  std::shared_ptr<tls::Certificates> certificates{};  // null: no TLS
-  std::string token{};            // for requests without a header "authorization"
-  bool allows_plaintext = false;  // a server that speaks no TLS is asked without
+  std::shared_ptr<tls::Certificates> certificates{};  // Null disables TLS.
+  // Sent as a bearer token unless the request has its own "authorization" header. May be empty.
+  std::string token{};
+  // If true, the client falls back to plaintext when the server does not support TLS.
+  bool allows_plaintext = false;
 };
 
-// One blocking keep-alive connection, for command line tools and background threads; not for the
-// loop thread. One thread at a time. It connects at the first call and again whenever the server
-// has closed in between, and never sends a request twice.
+// A blocking HTTP/1.1 client with one keep-alive connection, for command-line tools and background
+// threads. Do not use it on an event loop thread. The client connects on the first request, and
+// reconnects if the server has closed the connection in the meantime. It never resends a request.
+// Not thread-safe.
 class Client {
  public:
+  // Creates a client for `endpoint` without connecting yet. `connect_timeout` limits the name
+  // lookup and TCP connect together, and then the TLS handshake separately.
   Client(const HostPort& endpoint,
          Duration connect_timeout,
          ClientLimits limits = {},
@@ -56,33 +67,39 @@ class Client {
   Client(Client&& other) noexcept;
   Client& operator=(Client&& other) noexcept;
 
-  // Sends method, target, headers and body; Host and Content-Length are added. Any status is a
-  // value; a failure means that there is no whole answer. `timeout` is for sending and receiving,
-  // on top of the time to connect. Names are resolved at each connect, for as long as that takes.
+  // Sends the method, target, headers and body of `request` and waits for the response. Adds the
+  // Host and Content-Length headers. Returns the response whatever its status, or an error if no
+  // complete response arrived. `timeout` covers sending and receiving, but not connecting. The host
+  // name is resolved again for each new connection.
   boost::system::result<Response, ClientError> call(const Request& request, Duration timeout);
 
-  // Gets a part of the body, as soon as it is there; false: that is enough.
+  // Receives each part of a streamed response body as it arrives. Returns false to stop reading.
   using BodyCallback = std::function<bool(std::string_view part)>;
 
-  // The same for an answer that goes on and on: a success with its body handed to `take`, for as
-  // long as no pause is longer than `silence_max`. Any other answer is whole.
+  // Sends `request` and reads a response of unbounded length, such as a watch. The body of a 200
+  // response is passed to `on_body` until it ends or `on_body` returns false, and the returned
+  // response has an empty body. A response with any other status is returned with its whole body.
+  // Returns an error if the connection fails or no data arrives for `idle_timeout`. Always closes
+  // the connection afterward. ClientLimits::body_bytes_max does not apply.
   boost::system::result<Response, ClientError> stream(const Request& request,
                                                       Duration idle_timeout,
                                                       const BodyCallback& on_body);
 
+  // Closes the connection, if there is one. The next request reconnects.
   void close();
 
   const HostPort& endpoint() const { return endpoint_; }
 
  private:
-  // Connected, with nothing of an earlier answer; or why not.
+  // Validates `request` and makes sure that a connection without leftover input is open. Returns
+  // nullopt on success.
   std::optional<ClientError> prepare(const Request& request);
 
   HostPort endpoint_;
   Duration connect_timeout_;
   ClientLimits limits_;
   Credentials credentials_;
-  std::unique_ptr<BlockingTransport> transport_;  // null: not connected
+  std::unique_ptr<BlockingTransport> transport_;  // Null while not connected.
 };
 
 }  // namespace graftd::http

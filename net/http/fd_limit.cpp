@@ -8,9 +8,9 @@ namespace graftd::http {
 
 namespace {
 
-// For all that is no HTTP connection.
+// Descriptors set aside for everything other than HTTP connections.
 constexpr std::size_t reserved_fds = 256;
-// Of the connections, one of so many is kept for what goes first.
+// At most one in this many connection slots is reserved for priority requests.
 constexpr std::size_t slots_per_reserved = 8;
 
 }  // namespace

@@ -7,11 +7,13 @@
 
 namespace graftd::http {
 
-// Takes fewer connections where `files` would not suffice for them and for what else the process
-// opens: peers, the disk, its logs. Returns whether it had to.
+// Lowers the connection limits in `options` so that they fit into `fd_limit`, the process's limit
+// of open files, and leave descriptors for peer connections, storage and logs. Returns true if the
+// limits had to be lowered.
 bool fit_to_fd_limit(ServerOptions& options, std::size_t fd_limit);
 
-// Why there are so few, and what helps, where it had to.
+// Returns a log message that explains the lowered connection limit and how to raise it. Use it
+// after fit_to_fd_limit() has returned true for `options`.
 std::string fd_limit_warning(const ServerOptions& options, std::size_t fd_limit);
 
 }  // namespace graftd::http

@@ -27,8 +27,8 @@ using beast::http::field;
 
 std::string lower_case(beast::string_view text) { return to_lower({text.data(), text.size()}); }
 
-// Beast checks the grammar; what it finds goes straight into our values, and what the rules need
-// to know is counted on the way.
+// Builds a RequestHeader from the callbacks of Beast's parser, which checks the grammar. Also
+// records the facts that validate_request() needs.
 class HeaderParser final : public beast::http::basic_parser<true> {
  public:
   HeaderParser() {
@@ -64,7 +64,7 @@ class HeaderParser final : public beast::http::basic_parser<true> {
       transfer_encoding = lower_case(value);
     }
     if (name == field::content_length && header.request.header("content-length") != nullptr) {
-      return;  // Beast has checked that it says the same
+      return;  // Beast has verified that the duplicate has the same value.
     }
     const auto& added = header.request.headers.emplace_back(
         lower_case(name_text), std::string(value.data(), value.size()));
@@ -98,6 +98,7 @@ class HeaderParser final : public beast::http::basic_parser<true> {
   void on_finish_impl(beast::error_code& /*ec*/) override {}
 };
 
+// The error response for a request that fails a check, or nullopt if the request passes.
 using Rejection = std::optional<Response>;
 
 std::string format_byte_count(std::size_t bytes) { return fmt::format("{} bytes", bytes); }
@@ -120,8 +121,8 @@ Rejection check_method(const Request& request) {
                     fmt::format("unknown method \"{}\"; methods are uppercase", request.method));
 }
 
-// Sets path and query. An absolute target must name the Host: two opinions about whom a request is
-// for are how requests are smuggled past a proxy.
+// Validates the target and sets the path and query. The authority of an absolute-form target must
+// match the Host header, because a mismatch can smuggle a request past a proxy.
 Rejection parse_target(Request& request) {
   if (!is_printable_ascii(request.target) || request.target.find('#') != std::string::npos) {
     return bad_request("the request target contains a byte that must be percent-encoded");
@@ -146,7 +147,8 @@ Rejection parse_target(Request& request) {
   return std::nullopt;
 }
 
-// HTTP/1.0 has no Host; the checks of some balancers still use it.
+// Requires exactly one valid Host header. HTTP/1.0, which some load balancers use for health
+// checks, may omit it.
 Rejection check_host(const HeaderParser& parser) {
   if (parser.host_count == 0 && parser.header.http10) {
     return std::nullopt;
@@ -273,7 +275,7 @@ bool wants_websocket(const HeaderParser& parser) {
 
 char sanitize(char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == 0x7f ? ' ' : c; }
 
-// Room is made once: to append each of the small parts costs more than their bytes.
+// Resizes `out` once, because many small appends would cost more than copying the bytes.
 void append_headers(std::string& out, const Headers& headers) {
   constexpr std::string_view line_break = "\r\n";
   constexpr std::string_view colon = ": ";
@@ -350,10 +352,11 @@ void write_response_header(std::string& out,
   append_headers(out, response.headers);
   append_headers(out, common);
   if (response.header("Cache-Control") == nullptr) {
-    out += "\r\nCache-Control: no-store";  // else a cache may keep it (RFC 9111 §4.2.2)
+    out += "\r\nCache-Control: no-store";  // Prevents heuristic caching (RFC 9111 §4.2.2).
   }
   if (response.next_chunk) {
-    out += framing.http10 ? "" : "\r\nTransfer-Encoding: chunked";  // there, the end is the end
+    // In HTTP/1.0, closing the connection marks the end of the body.
+    out += framing.http10 ? "" : "\r\nTransfer-Encoding: chunked";
   } else if (response.status != 204 && response.status != 304) {
     out += "\r\nContent-Length: ";
     append_number(out, response.body.size());

@@ -9,32 +9,41 @@
 #include <string_view>
 #include <variant>
 
+// Parses and validates HTTP/1.x request headers and serializes response headers, for Server.
+
 namespace graftd::http {
 
-// What the header of a request says, once it has passed all rules.
+// The parsed and validated header section of a request.
 struct RequestHeader {
-  Request request;               // without its body
-  std::uint64_t body_bytes = 0;  // 0 when it comes in chunks
+  Request request;               // The body is still empty.
+  std::uint64_t body_bytes = 0;  // Content-Length, or 0 if absent (as in a chunked request).
+  // The body size limit for the request's path. Left at 0 if no body is announced or expected.
   std::size_t body_bytes_max = 0;
   bool chunked = false;
   bool keep_alive = true;
-  bool http10 = false;
-  bool expects_continue = false;
-  bool wants_websocket = false;
+  bool http10 = false;            // True for HTTP/1.0, false for HTTP/1.1.
+  bool expects_continue = false;  // The client waits for "100 Continue" before the body.
+  bool wants_websocket = false;   // The request is a GET with "Upgrade: websocket".
 };
 
-// Looks for the end of a header in bytes that arrive piece by piece; each byte is looked at once.
+// Finds the blank line that ends a request header in input that arrives incrementally. Each byte is
+// scanned only once.
 class HeaderScanner {
  public:
+  // The result of scan(). `malformed` means that the input does not begin like a method, or that a
+  // line ends in LF without CR.
   enum class Status : std::uint8_t { incomplete, complete, malformed };
 
-  // `bytes` is what was there at the last call with more behind it.
+  // Continues the search for the end of the header. `bytes` must be the whole input so far: the
+  // bytes of the previous call followed by any new ones.
   Status scan(std::string_view bytes);
 
-  // The length of the header with its blank line, when it is complete.
+  // Returns the length of the header including its blank line. Valid once scan() has returned
+  // `complete`.
   std::size_t size() const { return scanned_; }
 
-  // There is a whole request line, so what is too long is the rest.
+  // Returns true if the request line is complete. This distinguishes an oversized header (431) from
+  // an oversized request line (414).
   bool has_request_line() const { return lines_ > 0; }
 
   void reset() { *this = {}; }
@@ -45,19 +54,23 @@ class HeaderScanner {
   std::size_t lines_ = 0;
 };
 
-// Applies the rules of HTTP that Beast leaves open, and those of the options, to a whole header.
-// The answer of a refusal ends the connection: nobody knows where the next request would begin.
+// Parses the complete request header in `bytes`, and validates it against the HTTP rules that Beast
+// does not enforce and against the limits and origin check in `options`. Returns the header, or the
+// error response to send. After an error the caller must close the connection, because the start of
+// the next request is unknown.
 std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,
                                                            const ServerOptions& options);
 
+// The connection properties that determine a response's Connection and Transfer-Encoding headers.
 struct ResponseFraming {
-  bool close = false;
-  bool http10 = false;
+  bool close = false;   // The server closes the connection after this response.
+  bool http10 = false;  // The request was HTTP/1.0, which has no chunked encoding.
 };
 
-// Replaces `out` with status line and headers. Control characters in a value become spaces: none,
-// wherever it comes from, can begin another header. Names are our own. `common` are those of every
-// answer.
+// Replaces the contents of `out` with the status line and headers of `response`, including the
+// final blank line. Adds the `common` headers, the framing headers, and "Cache-Control: no-store"
+// unless the response sets Cache-Control. Control characters in header values become spaces, which
+// prevents header injection. Header names are not checked and must be trusted.
 void write_response_header(std::string& out,
                            const Response& response,
                            const Headers& common,

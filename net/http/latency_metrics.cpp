@@ -22,7 +22,8 @@ std::vector<net::Histogram::Snapshot> LatencyMetrics::snapshot() const {
   return snapshots;
 }
 
-// What was ready together stands in the loop's queue already, and this behind it.
+// The handlers of this iteration are already in the loop's queue, so the posted reset runs after
+// all of them.
 std::chrono::steady_clock::time_point LoopClock::iteration_start() {
   if (!std::exchange(*in_iteration_, true)) {
     iteration_start_ = std::chrono::steady_clock::now();

@@ -14,34 +14,44 @@ class io_context;
 
 namespace graftd::http {
 
-// How many answers a server gave, and how long each took from the first byte of the request to the
-// last of the answer: by route, as HttpResponse has it, and by the first digit of the status. One
-// thread adds, any may read.
+// Latency histograms of one server's responses, one for each route (Response::route) and status
+// class. Latency runs from the first byte of the request to the last byte of the response; for a
+// streamed response, to the end of its first write. Only one thread may call observe(); any thread
+// may take a snapshot.
 class LatencyMetrics {
  public:
-  static constexpr std::size_t status_classes = 6;  // 0: what is no status
+  // Number of status classes per route. Classes 1 to 5 are the statuses 1xx to 5xx, and class 0
+  // collects invalid statuses.
+  static constexpr std::size_t status_classes = 6;
 
-  // Where a reading has them. 2: of the statuses 200 to 299.
+  // Returns the index in snapshot() of the histogram for `route` and `status_class`, which is the
+  // first digit of the status (2 for 200 to 299).
   static constexpr std::size_t index_of(std::size_t route, std::size_t status_class) {
     return route * status_classes + status_class;
   }
 
+  // Creates empty histograms for the route numbers 0 through `routes`.
   explicit LatencyMetrics(std::size_t routes) : histograms_(index_of(routes + 1, 0)) {}
 
-  // A route that there is not counts as 0.
+  // Records one response with HTTP status `status` that took `elapsed`. An out-of-range `route` is
+  // counted as route 0.
   void observe(std::size_t route, unsigned status, Duration elapsed);
+  // Returns a copy of every histogram, in the order given by index_of().
   std::vector<net::Histogram::Snapshot> snapshot() const;
 
  private:
   std::vector<net::Histogram> histograms_;
 };
 
-// All that a turn of the loop finds in its sockets has waited since the turn began, also what it
-// comes to last.
+// Provides one timestamp per event loop iteration. All input that an iteration handles was already
+// waiting when the iteration began, so measuring from this timestamp includes the time that a
+// request spent behind the others. Use it only on the loop's thread.
 class LoopClock {
  public:
   explicit LoopClock(boost::asio::io_context& loop) : loop_(loop) {}
 
+  // Returns the approximate start of the current loop iteration: the time of the first call to this
+  // function during the iteration.
   std::chrono::steady_clock::time_point iteration_start();
 
  private:

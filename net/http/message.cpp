@@ -180,10 +180,10 @@ Response busy_error(std::string_view message) {
 Response json_response(unsigned status, std::string body) {
   Response response;
   response.status = status;
-  response.headers.reserve(4);  // whoever answers for a replica adds where that stands
+  response.headers.reserve(4);  // The node's API adds headers with the replica's state.
   response.headers.emplace_back("Content-Type", "application/json");
   response.body = std::move(body);
-  response.body += '\n';  // so that the prompt of a shell comes below it
+  response.body += '\n';  // Keeps the shell prompt on its own line after curl.
   return response;
 }
 

@@ -12,94 +12,115 @@
 #include <utility>
 #include <vector>
 
+// The HTTP request and response types that servers and clients share, with helpers for URL encoding
+// and JSON error responses.
+
 namespace graftd::http {
 
-// In the order in which they came. The server gives names in lower case, without duplicates of
-// Host or Content-Length.
+// Header fields as (name, value) pairs, in wire order. In a request received by Server, names are
+// lowercase, and Host and Content-Length occur at most once.
 using Headers = std::vector<std::pair<std::string, std::string>>;
 
-// Nothing here is percent-decoded: `/key/a%2Fb` is a key with a slash in it, `/key/a/b` a path.
+// An HTTP request, as received by Server or to be sent by Client. No field is percent-decoded, so
+// that a handler can distinguish the slash inside the segment of `/key/a%2Fb` from the separator in
+// `/key/a/b`.
 struct Request {
-  std::string method;  // upper case
-  std::string target;  // as it came: path, '?', query
+  std::string method;  // Uppercase.
+  std::string target;  // The path, followed by '?' and the query if there is one.
   std::string path;
-  std::string query;  // without the '?'
+  std::string query;  // Without the '?'.
   Headers headers;
   std::string body;
-  std::string remote;  // "ip:port" of the client, for events and diagnostics
-  std::chrono::steady_clock::time_point started_at{};  // when its first byte was there
-  std::shared_ptr<const net::PeerIdentity>
-      peer_identity{};  // null: the client showed no certificate
+  std::string remote;  // The client's "ip:port", for events and diagnostics.
+  std::chrono::steady_clock::time_point started_at{};  // When the first byte arrived.
+  // The identity in the verified TLS client certificate, or null if the client presented none.
+  std::shared_ptr<const net::PeerIdentity> peer_identity{};
 
-  // The first of that name, which must be given in lower case; null when there is none.
+  // Returns the value of the first header called `name`, or null if there is none. `name` must be
+  // lowercase.
   const std::string* header(std::string_view name) const;
-  // Percent-decoded, '+' is a space; the first of that name. Empty for `?name` and `?name=`.
+  // Returns the percent-decoded value of the first query parameter called `name`, with '+' decoded
+  // as a space. Returns an empty string for `?name` and `?name=`, and nullopt if the parameter is
+  // absent or the query is malformed.
   std::optional<std::string> query_value(std::string_view name) const;
 };
 
-// Of a body that has no known end.
+// One part of a streamed response body, whose total length is not known in advance.
 struct Chunk {
   std::string bytes;
-  bool last = false;
+  bool last = false;  // True if this part ends the body.
 };
 
-// Where the next piece of a body goes, once. Dropped without a call, it ends the connection before
-// the body has ended, so that the client knows.
+// Sends the next chunk of a streamed response. Call it at most once, on the server's thread. If all
+// copies are destroyed without a call, the server closes the connection without terminating the
+// body, so that the client can detect the truncation.
 using ChunkWriter = std::function<void(Chunk)>;
 
-// The server adds Content-Length and Connection.
+// An HTTP response, as produced by a Server's handler or received by Client. Handlers must not set
+// Content-Length, Transfer-Encoding or Connection; the server adds them.
 struct Response {
   unsigned status = 200;
   Headers headers;
   std::string body;
-  // What was asked for, in the handler's own numbering from 1, for net/http/latency_metrics.hpp; 0:
-  // none.
+  // The route under which LatencyMetrics records this response. The handler numbers its routes from
+  // 1 to ServerOptions::routes; 0 means no route.
   std::size_t route = 0;
-  // Empty: the body is whole. Else it goes on in pieces: this is called whenever the client has
-  // taken what there was, so that a slow one has nothing piling up. The connection ends with it.
+  // If set, the response is streamed and `body` is only its first part. The server calls this
+  // function for the next chunk whenever the previous one has been written to the socket, so no
+  // data accumulates for a slow client. The connection is closed after the last chunk.
   std::function<void(ChunkWriter)> next_chunk{};
-  // Not the answer yet, since that may take any time: this is called with where it goes, and
-  // dropped when the client leaves, as one does who closes its side. The connection ends with the
-  // answer.
+  // If set, this object is only a placeholder for a response that may take arbitrarily long, and
+  // its other fields are ignored. The server calls this function with a callback for the real
+  // response. If the client disconnects or half-closes first, the server destroys the function,
+  // which lets the handler cancel its work. The connection is closed after the response.
   std::function<void(const std::function<void(Response)>&)> deferred{};
 
-  // Case does not matter; null when there is none.
+  // Returns the value of the first header called `name`, ignoring case, or null if there is none.
   const std::string* header(std::string_view name) const;
 };
 
-// Nothing when a '%' is not followed by two hex digits.
+// Decodes the %XX escapes in `text`, and also '+' as a space if `plus_is_space`. Returns nullopt if
+// a '%' is not followed by two hex digits.
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space = false);
-// Everything but letters, digits and "-._~" becomes %XX.
+// Returns `text` with every byte except ASCII letters, digits and "-._~" encoded as %XX.
 std::string percent_encode(std::string_view text);
 
-// The pairs of a query, percent-decoded, in order; nothing when one cannot be decoded.
+// Splits a query string (without the '?') into percent-decoded (name, value) pairs, in order, with
+// '+' decoded as a space. Returns nullopt if an escape is malformed.
 std::optional<Headers> split_query(std::string_view query);
 
 bool equal_ignoring_case(std::string_view a, std::string_view b);
 
-// "Not Found" for 404; "Unknown" for a number that nobody assigned.
+// Returns the reason phrase of an HTTP status, such as "Not Found" for 404, or "Unknown" for a
+// status that is not in graftd's table.
 std::string_view reason_phrase(unsigned status);
 
+// The optional fields of the error object that json_error() builds.
 struct JsonErrorExtras {
+  // The name of the Raft leader. Omitted from the JSON if nullopt.
   std::optional<std::string> leader;
-  bool retryable = false;
+  bool retryable = false;  // True if the client may send the same request again.
 };
 
-// {"error":{"code":"busy","message":"...","leader":"node1","retryable":true}}
+// Returns an error response with HTTP status `status` and a JSON body of this form:
+//   {"error":{"code":"busy","message":"...","leader":"node1","retryable":true}}
 Response json_error(unsigned status,
                     std::string_view code,
                     std::string_view message,
                     const JsonErrorExtras& extras = {});
 
-// To OPTIONS, which balancers send to see whether a server lives.
+// Returns the 204 response to an OPTIONS request, which load balancers use as a health check.
+// `allowed` is the value of the Allow header, such as "GET, HEAD".
 Response options_response(std::string allowed);
 
-// 400 with the code of the same name.
+// Returns a 400 JSON error response with the code "bad_request".
 Response bad_request(std::string_view message);
 
-// 429: nothing was done, and the same may be sent again in a second.
+// Returns a retryable 429 JSON error response with the code "busy" and "Retry-After: 1". Use it
+// only if the request was not executed.
 Response busy_error(std::string_view message);
 
-Response json_response(unsigned status, std::string body);  // ends it with a newline
+// Returns an application/json response whose body is the JSON text `body` followed by a newline.
+Response json_response(unsigned status, std::string body);
 
 }  // namespace graftd::http

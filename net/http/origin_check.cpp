@@ -21,7 +21,7 @@ bool is_allowed_host(std::string_view name, const std::vector<std::string>& host
   });
 }
 
-// "a:80" of "http://a:80"; empty for "null", which pages without a site say.
+// Returns "a:80" for "http://a:80", and an empty string for the opaque origin "null".
 std::string_view origin_host(std::string_view origin) {
   const std::size_t scheme_end = origin.find("://");
   return scheme_end == std::string_view::npos ? std::string_view{} : origin.substr(scheme_end + 3);
@@ -31,14 +31,15 @@ bool has_value(const std::string* header, std::string_view value) {
   return header != nullptr && *header == value;
 }
 
-// Whoever follows a link of another site gets to see what is here; that site does not.
+// Returns true for a top-level navigation, such as following a link. It is safe across sites,
+// because only the user sees the response and the linking site does not.
 bool is_navigation(const Request& request) {
   return request.method == "GET" && has_value(request.header("sec-fetch-mode"), "navigate") &&
          has_value(request.header("sec-fetch-dest"), "document");
 }
 
-// Only servers on this machine or with TLS are told Sec-Fetch-Site. The others are told the Origin
-// by pages that write, connect, or want to read what another site answers.
+// Browsers send Sec-Fetch-Site only to loopback and TLS servers. To other servers they send Origin
+// if a page writes, opens a WebSocket, or wants to read a cross-origin response.
 bool is_cross_origin(const Request& request, const std::vector<std::string>& hosts) {
   const std::string* origin = request.header("origin");
   if (origin != nullptr && is_allowed_host(strip_port(origin_host(*origin)), hosts)) {
@@ -52,9 +53,9 @@ bool is_cross_origin(const Request& request, const std::vector<std::string>& hos
          (host == nullptr || !equal_ignoring_case(origin_host(*origin), *host));
 }
 
-// A page that reads from its own site over plain HTTP sends neither of the two, but its browser
-// always sends Accept-Language, which a page can change and not remove. Node.js does as well, and
-// tells a Sec-Fetch-Mode without a site, as no browser does.
+// A same-origin GET over plain HTTP has neither Origin nor Sec-Fetch-Site, but browsers always send
+// Accept-Language, which a page can change but not remove. Node.js also sends Accept-Language; it
+// is recognized by a Sec-Fetch-Mode without Sec-Fetch-Site, which no browser sends.
 bool is_from_browser(const Request& request) {
   return request.header("origin") != nullptr || request.header("sec-fetch-site") != nullptr ||
          (request.header("accept-language") != nullptr &&
@@ -98,7 +99,8 @@ std::optional<Response> check_origin(const Request& request, const OriginCheckOp
   }
   const std::string* host = request.header("host");
   if (host == nullptr) {
-    return std::nullopt;  // no browser, so no name that a site could have made lead here
+    // Browsers always send Host, so this cannot be DNS rebinding.
+    return std::nullopt;
   }
   const std::string_view name = strip_port(*host);
   const bool is_ui_path =

@@ -9,34 +9,42 @@
 
 namespace graftd::http {
 
-// Who may ask a server. A browser lets the page of any site send requests to this machine and into
-// its network, so it is answered only when the page is the server's own. Other programs may ask
-// from anywhere, under any name.
+// Configures check_origin(), which protects a server from cross-site request forgery (CSRF) and DNS
+// rebinding.
 //
-// A site can also make its own name lead here (DNS rebinding); then its pages are the server's own
-// for the browser. Such a name has a dot. So browsers find a server by its address, as "localhost",
-// by a name without a dot, as containers have, and by the names that it was told.
+// A browser lets any website send requests to the local machine and its network, so a browser
+// request is accepted only if it comes from one of the server's own pages. Other clients may
+// connect from anywhere and use any host name.
+//
+// With DNS rebinding, a website points its own name at this server, so that the browser treats its
+// requests as same-origin. Such a name contains a dot. Browsers must therefore address the server
+// by IP address, by a name without a dot ("localhost" or a container name), or by a name in
+// `hosts`.
 
 struct OriginCheckOptions {
-  // What the flag -host names: names with a dot that are the server's own. Their pages may ask
-  // whatever the port, also when a proxy has changed the Host.
+  // The server's own host names, from the -host flag. Pages served from these hosts may send
+  // requests regardless of the port, even if a proxy has rewritten the Host header.
   std::vector<std::string> hosts;
-  // Paths that begin so are for pages: there the Host counts whoever asks. Empty: none.
+  // Paths with this prefix serve the web UI. For them the Host header is checked for every client,
+  // not only for recognized browsers. Empty if there are no such paths.
   std::string ui_path_prefix;
 };
 
-// Whether a header, in lower case, is one of those by which a browser is known. A request that has
-// none of them may be answered, except at paths for pages.
+// Returns true if the lowercase header name `header` indicates a browser: Origin, Accept-Language
+// or Sec-Fetch-*. A request without such headers passes check_origin(), unless its path is under
+// OriginCheckOptions::ui_path_prefix.
 bool is_browser_header(std::string_view header);
 
-// Nothing when the request may be answered; else 403 for another site's page, and 421 for a name
-// that is not the server's own. The request has a path, and at most one Host, which is valid.
+// Checks `request` for CSRF and DNS rebinding. Returns nullopt if the request is allowed, a 403
+// response if it comes from another site's page, or a 421 response if its Host is not one of the
+// server's names. Requires: the path is set, and the Host header is valid or absent.
 std::optional<Response> check_origin(const Request& request, const OriginCheckOptions& options);
-// Of such a refusal, without a word that the request brought. Nothing for any other of a head.
+// Returns the audit log reason for a rejection by check_origin(), or nullopt for any other error
+// response of parse_request_header(). The reason contains no text supplied by the client.
 std::optional<std::string> origin_rejection_reason(const Response& rejection);
 
-// Whether `host`, with or without a port, is this machine whatever a network says: an address of
-// its own, "localhost", or one of `hosts`.
+// Returns true if `host`, with or without a port, is a loopback address, "localhost", or one of the
+// configured names in `hosts`. Performs no DNS lookup.
 bool is_local_host(std::string_view host, const std::vector<std::string>& hosts);
 
 }  // namespace graftd::http

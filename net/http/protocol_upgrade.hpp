@@ -7,28 +7,37 @@
 #include <memory>
 #include <string>
 
+// The interface through which Server hands a connection to another protocol (HTTP/2 for gRPC).
+
 namespace graftd::http {
 
-// A connection of an HttpServer that goes on in another protocol, known by its first line.
+// An accepted connection whose ownership passes from Server to an HTTP/2 implementation, because
+// the client sent the HTTP/2 connection preface.
 struct ConnectionHandoff {
   Socket socket;
-  std::string received;        // has been read already, from its first byte on
-  std::string remote;          // "ip:port"
-  std::shared_ptr<void> slot;  // among the connections of the server, for as long as it is held
-  std::shared_ptr<const net::PeerIdentity>
-      peer_identity{};  // null: the client showed no certificate
+  // The bytes that Server has already read, beginning with the preface.
+  std::string received;
+  std::string remote;  // The client's "ip:port".
+  // The connection counts toward ServerOptions::connections_max until this is released.
+  std::shared_ptr<void> slot;
+  // The identity in the verified TLS client certificate, or null if the client presented none.
+  std::shared_ptr<const net::PeerIdentity> peer_identity{};
 };
 
-// Whoever has it, as the server sees it. It lives for as long as it has something to do.
+// The interface through which Server shuts down a connection that it has handed off to HTTP/2.
+// Server holds only a weak reference, so the object must keep itself alive through its pending I/O
+// operations. Called only on the server's thread.
 class UpgradedConnection {
  public:
   virtual ~UpgradedConnection() = default;
-  // Takes no more requests, and ends when those under way are answered.
+  // Stops accepting new requests, and closes the connection once those in flight are answered.
   virtual void drain() = 0;
-  // At once.
+  // Closes the connection immediately, abandoning the requests in flight.
   virtual void close() = 0;
 };
 
+// Takes over a connection on which the client began HTTP/2, and returns the object that serves it.
+// Called on the server's thread.
 using UpgradeHandler = std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)>;
 
 }  // namespace graftd::http

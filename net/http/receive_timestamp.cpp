@@ -13,7 +13,8 @@
 namespace graftd::http {
 namespace {
 
-// The clock of the kernel's notes is the one that may be set. Then they say nothing.
+// Returns the time since a kernel timestamp. These timestamps use the wall clock, which can jump,
+// so a negative or implausibly large age is reported as 0.
 std::chrono::nanoseconds age_of(const timespec& timestamp) {
   constexpr std::chrono::nanoseconds age_max = std::chrono::seconds(10);
   const std::chrono::nanoseconds age =

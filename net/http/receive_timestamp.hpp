@@ -10,16 +10,20 @@
 
 namespace graftd::http {
 
-// What a socket had, and for how long it had waited there. Without that, a busy loop or machine
-// would see short times only, and its clients long ones.
+// The result of a socket read, with the time that the data waited in the kernel's receive buffer.
+// Without that delay, an overloaded server would measure low latencies while its clients see high
+// ones.
 struct TimestampedRead {
-  boost::system::error_code error;  // would_block: nothing
-  std::size_t size = 0;
-  std::chrono::nanoseconds queue_delay{};  // 0 where the kernel does not say
+  boost::system::error_code error;         // would_block if no data is available; eof if closed.
+  std::size_t size = 0;                    // Number of bytes read.
+  std::chrono::nanoseconds queue_delay{};  // 0 if there is no usable kernel timestamp.
 };
 
-// Asks the kernel to note when something comes in (socket(7), SO_TIMESTAMPNS).
+// Makes the kernel timestamp the data that arrives on `socket` (SO_TIMESTAMPNS in socket(7)).
+// Ignores failure.
 void enable_receive_timestamps(Socket::TcpSocket& socket);
+// Reads available bytes from `socket` into `target` without blocking, and reports how long they
+// waited in the kernel. The delay is 0 unless enable_receive_timestamps() was called on the socket.
 TimestampedRead receive_with_timestamp(Socket::TcpSocket& socket,
                                        boost::asio::mutable_buffer target);
 

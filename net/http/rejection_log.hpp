@@ -10,20 +10,24 @@
 
 namespace graftd::http {
 
-// Says that clients are refused: at once, and then not more than once in a while with the number
-// since. Thousands may be refused in a second, and a log that is full of it hides all else. Any
-// thread may call it.
+// Counts the clients that a server rejects for lack of capacity, and logs them with a rate limit,
+// since thousands of rejections per second would flood the log. The first rejection is logged
+// immediately. After that, at most one per log_interval is logged, with the number of suppressed
+// messages. Thread-safe.
 class RejectionLog {
  public:
   using Clock = std::chrono::steady_clock;
+  // Writes one message to the process's log.
   using Logger = std::function<void(const std::string& message)>;
 
+  // Minimum time between two logged rejections.
   static constexpr Duration log_interval = std::chrono::minutes(1);
 
-  // `why` is a sentence without its end.
+  // Counts one rejection and passes a message to `logger`, unless `logger` is empty or a message
+  // was logged within log_interval. `reason` is a clause without final punctuation.
   void add(const std::string& reason, const Logger& logger, Clock::time_point now = Clock::now());
 
-  // Since the start.
+  // Returns the total number of rejections, whether logged or suppressed.
   std::uint64_t count() const;
 
  private:

@@ -10,7 +10,7 @@
 
 namespace graftd::http {
 
-// Builds an HttpResponse from the callbacks of Beast's parser.
+// Builds a Response from the callbacks of Beast's parser.
 class ResponseParser::BeastParser : public boost::beast::http::basic_parser<false> {
  public:
   explicit BeastParser(const Options& options) : options_(options) {

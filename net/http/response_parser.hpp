@@ -18,6 +18,7 @@ namespace graftd::http {
 // I/O, so blocking and asynchronous clients can both use it. Not thread-safe.
 class ResponseParser {
  public:
+  // The size limits and the body handling for one response.
   struct Options {
     std::size_t max_header_bytes = 16 << 10;
     std::optional<std::uint64_t> max_body_bytes{};  // No limit if empty.

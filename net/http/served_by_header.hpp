@@ -6,11 +6,14 @@
 
 namespace graftd::http {
 
-// The header that every answer of a node has, whatever it says; its value is the node's id. Whoever
-// asks a node believes no answer without it: a proxy gave it, or a server that is no node. Nor one
-// with a coding, which no node uses: a proxy that nobody asked has packed it.
+// The name of the header that a graftd node adds to every HTTP response, including errors. Its
+// value is the node's ID. Clients use it to recognize responses that come from a proxy or an
+// unrelated server.
 constexpr std::string_view served_by_header = "X-Graftd-Served-By";
 
+// Returns true if `response` came unaltered from a graftd node: it has the X-Graftd-Served-By
+// header and no Content-Encoding. Nodes never compress responses, so an encoding means that a proxy
+// has rewritten the body.
 inline bool is_from_node(const Response& response) {
   return response.header(served_by_header) != nullptr &&
          response.header("Content-Encoding") == nullptr;

@@ -21,7 +21,7 @@ namespace {
 
 using boost::asio::ip::tcp;
 
-// A deadline is noticed at most this late.
+// Returns the interval between deadline checks, which bounds how late a timeout fires.
 SteadyClock::duration choose_sweep_interval(const ServerOptions& options) {
   const Duration shortest = std::min({options.header_timeout,
                                       options.request_timeout,
@@ -66,13 +66,14 @@ tcp::endpoint resolve_listen_address(boost::asio::io_context& loop,
   return found.begin()->endpoint();
 }
 
-// A copy, since who is told to end leaves the set.
+// Copies `set` for iteration, because closing a connection removes it from the set.
 template <class Set>
 std::vector<typename Set::value_type> to_vector(const Set& set) {
   return {set.begin(), set.end()};
 }
 
-// Best effort, since nobody waits for this connection: what the kernel takes at once.
+// Sends a 429 with a single non-blocking write. This is best effort: the caller closes the socket
+// right away.
 void reject_connection(Socket::TcpSocket& socket, const Headers& common) {
   const Response response = busy_error("too many connections; try again later");
   std::string text;
@@ -106,8 +107,8 @@ void Server::State::listen(const std::string& host, std::uint16_t port) {
   boost::system::error_code ec;
   acceptor.open(endpoint.protocol(), ec);
   if (!ec) {
-    // On Linux this lets a restarted server have its port while old connections are still ending,
-    // but not a port on which somebody listens.
+    // On Linux, SO_REUSEADDR lets a restarted server bind while old connections are in TIME_WAIT.
+    // Binding still fails if another process listens on the port.
     acceptor.set_option(tcp::acceptor::reuse_address(true), ec);
   }
   if (!ec && endpoint.address().is_v6() && endpoint.address().is_unspecified()) {
@@ -188,7 +189,7 @@ void Server::State::start_session(Socket::TcpSocket socket) {
     load->rejections.add(
         fmt::format("{} connections are open, which is the limit", options.connections_max),
         options.logger);
-    // To say it in TLS would cost what a full server has not.
+    // With TLS, close without a response: an overloaded server cannot afford the handshake.
     return options.certificates ? void() : reject_connection(socket, options.response_headers);
   }
   const auto session = std::make_shared<Session>(
@@ -241,7 +242,7 @@ bool Server::State::acquire_reserved_slot() {
                                   reserved_sessions.end(),
                                   [](const auto& session) { return session->has_no_request(); });
   if (found == reserved_sessions.end()) {
-    return reserved_sessions.empty();  // servers on other threads have them all
+    return reserved_sessions.empty();  // If so, other threads' servers hold all reserved slots.
   }
   const std::shared_ptr<Session> oldest = *found;
   oldest->close();

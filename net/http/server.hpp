@@ -14,6 +14,38 @@
 #include <optional>
 #include <string>
 
+// The HTTP layer: an HTTP/1.1 server for the node's client API and for vizor, and clients for the
+// command-line tools and background threads. It knows nothing about Raft or keys, and routing is
+// left to the handler.
+//
+// The server is exposed to untrusted clients, so it is strict and bounded:
+//  * It rejects every request that a proxy might frame differently (request smuggling). Boost.Beast
+//    checks the grammar, and header_parser.hpp and chunked_decoder.hpp add the remaining rules.
+//  * It rejects browser requests from other sites (origin_check.hpp).
+//  * Connections, requests in flight and buffered bytes have limits, and reads and writes have
+//    timeouts (ServerOptions). Under overload clients receive 429, while reserved capacity keeps
+//    health checks and administration working.
+//
+// A Server runs on one Asio event loop and needs no locks. Each connection is a Session, which
+// handles one request at a time: it reads the header and the whole body, calls the Handler, and
+// writes the Response. A response may be complete, streamed in chunks with backpressure, or
+// deferred for a long poll. One periodic sweep checks the deadlines of all sessions, so there is no
+// timer per connection. A connection can leave its Session to become a WebSocket, or an HTTP/2
+// connection for net/grpc.
+//
+// Main files:
+//   message.hpp           Request, Response and the JSON error format
+//   server.hpp            Server and its options
+//   threads.hpp           ServerPool: several servers and threads on one port, with shared limits
+//   session.hpp           the per-connection state machine (internal, like server_state.hpp)
+//   websocket.hpp         server-side WebSockets
+//   protocol_upgrade.hpp  the handoff to HTTP/2
+//   client.hpp            a blocking client, with optional TLS
+//   unix_get.hpp          an asynchronous GET over a Unix socket, for the Docker API
+//
+// Not supported: compression, streamed request bodies, and concurrent execution of pipelined
+// requests.
+
 namespace graftd::tls {
 class Certificates;
 }
@@ -28,160 +60,197 @@ class WebSocket;
 class UpgradedConnection;
 struct ConnectionHandoff;
 
+// The limits for each WebSocket connection of a Server.
 struct WebSocketOptions {
-  // A longer message ends the connection (code 1009).
+  // Maximum size of an incoming message. A larger one closes the connection with code 1009.
   std::size_t message_bytes_max = 64 << 10;
-  // What send_text may pile up behind a slow reader; at the limit it refuses.
+  // Maximum number of bytes queued for a slow reader. Beyond it, WebSocket::send_text() fails.
   std::size_t buffered_bytes_max = 4 << 20;
-  // A ping goes out after half of this without a byte from the other side; at the end of it the
-  // connection is closed. A reader that has stopped reading is found out the same way.
+  // The connection is closed if nothing is received for this long. The server sends a ping after
+  // half of this time, so the timeout also detects a client that has stopped reading.
   Duration idle_timeout = std::chrono::seconds(30);
 };
 
+// Describes, for the audit log, a client that failed the TLS handshake or the origin check.
 struct RejectedClient {
-  std::string remote;
-  std::string subject;  // "a connection", "a request"
-  std::string reason;   // a part of a sentence, in which "it" is the other end
+  std::string remote;   // The client's "ip:port".
+  std::string subject;  // What was rejected: "a connection" or "a request".
+  std::string reason;   // A clause for a log message, in which "it" refers to the client.
 };
 
+// The limits, timeouts, TLS settings and hooks of a Server.
 struct ServerOptions {
-  // Request line and headers with the blank line: 431 beyond. Bounds the read buffer as well.
+  // Maximum size of the request line and headers, including the blank line; larger requests receive
+  // 431. This is also the size limit of a connection's read buffer.
   std::size_t header_bytes_max = 8 << 10;
-  // 414 beyond.
+  // Maximum length of the request target (path and query); longer ones receive 414.
   std::size_t target_bytes_max = 4 << 10;
-  // 431 beyond.
+  // Maximum number of header fields; requests with more receive 431.
   std::size_t headers_max = 100;
-  // 413 beyond, as soon as a length or a chunk announces it.
+  // Maximum size of a request body. The server responds with 413 as soon as Content-Length or a
+  // chunk size exceeds it.
   std::size_t body_bytes_max = 8 << 20;
-  // What a client that was refused may still send: many read the answer only when they have sent
-  // all. It is thrown away, for at most as long as a request may take; beyond, the connection ends.
+  // Maximum amount of input that the server reads and discards after rejecting a request, since
+  // many clients read the response only after sending the whole body. Beyond this amount, or after
+  // request_timeout, the connection is closed.
   std::size_t discard_bytes_max = 64 << 20;
-  // Another limit for some paths; nothing: the limit above. 0: the path takes no body, and POST and
-  // PUT to it need no Content-Length.
+  // Optional. Returns the body size limit for `path`, or nullopt to use body_bytes_max. A limit of
+  // 0 means that the path accepts no body, and POST and PUT to it need no Content-Length.
   std::function<std::optional<std::size_t>(const std::string& path)> body_limit_for_path;
-  // WebSockets count. The next one takes the place of the one that has asked nothing for longest,
-  // if that is a while; else it is told 429 and closed.
+  // Maximum number of open connections, including WebSocket and HTTP/2 connections. At the limit, a
+  // new connection evicts the longest-idle one or uses a reserved slot. If neither is possible, it
+  // receives 429 (except with TLS) and is closed.
   std::size_t connections_max = 16'384;
+  // How long a connection must have been idle before it can be evicted for a new one.
   Duration idle_eviction_after = std::chrono::seconds(1);
-  // From the end of the header until the answer is written: 429 beyond.
+  // Maximum number of requests in flight; further requests receive 429. A request is in flight from
+  // the end of its header until its response is written.
   std::size_t in_flight_requests_max = 4096;
-  // Bodies received and answers not written yet, over all connections: 429 beyond.
+  // Maximum total size of the request and response bodies in flight, over all connections. Beyond
+  // it, requests receive 429.
   std::size_t in_flight_bytes_max = 256 << 20;
-  // Of answers that clients do not take, over all connections. Beyond it, who has taken nothing for
-  // longest is cut off.
+  // Maximum total size of the responses that wait for slow readers, over all connections. Beyond
+  // it, the connection that has made no progress for the longest time is closed.
   std::size_t unsent_bytes_max = 64 << 20;
 
-  // What is answered although others are told 429: health checks and administration, so that a
-  // crowd hides neither. Empty: nothing is.
+  // Optional. Returns true for paths that are served even when other requests receive 429, so that
+  // health checks and administration keep working under overload.
   std::function<bool(const std::string& path)> is_priority;
-  // Beyond connections_max, for one request each that goes first. At this limit the oldest that has
-  // not sent a whole request makes room.
+  // Number of additional connections beyond connections_max, each of which may serve one priority
+  // request. When all are in use, the oldest one that has not sent a complete request is evicted.
   std::size_t connections_reserved = 64;
-  // Beyond in_flight_bytes_max, for the bodies of requests that go first.
+  // Additional bytes beyond in_flight_bytes_max for the bodies of priority requests that have a
+  // Content-Length.
   std::size_t bytes_reserved = 4 << 20;
-  // Told that clients are refused, at most once a minute; from any thread that serves.
+  // Optional. Receives a log message, at most once a minute, when clients are rejected for lack of
+  // capacity. Called on any server thread.
   std::function<void(const std::string& message)> logger;
 
-  // From the first byte (of a new connection: from the start) to the end of the header: 408.
+  // Time allowed for a request header, from its first byte or, on a new connection, from the
+  // accept. An incomplete header receives 408.
   Duration header_timeout = std::chrono::seconds(5);
-  // From the first byte to the end of the body: 408.
+  // Time allowed for a whole request, from its first byte to the end of its body. An incomplete
+  // request receives 408.
   Duration request_timeout = std::chrono::seconds(10);
-  // Without a byte of a body that has begun: 408. It holds memory that others want.
+  // Longest pause allowed within a request body, which occupies memory that other requests need. A
+  // stalled request receives 408.
   Duration body_idle_timeout = std::chrono::seconds(5);
-  // Between requests: the connection is closed.
+  // A keep-alive connection is closed after this long without a request.
   Duration idle_timeout = std::chrono::seconds(60);
-  // For the client to take a whole answer: the connection is closed.
+  // The connection is closed if writing one response, or one chunk of a stream, takes longer.
   Duration write_timeout = std::chrono::seconds(30);
-  // After an accept that failed for want of descriptors or memory.
+  // Delay before the next accept after one failed for lack of file descriptors or memory.
   Duration accept_backoff = std::chrono::milliseconds(100);
 
-  // The highest HttpResponse::route of the handler; answers are counted and timed for each.
+  // The highest Response::route that the handler uses. Latency is recorded for each route.
   std::size_t routes = 0;
 
-  // Part of every answer, refusals included.
+  // Headers added to every response, including the server's own error responses.
   Headers response_headers;
 
-  // Asked before a handler and before an upgrade: 403 or 421.
+  // Settings for the CSRF and DNS rebinding check, which runs before the handler and before a
+  // WebSocket upgrade, and rejects with 403 or 421.
   OriginCheckOptions origin_check;
-  // Asked next, before the body is read: a refusal, or nothing. Empty: everybody is let in.
+  // Optional. Called after the origin check and before the body is read. Returns the error response
+  // that rejects the request, or nullopt to accept it.
   std::function<std::optional<Response>(const Request& request)> authenticate;
 
   WebSocketOptions websocket;
 
-  // Null: no TLS. The handshake is within header_timeout.
+  // The TLS certificates, or null to disable TLS. The handshake counts toward header_timeout.
   std::shared_ptr<tls::Certificates> certificates;
-  bool requires_client_certificate = false;  // a TLS handshake without one fails
+  // If true, the TLS handshake fails unless the client presents a certificate.
+  bool requires_client_certificate = false;
 
-  // For an audit: of those that the guard or TLS has refused, of whom no handler learns. Not of who
-  // only hangs up. From any thread that serves; may be empty.
+  // Optional audit hook for the clients that fail the TLS handshake or the origin check, which the
+  // handler never sees. Not called for a client that merely disconnects. Called on any server
+  // thread.
   std::function<void(const RejectedClient&)> on_rejected;
 };
 
-// What counts towards the limits. Servers on one port have it in common; each of them may go over
-// a limit by one request when several look at once.
+// The current resource usage that is checked against the limits in ServerOptions. All servers on
+// one port share one instance. Checking and incrementing are separate steps, so each server may
+// exceed a limit by one request. Thread-safe.
 struct Load {
   std::atomic<std::size_t> connections = 0;
   std::atomic<std::size_t> in_flight_requests = 0;
-  std::atomic<std::size_t> in_flight_bytes = 0;
-  std::atomic<std::size_t> unsent_bytes = 0;
+  std::atomic<std::size_t> in_flight_bytes = 0;  // Request and response bodies.
+  std::atomic<std::size_t> unsent_bytes = 0;     // Response bytes that wait for slow readers.
   RejectionLog rejections;
 };
 
-// Called once, from the loop thread, at once or later. When all copies are gone and none was
-// called, the client gets a 500; a second call does nothing, nor does one after the connection has
-// ended.
+// Sends the response to one request. Call it once, on the server's thread, either inside the
+// handler or later. If all copies are destroyed without a call, the client receives a 500. A second
+// call, or a call after the connection has closed, has no effect.
 using Responder = std::function<void(Response)>;
-// Gets only whole requests that keep the rules of HTTP and of the options.
+// Handles one request and answers it through the Responder. The server calls it on its own thread,
+// and only with a complete request that is valid HTTP and within the limits of ServerOptions. If
+// the handler throws a std::exception before responding, the client receives a 500.
 using Handler = std::function<void(Request, Responder)>;
 
-// HTTP/1.1 (and 1.0) on the caller's io_context, which one thread runs; all calls come from that
-// thread, or before it runs. Answers leave in the order of the requests: the next request of a
-// connection is read when the answer to the one before is written.
+// An HTTP/1.1 and HTTP/1.0 server that runs on the caller's single-threaded io_context. Unless
+// noted otherwise, call its methods on that thread or before the loop runs. Responses are sent in
+// request order, because a connection's next request is processed only after the previous response
+// has been written.
 //
-// What it refuses by itself, and how, is the table in test/net/http/header_parser_test.cpp. A body
-// has a Content-Length or comes in chunks, and both together are answered 400; any other
-// Transfer-Encoding is answered 501.
+// The server rejects invalid requests without calling the handler; the table in
+// test/net/http/header_parser_test.cpp lists the cases and their statuses. A body must have either
+// a Content-Length or chunked encoding. A request with both receives 400, and any other
+// Transfer-Encoding receives 501.
 class Server {
  public:
+  // The implementation, shared with the connections. Defined in server_state.hpp.
   struct State;
 
+  // Creates a server that is not listening yet. Servers that are given the same `load` share their
+  // limits. `loop` must outlive the server.
   Server(boost::asio::io_context& loop,
          ServerOptions options,
          Handler handler,
          std::shared_ptr<Load> load = std::make_shared<Load>());
-  // Ends all connections at once.
+  // Closes all connections immediately.
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // GET upgrades to this path.
+  // Registers `path` as a WebSocket endpoint. `handler` receives ownership of each connection after
+  // its handshake. Requests to `path` that are not WebSocket upgrades receive 426.
   void on_websocket(std::string path, std::function<void(std::unique_ptr<WebSocket>)> handler);
 
-  // Connections that begin as HTTP/2 does (RFC 9113 §3.4), without an upgrade, go to `take`.
+  // Registers `handler` to take over connections that begin with the HTTP/2 connection preface (RFC
+  // 9113 §3.4). Switching to HTTP/2 through an Upgrade header is not supported.
   void on_http2(std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)> handler);
 
-  // Port 0 takes a free one. Throws std::runtime_error that says where, why and what to do.
-  // Resolves names, so it may block; call it before the loop runs.
+  // Binds to `host` and `port` and starts accepting connections. An empty host means 0.0.0.0, and
+  // port 0 picks a free port. Throws std::runtime_error with a message for the operator on failure.
+  // May block on a DNS lookup, so call it before the loop runs.
   void listen(const std::string& host, std::uint16_t port);
-  // At the socket at which `first` listens: whichever of them is free takes a connection. Throws
-  // std::runtime_error.
+  // Starts accepting connections from the listening socket of `primary`, on which listen() must
+  // have succeeded. Each connection goes to whichever server accepts it first. Throws
+  // std::runtime_error on failure.
   void share_listener(const Server& primary);
-  // After listen.
+  // Returns the port that the server is bound to. Requires: the server is listening.
   std::uint16_t port() const;
 
-  // Takes no more connections, ends idle ones, lets requests under way finish for at most `grace`,
-  // then ends the rest; `done` is called once, from the loop.
+  // Shuts down gracefully: stops accepting, closes idle connections, ends streams and WebSockets,
+  // and gives requests in flight up to `grace` to finish before closing their connections. Calls
+  // `done` once, on the loop, after the last connection has closed.
   void stop(Duration grace, std::function<void()> done);
-  // At once; nothing is answered any more.
+  // Stops accepting and closes all connections immediately, without answering pending requests.
   void close();
 
-  // Of all servers with the same load.
+  // Returns the number of open connections of all servers that share this Load. Thread-safe.
   std::size_t connections() const;
+  // Returns the number of requests in flight on all servers that share this Load. Thread-safe.
   std::size_t in_flight_requests() const;
+  // Returns the size of the request and response bodies in flight on all servers that share this
+  // Load. Thread-safe.
   std::size_t in_flight_bytes() const;
+  // Returns how many connections and requests all servers that share this Load have rejected for
+  // lack of capacity. Thread-safe.
   std::uint64_t rejections() const;
 
-  // Of this server alone; any thread may read them.
+  // Returns the latency histograms of this server alone. Any thread may take a snapshot of them.
   const LatencyMetrics& latencies() const;
 
  private:

@@ -16,34 +16,55 @@ namespace graftd::http {
 
 class Session;
 
-// What the connections of a server share. It outlives the HttpServer for as long as a connection
-// has an operation under way.
+// The implementation of Server, shared with its connections. It outlives the Server as long as a
+// connection has an asynchronous operation pending. Internal to net/http, and used only on the
+// server's thread.
 struct Server::State : std::enable_shared_from_this<State> {
   State(boost::asio::io_context& io,
         ServerOptions server_options,
         Handler request_handler,
         std::shared_ptr<Load> shared_load);
 
+  // Implements Server::listen(): binds the socket and starts accepting. Throws on failure.
   void listen(const std::string& host, std::uint16_t port);
+  // Implements Server::share_listener(): accepts from a duplicate of `primary`'s listening socket.
   void share_listener(State& primary);
+  // Starts an asynchronous accept that completes in on_accept().
   void accept_next();
+  // Starts a session for the accepted socket and accepts again, after a backoff if the process is
+  // out of descriptors or memory.
   void on_accept(boost::system::error_code ec, Socket::TcpSocket socket);
+  // Creates and starts a Session for a new connection. At the connection limit, evicts an idle
+  // session, uses a reserved slot, or rejects the connection.
   void start_session(Socket::TcpSocket socket);
-  // Ends the connection that has asked nothing for longest. False: none is idle for long.
+  // Closes the session that has been idle the longest. Returns false if none has been idle for
+  // ServerOptions::idle_eviction_after.
   bool evict_idle_session();
+  // Returns true if a new connection may use one of the slots reserved for priority requests. If
+  // all are taken, tries to free one by closing the oldest reserved session without a complete
+  // request.
   bool acquire_reserved_slot();
+  // Closes the session whose pending response has made no progress for the longest time.
   void evict_slowest_reader();
+  // Implements Server::stop(): drains the connections for at most `grace`, then calls `done`.
   void stop(Duration grace, std::function<void()> done);
+  // Implements Server::close(): stops accepting, cancels the timers and closes all connections.
   void close();
+  // Immediately closes all HTTP/1.x, WebSocket and HTTP/2 connections.
   void close_connections();
+  // Passes `connection` to http2_handler and keeps a weak reference to the result for shutdown.
   void hand_off_to_http2(ConnectionHandoff connection);
+  // Returns the connections that were handed off to HTTP/2 and still exist.
   std::vector<std::shared_ptr<UpgradedConnection>> live_upgraded_connections();
 
+  // Arranges for sweep() to run after sweep_interval, unless it is already scheduled.
   void schedule_sweep();
+  // Checks the deadline of every session, and schedules the next sweep while sessions remain.
   void sweep();
 
-  // A connection is about to end.
+  // Drops the server's references to a session that has closed or switched protocols.
   void remove_session(const std::shared_ptr<Session>& session);
+  // Posts on_drained to the loop if stop() was called and no connections remain.
   void finish_if_drained();
 
   boost::asio::io_context& loop;
@@ -58,30 +79,31 @@ struct Server::State : std::enable_shared_from_this<State> {
   Acceptor acceptor;
   Timer accept_timer;
   Timer sweep_timer;
-  Timer stop_timer;
+  Timer stop_timer;  // Expires at the end of stop()'s grace period.
   SteadyClock::duration sweep_interval;
-  bool sweeping = false;
+  bool sweeping = false;  // True while sweep_timer is armed.
 
   std::set<std::shared_ptr<Session>> sessions;
-  // Those of them that have a reserved place, oldest first.
+  // The sessions that occupy a reserved slot, oldest first.
   std::vector<std::shared_ptr<Session>> reserved_sessions;
   std::set<std::weak_ptr<WebSocket::Session>, std::owner_less<>> websocket_sessions;
 
   const std::shared_ptr<Load> load;
   LatencyMetrics latencies;
   LoopClock loop_clock;
-  // How long requests wait in the kernel until the loop comes to them, by the last that was asked
-  // for that. It costs a system call, so only some are.
+  // One in this many reads of a new request measures how long the request waited in the kernel. The
+  // others skip the measurement, because it costs a system call.
   static constexpr std::uint64_t sample_every = 16;
-  std::uint64_t request_reads = 0;
-  std::chrono::nanoseconds queue_delay{};
-  std::size_t connections = 0;  // of this server alone
-  bool stopping = false;
-  bool closed = false;
-  std::function<void()> on_drained;
+  std::uint64_t request_reads = 0;         // Counts the reads of new requests, for sampling.
+  std::chrono::nanoseconds queue_delay{};  // The latest sample of the wait in the kernel.
+  std::size_t connections = 0;             // Of this server only; `load` has the total.
+  bool stopping = false;                   // stop() was called.
+  bool closed = false;                     // close() was called.
+  std::function<void()> on_drained;        // The callback passed to stop().
 };
 
-// One of HttpServerOptions::connections_max, held by a session or by the WebSocket it became.
+// Counts one connection toward ServerOptions::connections_max for as long as this object exists. A
+// Session holds it and passes it on when the connection switches to WebSocket or HTTP/2.
 class ConnectionSlot {
  public:
   explicit ConnectionSlot(std::shared_ptr<Server::State> state);
@@ -93,19 +115,23 @@ class ConnectionSlot {
   std::shared_ptr<Server::State> state_;
 };
 
-// The seam between HttpServer and WebSocket: the server does not see Beast's stream.
+// The following functions are defined in websocket.cpp, so that the server does not depend on
+// Beast's WebSocket stream.
 
-// Answers the upgrade in `request` and gives the connection to `handler`; a request that is no
-// proper handshake is refused here.
+// Performs the WebSocket handshake for the upgrade `request` on `socket`, and passes the new
+// connection to `handler`. If the handshake is invalid, rejects it and closes the connection
+// without calling `handler`.
 void accept_websocket(const std::shared_ptr<Server::State>& state,
                       std::unique_ptr<ConnectionSlot> slot,
                       Socket socket,
                       const Request& request,
                       std::function<void(std::unique_ptr<WebSocket>)> handler);
 
-// With goodbye.
+// Closes a WebSocket gracefully, with a close frame (code 1001). Does nothing if `session` has
+// expired.
 void close_websocket(const std::weak_ptr<WebSocket::Session>& session);
-// Without.
+// Closes a WebSocket's socket immediately, without a close frame. Does nothing if `session` has
+// expired.
 void abort_websocket(const std::weak_ptr<WebSocket::Session>& session);
 
 }  // namespace graftd::http

@@ -25,7 +25,7 @@ constexpr std::size_t body_step_bytes_min = 64 << 10;
 constexpr std::string_view http2_line = "PRI * HTTP/2.0\r\n";
 constexpr std::string_view continue_line = "HTTP/1.1 100 Continue\r\n\r\n";
 
-// What HttpRespond holds: see there for its promises.
+// The state shared by all copies of a Responder. Sends a 500 if it is destroyed unused.
 class ResponseHandle {
  public:
   ResponseHandle(std::weak_ptr<Session> session, std::uint64_t request_id)
@@ -59,10 +59,11 @@ Responder to_responder(const std::shared_ptr<ResponseHandle>& handle) {
 
 constexpr std::size_t read_bytes_min = 4096;
 
-// A body up to here follows its head in the same buffer: one costs the kernel less than two.
+// A body up to this size is appended to the header's buffer, because writing one buffer is cheaper
+// for the kernel than writing two.
 constexpr std::size_t coalesce_bytes_max = 1024;
 
-// What HttpGoOn holds: see there for its promises.
+// The state shared by all copies of a ChunkWriter. Closes the connection if it is destroyed unused.
 class ChunkHandle {
  public:
   ChunkHandle(std::weak_ptr<Session> session, std::uint64_t request_id)
@@ -90,7 +91,8 @@ class ChunkHandle {
   bool used_ = false;
 };
 
-// RFC 9112 §7.1: a chunk of no bytes would be the end.
+// Applies the chunked transfer coding (RFC 9112 §7.1). Empty data produces no chunk, because a
+// zero-length chunk would end the body.
 std::string encode_chunk(const Chunk& chunk) {
   std::array<char, 16> size{};
   const auto [end, ec] =
@@ -159,7 +161,8 @@ void Session::report_rejection(std::string subject, std::string reason) const {
   }
 }
 
-// Answers all requests that are here and can be answered at once, then reads on.
+// Processes buffered requests as long as they are answered synchronously, then reads more input if
+// it is needed.
 void Session::serve() {
   if (serving_) {
     return;
@@ -173,7 +176,8 @@ void Session::serve() {
   }
 }
 
-// Returns false when more must be read first, or nothing more will be.
+// Processes one buffered request header. Returns false if more input is needed, or if the request
+// was rejected as invalid or handed off to HTTP/2.
 bool Session::process_header() {
   if (buffer_.size() == 0 || !skip_blank_line()) {
     return false;
@@ -224,7 +228,8 @@ bool Session::process_header() {
   return true;
 }
 
-// Some clients send a line break behind a body (RFC 9112 §2.2); more than one is an error.
+// Skips the one empty line that some clients send after a body (RFC 9112 §2.2); a second one is an
+// error. Returns false if more input is needed.
 bool Session::skip_blank_line() {
   const std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
   if (blank_line_skipped_ || bytes.front() != '\r') {
@@ -243,8 +248,8 @@ void Session::on_header(RequestHeader&& header) {
   close_after_response_ = is_reserved_ || !header_.keep_alive;
   if (peer_identity_) {
     header_.request.peer_identity = peer_identity_;
-    close_after_response_ =
-        close_after_response_ || socket_.tls()->is_outdated();  // to be judged anew
+    // If the certificates have changed or the client's has expired, force a new handshake.
+    close_after_response_ = close_after_response_ || socket_.tls()->is_outdated();
   }
   if (is_busy()) {
     return reject_busy();
@@ -281,13 +286,14 @@ bool Session::is_busy() const {
   return is_full && !is_priority();
 }
 
-// What does is small, and there is never more of it than there are connections.
+// Priority requests may bypass the in-flight limits because they are small, and the connection
+// limit bounds their number.
 bool Session::is_priority() const {
   return state_->options.is_priority && state_->options.is_priority(header_.request.path);
 }
 
-// Keeps the connection when the request is wholly here: a client that is told to come back should
-// not have to connect again.
+// Responds with 429. Keeps the connection open if the whole request has been received, so that the
+// client can retry without reconnecting.
 void Session::reject_busy() {
   const ServerOptions& options = state_->options;
   const std::string reason = is_reserved_
@@ -352,7 +358,8 @@ void Session::decode_chunks() {
   }
 }
 
-// In steps, so that memory follows what was sent and not what was announced.
+// Doubles the body buffer, so that memory use follows the bytes received rather than the announced
+// length. Responds with 429 and returns false if that would exceed the in-flight limit.
 bool Session::grow_body() {
   std::string& body = header_.request.body;
   const auto total = static_cast<std::size_t>(header_.body_bytes);
@@ -435,8 +442,9 @@ void Session::read() {
           }));
 }
 
-// Asio tries each read at once, and right behind an answer that finds nothing. Behind all answers
-// of this turn it holds none of them up, and often finds the next request.
+// Defers the next read until the other responses of this loop iteration are written. Asio attempts
+// every read immediately, which finds no data right after a response. The deferred read does not
+// delay the other responses and often finds the next request.
 void Session::schedule_read() {
   if (!std::exchange(reading_, true)) {
     boost::asio::post(
@@ -474,7 +482,7 @@ void Session::on_sample(boost::system::error_code ec) {
     state_->queue_delay = received.queue_delay;
   }
   if (tls != nullptr) {
-    tls->commit_input(received.size);  // for the next read
+    tls->commit_input(received.size);  // The next read decrypts these bytes.
   }
   on_read(received.error, tls != nullptr ? 0 : received.size);
 }
@@ -523,7 +531,8 @@ void Session::on_read(boost::system::error_code ec, std::size_t size) {
     if (linger_bytes_ / linger_step_bytes > steps_before) {
       deadline_ = std::min(SteadyClock::now() + linger_time, request_deadline_);
     }
-    std::string().swap(header_.request.body);  // a read into it may have been under way until now
+    // Free the body only here, because a pending read may have been using it as its buffer.
+    std::string().swap(header_.request.body);
     return linger_bytes_ < state_->options.discard_bytes_max ? read() : close();
   }
   if (phase_ == Phase::idle || phase_ == Phase::header) {
@@ -582,8 +591,8 @@ void Session::send(Response response) {
   write();
 }
 
-// Tries at once, since the kernel nearly always takes a whole answer, and waits for the rest only
-// when it does not.
+// Tries a non-blocking write first, since the kernel almost always accepts the whole response, and
+// writes any remainder asynchronously.
 void Session::write() {
   boost::system::error_code ec;
   const std::size_t size =
@@ -624,7 +633,8 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
   unsent_bytes_ > 0 ? write_async() : on_written();
 }
 
-// What the kernel has need not be kept for a slow reader; moving the rest costs half of it at most.
+// Advances past `size` written bytes. Once more than half of the body is written, copies the
+// remainder to a smaller buffer, so that a slow reader does not pin the whole body.
 void Session::consume_output(std::size_t size) {
   const std::size_t from_header = std::min(size, out_[0].size());
   out_[0] += from_header;
@@ -641,7 +651,8 @@ void Session::set_unsent_bytes(std::size_t size) {
 }
 
 void Session::on_written() {
-  std::string().swap(out_body_);  // an idle client must not hold the memory of its last answer
+  // Free the buffer, so that an idle connection does not retain the memory of its last response.
+  std::string().swap(out_body_);
   release();
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
@@ -681,7 +692,8 @@ void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
   if (phase_ != Phase::awaiting_chunk || request_id != request_id_) {
     return;
   }
-  sent_last_chunk_ = chunk.last;  // more_ stays: it may be what calls this
+  // Do not reset next_chunk_ here: it may be the caller of this function.
+  sent_last_chunk_ = chunk.last;
   out_header_.clear();
   out_body_ = header_.http10 ? std::move(chunk.bytes) : encode_chunk(chunk);
   out_ = {boost::asio::buffer(out_header_), boost::asio::buffer(out_body_)};
@@ -690,7 +702,8 @@ void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
   write();
 }
 
-// Closing a socket with unread input resets it, and the client may lose the answer (RFC 9112 §9.6).
+// Half-closes the connection and discards input for a while. Closing a socket with unread input
+// sends a TCP reset, which can make the client lose the response (RFC 9112 §9.6).
 void Session::linger() {
   boost::system::error_code ignored;
   socket_.shutdown(Socket::TcpSocket::shutdown_send, ignored);

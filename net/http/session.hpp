@@ -18,11 +18,13 @@
 
 namespace graftd::http {
 
-// Memory for one asynchronous operation of Asio at a time, in the object that starts it: Asio keeps
-// only two blocks for all the operations of a loop that wait at once. Whoever has it must live
-// until the operation has ended, which a handler that owns it sees to.
+// Inline storage for one asynchronous Asio operation at a time, which avoids a heap allocation per
+// operation. Asio's own cache holds only two blocks per thread, too few for many connections. Falls
+// back to the heap if the storage is in use or too small. This object must outlive the operation,
+// so the completion handler should own the object that contains it.
 class OperationMemory {
  public:
+  // A standard allocator that allocates from an OperationMemory.
   template <class T>
   class Allocator {
    public:
@@ -50,6 +52,7 @@ class OperationMemory {
   OperationMemory(const OperationMemory&) = delete;
   OperationMemory& operator=(const OperationMemory&) = delete;
 
+  // Returns an allocator for this storage, for use with boost::asio::bind_allocator().
   Allocator<std::byte> allocator() { return Allocator<std::byte>(*this); }
 
  private:
@@ -73,42 +76,52 @@ class OperationMemory {
   bool in_use_ = false;
 };
 
-// One connection of an HttpServer: one request at a time, in the order in which they come. It
-// belongs to the server's state until it closes.
+// One HTTP/1.x connection of a Server. It handles one request at a time, in order of arrival.
+// Server::State owns it until it closes or switches protocols. Used only on the server's thread.
 class Session : public std::enable_shared_from_this<Session> {
  public:
-  // A guest has one of the connections_reserved.
+  // Creates the session for an accepted `socket`, whose client has the address `remote`
+  // ("ip:port"). `is_reserved` means that the connection occupies one of
+  // ServerOptions::connections_reserved and may serve only a single priority request.
   Session(std::shared_ptr<Server::State> state,
           Socket socket,
           std::string remote,
           bool is_reserved);
 
+  // Performs the TLS handshake, if TLS is configured, and starts reading the first request.
   void start();
-  // The answer to request `number`; any other is late or a second one, and is dropped.
+  // Sends `response` for the request `request_id`. Ignores a late or duplicate response.
   void respond(std::uint64_t request_id, Response response);
-  // The same for the next piece of one.
+  // Sends the next chunk of a streamed response. Ignores the chunk unless the session is waiting
+  // for one under `request_id`.
   void write_chunk(std::uint64_t request_id, Chunk chunk);
-  // Acts on a deadline that has passed.
+  // If the session's deadline has passed, responds with 408 to a partially received request, or
+  // otherwise closes the connection.
   void check_deadline(SteadyClock::time_point now);
-  // Only when no request has begun.
+  // Begins a graceful shutdown: closes an idle connection, ends a stream that is waiting for its
+  // next chunk, and answers a deferred request with 503. Any other request in flight may finish.
   void close_when_idle();
-  // None that is whole: nobody but its client waits for anything here.
+  // Returns true unless a request is with the handler or its response is being written. Only such a
+  // session may be evicted from a reserved slot.
   bool has_no_request() const;
-  // Since when nothing was asked, or nothing taken of an answer; the end of time while that is not
-  // so.
+  // Returns the time since which the connection has been idle, or time_point::max() if it is not
+  // idle.
   SteadyClock::time_point idle_since() const;
+  // Returns when the write of a blocked response last made progress, or time_point::max() if no
+  // response is waiting for the client to read.
   SteadyClock::time_point stalled_since() const;
+  // Closes the socket immediately and removes the session from the server. Idempotent.
   void close();
 
  private:
   enum class Phase : std::uint8_t {
-    idle,            // between requests
-    header,          // part of one is here
-    body,            // its header is fine
-    handling,        // the handler has it
-    writing,         // the answer
-    awaiting_chunk,  // the next piece of the answer
-    lingering,  // all is said; what still comes in is thrown away, so that the answer gets through
+    idle,            // Between requests.
+    header,          // Reading a request header.
+    body,            // Reading a request body.
+    handling,        // Waiting for the handler's response.
+    writing,         // Writing a response or a chunk.
+    awaiting_chunk,  // Waiting for the handler's next chunk.
+    lingering,       // Discarding input after the last response; see linger().
     closed,
   };
 
@@ -121,27 +134,32 @@ class Session : public std::enable_shared_from_this<Session> {
   bool is_priority() const;
   void reject_busy();
   void report_rejection(std::string subject, std::string reason) const;
+  // Restarts the body idle timeout, capped at the deadline of the whole request.
   void extend_body_deadline();
   bool grow_body();
   void consume_buffered_body();
   void decode_chunks();
   void send_continue();
+  // Passes the complete request to the handler.
   void dispatch();
   Responder make_responder();
+  // Switches the connection to WebSocket, or rejects an invalid upgrade request.
   void upgrade();
   void upgrade_to_http2();
 
   void read();
   void schedule_read();
   bool is_awaiting_request() const;
+  // Waits for input, then reads it with its kernel timestamp to update Server::State::queue_delay.
   void sample_queue_delay();
   void on_sample(boost::system::error_code ec);
   boost::asio::mutable_buffer read_target();
   void on_read(boost::system::error_code ec, std::size_t size);
 
-  // Answers without asking the handler, and ends the connection.
+  // Sends an error response and then closes the connection.
   void reject(Response response);
   void defer_response(Response response);
+  // Keeps reading and discarding input, in order to notice when the client disconnects.
   void watch_for_disconnect();
   void send(Response response);
   void write();
@@ -153,11 +171,14 @@ class Session : public std::enable_shared_from_this<Session> {
   void request_next_chunk();
   void linger();
 
-  // After it, who was refused must have sent so much more, to be heard for as long again.
+  // A lingering connection is closed after linger_time. The timeout restarts for every
+  // linger_step_bytes that the client sends.
   static constexpr Duration linger_time = std::chrono::seconds(1);
   static constexpr std::size_t linger_step_bytes = 64 << 10;
 
+  // Adds `size` to the server's in-flight bytes until release() is called.
   void reserve_bytes(std::size_t size);
+  // Removes this session's request and bytes from the server's Load.
   void release();
   void set_timeout(Duration timeout);
 
@@ -169,15 +190,15 @@ class Session : public std::enable_shared_from_this<Session> {
   const bool is_reserved_;
 
   Phase phase_ = Phase::header;
-  SteadyClock::time_point deadline_;
-  SteadyClock::time_point request_deadline_;
-  std::optional<SteadyClock::time_point> request_start_;  // the request that is here
-  SteadyClock::time_point last_progress_ =
-      SteadyClock::now();  // the last answer, or a part of one, was taken
-  bool serving_ = false;   // serve() is on the stack and will go on by itself
-  bool reading_ = false;   // at most one read is under way
+  SteadyClock::time_point deadline_;                      // Of the current phase.
+  SteadyClock::time_point request_deadline_;              // For receiving the whole request.
+  std::optional<SteadyClock::time_point> request_start_;  // Start of the current request.
+  // When the session was created or last made progress writing a response.
+  SteadyClock::time_point last_progress_ = SteadyClock::now();
+  bool serving_ = false;  // serve() is on the stack and must not be reentered.
+  bool reading_ = false;  // A read is pending; there is at most one.
   bool close_after_response_ = false;
-  bool is_head_request_ = false;  // the answer has no body, whatever the handler says
+  bool is_head_request_ = false;  // If true, the response body is omitted.
   bool blank_line_skipped_ = false;
 
   OperationMemory read_memory_;
@@ -186,23 +207,23 @@ class Session : public std::enable_shared_from_this<Session> {
   RequestHeader header_;
   std::size_t body_received_ = 0;
   ChunkedDecoder chunked_decoder_;
-  std::uint64_t request_id_ = 0;
+  std::uint64_t request_id_ = 0;  // Identifies the response or chunk that the session expects.
 
   std::string out_header_;
   std::string out_body_;
-  std::array<boost::asio::const_buffer, 2> out_;
-  std::size_t route_ = 0;  // of the answer
+  std::array<boost::asio::const_buffer, 2> out_;  // The unwritten parts of the two strings above.
+  std::size_t route_ = 0;                         // Response::route of the current response.
   unsigned status_ = 0;
-  std::function<void(ChunkWriter)> next_chunk_;  // of the answer
+  std::function<void(ChunkWriter)> next_chunk_;  // Set if the current response is streamed.
   std::function<void(const Responder&)> deferred_;
-  bool discards_input_ = false;  // for the client to leave: what else comes is thrown away
-  bool is_streaming_ = false;    // the answer began so
+  bool discards_input_ = false;  // Input is read only to detect a disconnect.
+  bool is_streaming_ = false;    // The first part of a streamed response has been written.
   bool sent_last_chunk_ = false;
-  std::size_t linger_bytes_ = 0;
+  std::size_t linger_bytes_ = 0;  // Bytes of input discarded so far.
 
   bool counted_in_flight_ = false;
-  std::size_t reserved_bytes_ = 0;
-  std::size_t unsent_bytes_ = 0;  // of the answer
+  std::size_t reserved_bytes_ = 0;  // This session's share of Load::in_flight_bytes.
+  std::size_t unsent_bytes_ = 0;    // This session's share of Load::unsent_bytes.
 };
 
 }  // namespace graftd::http

@@ -12,12 +12,15 @@
 
 namespace graftd::http {
 
-// Bound to io_context's own executor: the default one costs an indirect call and a reference count
-// for every operation.
+// The executor of the server's sockets and timers. Naming io_context's concrete executor avoids the
+// indirect call and reference count that Asio's default executor adds to each operation.
 using Executor = boost::asio::io_context::executor_type;
+// A TCP connection, with or without TLS, that runs on an io_context.
 using Socket = tls::Socket<Executor>;
+// A listening TCP socket that runs on an io_context.
 using Acceptor = boost::asio::basic_socket_acceptor<boost::asio::ip::tcp, Executor>;
 using SteadyClock = std::chrono::steady_clock;
+// A monotonic timer that runs on an io_context.
 using Timer =
     boost::asio::basic_waitable_timer<SteadyClock, boost::asio::wait_traits<SteadyClock>, Executor>;
 

@@ -19,7 +19,7 @@ bool is_hex_digit(char c) {
   return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
-// Underscores are no part of a host name, but of many container names.
+// Underscores are not valid in host names, but many container names contain them.
 bool is_name_character(char c) {
   return is_letter(c) || is_digit(c) || c == '.' || c == '-' || c == '_';
 }

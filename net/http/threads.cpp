@@ -17,26 +17,27 @@ namespace asio = boost::asio;
 
 namespace {
 
-// Of a mailbox that was emptied, for what comes next.
+// The largest capacity, in tasks, of a drained vector that a Mailbox keeps for reuse.
 constexpr std::size_t spare_capacity_max = 1024;
 
 }  // namespace
 
+// One server of the pool, with its event loop and thread.
 struct ServerPool::Shard {
-  // Without a loop of its own it is on the caller's.
+  // Empty if the server runs on the caller's loop.
   std::optional<asio::io_context> own_loop;
   std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work_guard;
   asio::io_context& loop;
   Server server;
   std::thread thread;
 
-  // On `outer`.
+  // Creates a server that runs on `caller_loop`.
   Shard(asio::io_context& caller_loop,
         const ServerOptions& options,
         const HandlerFactory& make_handler)
       : loop(caller_loop), server(loop, options, make_handler(loop)) {}
 
-  // On a thread of its own.
+  // Creates a server with its own loop, whose thread ServerPool::start() launches.
   Shard(const ServerOptions& options,
         const HandlerFactory& make_handler,
         std::shared_ptr<Load> load)

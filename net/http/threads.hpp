@@ -12,50 +12,64 @@
 #include <string>
 #include <vector>
 
+// Multithreaded serving: a pool of servers on one port, and a task queue between event loops.
+
 namespace graftd::http {
 
-// What people who watch a server want to know: now, and since its start.
+// A snapshot of the metrics of a ServerPool, summed over its servers.
 struct ServerStats {
-  std::size_t connections = 0;
+  std::size_t connections = 0;  // Currently open.
   std::size_t in_flight_requests = 0;
-  std::size_t in_flight_bytes = 0;
-  std::uint64_t rejections = 0;                     // for want of room
-  std::vector<net::Histogram::Snapshot> latencies;  // see HttpTimes
+  std::size_t in_flight_bytes = 0;  // Request and response bodies currently held.
+  // Total number of connections and requests rejected for lack of capacity.
+  std::uint64_t rejections = 0;
+  // Response latencies since the start, indexed by LatencyMetrics::index_of().
+  std::vector<net::Histogram::Snapshot> latencies;
 };
 
-// HTTP servers on one port, each on a thread of its own, with limits in common; or, with no such
-// threads, one server on the caller's loop. Who has a connection keeps it. All threads wait at the
-// same listening socket, so that one that is busy leaves new connections to the others.
+// A group of HTTP servers that share one port and one set of limits, each with its own thread and
+// event loop. All threads accept from the same listening socket, so a busy thread leaves new
+// connections to the others. A connection stays on the thread that accepted it. Except for stats(),
+// call the methods on the thread of the loop that was passed to the constructor.
 class ServerPool {
  public:
-  // The handler of the server on `own`: called there and by no other thread.
+  // Creates the request handler for the server that runs on `server_loop`. The returned handler is
+  // called only on that loop's thread.
   using HandlerFactory = std::function<Handler(boost::asio::io_context& server_loop)>;
 
+  // Creates `threads` servers and calls `make_handler` once for each, on the calling thread. If
+  // `threads` is 0, creates a single server that runs on `loop`. Call listen() and then start() to
+  // begin serving.
   ServerPool(boost::asio::io_context& loop,
              const ServerOptions& options,
              std::size_t threads,
              const HandlerFactory& make_handler);
-  // Ends all connections at once.
+  // Stops the threads and closes all connections immediately.
   ~ServerPool();
   ServerPool(const ServerPool&) = delete;
   ServerPool& operator=(const ServerPool&) = delete;
 
-  // Who takes what the server on `own` is sent in HTTP/2.
+  // Enables HTTP/2. Calls `make_handler` once per server, with that server's loop, to create the
+  // function that takes over its HTTP/2 connections. Call it before start().
   void on_http2(
       const std::function<std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)>(
           boost::asio::io_context& server_loop)>& make_handler);
 
-  // As HttpServer's; before start().
+  // Binds all servers to `host` and `port`; port 0 picks a free port. May block on a DNS lookup,
+  // and throws std::runtime_error on failure. Call it before start().
   void listen(const std::string& host, std::uint16_t port);
+  // Returns the port that the servers are bound to. Requires: listen() has succeeded.
   std::uint16_t port() const;
 
-  // From any thread.
+  // Returns the current metrics, summed over all servers. Thread-safe.
   ServerStats stats() const;
 
-  // Lets the threads run: no handler is called before.
+  // Starts the server threads, which handle no request before this call. Does nothing if the pool
+  // has no threads of its own.
   void start();
 
-  // As HttpServer's, from the loop.
+  // Shuts down all servers gracefully, giving requests in flight up to `grace` to finish. Calls
+  // `done` once, on the constructor's loop, after the last connection has closed.
   void stop(Duration grace, std::function<void()> done);
 
  private:
@@ -67,19 +81,21 @@ class ServerPool {
   std::function<void()> on_drained_;
 };
 
-// What other threads want done by the one that runs an io_context: in the order in which each of
-// them has put it, and with one wake-up for all that came since the last one. It bounds nothing:
-// who puts work into it must not have more than so much under way.
+// A queue through which other threads run tasks on the thread of an io_context. The tasks of each
+// posting thread run in order, and all tasks posted since the last wakeup share a single wakeup.
+// The queue is unbounded, so callers must limit the work that they have in flight.
 //
-// Outlives the run of its io_context.
+// The mailbox must not be destroyed while its io_context can still run handlers.
 class Mailbox {
  public:
   using Task = std::function<void()>;
 
+  // Creates a mailbox whose tasks run on the thread that runs `owner`.
   explicit Mailbox(boost::asio::io_context& owner);
   Mailbox(const Mailbox&) = delete;
   Mailbox& operator=(const Mailbox&) = delete;
 
+  // Queues `task` to run later on the mailbox's event loop. Thread-safe.
   void post(Task task);
 
  private:
@@ -88,7 +104,7 @@ class Mailbox {
   boost::asio::io_context& owner_;
   std::mutex mutex_;
   std::vector<Task> pending_;
-  std::vector<Task> spare_;  // of the owner's thread alone
+  std::vector<Task> spare_;  // An empty vector kept for reuse. Owner's thread only.
 };
 
 }  // namespace graftd::http

@@ -22,7 +22,7 @@ namespace {
 using boost::system::error_code;
 using Local = boost::asio::local::stream_protocol;
 
-// How long an engine may take until the head of an endless answer is here.
+// Time allowed for the response header of a request that has no overall timeout.
 constexpr Duration header_timeout = std::chrono::seconds(20);
 
 }  // namespace
@@ -42,7 +42,7 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
         }}) {}
 
   void start(const std::string& path) {
-    // A path that does not fit into a socket address would throw.
+    // Asio would throw for a path that does not fit into a socket address.
     if (path.size() >= sizeof(sockaddr_un::sun_path)) {
       boost::asio::post(socket.get_executor(), [self = shared_from_this()] {
         self->finish("the socket path is too long");
@@ -92,7 +92,7 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
     if (ended) {
       return;
     }
-    const auto self = shared_from_this();  // a handler may let go of the last one
+    const auto self = shared_from_this();  // A callback may destroy the UnixGet.
     if (const error_code ec = parser.feed({buffer.data(), size})) {
       return finish("the response is not valid HTTP: " + ec.message());
     }

@@ -13,23 +13,28 @@ class io_context;
 
 namespace graftd::http {
 
+// The callbacks through which UnixGet delivers a response. Both must be set.
 struct UnixGetHandlers {
-  // Bytes of the body as they come, in pieces of any length.
+  // Receives the response status and the next part of the decoded body, which may have any size.
   std::function<void(unsigned status, std::string_view bytes)> on_bytes;
-  // Last, and once. `why` is empty when the whole answer is here; status 0: there was none.
+  // Called once, as the last callback. `reason` is empty if the response is complete, and otherwise
+  // describes the error. `status` is 0 if no response header arrived.
   std::function<void(unsigned status, const std::string& reason)> on_end;
 };
 
-// One GET over a Unix socket, on a connection of its own, with an answer of any length: that is how
-// container engines are asked and followed. On the loop's thread. Destroyed, it calls nobody; a
-// handler may destroy it.
+// One asynchronous GET request on its own Unix socket connection, with a response of any length.
+// vizor uses it to query the Docker daemon and to follow container logs. Use it only on the loop's
+// thread. Destroying it cancels the request without further callbacks, and a callback may destroy
+// it.
 //
-// This class shares ResponseParser with HttpConnection but is asynchronous: vizor follows the log
-// of every container on one event loop and must pause or cancel a stream at any time. A blocking
-// client would need a thread for each container.
+// This class shares ResponseParser with Client but is asynchronous: vizor follows the log of every
+// container on one event loop and must pause or cancel a stream at any time. A blocking client
+// would need a thread for each container.
 class UnixGet {
  public:
-  // The whole answer must be here within `timeout`; zero: it may take for ever, once it has begun.
+  // Connects to `socket_path` and requests `target`. The whole response must arrive within
+  // `timeout`. If `timeout` is zero, the header must arrive within 20 seconds and the body may take
+  // forever. Errors are reported through `handlers.on_end`.
   UnixGet(boost::asio::io_context& loop,
           std::string socket_path,
           std::string target,
@@ -39,8 +44,10 @@ class UnixGet {
   UnixGet(const UnixGet&) = delete;
   UnixGet& operator=(const UnixGet&) = delete;
 
-  // While paused nothing more is read; at most one piece of a few KiB may still come.
+  // Stops reading the response until resume(). A read that is already pending may still deliver up
+  // to 16 KiB.
   void pause();
+  // Continues reading the response after pause().
   void resume();
 
  private:

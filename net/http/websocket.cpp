@@ -31,8 +31,8 @@ namespace {
 namespace beast = boost::beast;
 namespace websocket = boost::beast::websocket;
 
-// A ping comes through between two frames of a message. A browser wakes its page for each: Beast's
-// own 4 KiB made ten of most messages.
+// Large messages are fragmented so that a ping can pass between two frames. A browser wakes the
+// page for every frame, and Beast's default of 4 KiB would split a typical message into ten.
 constexpr std::size_t frame_bytes_max = 64 << 10;
 
 using UpgradeRequest = beast::http::request<beast::http::empty_body>;
@@ -74,7 +74,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
   void write();
   void on_write(beast::error_code ec);
   void close(websocket::close_code code);
-  // The connection is no more; says so to whoever wants to know.
+  // Closes the socket immediately, then fails the queued messages and calls on_close from the loop.
   void terminate();
 
   std::shared_ptr<Server::State> state;
@@ -84,7 +84,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
   websocket::stream<Socket, false> stream;
   beast::flat_buffer buffer;
 
-  std::deque<Outgoing> outgoing;  // the first is being written
+  std::deque<Outgoing> outgoing;  // The front message is being written.
   std::size_t buffered = 0;
   bool accepted = false;
   bool reading = false;
@@ -180,7 +180,8 @@ void WebSocket::Session::close(websocket::close_code code) {
     return;
   }
   if (!accepted) {
-    return terminate();  // nobody to say goodbye to yet
+    // A close frame cannot be sent before the handshake has completed.
+    return terminate();
   }
   closing = true;
   stream.async_close(code, [self = shared_from_this()](beast::error_code) { self->terminate(); });

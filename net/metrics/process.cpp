@@ -17,14 +17,16 @@ namespace graftd::metrics {
 
 namespace {
 
-// Of /proc/self/stat, behind the name, which may hold anything (man 5 proc).
+// The fields of /proc/self/stat that are exported; see proc(5).
 struct ProcessStat {
   double cpu_s = 0;
-  double start_s = 0;  // since the machine has started
+  double start_s = 0;  // Seconds since boot.
   std::uint64_t virtual_bytes = 0;
   std::uint64_t resident_bytes = 0;
 };
 
+// Fields are counted from the last ')', because the command name before it may contain any
+// character.
 ProcessStat read_stat() {
   std::ifstream file("/proc/self/stat");
   std::string text;
@@ -54,7 +56,8 @@ double clock_seconds(clockid_t clock) {
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
 }
 
-// Newer kernels say it as the size of the folder; to count takes 1 ms for some thousands.
+// Newer kernels report the count as the directory's size. The fallback, listing the directory,
+// takes about 1 ms for a few thousand descriptors.
 std::uint64_t count_open_fds() {
   constexpr const char* directory = "/proc/self/fd";
 
@@ -65,7 +68,7 @@ std::uint64_t count_open_fds() {
   }
   std::error_code error;
   const std::filesystem::directory_iterator files(directory, error);
-  // One of them is the folder itself.
+  // Exclude the descriptor of the directory iterator itself.
   const auto count = error ? 0 : std::distance(begin(files), end(files)) - 1;
   return static_cast<std::uint64_t>(count);
 }

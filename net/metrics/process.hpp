@@ -6,16 +6,19 @@
 
 namespace graftd::metrics {
 
-// What every monitored program tells of its own process, under the names that all of them use.
+// Exports the standard Prometheus process_* metrics of this process: CPU time, start time, memory
+// and file descriptors. Linux only, since it reads /proc.
 class ProcessMetrics {
  public:
-  // When this process started does not change with the clock, so it is looked up once.
+  // Determines the process's start time once, so that later changes of the wall clock do not affect
+  // it.
   ProcessMetrics();
 
+  // Reads the current values and appends all process_* metrics to `out`.
   void add_to(TextWriter& out) const;
 
  private:
-  double start_s_;
+  double start_s_;  // Process start, in seconds since the Unix epoch.
 };
 
 }  // namespace graftd::metrics

@@ -28,7 +28,8 @@ void append_label(std::string& out, std::string_view name, std::string_view valu
   out += '"';
 }
 
-// "0.0001", never "1e-04": it is a label, and has to be what people and other programs write.
+// Formats a bucket bound in seconds as "0.0001", never "1e-04". The bound is a label value, so its
+// spelling must match what queries and other exporters use.
 std::string format_bound(std::int64_t us) {
   std::array<char, 32> digits;
   const double seconds = static_cast<double>(us) / us_per_s;
@@ -50,7 +51,8 @@ void TextWriter::begin_metric(std::string_view type, std::string_view name, std:
   }
 }
 
-// `end` is that of a histogram's bucket.
+// Writes the name and labels of a sample. `upper_bound` is the "le" label of a histogram bucket, or
+// empty for other samples.
 void TextWriter::begin_sample(std::string_view suffix,
                               Labels labels,
                               std::string_view upper_bound) {

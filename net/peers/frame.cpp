@@ -14,7 +14,7 @@ namespace graftd::peers {
 namespace {
 
 constexpr std::size_t buffer_bytes_min = std::size_t{64} << 10;
-// A buffer that one big frame has grown beyond this is given back once it is empty.
+// A buffer that a large frame has grown beyond this size is freed once it is empty.
 constexpr std::size_t retained_buffer_bytes_max = std::size_t{1} << 20;
 constexpr std::size_t space_bytes_min = std::size_t{4} << 10;
 
@@ -47,7 +47,8 @@ std::size_t begin_frame(std::string& out) {
 
 void finish_frame(std::string& out, std::size_t start) {
   const std::string_view payload = std::string_view(out).substr(start + frame_header_bytes);
-  ensure(payload.size() <= std::numeric_limits<std::uint32_t>::max(), "a frame fits its length");
+  ensure(payload.size() <= std::numeric_limits<std::uint32_t>::max(),
+         "a frame's payload length fits in 32 bits");
   char* header = out.data() + start;
   put_u32(static_cast<std::uint32_t>(payload.size()), header);
   put_u32(compute_crc32(payload), header + 4);
@@ -79,7 +80,8 @@ std::span<char> FrameDecoder::input_buffer() {
 }
 
 void FrameDecoder::commit_input(std::size_t bytes) {
-  ensure(bytes <= buffer_.size() - end_, "no more bytes are filled in than there was space for");
+  ensure(bytes <= buffer_.size() - end_,
+         "commit_input() does not exceed the size of input_buffer()");
   end_ += bytes;
 }
 

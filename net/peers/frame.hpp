@@ -11,47 +11,58 @@
 
 namespace graftd::peers {
 
-// A peer stream is a sequence of frames:
+// The size of a frame header. A peer connection carries a sequence of frames:
 //
-//   u32 length of the payload, u32 CRC-32 of the payload, u32 CRC-32 of these eight bytes, payload
+//   u32 payload length, u32 CRC-32 of the payload, u32 CRC-32 of these eight bytes, payload
 //
-// all little-endian. The header has its own checksum so that a damaged length is noticed at once
-// and not after waiting for gigabytes that never come.
+// The integers are little-endian. The header has its own checksum so that a corrupt length is
+// detected immediately, rather than after waiting for gigabytes that never arrive.
 constexpr std::size_t frame_header_bytes = 12;
 
-// Longest payload of a message; a frame that claims more breaks the stream.
+// The default limit for the payload of one frame. A header with a larger length is a decoding
+// error, which closes the connection.
 constexpr std::size_t frame_payload_bytes_max = std::size_t{32} << 20;
 
+// Returns the CRC-32 of `bytes`, as computed by zlib.
 std::uint32_t compute_crc32(std::string_view bytes);
 
-// Builds a frame in place: the payload is whatever the caller appends to `out` between the two
-// calls.
+// Starts a frame by appending a placeholder header to `out`, and returns the header's offset.
+// Append the payload to `out`, then pass the offset to finish_frame().
 std::size_t begin_frame(std::string& out);
+// Completes a frame by filling in its header at offset `start`, which begin_frame() returned. The
+// payload is everything in `out` after that header.
 void finish_frame(std::string& out, std::size_t start);
 
+// Appends a complete frame, a header followed by `payload`, to `out`.
 void append_frame(std::string_view payload, std::string& out);
 
-// Takes the bytes of a stream in chunks of any size and gives the payloads back. Memory grows with
-// the bytes that came, never with a length that was claimed.
+// Splits a byte stream, received in chunks of any size, into frame payloads and verifies their
+// checksums. Read into input_buffer(), call commit_input(), then call next() until it returns
+// nullopt. Memory grows with the bytes actually received, never with the length in a header.
 class FrameDecoder {
  public:
   explicit FrameDecoder(std::size_t payload_bytes_max = frame_payload_bytes_max)
       : payload_bytes_max_(payload_bytes_max) {}
 
-  // Where the next bytes of the stream go; never empty. Payloads given before become invalid.
+  // Returns the buffer into which the caller reads the next bytes of the stream; it is never empty.
+  // Invalidates the payloads that next() has returned.
   std::span<char> input_buffer();
+  // Records that the caller has written `bytes` bytes to the start of input_buffer().
   void commit_input(std::size_t bytes);
 
-  // The next whole payload, valid until space() is called. Nothing: more bytes are needed, or the
-  // stream is broken.
+  // Returns the next complete payload, which is valid until input_buffer() is called. Returns
+  // nullopt if more input is needed or if decoding has failed; error() distinguishes the two.
   std::optional<std::string_view> next();
 
-  // Why the stream is broken, as a sentence; empty while it is sound. A broken stream stays so.
+  // Returns why decoding failed (a checksum mismatch or an oversized frame), or an empty string if
+  // it has not. A failure is permanent.
   const std::string& error() const { return error_; }
 
-  // True between frames: a stream that ends elsewhere was cut.
+  // Returns true if no undecoded bytes are buffered. A stream that ends while this is false was
+  // truncated in the middle of a frame.
   bool at_boundary() const { return begin_ == end_; }
 
+  // Sets the maximum payload length for the frames whose headers have not been checked yet.
   void set_payload_bytes_max(std::size_t bytes) { payload_bytes_max_ = bytes; }
 
  private:
@@ -59,39 +70,45 @@ class FrameDecoder {
 
   std::size_t payload_bytes_max_;
   std::string buffer_;
-  std::size_t begin_ = 0;  // first byte not given out yet
-  std::size_t end_ = 0;    // end of what was filled
+  std::size_t begin_ = 0;  // The offset of the first byte that next() has not consumed.
+  std::size_t end_ = 0;    // The end of the received bytes.
   bool header_checked_ = false;
   std::string error_;
 };
 
-// Everything the peer links are bounded by.
+// The size limits and timeouts of peer connections.
 struct Limits {
-  // Longest message. A longer one breaks the stream it comes on.
+  // The maximum size of a Raft message. Receiving a larger one closes the connection; sending one
+  // drops the message.
   std::size_t message_bytes_max = frame_payload_bytes_max;
-  // Messages waiting for one peer, beyond the write under way. At either limit a further message
-  // is dropped and told: Raft tolerates loss, not endless memory.
+  // The limits of each link's send queue, not counting the write in progress. Beyond either limit a
+  // new message is dropped and reported to on_drop, which is safe because Raft tolerates loss.
   std::size_t queue_messages_max = 4096;
   std::size_t queue_bytes_max = std::size_t{64} << 20;
-  // Bytes handed to the socket in one write; at least one message.
+  // Messages are batched into one socket write until it reaches this size. The last message can
+  // make the write larger.
   std::size_t write_bytes_max = std::size_t{1} << 20;
-  // Inbound links of servers outside the configuration, and those that have not greeted yet. At
-  // the limit the oldest that has not greeted is closed; if all have, the new one is.
+  // Limits, separately, the accepted inbound links of non-members and the inbound connections that
+  // have not completed the handshake. A new non-member beyond the limit is rejected; a new
+  // connection beyond it evicts the oldest unfinished one.
   std::size_t non_member_links_max = 64;
 
+  // The time allowed for name resolution, the TCP connect and the TLS handshake of one attempt.
   Duration connect_timeout = std::chrono::seconds(3);
-  // From accepted or connected to greeted.
+  // The time allowed for the peer handshake, from accepting the connection or sending the Hello.
   Duration handshake_timeout = std::chrono::seconds(5);
-  // Silent loss (no RST, no FIN) is noticed within this.
+  // The time within which TCP detects a peer that has disappeared without sending RST or FIN.
   Duration dead_peer_timeout = std::chrono::seconds(5);
-  // Between attempts to connect: doubled each time, plus up to half of it by chance.
+  // The bounds of the delay between connection attempts. The delay doubles after each failure, and
+  // random jitter of up to half of it is added.
   Duration redial_min = std::chrono::milliseconds(10);
   Duration redial_max = std::chrono::milliseconds(400);
-  // A link that held for this long is redialled at once when it breaks.
+  // A link that has been up for this long is redialed without delay when it breaks.
   Duration stable_after = std::chrono::seconds(1);
-  // A later start of this server has to be heard by the same peer for so long before it counts.
+  // How long one peer must keep reporting a later incarnation of this server before
+  // Callbacks::on_superseded runs.
   Duration superseded_after = std::chrono::seconds(3);
-  // A peer that left the configuration is sent what is queued for it within this.
+  // The time allowed for sending the queued messages to a peer that has left the configuration.
   Duration drain_timeout = std::chrono::seconds(1);
 };
 

@@ -15,7 +15,8 @@ namespace {
 constexpr std::string_view magic = "graftd peer ";
 constexpr std::size_t id_bytes_max = 256;
 
-// Foreign text ends up in sentences and events.
+// IDs from untrusted peers appear in log messages and events, so they must be short and free of
+// control characters.
 bool is_valid_id(std::string_view id) {
   return !id.empty() && id.size() <= id_bytes_max && std::none_of(id.begin(), id.end(), [](char c) {
     const auto byte = static_cast<unsigned char>(c);
@@ -45,12 +46,14 @@ void read_incarnations(ByteReader& in,
   }
 }
 
-// A later version may have more to say.
+// Returns true if parsing succeeded. Trailing bytes are allowed only from a newer version, which
+// may append fields.
 bool is_fully_parsed(const ByteReader& reader, std::uint8_t max_version) {
   return max_version > raft::wire_version ? reader.ok() : reader.finished();
 }
 
-// A sentence of somebody else, for our own log.
+// The peer's rejection reason is written to this server's log, so it must not contain line breaks
+// or escape sequences.
 bool has_no_control_characters(std::string_view text) {
   return std::none_of(
       text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; });

@@ -14,95 +14,135 @@
 #include <variant>
 #include <vector>
 
+// The peer handshake: the Hello and HelloResponse frames that open every peer connection, their
+// encoding, and the rules for accepting a peer.
+
 namespace graftd::peers {
 
-// The first frame on a peer stream, from the server that dialled. Nothing else is looked at before
-// it has been accepted.
+// The first frame on a peer connection, in which the dialing server identifies itself. The receiver
+// processes no other frame until it has accepted the Hello.
 struct Hello {
   ClusterId cluster;
-  NodeId node;
-  StorageId storage_id;
-  Incarnation incarnation;
-  NodeId to;  // whom the dialler believes to talk to
+  NodeId node;              // The sender.
+  StorageId storage_id;     // The ID of the sender's data directory.
+  Incarnation incarnation;  // The sender's current incarnation, which increases with each restart.
+  NodeId to;                // The member that the sender expects to reach.
+  // The recent incarnations of the sender's data directory, newest first.
   std::vector<Incarnation> incarnations{};
-  std::optional<Incarnation> your_last_incarnation{};  // the last start of `to`
-  discovery::AddressBook addresses{};
-  std::uint8_t max_version = raft::wire_version;  // the newest version that the sender knows
+  // The latest incarnation of `to` that the sender knows of, if any. It lets the receiver detect
+  // that its own disk was rolled back.
+  std::optional<Incarnation> your_last_incarnation{};
+  discovery::AddressBook addresses{};             // The member addresses that the sender knows.
+  std::uint8_t max_version = raft::wire_version;  // The sender's newest wire protocol version.
   bool operator==(const Hello&) const = default;
 };
 
+// Whether the receiver of a Hello accepts the connection, and if not, why.
 enum class HelloStatus : std::uint8_t {
   accepted,
-  rejected,
-  wrong_node,  // another server of the cluster is here; whoever was looked for has moved
-  superseded,  // a later start of the same directory speaks here: the dialler is over
+  rejected,    // For a reason that needs an operator, such as a cluster ID mismatch.
+  wrong_node,  // Another member has this address; the expected one has moved.
+  superseded,  // A later incarnation of the dialer is connected, so the dialer should exit.
 };
 
-// The answer to it, the only frame before messages flow. Later ones on the same stream only bring
-// news of addresses.
+// The reply to a Hello, which accepts or rejects the connection and identifies the responder. After
+// the handshake, either side may send further HelloResponse frames as address updates; only their
+// `addresses` are used.
 struct HelloResponse {
   HelloStatus status = HelloStatus::accepted;
-  std::string reason;  // a sentence, unless accepted
-  // Of the server that answers.
+  std::string reason;  // Why the Hello was rejected; empty if and only if it was accepted.
+  // The identity of the responder. `incarnations` is ordered newest first.
   ClusterId cluster{};
   NodeId node{};
   StorageId storage_id{};
   std::vector<Incarnation> incarnations{};
-  std::optional<Incarnation> your_last_incarnation{};  // the last start of the dialler
-  discovery::AddressBook addresses{};
-  std::uint8_t max_version = raft::wire_version;
+  // The latest incarnation of the dialer that the responder knows of, if any.
+  std::optional<Incarnation> your_last_incarnation{};
+  discovery::AddressBook addresses{};             // The member addresses that the responder knows.
+  std::uint8_t max_version = raft::wire_version;  // The responder's newest wire protocol version.
 
   bool accepted() const { return status == HelloStatus::accepted; }
 };
 
+// Why a Hello is rejected: the human-readable reason and the status to send in the HelloResponse.
 struct HandshakeError {
   std::string reason;
   HelloStatus status = HelloStatus::rejected;
 };
 
-// Longest greeting or answer: whoever sends more is not a peer.
+// The maximum payload of a frame until the handshake has succeeded. A larger frame cannot be a
+// Hello or HelloResponse, and closes the connection.
 constexpr std::size_t hello_bytes_max = 16384;
 
+// Returns a Hello from this server to the member `to`. The caller fills in `your_last_incarnation`
+// and `addresses`.
 Hello make_hello(const raft::Identity& self_identity, const NodeId& to);
 
-// What either of them tells the replica.
+// Converts an accepted Hello to the Raft input that reports the dialing peer's identity,
+// incarnations and protocol version.
 raft::PeerHandshake to_peer_handshake(const Hello& hello);
+// Converts an accepting HelloResponse to the Raft input that reports the responding peer's
+// identity, incarnations and protocol version.
 raft::PeerHandshake to_peer_handshake(const HelloResponse& response);
 
-// What a server says of itself, when it knows how it is reached.
+// Returns an address book that contains only this server's own addresses, or an empty one if
+// `self_identity` has no valid Raft address.
 discovery::AddressBook self_addresses(const raft::Identity& self_identity);
 
-// An answer, by its first bytes; no message begins so.
+// Returns true if `payload` starts with the handshake's magic prefix, which no Raft message does.
+// After the handshake, this distinguishes address updates from Raft messages.
 bool is_hello_response(std::string_view payload);
 
-// Both begin with the newest version that their sender supports. Later versions only append fields,
-// which an older reader ignores.
+// Appends the encoding of `hello` to `out`, without a frame header. It starts with a magic prefix
+// and the sender's newest protocol version. Later versions may only append fields, which older
+// readers ignore.
 void encode_hello(const Hello& hello, std::string& out);
+// Decodes the frame payload `bytes` as a Hello. Returns an error if it is not a handshake, is
+// malformed, or comes from a version that is too old. Ignores the extra fields of a newer version.
 std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes);
 
+// Appends the encoding of `response` to `out`, without a frame header. It starts with a magic
+// prefix and the sender's newest protocol version. Later versions may only append fields.
 void encode_hello_response(const HelloResponse& response, std::string& out);
+// Decodes the frame payload `bytes` as a HelloResponse. Returns nullopt if it is malformed or comes
+// from a version that is too old. Ignores the extra fields of a newer version.
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes);
 
-// A server that lost its directory has forgotten what it promised, so its votes and
-// acknowledgements must not count until it has joined again (catalogue M16). Who counts them
-// judges, by its own configuration; everything else passes, because a server that lags may know
-// only a configuration in which the leader it has to listen to was another one.
+// Returns true if `body` is a vote or acknowledgment and its sender `from` has a different data
+// directory (`storage_id`) than `configuration` records for that member. The receiver must drop
+// such a message: a server that lost its data has lost its earlier votes and entries, and must not
+// count toward a quorum until it has joined again. See failure case M16
+// (docs/internals/reliability.md).
+//
+// Other messages are let through, because a lagging server's configuration may still record the old
+// data directory of the current leader.
 bool is_ack_from_replaced_member(const raft::MessageBody& body,
                                  const NodeId& from,
                                  StorageId storage_id,
                                  const Configuration& configuration);
 
+// Returns the message for operators that explains that the data directory of `node` was replaced
+// and that its votes do not count until it joins again.
 std::string replaced_storage_message(const NodeId& node);
 
-// Why this greeting is not accepted, as a sentence for both sides; nothing when it is. A server
-// outside the configuration is accepted: one that just joins knows no configuration yet, and one
-// that lags knows an old one.
+// Returns an error if `hello` comes from another cluster, is addressed to another node, or uses
+// this server's own node ID; otherwise returns nullopt. Both sides report the error's reason.
+//
+// The sender need not be in the configuration: a receiver that is joining has no configuration yet,
+// and one that lags has an old one.
 std::optional<HandshakeError> validate_hello(const Hello& hello,
                                              const raft::Identity& self_identity);
 
-// The same when a process with the same directory is `linked` already. The later start stays, if it
-// knows the earlier. If not, one of them is an old copy: the newcomer, unless it alone knows the
-// start that is `remembered` here. It is not told to end: the link may be that of a dead machine.
+// Chooses between two processes with the same node ID and storage ID: `connected` already has a
+// link to this server, and `newcomer` requests one. Returns nullopt if the newcomer replaces that
+// link, or else the error with which the newcomer is rejected.
+//
+// If the later incarnation's history includes the earlier one, the later one wins, and an earlier
+// newcomer is rejected as `superseded`. Otherwise one process runs on an old copy of the data
+// directory. The newcomer then wins only if its history alone includes `last_known`, the
+// incarnation that this server has recorded. If the newcomer loses, the status is `rejected` rather
+// than `superseded`, which would make it exit, because the existing link may belong to a dead
+// machine.
 std::optional<HandshakeError> check_duplicate_process(const Hello& connected,
                                                       const Hello& newcomer,
                                                       std::optional<Incarnation> last_known);

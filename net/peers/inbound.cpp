@@ -71,7 +71,7 @@ void InboundLink::start_reading() {
 }
 
 void InboundLink::on_frame(std::string_view payload) {
-  const auto self = shared_from_this();  // a handler may let this link go
+  const auto self = shared_from_this();  // A handler may release this link.
   if (state_ == State::awaiting_hello) {
     return on_hello(payload);
   }
@@ -218,7 +218,8 @@ void Acceptor::accept() {
       self->on_accept(std::move(socket));
       return self->accept();
     }
-    // Out of descriptors or memory: others may give some back.
+    // The process is probably out of file descriptors or memory. Retry after some may have been
+    // freed.
     self->timer_.expires_after(accept_backoff);
     self->timer_.async_wait([self](const error_code&) {
       if (!self->closed_) {
@@ -228,7 +229,8 @@ void Acceptor::accept() {
   });
 }
 
-// Connections that never greet cannot keep peers out: the oldest of them gives way.
+// At the limit, evicts the oldest connection without a handshake, so that idle connections cannot
+// lock out real peers.
 void Acceptor::on_accept(tcp::socket socket) {
   if (pending_.size() >= limits_.non_member_links_max) {
     ++rejected_connections_;
@@ -320,7 +322,7 @@ void Acceptor::register_link(InboundLink& link) {
   if (old) {
     old->close();
     if (is_same_process(old->hello(), link.hello())) {
-      return;  // the same life of the peer has dialled again: its stream goes on
+      return;  // The same process has reconnected, so the peer was never down.
     }
     handlers_.on_down(peer, "the peer was started again");
   }

@@ -24,38 +24,58 @@ namespace graftd::peers {
 
 class InboundLink;
 
-// Called on the loop thread, never after close().
+// The callbacks from an InboundLink to its owner. All must be set. They run on the event loop
+// thread, and not after the owner has called close().
 struct InboundHandlers {
+  // Decides whether to accept a well-formed Hello, and returns the response to send.
   std::function<HelloResponse(const Hello&)> on_hello;
+  // Called after an accepting response has been passed to the socket.
   std::function<void(InboundLink&)> on_accepted;
   std::function<void(InboundLink&, raft::Message)> on_message;
+  // Receives the member addresses that the peer sent after the handshake.
   std::function<void(const discovery::AddressBook&)> on_address_update;
+  // Reports an outgoing message that was dropped as "closed", "too-long" or "queue-full".
   std::function<void(const raft::Message&, std::string reason)> on_drop;
+  // Called once when the link has closed itself after an error, a timeout or a rejection.
   std::function<void(InboundLink&, std::string reason)> on_broken;
+  // Reports a failed TLS handshake, or a certificate that does not match the node ID in the Hello.
   std::function<void(const std::string& reason)> on_auth_failure;
 };
 
-// A stream that another server opened, to receive on. It must greet first and in time. To a peer
-// that is not in the configuration, and therefore has no link of its own, answers go back on it.
+// A connection that another server opened to this one, used mainly to receive Raft messages. The
+// other server must send a Hello within Limits::handshake_timeout. This server also sends on the
+// link if it cannot dial that peer, for example because the peer is not in the configuration.
+//
+// Not thread-safe: use it only on the event loop thread. Must be owned by a shared_ptr.
 class InboundLink : public std::enable_shared_from_this<InboundLink> {
  public:
+  // Takes ownership of an accepted socket. Nothing is read until start() is called.
   InboundLink(boost::asio::ip::tcp::socket socket,
               raft::Identity self_identity,
               const Limits& limits);
 
+  // Starts the handshake timeout, performs the TLS handshake unless `certificates` is null, and
+  // waits for the peer's Hello. Call it once.
   void start(InboundHandlers handlers, const std::shared_ptr<tls::Certificates>& certificates);
+  // Queues `message` for the peer. Passes it to on_drop instead if the link is not accepted, the
+  // message is too large, or the queue is full.
   void send(raft::Message message);
-  // An answer with news of addresses, as a frame.
+  // Sends `update`, a complete frame with a HelloResponse that carries member addresses, ahead of
+  // the queued messages. Replaces an unsent update. Does nothing unless the link is accepted.
   void send_address_update(std::string update);
+  // Closes the connection and discards the queued messages without calling any handler.
   void close();
 
+  // Adds the bytes that this link has transferred so far to `traffic`, and counts further bytes
+  // there.
   void set_traffic_counter(std::shared_ptr<Traffic> traffic) {
     stream_->set_traffic_counter(std::move(traffic));
   }
 
-  // Empty before an accepted greeting.
+  // Returns the peer's Hello, or a default-constructed one until a Hello has been accepted.
   const Hello& hello() const { return hello_; }
 
+  // Returns the peer's node ID, which is empty until its Hello has been accepted.
   const NodeId& peer() const { return hello_.node; }
 
  private:
@@ -66,6 +86,8 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   void on_frame(std::string_view payload);
   void on_hello(std::string_view payload);
   void respond(const HelloResponse& response);
+  // Writes the queued messages if no write is in progress. Closes a rejected link once the
+  // rejection has been written.
   void flush();
   void on_broken(const std::string& reason);
 
@@ -75,54 +97,76 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   State state_ = State::awaiting_hello;
   Hello hello_;
   SendQueue queue_;
-  std::string frames_;
+  std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;
   std::shared_ptr<Stream> stream_;
 };
 
-// Called on the loop thread, never after close().
+// The callbacks from an Acceptor to its owner. All except on_auth_failure must be set. They run on
+// the event loop thread, never after close().
 struct AcceptorHandlers {
+  // Receives a Raft message, with the storage ID from its sender's Hello.
   std::function<void(raft::Message, StorageId from)> on_message;
-  // Who was let in, before anything else of it. The answer that tells it who we are.
+  // Called for a Hello that passed validation, before any other callback for that link. Returns the
+  // response that identifies this server.
   std::function<HelloResponse(const Hello&)> on_hello;
-  // Of that name and directory, as it is remembered here.
+  // Returns the latest incarnation that this server has recorded for the Hello's node ID and
+  // storage ID, if any.
   std::function<std::optional<Incarnation>(const Hello&)> last_incarnation_of;
-  // Another cluster takes this server for one of its own.
+  // Called for a Hello from another cluster that is addressed to this server's node ID.
   std::function<void(const Hello&)> on_cluster_mismatch;
+  // Receives the member addresses that a peer sent after its handshake.
   std::function<void(const discovery::AddressBook&)> on_address_update;
+  // Reports a message that could not be sent on an inbound link.
   std::function<void(const raft::Message&, std::string reason)> on_drop;
+  // Called when a peer's link is accepted, unless it replaces a link of the same process.
   std::function<void(const NodeId& peer)> on_up;
+  // Called when a peer's link breaks, becomes obsolete, or is replaced by that of another process.
   std::function<void(const NodeId& peer, std::string reason)> on_down;
+  // Reports a rejected Hello, or an accepted member whose data directory has been replaced.
   std::function<void(const NodeId& peer, std::string reason)> on_rejected;
+  // Returns the counter for the bytes exchanged with `peer`; never null.
   std::function<std::shared_ptr<Traffic>(const NodeId& peer)> traffic_counter;
-  std::function<void(const std::string& remote, const std::string& reason)>
-      on_auth_failure;  // or empty
+  // Reports a connection from the address `remote` that failed TLS authentication. May be empty.
+  std::function<void(const std::string& remote, const std::string& reason)> on_auth_failure;
 };
 
-// The peer port: one inbound link for each server that greets properly, the newest.
+// Listens on the peer port, validates the handshake of each incoming connection, and owns the
+// resulting InboundLinks. It keeps at most one link per peer: a newly accepted link replaces the
+// older one.
+//
+// Not thread-safe: use it only on the event loop thread. Must be owned by a shared_ptr.
 class Acceptor : public std::enable_shared_from_this<Acceptor> {
  public:
+  // Creates an acceptor that does not listen yet. `certificates` is null if TLS is disabled.
   Acceptor(boost::asio::io_context& loop,
            const raft::Identity& self_identity,
            const Limits& limits,
            std::shared_ptr<tls::Certificates> certificates,
            AcceptorHandlers handlers);
 
-  // Throws std::runtime_error with a sentence when the address cannot be used.
+  // Binds to `host` and `port` (0 selects a free port) and starts accepting connections. Throws
+  // std::runtime_error with a message for the operator if the address cannot be used.
   void listen(const std::string& host, std::uint16_t port);
+  // Returns the port that is bound. Requires: listen() has succeeded.
   std::uint16_t port() const;
 
-  // Closes the links of servers that are members no longer.
+  // Adopts the cluster configuration `next`. Closes the links of peers that were removed from it or
+  // whose storage ID differs from the one in `next`, and calls on_down for each.
   void set_configuration(const Configuration& next);
 
+  // Sends `update`, a complete frame that carries member addresses, on every accepted link.
   void send_address_update(const std::string& update);
 
-  // Null when there is no accepted link from this peer.
+  // Returns the accepted link from `peer`, or null if there is none. The acceptor owns the link; do
+  // not keep the pointer.
   InboundLink* find(const NodeId& peer) const;
 
-  // Connections that never became a link: refused, silent, or of something else than a server.
+  // Returns the number of connections that ended without an accepted handshake, for example because
+  // they were rejected, timed out, or did not come from a graftd server.
   std::uint64_t rejected_connections() const { return rejected_connections_; }
 
+  // Stops listening and closes all links, without calling any handler.
   void close();
 
  private:
@@ -130,6 +174,7 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   void on_accept(boost::asio::ip::tcp::socket socket);
   HelloResponse handle_hello(const Hello& hello);
   std::optional<HandshakeError> validate(const Hello& hello) const;
+  // Returns true if `peer` is not a member and the limit for links of non-members is reached.
   bool is_full_for(const NodeId& peer) const;
   void register_link(InboundLink& link);
   void on_broken(InboundLink& link, const std::string& reason);
@@ -142,8 +187,8 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   bool closed_ = false;
   std::uint64_t rejected_connections_ = 0;
   boost::asio::ip::tcp::acceptor acceptor_;
-  boost::asio::steady_timer timer_;
-  std::list<std::shared_ptr<InboundLink>> pending_;  // not greeted yet, oldest first
+  boost::asio::steady_timer timer_;                  // Delays the next accept after an error.
+  std::list<std::shared_ptr<InboundLink>> pending_;  // Handshake not completed yet; oldest first.
   std::map<NodeId, std::shared_ptr<InboundLink>> accepted_;
 };
 

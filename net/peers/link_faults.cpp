@@ -34,7 +34,8 @@ bool sample_probability(double probability, Random& random) {
   return static_cast<double>(random.next() >> 11) / steps < probability;
 }
 
-// Chance is drawn for everything each time, so that one message's fate does not shift the next's.
+// Always draws every random number, so that the outcome for one message does not shift the random
+// sequence for the next.
 FaultDecision sample_fault(const LinkFault& fault, Random& random) {
   const bool lost = sample_probability(fault.drop, random);
   FaultDecision decision;

@@ -15,36 +15,46 @@
 #include <utility>
 #include <vector>
 
+// In-process fault injection for peer links: rules that drop, delay, duplicate or reorder Raft
+// messages, and the queue that holds the delayed ones. Network applies both.
+
 namespace graftd::peers {
 
+// The direction of a peer message as seen from this server: sent (out), received (in), or, in a
+// fault rule, both.
 enum class LinkDirection : std::uint8_t { out, in, both };
 
+// The Raft messages that a fault affects: all of them, or only the requests and replies of
+// AppendEntries or of RequestVote.
 enum class RpcFilter : std::uint8_t { any, append, vote };
 
-// What goes wrong on purpose between this server and a peer. Words and meanings are netem's.
+// A fault to inject into the Raft messages between this server and a peer. The parameters follow
+// Linux netem, but apply to whole messages instead of packets.
 struct LinkFault {
-  NodeId peer;  // "*": every peer
+  NodeId peer;  // "*" matches every peer.
   LinkDirection direction = LinkDirection::both;
   RpcFilter rpc = RpcFilter::any;
-  bool partition = false;  // nothing passes
-  double drop = 0;         // probabilities from 0 to 1
-  double duplicate = 0;    // the copy follows its original
-  double reorder = 0;      // leaves at once, past those that are delayed
+  bool partition = false;  // Drops every matching message.
+  double drop = 0;         // The probability, from 0 to 1, that a message is dropped.
+  double duplicate = 0;    // The probability that a message is followed by a copy of itself.
+  double reorder = 0;      // The probability that a message skips the delay and overtakes others.
   Duration delay{};
-  Duration jitter{};  // plus or minus up to this much; the order stays
-  std::optional<Duration> ttl;
-  std::uint64_t seed = 0;
+  Duration jitter{};  // Varies the delay by up to this much either way, without reordering.
+  std::optional<Duration> ttl;  // The time until the fault expires; nullopt for never.
+  std::uint64_t seed = 0;       // Seeds this fault's random decisions.
   bool operator==(const LinkFault&) const = default;
 };
 
-// What happens to one message.
+// The effect of the injected faults on one message, as returned by LinkFaults::evaluate().
 struct FaultDecision {
-  std::string_view drop_reason;  // partition, loss; empty: it passes
-  bool duplicate = false;
-  bool reorder = false;
+  std::string_view drop_reason;  // "partition" or "loss"; empty if the message is not dropped.
+  bool duplicate = false;        // Deliver the message twice.
+  bool reorder = false;  // Deliver it immediately, ignoring `delay` and earlier delayed messages.
   Duration delay{};
 };
 
+// How many messages one injected fault has matched (`seen`), and how many of those it has dropped,
+// delayed or duplicated.
 struct LinkFaultCounts {
   std::uint64_t seen = 0;
   std::uint64_t dropped = 0;
@@ -52,41 +62,56 @@ struct LinkFaultCounts {
   std::uint64_t duplicated = 0;
 };
 
+// An installed fault with its ID, expiry time and counters, as returned by LinkFaults::list().
 struct ActiveLinkFault {
   std::string id;
   LinkFault fault;
-  std::optional<Instant> expires_at;
+  std::optional<Instant> expires_at;  // nullopt if the fault has no TTL.
   LinkFaultCounts counts;
 };
 
+// The callbacks that LinkFaults runs synchronously when a fault begins or ends. Either may be
+// empty.
 struct LinkFaultListeners {
-  std::function<void(event::Body)> on_event;  // event::FaultBegin, event::FaultEnd
-  // A fault on this peer ("*": on all) began, changed or ended.
+  std::function<void(event::Body)> on_event;  // Receives event::FaultBegin and event::FaultEnd.
+  // Called after a fault for `peer` ("*" for all peers) has been added, replaced or removed.
   std::function<void(const NodeId& peer)> on_change;
 };
 
-// The faults in force. Pure but for its listeners: the time is an argument, chance is seeded by
-// each fault, so that the same messages meet the same fate.
+// The set of link faults that are currently injected, by ID. The set decides the fate of each
+// message, and the caller applies the decision. The class is deterministic: time is a parameter and
+// each fault has its own seeded random generator, so the same message sequence gets the same
+// decisions. Not thread-safe.
 class LinkFaults {
  public:
+  // The maximum number of faults that can be installed at the same time.
   static constexpr std::size_t faults_max = 256;
 
+  // Replaces the callbacks that are notified when a fault begins or ends.
   void set_listeners(LinkFaultListeners listeners) { listeners_ = std::move(listeners); }
 
   bool empty() const { return faults_.empty(); }
 
-  // A fault of the same id is changed in place. False: there are faults_max others already.
+  // Installs `fault` under `id`, with its TTL counted from `now`. An existing fault with that ID is
+  // ended first. Returns false, changing nothing, if faults_max other faults are installed.
   bool put(const std::string& id, const LinkFault& fault, Instant now);
+  // Ends the fault `id` and notifies the listeners. Returns false if there is no such fault.
   bool remove(const std::string& id);
+  // Ends all faults, notifying the listeners of each, and returns how many there were.
   std::size_t clear();
 
-  // Ends what has outlived its ttl; nobody else needs to.
+  // Ends the faults whose TTL has elapsed at `now`. Call it at next_deadline(); faults do not
+  // expire otherwise.
   void expire(Instant now);
+  // Returns the earliest time at which a fault expires, or nullopt if no fault has a TTL.
   std::optional<Instant> next_deadline() const;
 
+  // Returns copies of the installed faults with their counters, ordered by ID.
   std::vector<ActiveLinkFault> list() const;
 
-  // Several faults on one message add up. `direction` is out or in.
+  // Decides what happens to one message sent to or received from `peer`, and updates the counters
+  // of the matching faults. Their delays add up, and any one of them can drop, duplicate or reorder
+  // the message. `direction` must be `out` or `in`.
   FaultDecision evaluate(LinkDirection direction,
                          const NodeId& peer,
                          const raft::MessageBody& body);
@@ -108,21 +133,26 @@ class LinkFaults {
   LinkFaultListeners listeners_;
 };
 
-// "partition", "delay", "loss", "dup" or "reorder": the gravest thing the fault does.
+// Returns the label of the fault's most severe effect, for events and logs. From most to least
+// severe: "partition", "delay", "loss", "dup", "reorder".
 std::string_view fault_kind(const LinkFault& fault);
 
+// Returns "out", "in" or "both".
 std::string_view name_of(LinkDirection direction);
+// Returns "any", "append" or "vote".
 std::string_view name_of(RpcFilter rpc);
 
+// A Raft message that an injected delay is holding back, with what is needed to deliver it later.
 struct DelayedMessage {
-  LinkDirection direction = LinkDirection::out;  // out or in
+  LinkDirection direction = LinkDirection::out;  // Never `both`.
   NodeId peer;
   raft::Message message;
-  StorageId from;  // of a message that came in
+  StorageId from;  // The sender's storage ID; set only for incoming messages.
 };
 
-// Messages that a fault delays, over all links together. Bounded in number and bytes: beyond it a
-// message is refused, as netem drops beyond its `limit`.
+// Holds the messages that injected faults delay, for all links, until they are due. Messages with
+// the same peer and direction keep their order. The total number and size are limited, as by
+// netem's `limit`. Not thread-safe.
 class DelayedMessages {
  public:
   explicit DelayedMessages(std::size_t messages_max = 16384,
@@ -131,22 +161,26 @@ class DelayedMessages {
 
   bool empty() const { return messages_.empty(); }
 
-  // True while messages of this link wait that a further one must not overtake.
+  // Returns true if a message for this direction and peer is being held. A new message must then be
+  // pushed too, even without a delay, or it would overtake that message.
   bool has_pending(LinkDirection direction, const NodeId& peer) const;
 
-  // Keeps the order of the link: nothing becomes due before what was held earlier. False, and the
-  // message untouched: no room.
+  // Moves `message` into the queue until `due`, or until the earlier messages for this direction
+  // and peer are due if that is later. `from` is the sender's storage ID for an incoming message.
+  // Returns false, leaving `message` unchanged, if the queue is full.
   bool push(LinkDirection direction,
             const NodeId& peer,
             raft::Message& message,
             Instant due,
             StorageId from = {});
 
+  // Returns the earliest time at which a held message is due, or nullopt if none is held.
   std::optional<Instant> next_due() const;
 
-  // Those whose time has come, in order.
+  // Removes and returns the messages that are due at `now`, in delivery order.
   std::vector<DelayedMessage> extract_due(Instant now);
-  // All of one peer ("*": of all), in order: the fault that held them is gone or changed.
+  // Removes and returns all messages to or from `peer` ("*" for all peers), due or not, in delivery
+  // order. Used when a fault for that peer changes or ends.
   std::vector<DelayedMessage> extract_all(const NodeId& peer);
 
  private:
@@ -162,7 +196,7 @@ class DelayedMessages {
   std::size_t messages_max_;
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
-  MessageMap messages_;  // equal times keep the order of arrival
+  MessageMap messages_;  // By due time; equal times keep their insertion order.
   std::map<std::pair<LinkDirection, NodeId>, LinkQueue> links_;
 };
 

@@ -69,18 +69,18 @@ struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
   raft::Identity identity;
   Limits limits;
   Callbacks callbacks;
-  std::shared_ptr<tls::Certificates> certificates;  // null: no TLS
+  std::shared_ptr<tls::Certificates> certificates;  // Null if TLS is disabled.
   bool closed = false;
 
   std::shared_ptr<Acceptor> acceptor;
   Configuration configuration;
   discovery::AddressBook addresses;
   std::map<NodeId, std::shared_ptr<OutboundLink>> outbound;
-  std::map<NodeId, std::shared_ptr<OutboundLink>> draining;  // saying farewell
-  std::set<NodeId>
-      outbound_only_peers;  // peers that have only the stream that was dialled here to send on
-  std::map<NodeId, std::string> reported_errors;  // the last trouble told of each peer
-  // By whom a later start of this server is heard.
+  std::map<NodeId, std::shared_ptr<OutboundLink>> draining;  // Links to removed members.
+  // Peers without an inbound link, which send on the link that this server dialed.
+  std::set<NodeId> outbound_only_peers;
+  std::map<NodeId, std::string> reported_errors;  // The last error reported for each peer.
+  // Since when each peer has been rejecting this server's handshakes as superseded.
   std::map<NodeId, std::chrono::steady_clock::time_point> superseded_since;
   std::map<NodeId, std::shared_ptr<Traffic>> traffic;
 
@@ -150,7 +150,7 @@ Network::Impl::Impl(boost::asio::io_context& io,
   });
 }
 
-// ---- the configuration ----
+// ---- configuration ----
 
 void Network::Impl::set_configuration(const Configuration& next) {
   if (closed || next == configuration) {
@@ -229,10 +229,11 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
       });
 }
 
-// ---- what is told of peers ----
+// ---- link state reports ----
 
-// From now on a break of the stream that the peer opened tells of its death, and it can be dialled:
-// at once, because on that stream it learns as soon that this server died.
+// From here on, a break of the peer's inbound link signals that the peer died. The peer is dialed
+// immediately, because it relies on this server's outbound link to detect this server's death just
+// as quickly.
 void Network::Impl::on_inbound_up(const NodeId& peer) {
   reported_errors.erase(peer);
   outbound_only_peers.erase(peer);
@@ -242,8 +243,9 @@ void Network::Impl::on_inbound_up(const NodeId& peer) {
   }
 }
 
-// A peer that cannot dial this server, because one of the two has moved, sends on the stream that
-// was dialled here: then a break of that one tells of its death (catalogue M17).
+// A peer that cannot dial this server, because one of the two has moved, sends on this server's
+// outbound link. A break of that link then signals that the peer died. See failure case M17
+// (docs/internals/reliability.md).
 void Network::Impl::on_outbound_message(const NodeId& peer) {
   if (acceptor->find(peer) == nullptr && outbound.contains(peer)) {
     outbound_only_peers.insert(peer);
@@ -256,7 +258,8 @@ void Network::Impl::on_outbound_broken(const NodeId& peer, const std::string& re
   }
 }
 
-// A peer that is refused, or away, keeps trying: people need to hear of it once.
+// Reports an error only if it differs from the peer's previous one, because failed connections are
+// retried indefinitely. The map is cleared when it grows too large.
 void Network::Impl::report_link_error(const NodeId& peer,
                                       LinkState state,
                                       const std::string& reason) {
@@ -300,14 +303,16 @@ void Network::Impl::apply_faults(LinkDirection direction, raft::Message message,
   }
 }
 
+// Passes an incoming message to the owner, or an outgoing one to a link, without applying faults.
 void Network::Impl::deliver(LinkDirection direction, raft::Message message, StorageId from) {
   if (direction == LinkDirection::in) {
     return callbacks.on_message(raft::ReceivedMessage{std::move(message), from});
   }
   const auto outbound_link = outbound.find(message.to);
   InboundLink* inbound_link = acceptor->find(message.to);
-  // A member that has moved is not where the configuration says until the cluster, whose leader it
-  // can only learn from us, has taken its new address (catalogue M17).
+  // Fall back to the inbound link if the peer cannot be dialed. The configuration has a moved
+  // member's old address until the leader commits the new one, and that member can find the leader
+  // only through messages from its peers. See failure case M17 (docs/internals/reliability.md).
   if (outbound_link != outbound.end() &&
       (inbound_link == nullptr || !outbound_link->second->is_unreachable())) {
     return outbound_link->second->send(std::move(message));
@@ -329,7 +334,8 @@ void Network::Impl::deliver_all(std::vector<DelayedMessage> messages) {
 
 // ---- faults ----
 
-// What an ended fault still holds back leaves now, before anything newer.
+// Delivers the messages that are delayed for `peer` immediately, so that newer ones cannot overtake
+// them.
 void Network::Impl::on_faults_changed(const NodeId& peer) {
   deliver_all(delayed.extract_all(peer));
   arm_fault_timer();
@@ -367,7 +373,7 @@ void Network::Impl::close() {
   }
 }
 
-// ---- the seam ----
+// ---- Network: forwards to Impl ----
 
 Network::Network(boost::asio::io_context& loop,
                  raft::Identity self_identity,
@@ -407,6 +413,7 @@ LinkFaults& Network::faults() { return impl_->faults; }
 
 void Network::close() { impl_->close(); }
 
+// ---- handshakes, addresses and statistics ----
 std::optional<Incarnation> Network::Impl::last_incarnation_of(const NodeId& peer,
                                                               StorageId storage_id) const {
   return callbacks.last_incarnation_of ? callbacks.last_incarnation_of(peer, storage_id)
@@ -436,7 +443,8 @@ HelloResponse Network::Impl::handle_hello(const Hello& hello) {
   return response;
 }
 
-// Also a server that was not looked for tells where it is: two may have exchanged their addresses.
+// Addresses are also taken from a member other than the expected one, because two members may have
+// swapped addresses.
 void Network::Impl::on_hello_response(const NodeId& peer, const HelloResponse& response) {
   if (response.cluster == identity.cluster) {
     update_addresses(response.addresses, response.node);
@@ -451,7 +459,8 @@ void Network::Impl::on_hello_response(const NodeId& peer, const HelloResponse& r
   }
 }
 
-// Anybody can greet once in our name. Whoever has our place goes on speaking there.
+// A single rejection is not enough to exit, because any process can send one Hello in this server's
+// name. A real successor stays connected to the peer, so the rejections continue.
 void Network::Impl::on_superseded(const NodeId& by, const std::string& reason) {
   const auto now = std::chrono::steady_clock::now();
   const auto [since, is_first] = superseded_since.try_emplace(by, now);
@@ -475,7 +484,8 @@ void Network::Impl::report_cluster_mismatch(const Hello& hello) const {
   callbacks.on_cluster_mismatch(mismatch);
 }
 
-// What is news here is news to those that are linked with us.
+// Merges `update` into the address book. If that changes the book, sends it on all links and
+// updates the dial targets.
 void Network::Impl::update_addresses(const discovery::AddressBook& update, const NodeId& sender) {
   const bool changed = discovery::merge_addresses(
       addresses, update, sender, {identity.node, configuration, [this](const NodeId& peer) {
@@ -497,7 +507,8 @@ void Network::Impl::update_addresses(const discovery::AddressBook& update, const
   dial_members();
 }
 
-// Who is no member and has no link is forgotten, so that names which nobody has cost no memory.
+// Also removes the counters of non-members without a link, so that arbitrary node IDs in handshakes
+// cannot consume memory.
 std::shared_ptr<Traffic> Network::Impl::traffic_counter(const NodeId& peer) {
   std::erase_if(traffic, [this](const auto& entry) {
     return entry.second.use_count() == 1 && !configuration.contains(entry.first);

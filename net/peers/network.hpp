@@ -16,6 +16,37 @@
 #include <string_view>
 #include <vector>
 
+// The peers module transports Raft messages between servers over TCP, optionally with mutual TLS.
+// The rest of graftd uses it through Network, which runs entirely on one Asio event loop thread.
+//
+// Each pair of members normally has two connections, called links. A server dials every other
+// member and sends on that outbound link; it receives on the inbound links that the others dial. If
+// a peer cannot be dialed, because it is not in the configuration or has moved, messages to it use
+// its inbound link instead.
+//
+// A connection starts with a handshake. The dialer sends a Hello with its cluster ID, node ID,
+// storage ID (the random ID of its data directory) and incarnation (which increases with each
+// restart), and the other side accepts or rejects it. This detects a wrong cluster or address, a
+// replaced data directory, and two processes that claim to be the same member. Both sides also
+// exchange the member addresses that they know (net/discovery).
+//
+//   frame.hpp        length-prefixed, checksummed frames, and all limits and timeouts
+//   handshake.hpp    Hello, HelloResponse and the rules for accepting a peer
+//   stream.hpp       frames over one socket, and the bounded send queue
+//   outbound.hpp     the link that this server dials, with redialing and backoff
+//   inbound.hpp      the listener and the links that it accepts
+//   link_faults.hpp  injected loss, delay, duplication and reordering
+//   stats.hpp        counters for metrics
+//
+// Invariants:
+// * No message is delivered before the handshake of its connection has been accepted.
+// * Messages on one connection arrive in order, unless an injected fault reorders them.
+// * Every queue is bounded. A message that does not fit is dropped and reported.
+// * Votes and acknowledgments from a member whose data directory was replaced are dropped.
+//
+// The module does not acknowledge or retransmit messages, because Raft retries on its own. Without
+// TLS, a peer's claimed identity is not authenticated.
+
 namespace graftd::tls {
 class Certificates;
 }
@@ -26,75 +57,105 @@ class io_context;
 
 namespace graftd::peers {
 
+// A change in the connectivity to a peer, as reported to Callbacks::on_link.
 enum class LinkState : std::uint8_t {
-  up,           // the peer opened its stream to this server
-  down,         // the stream that the peer sent on broke: a hint that it died
-  rejected,     // by this server or by the peer, for a reason that people must look at
-  unreachable,  // the peer was dialled in vain; told again only when the reason changes
+  up,           // The peer's connection to this server was accepted.
+  down,         // The connection on which the peer sends has closed; the peer may have died.
+  rejected,     // This server or the peer rejected the handshake; an operator must act.
+  unreachable,  // Dialing the peer failed. Reported again only if the reason changes.
 };
 
-// "up", "down", "refused", "unreachable".
+// Returns "up", "down", "refused" (for `rejected`) or "unreachable".
 std::string_view name_of(LinkState state);
 
-// Who takes a founder for a member that is away: it may have lost its disk.
+// Describes a handshake from another cluster that expects this server to be one of its members. If
+// this server has just bootstrapped a cluster, it may in fact be that member and have lost its
+// disk.
 struct ClusterMismatch {
-  ClusterId cluster;
-  NodeId sender;
-  std::vector<std::string> http_addresses;  // of the members that the caller knows, itself first
+  ClusterId cluster;  // The other cluster.
+  NodeId sender;      // The member of that cluster that dialed this server.
+  // The HTTP addresses of the other cluster's members that the sender knows, its own first.
+  std::vector<std::string> http_addresses;
 };
 
-// All called on the loop thread, never from within send() of the same message, except on_drop.
+// The callbacks from Network to its owner. on_message, on_link and on_drop are required; the others
+// may be empty. All run on the event loop thread. Only on_drop can be called from within
+// Network::send() for the message being sent.
 struct Callbacks {
-  std::function<void(raft::ReceivedMessage)> on_message;  // from a peer whose greeting was accepted
+  // Receives a Raft message from a peer whose handshake was accepted.
+  std::function<void(raft::ReceivedMessage)> on_message;
+  // Reports a change in the connectivity to `peer`. `reason` is empty for LinkState::up.
   std::function<void(const NodeId& peer, LinkState state, std::string reason)> on_link;
-  // why: queue-full, closed, down, too-long, partition, loss,
-  // replaced.
+  // Reports a dropped message. `reason` is "queue-full", "too-long", "closed" (no open link),
+  // "down" (dialing failed), "partition" or "loss" (injected faults), or "replaced" (a vote or
+  // acknowledgment from a member whose data directory was replaced).
   std::function<void(const raft::Message&, std::string reason)> on_drop;
-  std::function<void(event::Body)> on_fault;  // event::FaultBegin and event::FaultEnd; may be empty
-  // A greeting told who a peer is; before its link is up, and before any message of it.
+  // Receives event::FaultBegin and event::FaultEnd for injected link faults.
+  std::function<void(event::Body)> on_fault;
+  // Reports a peer's identity after an accepted handshake in either direction, before the link is
+  // reported up and before any message from that link.
   std::function<void(raft::PeerHandshake)> on_handshake = {};
-  // The last start of a server that the replica remembers, to be told to it.
+  // Returns the latest incarnation that the replica has recorded for a peer's node ID and storage
+  // ID, if any. The result is sent to that peer in the handshake.
   std::function<std::optional<Incarnation>(const NodeId&, StorageId)> last_incarnation_of = {};
-  // A member of another cluster took this server for one of its own.
+  // Called when a member of another cluster dials this server as one of its own members.
   std::function<void(const ClusterMismatch&)> on_cluster_mismatch = {};
-  // A later start of this directory, or of a copy of it, has taken this server's place.
+  // Called when a process that was started later on this data directory, or on a copy of it, has
+  // taken this server's place. This process should exit.
   std::function<void(const std::string& reason)> on_superseded = {};
-  // Somebody called who showed no certificate of the member that it wanted to be.
+  // Called when an incoming connection from the address `remote` has no valid certificate for the
+  // member that it claims to be.
   std::function<void(const std::string& remote, const std::string& reason)> on_auth_failure = {};
 };
 
-// The streams between this server and its peers, on one loop thread. It dials every member of the
-// configuration to send, and accepts the streams that the others dial to receive. Messages may be
-// lost, delayed and, with a link fault, duplicated; between two breaks of a stream they keep their
-// order. With certificates both ends of a stream prove their ids, wherever they are.
+// Sends and receives the Raft messages of one server. It dials every other member of the
+// configuration in order to send, and accepts their connections in order to receive. Messages may
+// be lost or delayed, but keep their order on one connection; injected faults can also duplicate
+// and reorder them. With TLS, both ends prove their node IDs by certificate, regardless of their
+// addresses.
+//
+// Not thread-safe: use it only on the event loop thread.
 class Network {
  public:
+  // Creates a network without connections; call listen() and set_configuration() next. `loop` must
+  // outlive this object. `certificates` is null if TLS is disabled.
   Network(boost::asio::io_context& loop,
           raft::Identity self_identity,
           Limits limits,
           Callbacks callbacks,
           std::shared_ptr<tls::Certificates> certificates = nullptr);
-  // Closes; handlers that Asio still holds find nothing to do.
+  // Calls close(). Asio handlers that are still pending do nothing when they run.
   ~Network();
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
-  // Throws std::runtime_error with a sentence when the address cannot be used. Port 0: any free
-  // one.
+  // Starts accepting peer connections on `host` and `port` (0 selects a free port). Throws
+  // std::runtime_error with a message for the operator if the address cannot be used.
   void listen(const std::string& host, std::uint16_t port);
+  // Returns the port on which this server accepts peers. Requires: listen() has succeeded.
   std::uint16_t port() const;
 
-  // Dials members that are new or have moved, lets those go that are members no longer.
+  // Sets the members to stay connected to. Dials those that are new or have moved, and closes the
+  // links of removed members after briefly trying to send their queued messages.
   void set_configuration(const Configuration& configuration);
-  // Where members may be besides: what somebody else said, or what is known of them elsewhere.
+  // Records the addresses in `members` as hints, which are dialed if a member's configured address
+  // fails. A hint never replaces an entry of the address book, and does not change the set of
+  // members.
   void learn_addresses(const Configuration& members);
+  // Sends `message` to `message.to` without blocking, subject to the injected faults. Delivery is
+  // not guaranteed. A message that is dropped before it reaches the socket is reported to on_drop,
+  // possibly before this call returns.
   void send(raft::Message message);
 
-  // In force for every message from now on; inert while empty.
+  // Returns the set of injected link faults, which the caller may modify. Changes apply to all
+  // later messages in both directions. The network expires the faults itself.
   LinkFaults& faults();
 
+  // Returns the current traffic counters and send queue sizes, for metrics.
   Stats stats() const;
 
+  // Stops listening and closes all connections permanently. Queued messages are discarded without
+  // being reported.
   void close();
 
  private:

@@ -105,7 +105,8 @@ void OutboundLink::close() {
   stop_attempt();
 }
 
-// Ends whatever is under way; its handlers will find that they are of an older attempt.
+// Cancels the current attempt or connection. Its pending handlers see that attempt_ has changed and
+// do nothing.
 void OutboundLink::stop_attempt() {
   ++attempt_;
   error_code ignored;
@@ -142,7 +143,7 @@ void OutboundLink::resolve() {
     return fail("the address is not host:port");
   }
   resolver_.resolve(address->host, address->port, [this](net::AsyncResolver::Result result) {
-    const auto self = shared_from_this();  // a handler may let this link go
+    const auto self = shared_from_this();  // A handler may release this link.
     if (!result) {
       return fail(result.error().message);
     }
@@ -184,7 +185,7 @@ void OutboundLink::tls_handshake() {
 }
 
 void OutboundLink::on_tls_handshake(const tls::HandshakeResult& handshake) {
-  const auto self = shared_from_this();  // a handler may let this link go
+  const auto self = shared_from_this();  // A handler may release this link.
   if (handshake.status == tls::HandshakeResult::Status::established) {
     return send_hello();
   }
@@ -213,7 +214,7 @@ void OutboundLink::send_hello() {
 }
 
 void OutboundLink::on_frame(std::string_view payload) {
-  const auto self = shared_from_this();  // a handler may let this link go
+  const auto self = shared_from_this();  // A handler may release this link.
   if (state_ == State::awaiting_response) {
     return on_hello_response(payload);
   }
@@ -235,7 +236,8 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   if (!response) {
     return fail("the remote server is not a graftd peer");
   }
-  // Another member may be at this address now, and say so in its own name; no more than that.
+  // Another member may have this address and may reject the Hello with its own certificate. Only
+  // the expected peer may accept the Hello or declare this server superseded.
   std::string identity_error = stream_->verify_identity(response->node);
   if (identity_error.empty() &&
       (response->accepted() || response->status == HelloStatus::superseded)) {
@@ -247,7 +249,7 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;
     handlers_.on_hello_response(*response);
-    if (attempt == attempt_) {  // else what it told sent us elsewhere
+    if (attempt == attempt_) {  // Otherwise the response's addresses started a new attempt.
       fail(response->reason, response->status != HelloStatus::wrong_node);
     }
     return;
@@ -271,7 +273,7 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   flush();
 }
 
-// Everything queued leaves in one write; what comes meanwhile leaves in the next.
+// Batches the queued messages into one write. Messages queued during that write go into the next.
 void OutboundLink::flush() {
   if (state_ != State::up || stream_->is_writing()) {
     return;
@@ -299,7 +301,7 @@ void OutboundLink::on_broken(const std::string& reason) {
   }
 }
 
-// What is queued would be stale by the time the peer is back.
+// The queued messages are dropped because they would be stale by the time the peer is reachable.
 void OutboundLink::fail(std::string reason, bool rejected) {
   if (draining_) {
     return close_and_drop();

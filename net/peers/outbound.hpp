@@ -21,27 +21,40 @@
 
 namespace graftd::peers {
 
-// Called on the loop thread, never after close().
+// The callbacks from an OutboundLink to its owner, and its traffic counter. All must be set. They
+// run on the event loop thread, and not after the owner has called close().
 struct OutboundHandlers {
+  // Receives a Raft message that the peer sent on this link, with the peer's storage ID.
   std::function<void(raft::Message, StorageId from)> on_message;
-  std::function<Hello()> make_hello;  // to say now
-  // Who answered: the peer itself, or at a refusal whoever is at its address.
+  // Returns the Hello for a new connection attempt.
+  std::function<Hello()> make_hello;
+  // Receives the response to the Hello. A rejection may come from another server that has the
+  // peer's address.
   std::function<void(const HelloResponse&)> on_hello_response;
+  // Receives the member addresses that the peer sent after the handshake.
   std::function<void(const discovery::AddressBook&)> on_address_update;
+  // Called when the peer has accepted the handshake.
   std::function<void()> on_up;
-  // A link that had come about broke.
+  // Called when an established connection breaks. The link redials on its own.
   std::function<void(const std::string& reason)> on_broken;
-  // No link came about: the peer refused it, or was not reached at any of its addresses.
+  // Called each time all of the peer's addresses have failed. `rejected` is true if the last
+  // attempt was rejected in the TLS or peer handshake; `reason` lists all failures.
   std::function<void(bool rejected, std::string reason)> on_failure;
+  // Reports an outgoing message that was dropped as "closed", "too-long", "queue-full" or "down".
   std::function<void(const raft::Message&, std::string reason)> on_drop;
-  std::shared_ptr<Traffic> traffic;
+  std::shared_ptr<Traffic> traffic;  // Counts the bytes of all connections of this link.
 };
 
-// The link this server keeps dialling to one member, to send on. Messages wait in a bounded queue
-// for as long as one attempt to connect takes; when it fails they are dropped as `down`. A server
-// that does not know this one's address yet answers on the same stream.
+// The connection that this server dials to one member in order to send Raft messages. It redials
+// with exponential backoff until it is closed. While it is not connected, messages wait in a
+// bounded queue, and are dropped as "down" when the next attempt fails. A peer that cannot dial
+// this server sends its messages back on this link.
+//
+// Not thread-safe: use it only on the event loop thread. Must be owned by a shared_ptr.
 class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
  public:
+  // Creates a link to `peer`, which does not dial until set_target() is called. `certificates` is
+  // null if TLS is disabled.
   OutboundLink(boost::asio::io_context& loop,
                const raft::Identity& self_identity,
                NodeId peer,
@@ -49,31 +62,45 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
                std::shared_ptr<tls::Certificates> certificates,
                OutboundHandlers handlers);
 
-  // Dials the first, and after each failure the next. Another directory or first address than
-  // before: dials again.
+  // Sets the peer's "host:port" addresses, which are tried in rotation, and its expected storage
+  // ID. If either has changed, dials the first address immediately, unless the link is up at that
+  // address and the storage ID is unchanged. Requires: `addresses` is not empty.
   void set_target(std::vector<std::string> addresses, StorageId storage_id);
+  // Queues `message` for the peer. Passes it to on_drop instead if the link is closed or draining,
+  // the message is too large, or the queue is full.
   void send(raft::Message message);
-  // An answer with news of addresses, as a frame.
+  // Sends `update`, a complete frame with a HelloResponse that carries member addresses, ahead of
+  // the queued messages. Replaces an unsent update. Does nothing if the link is not up or is
+  // draining.
   void send_address_update(std::string update);
-  // The peer was heard of: there is no need to wait for the next attempt.
+  // Skips the remaining backoff delay and dials immediately; does nothing in any other state. Call
+  // it when the peer is known to be alive.
   void dial_now();
 
+  // Returns the queue of messages that have not been passed to the socket yet.
   const SendQueue& queue() const { return queue_; }
 
+  // Returns true once close() has been called or drain() has finished. A closed link never redials.
   bool is_closed() const { return state_ == State::closed; }
 
+  // Returns true if the link is connected and the peer has accepted the handshake.
   bool is_up() const { return state_ == State::up; }
 
-  // The last attempt failed, and none has come about since.
+  // Returns true if the link is not up and its last attempt failed or its last connection broke
+  // soon after it was established.
   bool is_unreachable() const { return state_ != State::up && redial_delay_ > Duration::zero(); }
 
-  // Sends what is queued within the farewell, then closes.
+  // Stops accepting messages, tries to send the queued ones within Limits::drain_timeout, and then
+  // closes the link. Unsent messages are reported to on_drop. Used when the peer leaves the
+  // configuration.
   void drain();
+  // Closes the link permanently and discards the queued messages without calling any handler.
   void close();
 
  private:
   enum class State : std::uint8_t { backoff, dialing, awaiting_response, up, closed };
 
+  // Returns the address of the current attempt.
   const std::string& address() const { return addresses_[failed_attempts_ % addresses_.size()]; }
 
   using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
@@ -88,10 +115,12 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   void on_hello_response(std::string_view payload);
   void flush();
   void on_broken(const std::string& reason);
+  // Ends the current attempt, drops the queued messages and schedules the next attempt.
   void fail(std::string reason, bool rejected = false);
   void schedule_redial();
   void close_and_drop();
   void stop_attempt();
+  // Runs `action` after `delay` unless the attempt has ended by then. Replaces any earlier timer.
   void schedule(Duration delay, void (*action)(OutboundLink&));
   void drop_queue(const std::string& reason);
 
@@ -102,25 +131,25 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   std::shared_ptr<tls::Certificates> certificates_;
   OutboundHandlers handlers_;
   std::vector<std::string> addresses_;
-  std::size_t failed_attempts_ = 0;  // of them, since the last link
-  std::string failures_;             // at those
-  std::string connected_address_;    // the last
-  StorageId expected_storage_id_;    // expected
-  StorageId peer_storage_id_;        // met
+  std::size_t failed_attempts_ = 0;  // Since the last successful handshake.
+  std::string failures_;             // The errors of the current round through addresses_.
+  std::string connected_address_;    // The address of the last successful handshake.
+  StorageId expected_storage_id_;    // From the configuration.
+  StorageId peer_storage_id_;        // From the peer's HelloResponse.
 
   State state_ = State::backoff;
   bool draining_ = false;
-  bool use_plaintext_ = false;  // to plain frames, until this attempt has come to something
-  std::uint64_t attempt_ = 0;   // handlers of an older one count for nothing
+  bool use_plaintext_ = false;  // Skip TLS in this attempt, because the peer does not use it.
+  std::uint64_t attempt_ = 0;   // Identifies the current attempt; older handlers do nothing.
   Duration redial_delay_{};
   std::chrono::steady_clock::time_point up_since_;
   SendQueue queue_;
-  std::string frames_;  // encoded, for the next write
+  std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;
   net::AsyncResolver resolver_;
   boost::asio::ip::tcp::socket socket_;
   std::shared_ptr<Stream> stream_;
-  Random random_;
+  Random random_;  // For the backoff jitter.
 };
 
 }  // namespace graftd::peers

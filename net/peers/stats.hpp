@@ -8,17 +8,19 @@
 
 namespace graftd::peers {
 
-// Bytes that came from one peer and went to it, on all streams with it since this server's start.
+// The bytes received from and sent to one peer, over all connections since this server started.
+// Includes frame headers but not TLS overhead.
 struct Traffic {
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
 };
 
-// What people who watch a server want to know of its links.
+// A snapshot of the statistics of this server's peer connections, for metrics.
 struct Stats {
-  std::map<NodeId, Traffic> traffic;       // of the other members
-  std::uint64_t rejected_connections = 0;  // connections that never became a link
-  // What waits for the peer that has most, and the limits of each.
+  std::map<NodeId, Traffic> traffic;       // For each of the other members.
+  std::uint64_t rejected_connections = 0;  // Inbound connections without an accepted handshake.
+  // The largest message count and the largest size among the outbound send queues, followed by the
+  // limits of a single queue.
   std::size_t queue_messages = 0;
   std::size_t queue_bytes = 0;
   std::size_t queue_messages_max = 0;

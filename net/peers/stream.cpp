@@ -22,7 +22,7 @@ namespace {
 using boost::asio::ip::tcp;
 using boost::system::error_code;
 
-// A write buffer that one big message has grown beyond this is given back.
+// A write buffer that a large message has grown beyond this capacity is freed after the write.
 constexpr std::size_t retained_outgoing_bytes_max = std::size_t{4} << 20;
 
 std::string describe_stream_error(const error_code& error, bool at_boundary) {
@@ -56,7 +56,7 @@ std::size_t entries_bytes(const raft::AppendRequest& request) {
 void configure_socket(tcp::socket& socket, Duration dead_peer_timeout) {
   const auto ms = static_cast<int>(dead_peer_timeout.count() / 1000);
   const int seconds = ms < 4000 ? 1 : ms / 4000;
-  error_code ignored;  // a socket that the peer has already reset refuses options
+  error_code ignored;  // Setting options fails if the peer has already reset the connection.
   socket.set_option(tcp::no_delay(true), ignored);
   socket.set_option(tcp::socket::keep_alive(true), ignored);
   socket.set_option(IntegerOption<IPPROTO_TCP, TCP_KEEPIDLE>(seconds), ignored);
@@ -80,7 +80,7 @@ void Stream::tls_handshake(std::shared_ptr<tls::Certificates> certificates,
       [self = shared_from_this(), done = std::move(done)](const tls::HandshakeResult& handshake) {
         ensure((handshake.status == tls::HandshakeResult::Status::established) ==
                    (handshake.peer_identity != nullptr),
-               "only members with a name pass the handshake");
+               "a peer TLS handshake yields a peer identity if and only if it succeeds");
         self->peer_identity_ = handshake.peer_identity;
         if (!self->closed_) {
           done(handshake);
@@ -108,7 +108,7 @@ void Stream::set_traffic_counter(std::shared_ptr<Traffic> traffic) {
 }
 
 void Stream::write(std::string& frames) {
-  ensure(!is_writing(), "one write of a peer stream at a time");
+  ensure(!is_writing(), "a peer stream has at most one write in progress");
   if (closed_ || frames.empty()) {
     return;
   }
@@ -161,7 +161,8 @@ void Stream::on_read(std::size_t bytes) {
   schedule_read();
 }
 
-// After the answers to what was read have left: a read that finds nothing is a system call, too.
+// Posts the next read instead of starting it, so that the replies to the frames just received are
+// sent first. Asio tries a read immediately, which costs a system call even if there is no data.
 void Stream::schedule_read() {
   boost::asio::post(socket_.get_executor(), [self = shared_from_this()] {
     if (!self->closed_) {

@@ -16,40 +16,56 @@
 
 namespace graftd::peers {
 
-// Called on the loop thread, never after close().
+// The callbacks from a Stream to its owner. All must be set. They run on the event loop thread, and
+// not after the owner has called close().
 struct StreamHandlers {
+  // Receives the payload of each frame, which is valid only during the call.
   std::function<void(std::string_view payload)> on_frame;
+  // Called when a write has completed, so that the next one can start.
   std::function<void()> on_written;
-  std::function<void(std::string reason)> on_broken;  // once; the stream is closed then
+  // Called once after an I/O error, a decoding error or end of file. The stream is already closed.
+  std::function<void(std::string reason)> on_broken;
 };
 
-// Frames over one connected socket, in both directions. One write at a time: the owner waits for
-// on_written. The owner keeps it in a shared_ptr because Asio's handlers outlive its interest.
+// Reads and writes frames on one connected TCP socket, optionally with TLS. Only one write can be
+// in progress; the owner waits for on_written before it starts the next.
+//
+// Use it only on the event loop thread. Must be owned by a shared_ptr, because pending Asio
+// handlers keep the stream alive after its owner has released it.
 class Stream : public std::enable_shared_from_this<Stream> {
  public:
+  // Takes ownership of a connected socket and sets its TCP options. Nothing is read until start().
   Stream(boost::asio::ip::tcp::socket socket, const Limits& limits);
 
-  // Before start(). `done` is never called after close().
+  // Performs the TLS handshake in the given role and passes the result to `done`, unless close() is
+  // called first. Call it before start(), or not at all for a plaintext connection.
   void tls_handshake(std::shared_ptr<tls::Certificates> certificates,
                      tls::Role role,
                      std::function<void(const tls::HandshakeResult&)> done);
 
-  // Why the other end cannot be this member; empty when it is, and without TLS.
+  // Returns an error message if the peer's TLS certificate is not for the node `claimed`. Returns
+  // an empty string if it is, or if the connection does not use TLS.
   std::string verify_identity(const NodeId& claimed) const;
 
-  // Until set_payload_bytes_max says otherwise, frames may only be as long as a greeting.
+  // Starts reading frames and passing them to `handlers`. Payloads are limited to hello_bytes_max
+  // until set_payload_bytes_max() is called.
   void start(StreamHandlers handlers);
 
+  // Sets the maximum payload length of incoming frames. A larger frame closes the stream.
   void set_payload_bytes_max(std::size_t bytes) { decoder_.set_payload_bytes_max(bytes); }
 
-  // Whose bytes they are, when that is known; those before are counted, too.
+  // Adds the bytes that this stream has transferred so far to `traffic`, and counts further bytes
+  // there. Call it once the peer is known.
   void set_traffic_counter(std::shared_ptr<Traffic> traffic);
 
+  // Returns true from write() until the write has completed.
   bool is_writing() const { return !outgoing_.empty(); }
 
-  // Takes the bytes out of `frames` and leaves an empty buffer to fill for the next write.
+  // Starts writing the encoded `frames`, and leaves an empty buffer in `frames` for reuse. Does
+  // nothing if `frames` is empty or the stream is closed. Requires: !is_writing().
   void write(std::string& frames);
 
+  // Closes the socket and abandons any write in progress. No handler is called afterward.
   void close();
 
  private:
@@ -59,41 +75,51 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void on_broken(std::string reason);
 
   tls::Socket<boost::asio::any_io_executor> socket_;
-  std::shared_ptr<const net::PeerIdentity> peer_identity_;
+  std::shared_ptr<const net::PeerIdentity> peer_identity_;  // Null without TLS.
   StreamHandlers handlers_;
   FrameDecoder decoder_;
-  std::string outgoing_;
+  std::string outgoing_;  // The bytes of the write in progress.
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   bool closed_ = false;
 };
 
-// No delay for small writes, and silent loss noticed within `silence_max`.
+// Enables TCP_NODELAY, and sets TCP keepalive and TCP_USER_TIMEOUT so that an unresponsive peer is
+// detected within about `dead_peer_timeout`. Ignores errors.
 void configure_socket(boost::asio::ip::tcp::socket& socket, Duration dead_peer_timeout);
 
-// Bytes a message takes, near enough for limits.
+// Returns an estimate of the size of `message` for queue and size limits: its entries or data plus
+// a fixed overhead.
 std::size_t approximate_message_bytes(const raft::Message& message);
 
-// Messages on their way to one peer, bounded in number and bytes.
+// A FIFO queue of the Raft messages waiting to be sent to one peer, limited in number and bytes,
+// plus at most one pending address update. Not thread-safe.
 class SendQueue {
  public:
   SendQueue(std::size_t messages_max, std::size_t bytes_max)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
 
+  // Returns true if neither a message nor an address update is waiting.
   bool empty() const { return messages_.empty() && address_update_.empty(); }
 
+  // Returns the number of queued messages.
   std::size_t messages() const { return messages_.size(); }
 
+  // Returns the total approximate_message_bytes() of the queued messages.
   std::size_t bytes() const { return bytes_; }
 
-  // False, and the message untouched, when the queue is full. An empty queue takes any message.
+  // Moves `message` to the back of the queue. Returns false, leaving `message` unchanged, if that
+  // would exceed a limit. A queue without messages accepts a message of any size.
   bool push(raft::Message& message);
 
-  // A whole frame that leaves before all messages; a newer one takes the place of an older.
+  // Stores `frame`, a complete address update frame, to be sent before all queued messages.
+  // Replaces an update that has not been sent yet.
   void set_address_update(std::string frame) { address_update_ = std::move(frame); }
 
-  // Moves messages from the front into frames until `out` holds `bytes_max` or the queue is empty.
+  // Appends any address update to `out`, then dequeues messages and appends them as frames until
+  // `out` has at least `bytes_max` bytes or the queue is empty.
   void encode(std::string& out, std::size_t bytes_max);
 
+  // Removes and returns all queued messages, oldest first. Keeps a pending address update.
   std::deque<raft::Message> drain();
 
  private:

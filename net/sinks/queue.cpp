@@ -8,7 +8,8 @@ namespace graftd::sinks {
 
 namespace {
 
-constexpr std::size_t text_bytes = 64;  // a short string or a small list, on the heap
+// Allowance for the heap memory of a short string or a small list.
+constexpr std::size_t text_bytes = 64;
 
 std::size_t body_bytes(const event::LogAppend& body) {
   std::size_t bytes = 0;

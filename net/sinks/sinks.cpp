@@ -27,7 +27,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr int poll_ms = 100;  // how soon the end of the time is noticed
+constexpr int poll_ms = 100;  // Bounds how late a blocked sink notices the deadline.
 
 std::string errno_message(int error) { return std::system_category().message(error); }
 
@@ -67,8 +67,8 @@ class DescriptorSink : public Sink {
     return ::poll(&entry, 1, poll_ms) > 0;
   }
 
-  // A pipe that polls as writable takes PIPE_BUF bytes without blocking, and surely no more. The
-  // descriptor is not made non-blocking, because others share it.
+  // Writes at most PIPE_BUF bytes, which is all that a writable pipe is guaranteed to accept
+  // without blocking. The descriptor cannot be made non-blocking, because other writers share it.
   Delivery write_some(std::string_view remaining) {
     const std::size_t bytes = std::min(remaining.size(), std::size_t{PIPE_BUF});
     const ssize_t written = ::write(descriptor_, remaining.data(), bytes);
@@ -86,14 +86,14 @@ class DescriptorSink : public Sink {
 
   int descriptor_;
   bool owned_;
-  std::size_t written_ = 0;  // of the lines under way
+  std::size_t written_ = 0;  // Bytes of the current batch that are already written.
 };
 
 int open_event_file(const std::string& path) {
   return ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 }
 
-// How often files were to be opened anew.
+// Number of calls to request_reopen().
 std::atomic<unsigned> reopen_requests = 0;
 static_assert(std::atomic<unsigned>::is_always_lock_free, "a signal handler writes it");
 
@@ -126,7 +126,8 @@ class FileSink : public Sink {
   std::string path_;
   unsigned reopen_requests_seen_;
   std::optional<DescriptorSink> sink_;
-  bool complete_ = true;  // no line is cut in two by another file
+  // False while a batch may be partly written. Reopening then could split a line across two files.
+  bool complete_ = true;
 };
 
 constexpr Duration connect_timeout = std::chrono::seconds(1);
@@ -154,7 +155,7 @@ class VizorSink : public Sink {
   }
 
  private:
-  // Lines that vizor cannot read will not become readable; anything else may pass.
+  // Retrying cannot fix a malformed or oversized batch. Any other error may be temporary.
   static Delivery classify_status(unsigned status) {
     if (status >= 200 && status < 300) {
       return {};
@@ -246,7 +247,8 @@ void Runner::run() {
   }
 }
 
-// The next lines, together up to a batch; nothing when there will be none.
+// Waits for lines and merges them into one batch of up to batch_bytes_max. Returns nullopt when the
+// runner is finished.
 std::optional<Lines> Runner::next_batch() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return closed_ || deadline_ || !pending_.empty(); });
@@ -304,7 +306,8 @@ void Runner::record_attempt(const Delivery& delivery) {
   }
 }
 
-// Being asked to finish cuts the wait short once; then the deadline bounds it.
+// Sleeps for `delay`. A call to finish() interrupts the current wait, and its deadline caps later
+// waits.
 void Runner::wait_for_retry(std::chrono::milliseconds delay) {
   std::unique_lock lock(mutex_);
   const bool finishing = deadline_.has_value();
@@ -314,7 +317,7 @@ void Runner::wait_for_retry(std::chrono::milliseconds delay) {
   });
 }
 
-// Waits afterwards: what refuses lines, refuses the next ones too, as a rule.
+// Drops a rejected batch, then backs off, because the sink is likely to reject the next one too.
 void Runner::drop_batch(const Lines& batch, const std::string& reason) {
   {
     const std::scoped_lock lock(mutex_);

@@ -18,66 +18,94 @@
 #include <string_view>
 #include <thread>
 
+// The destinations of an EventStream (a descriptor, a file or vizor), and the Runner that feeds
+// each one from its own thread.
+
 namespace graftd::sinks {
 
-// Whole lines, one event each.
+// A batch of encoded events, one newline-terminated line per event.
 struct Lines {
-  std::uint64_t first_seq = 0;  // seq
-  std::uint64_t last_seq = 0;
-  std::uint64_t count = 0;
+  std::uint64_t first_seq = 0;  // Sequence number of the first event.
+  std::uint64_t last_seq = 0;   // Sequence number of the last event.
+  std::uint64_t count = 0;      // Number of lines.
   std::string text;
 };
 
+// The outcome of one attempt to write a batch of lines to a Sink.
 struct Delivery {
+  // Whether the attempt succeeded, and if not, how the caller should proceed.
   enum class Result : std::uint8_t {
     delivered,
-    retry,     // the same lines later; what was written of them is remembered by the sink
-    rejected,  // these lines never, the next ones perhaps
-    closed,    // nothing any more
+    // A temporary failure. Pass the same lines again later; the sink remembers a partial write.
+    retry,
+    // The sink will never accept these lines, but it may accept later ones.
+    rejected,
+    // The sink has failed permanently and accepts no more lines.
+    closed,
   };
   Result result = Result::delivered;
-  std::string reason;
+  std::string reason;  // Why the attempt failed; empty on success.
 };
 
-// Where lines go: stdout, a file, vizor. Used by one thread, which may wait in it.
+// A destination for encoded events: stdout, a file or vizor. Only one thread uses a sink, and the
+// sink may block that thread.
 class Sink {
  public:
   virtual ~Sink() = default;
 
-  // Gives up with `again` when `out_of_time` says so.
+  // Writes `lines`, blocking if necessary. A sink that could block indefinitely polls
+  // `is_past_deadline` and returns `retry` once it is true. After `retry`, the next call must pass
+  // the same lines.
   virtual Delivery deliver(std::string_view lines,
                            const std::function<bool()>& is_past_deadline) = 0;
 };
 
+// The buffer sizes and retry delays of a Runner.
 struct RunnerLimits {
-  std::size_t buffer_bytes_max = std::size_t{16} << 20;  // beyond it the oldest lines are lost
+  // Maximum size of the lines that wait for the sink. Beyond it, the oldest lines are dropped.
+  std::size_t buffer_bytes_max = std::size_t{16} << 20;
+  // Buffered lines are merged into batches of up to this size for Sink::deliver().
   std::size_t batch_bytes_max = std::size_t{64} << 10;
+  // The delay after a failed delivery starts at retry_min and doubles up to retry_max.
   std::chrono::milliseconds retry_min{100};
   std::chrono::milliseconds retry_max{2000};
 };
 
-// A sink, the lines that wait for it, and the thread that carries them. Each contiguous loss is
-// told once: when the first line after it is on its way.
+// Delivers lines to one Sink from a dedicated thread, with a bounded buffer and retries with
+// exponential backoff. Each contiguous range of dropped lines is reported once. A buffer overflow
+// is reported when delivery of the first line after the gap begins. Thread-safe, except that only
+// one thread may call join().
 class Runner {
  public:
+  // Receives the sequence numbers of dropped events and the reason. Called on the runner's thread.
   using GapCallback = std::function<void(event::TraceGap)>;
   using TimePoint = std::chrono::steady_clock::time_point;
 
+  // Starts the delivery thread. `name`, such as "vizor", identifies the sink in the thread name and
+  // in gap and stall reasons. `on_gap` may be empty.
   Runner(std::string name, std::unique_ptr<Sink> sink, RunnerLimits limits, GapCallback on_gap);
+  // Calls finish() with a deadline of now, and waits for the thread to exit.
   ~Runner();
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
 
-  // Never waits for the sink.
+  // Buffers a copy of `lines` without waiting for the sink. Drops the oldest lines if the buffer is
+  // full, and drops `lines` if the sink has failed permanently.
   void push(const Lines& lines);
 
-  // No more will be pushed; the thread ends when all is delivered, or at the deadline.
+  // Signals that no more lines will be pushed, without blocking. The thread exits when the buffer
+  // is empty, or drops the remaining lines when a delivery fails after `deadline`. Only the first
+  // call sets the deadline.
   void finish(TimePoint deadline);
-  // True when nothing was left undelivered. After finish().
+  // Waits for the thread to exit; call finish() first. Returns false if lines were abandoned
+  // because the deadline passed or the sink failed permanently. Lines dropped by a buffer overflow
+  // or rejected by the sink do not affect the result.
   bool join();
 
+  // Returns the total number of events that were dropped instead of delivered to this sink.
   std::uint64_t lost() const;
-  // Nothing while lines are taken.
+  // Returns why and since when deliveries have been failing, or nullopt if the latest attempt
+  // succeeded or there has been none.
   std::optional<Stall> stall() const;
 
  private:
@@ -87,6 +115,7 @@ class Runner {
   void record_attempt(const Delivery& delivery);
   void wait_for_retry(std::chrono::milliseconds delay);
   void drop_batch(const Lines& batch, const std::string& reason);
+  // Drops `batch` and all buffered lines, reports them as one gap, and stops the runner.
   void drop_remaining(const Lines& batch, const std::string& reason);
   void drop_oldest();
   bool is_past_deadline() const;
@@ -101,32 +130,36 @@ class Runner {
   std::condition_variable changed_;
   std::deque<Lines> pending_;
   std::size_t pending_bytes_ = 0;
-  LostEvents gap_;  // between what was taken and what waits
+  LostEvents gap_;  // Dropped between the last batch and the front of pending_.
   std::uint64_t total_lost_ = 0;
   std::optional<Stall> stall_;
-  std::optional<TimePoint> deadline_;
-  bool closed_ = false;
+  std::optional<TimePoint> deadline_;  // Set by finish().
+  bool closed_ = false;                // The runner has given up on the sink.
   std::thread thread_;
 };
 
-// Lines to a descriptor that somebody else owns, such as stdout. A pipe that nobody reads blocks
-// nothing but this sink.
+// Returns a sink that writes to `descriptor`, such as stdout, without taking ownership of it. A
+// pipe that is not being read blocks only this sink.
 std::unique_ptr<Sink> make_descriptor_sink(int descriptor);
 
-// Lines to the end of a file. Throws std::runtime_error with a sentence when it cannot be opened.
+// Returns a sink that appends to the file at `path`, creating it with mode 0600 if necessary.
+// Throws std::runtime_error with a message for the operator if the file cannot be opened.
 std::unique_ptr<Sink> make_file_sink(const std::string& path);
 
-// Has every file sink open its file again before the next line, since somebody has renamed it. As
-// long as that fails, lines go to the old one. A signal handler may call this.
+// Makes every file sink reopen its path before the next batch, for log rotation. Until reopening
+// succeeds, a sink keeps writing to the old file. Async-signal-safe.
 void request_reopen() noexcept;
 
+// The failure reason that the vizor sink reports when vizor responds with 401 or 403.
 constexpr std::string_view vizor_token_required_message =
     "vizor accepts events only with a member certificate or an ingest token: -vizor "
     "https://NAME:TOKEN@HOST:PORT";
 
-// Lines to vizor: POST /ingest on one connection that is kept, a batch at a time, resent until it
-// was answered. A batch may arrive twice; vizor knows events by their numbers. Throws
-// std::runtime_error with a sentence when the URL is not http://host:port.
+// Returns a sink that posts each batch to vizor's /ingest endpoint over a keep-alive connection.
+// Failed batches are retried unless vizor rejects their content (400, 413 or 422). A batch may
+// therefore arrive twice; vizor deduplicates events by sequence number. A token in `url` is ignored
+// and must be passed in `credentials`. Throws std::runtime_error if `url` has no valid host and
+// port.
 std::unique_ptr<Sink> make_vizor_sink(const std::string& url,
                                       const http::Credentials& credentials = {});
 

@@ -12,7 +12,7 @@ namespace graftd::sinks {
 
 namespace {
 
-// Lines travel and are lost in pieces of about this size.
+// Lines are passed to the sinks, and dropped on overflow, in chunks of about this size.
 constexpr std::size_t chunk_bytes = std::size_t{16} << 10;
 
 }  // namespace
@@ -32,7 +32,7 @@ struct EventStream::Impl {
   Encoder encode;
   GapCallback on_gap;
   std::vector<std::unique_ptr<Runner>> sinks;
-  Lines chunk;  // being filled
+  Lines chunk;  // The lines not yet passed to the sinks.
   std::thread encoder_thread;
 };
 

@@ -11,68 +11,113 @@
 #include <string>
 #include <vector>
 
+// Exports a node's events (core/event) as JSON lines to stdout, a file and vizor.
+//
+// Exporting must never slow down the replica, even if a reader stalls, a disk is full or vizor is
+// down. Events therefore pass through bounded buffers, and are encoded and written on background
+// threads:
+//
+//   event loop --> Queue --> encoder thread --+--> Runner --> Sink (stdout)
+//                                             +--> Runner --> Sink (file)
+//                                             +--> Runner --> Sink (vizor)
+//
+// EventStream (this file) owns the pipeline. The Queue (queue.hpp) holds events that are not
+// encoded yet. The encoder thread encodes each event once and copies the lines to every Runner
+// (sinks.hpp). Each Runner has its own buffer and thread, so a slow sink does not delay the others.
+//
+// Each sink receives events in sequence order, and failed writes are retried with exponential
+// backoff. A full buffer drops its oldest events. Dropped events are reported as a range of
+// sequence numbers (event::TraceGap), so that consumers can distinguish a gap from a delay.
+//
+// Delivery is best effort: the buffers are in memory only, files are not fsynced, and vizor may
+// receive a batch twice.
+
 namespace graftd::tls {
 class Certificates;
 }
 
 namespace graftd::sinks {
 
+// The destinations, buffer limits and retry delays of an EventStream.
 struct Options {
-  int descriptor = -1;                              // 1 = stdout; -1 = none
-  std::string file;                                 // appended to; empty = none
-  std::string vizor;                                // http://host:port; empty = none
-  std::shared_ptr<tls::Certificates> certificates;  // for that vizor; null = no TLS
+  // A file descriptor to write to, such as 1 for stdout, or -1 for none. The stream does not close
+  // it.
+  int descriptor = -1;
+  // The path of a file to append to, or empty for none.
+  std::string file;
+  // The URL of vizor, such as "http://host:port", or empty for none. May include "NAME:TOKEN@".
+  std::string vizor;
+  // The TLS certificates for connecting to vizor, or null to disable TLS.
+  std::shared_ptr<tls::Certificates> certificates;
 
-  // Events not encoded yet; beyond either the oldest are lost.
+  // Limits on the events that wait to be encoded. Beyond either limit, the oldest events are
+  // dropped.
   std::size_t queue_events_max = 65536;
   std::size_t queue_bytes_max = std::size_t{64} << 20;
-  // Lines that wait for one sink; beyond it the oldest are lost there.
+  // Maximum size of the encoded lines that wait for each sink. Beyond it, that sink loses its
+  // oldest lines.
   std::size_t sink_bytes_max = std::size_t{16} << 20;
-  // Of one write, and of one POST to vizor.
+  // Lines are merged into batches of up to this size. Each batch is one POST to vizor.
   std::size_t batch_bytes_max = std::size_t{64} << 10;
-  // After a batch was encoded, the next one gathers for so long: a wake-up of the encoder and of
-  // each sink costs more than the lines do. What comes after a pause leaves at once.
+  // How long the encoder sleeps after each batch to let events accumulate, because waking the
+  // encoder and the sinks costs more than processing the lines. An event that arrives after an idle
+  // period is encoded immediately.
   std::chrono::milliseconds batch_delay{10};
-  // Between attempts to reach vizor, or to write to a full disk; doubled each time.
+  // The delay after a failed delivery, such as to an unreachable vizor or a full disk, starts at
+  // retry_min and doubles up to retry_max.
   std::chrono::milliseconds retry_min{100};
   std::chrono::milliseconds retry_max{2000};
 };
 
-// Lines that a sink does not take.
+// Describes a sink whose deliveries are currently failing.
 struct Stall {
-  std::string reason;  // "vizor: cannot reach ..."
-  std::chrono::steady_clock::time_point since;
+  std::string reason;  // The sink's name and its latest error: "vizor: cannot connect to ..."
+  std::chrono::steady_clock::time_point since;  // When the failures began.
 };
 
+// A snapshot of the backlog, losses and health of an EventStream.
 struct Stats {
-  std::uint64_t queued = 0;      // not encoded yet
-  std::uint64_t dropped = 0;     // lost on the way to any sink, since the start
-  std::optional<Stall> stall{};  // by the first sink that takes none
+  std::uint64_t queued = 0;  // Events that are not encoded yet.
+  // Total number of events dropped by the queue or a sink. An event that two sinks drop counts
+  // twice.
+  std::uint64_t dropped = 0;
+  // The first failing sink in the order stdout, file, vizor, or nullopt if none is failing.
+  std::optional<Stall> stall{};
 };
 
-// Carries events to stdout, a file and vizor, one JSON line each, on threads of its own: the loop
-// thread never waits for a reader, and no sink for another. What is lost is told, as a range of
-// seq, once for each sink.
+// Writes events to stdout, a file and vizor, one JSON line per event, on background threads. The
+// caller never waits for a sink, and no sink waits for another. When a buffer overflows, the oldest
+// events are dropped, and the queue or sink that dropped them reports their sequence numbers once.
 class EventStream {
  public:
-  // Appends the event as one line, with or without '\n'; nothing appended: not told.
+  // Appends an event to `out` as one line, with or without the final '\n'. Appending nothing omits
+  // the event from the output. Called on the encoder thread.
   using Encoder = std::function<void(const event::Event&, std::string& out)>;
-  // Called on a thread of the stream.
+  // Receives the sequence numbers of dropped events and the reason. Called on the stream's
+  // background threads, possibly concurrently.
   using GapCallback = std::function<void(event::TraceGap)>;
 
-  // Throws std::runtime_error with a sentence when a sink cannot be opened.
+  // Opens the sinks named in `options` and starts the background threads. `on_gap` may be empty.
+  // Throws std::runtime_error with a message for the operator if the file cannot be opened or the
+  // vizor URL is invalid.
   EventStream(const Options& options, Encoder encode, GapCallback on_gap);
-  // Stops at once.
+  // Stops the threads without retrying failed deliveries. Call flush_and_stop() first to give the
+  // sinks time.
   ~EventStream();
   EventStream(const EventStream&) = delete;
   EventStream& operator=(const EventStream&) = delete;
 
-  // From one thread. The events of one incarnation, in the order of their seq.
+  // Queues `events` for export without waiting for a sink. Call it from one thread only. All events
+  // must belong to the same incarnation and be pushed in order of their sequence numbers.
   void push(std::vector<event::Event>&& events);
 
-  // Nothing is offered any more. True when every line reached every sink by the deadline.
+  // Delivers the remaining events, retrying until `deadline`, and stops the threads. Do not call
+  // push() afterward. Returns false if a sink abandoned lines because the deadline passed or it
+  // failed permanently. Events dropped by an overflow or rejected by a sink do not affect the
+  // result.
   bool flush_and_stop(std::chrono::steady_clock::time_point deadline);
 
+  // Returns the current backlog, the number of dropped events and any failing sink. Thread-safe.
   Stats stats() const;
 
  private:

@@ -26,6 +26,7 @@ std::uint64_t random_serial() {
   return number | 1;
 }
 
+// Calls `write` with a memory BIO and returns the bytes written to it.
 template <class Write>
 std::string write_to_string(Write write) {
   const openssl::Owned<BIO> out(BIO_new(BIO_s_mem()));
@@ -80,7 +81,8 @@ void add_extensions(X509& certificate, X509& issuer, const Subject& subject) {
   }
 }
 
-// Without an issuer it signs itself. P-256 is the fastest kind of key that browsers take.
+// The certificate is self-signed if `issuer` is null. P-256 is the fastest key type that browsers
+// accept.
 KeyPair create_certificate(const Subject& subject, X509* issuer, EVP_PKEY* issuer_key, int days) {
   const openssl::Owned<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
   const openssl::Owned<X509> certificate(X509_new());
@@ -89,7 +91,7 @@ KeyPair create_certificate(const Subject& subject, X509* issuer, EVP_PKEY* issue
   X509& signer = issuer != nullptr ? *issuer : *certificate;
   X509_set_version(certificate.get(), X509_VERSION_3);
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate.get()), random_serial());
-  // It begins a day early, for machines whose clock is behind.
+  // Validity starts a day early, to tolerate machines whose clocks are behind.
   X509_time_adj_ex(X509_getm_notBefore(certificate.get()), std::min(days, 0) - 1, 0, nullptr);
   X509_time_adj_ex(X509_getm_notAfter(certificate.get()), days, 0, nullptr);
   if (ASN1_TIME_compare(X509_get0_notAfter(&signer), X509_get0_notAfter(certificate.get())) < 0) {

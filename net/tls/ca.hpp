@@ -6,53 +6,67 @@
 #include <string_view>
 #include <vector>
 
-// Certificates are made and read. All texts are PEM; what cannot be done throws
-// std::runtime_error with a sentence.
+// Creates and inspects X.509 certificates, for `graftd cert` and for TLS setup. All certificates
+// and keys are PEM text. Failures throw std::runtime_error with a message for the user.
 namespace graftd::tls {
 
-// The organisational unit (OU) by which an authority says that somebody is a node of its cluster.
+// The organizational unit (OU) that marks a certificate as belonging to a member of the cluster.
+// Peer connections require it.
 constexpr std::string_view member_ou = "graftd member";
 
+// The entity to which a certificate is issued: its name, its kind and the hosts that it may serve.
 struct Subject {
+  // The purpose of a certificate, which determines its key usage and organizational unit.
   enum class Kind : std::uint8_t {
-    ca,
-    member,
-    server,  // serves and asks as a member does, and is none
-    client,
+    ca,      // Signs other certificates.
+    member,  // A cluster member: TLS server and client, with `member_ou`.
+    server,  // A TLS server and client that is not a member, such as vizor.
+    client,  // A TLS client only.
   };
 
-  std::string name;  // the common name (CN)
+  std::string name;  // The common name (CN).
   Kind kind = Kind::client;
-  std::vector<std::string> hosts{};  // the names and addresses at which it serves
+  std::vector<std::string> hosts{};  // The subject alternative names: DNS names and IP addresses.
 };
 
+// The fields of a parsed X.509 certificate that graftd uses.
 struct CertificateInfo {
   Subject subject;
-  std::string issuer;
-  std::time_t not_after = 0;
+  std::string issuer;         // The common name of the issuing CA.
+  std::time_t not_after = 0;  // The expiry time, in seconds since 1970.
 };
 
+// A certificate and its unencrypted private key, both as PEM text.
 struct KeyPair {
   std::string certificate;
   std::string key;
 };
 
-// With a name that no other has.
+// Creates a self-signed CA certificate that is valid for `days` days, with a new P-256 key. Its
+// common name has a random suffix, so that different CAs can be distinguished.
 KeyPair create_ca(int days);
-// With a new key; it ends no later than its authority.
+// Issues a certificate for `subject` with a new P-256 key, signed by `ca`. It expires after `days`
+// days, or with the CA if that is earlier. Throws std::runtime_error if `ca`, the name or a host is
+// invalid.
 KeyPair issue_certificate(const Subject& subject, const KeyPair& ca, int days);
 
-// `file` is for the sentence.
+// Parses all certificates in the PEM `text`, in order, without verifying them. Throws
+// std::runtime_error if there is none or one is malformed. `file` is the name used in the error
+// message.
 std::vector<CertificateInfo> parse_certificates(std::string_view text, const std::string& file);
-// The one among them whose key this is; empty when there is none.
+// Returns, as PEM, the certificate in the PEM bundle `certificates` that matches the private `key`,
+// or an empty string if none does. Throws std::runtime_error if either input is malformed.
 std::string find_certificate_for_key(std::string_view certificates, std::string_view key);
 
-// Whether a certificate can name it: an address, or a name of the DNS.
+// Returns true if `host` can be a subject alternative name (SAN) of a certificate: an IP address,
+// or a DNS name that may begin with "*.".
 bool is_valid_san(const std::string& host);
 
-// "2027-01-31"
+// Formats `time`, in seconds since 1970, as a UTC date such as "2027-01-31".
 std::string format_day(std::time_t time);
-// "expires in 12 days, on 2027-01-31"; empty while more than 30 days are left.
+// Returns a warning about a certificate that expires at `not_after`, such as "expires in 12 days,
+// on 2027-01-31" or "expired on 2027-01-31". Returns an empty string if more than 30 days remain
+// after `now`.
 std::string expiry_warning(std::time_t not_after, std::time_t now);
 
 }  // namespace graftd::tls

@@ -41,7 +41,8 @@ struct LoadedCertificates {
   std::optional<CertificateInfo> own_certificate{};
 };
 
-// HTTP/2 is for gRPC alone, whose clients offer nothing else; curl and browsers offer both.
+// Prefers HTTP/1.1, because HTTP/2 is served only for gRPC. gRPC clients offer only h2, whereas
+// curl and browsers offer both.
 int select_alpn_protocol(SSL* /*ssl*/,
                          const unsigned char** chosen,
                          unsigned char* chosen_size,
@@ -61,8 +62,9 @@ int select_alpn_protocol(SSL* /*ssl*/,
   return SSL_TLSEXT_ERR_NOACK;
 }
 
-// No session is ever resumed: each connection is judged by the authorities and the time of now.
-// Larger curves would let any stranger make a handshake several times as dear.
+// Session resumption is disabled, so that each connection is verified against the current CAs and
+// time. Larger curves are excluded, because they would let an unauthenticated client make a
+// handshake several times more expensive.
 openssl::Owned<SSL_CTX> make_strict_context() {
   openssl::initialize();
   openssl::Owned<SSL_CTX> context(SSL_CTX_new(TLS_method()));
@@ -84,7 +86,8 @@ openssl::Owned<SSL_CTX> make_strict_context() {
   SSL_CTX_set_mode(native, SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_read_ahead(native, 1);
   SSL_CTX_set_alpn_select_cb(native, select_alpn_protocol, nullptr);
-  // The authority of a cluster may be below that of a company, which is not trusted for that.
+  // Trust a CA in ca.crt even if it is an intermediate, so that a cluster's CA can be issued by a
+  // company CA that is not itself trusted.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(native), X509_V_FLAG_PARTIAL_CHAIN);
   return context;
 }
@@ -109,7 +112,8 @@ CertificateInfo use_own_certificate(SSL_CTX* context, const PemFiles& files) {
   return openssl::certificate_info(*chain.front());
 }
 
-// As the other members will, who have the same authorities.
+// Verifies this node's certificate as the other members will, assuming that they trust the same
+// CAs.
 void verify_member_certificate(SSL_CTX* context, const Subject& own, const std::string& id) {
   if (own.kind != Subject::Kind::member) {
     throw std::runtime_error(fmt::format("tls.crt is not a member certificate (OU={})", member_ou));
@@ -136,6 +140,8 @@ void verify_member_certificate(SSL_CTX* context, const Subject& own, const std::
   }
 }
 
+// Builds a TLS context from `files`, or throws std::runtime_error. `needs_own` makes tls.crt and
+// tls.key mandatory.
 LoadedCertificates load_certificates(const PemFiles& files,
                                      const CertificatesOptions& options,
                                      bool needs_own) {
@@ -147,7 +153,8 @@ LoadedCertificates load_certificates(const PemFiles& files,
   SSL_CTX* context = loaded.context->native.get();
   for (const openssl::Owned<X509>& ca :
        openssl::parse_pem_certificates(*files.ca_bundle, "ca.crt")) {
-    // A browser that is told the authorities asks its user only when it has a certificate of one.
+    // Advertise the CAs, so that a browser prompts its user only if it has a certificate from one
+    // of them.
     openssl::require(X509_STORE_add_cert(SSL_CTX_get_cert_store(context), ca.get()) == 1 &&
                          SSL_CTX_add_client_CA(context, ca.get()) == 1,
                      "ca.crt cannot be used");
@@ -191,7 +198,8 @@ struct Certificates::Impl {
     }
   }
 
-  // By what the files hold: Kubernetes exchanges a link above them, and copies keep their times.
+  // Detects changes by content and not by modification time: Kubernetes swaps a symbolic link above
+  // the files, and copied files may keep their times.
   void reload() {
     last_reload = Clock::now();
     try {
@@ -221,7 +229,7 @@ struct Certificates::Impl {
                            : "");
   }
 
-  // Once a day, since the sentence counts them.
+  // Logs only when the text changes, which is once a day because it includes the days remaining.
   void warn_if_expiring() {
     const std::time_t now = std::time(nullptr);
     const std::string ca_warning = expiry_warning(
@@ -252,7 +260,8 @@ struct Certificates::Impl {
   std::string logged_expiry;
   bool stopping = false;
   std::condition_variable wakeup;
-  std::thread watcher;  // of a server: its people are told also while nobody connects
+  // Servers only. It reloads and logs warnings even while no client connects.
+  std::thread watcher;
 };
 
 Certificates::Certificates(CertificatesOptions options)

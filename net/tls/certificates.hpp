@@ -7,37 +7,78 @@
 #include <optional>
 #include <string>
 
+// The net/tls module provides TLS, based on OpenSSL, for client and peer connections.
+//
+// A process takes its certificates from one directory (-certs): ca.crt holds the trusted CAs, and
+// tls.crt and tls.key are its own certificate and key. The directory is reloaded while the process
+// runs, so certificates and CAs can be rotated without a restart. A member's certificate has the
+// node ID as its common name and the organizational unit "graftd member".
+//
+//   ca.hpp              creating and inspecting certificates
+//   certificates.hpp    Certificates: loads, validates and reloads the directory
+//   session.hpp         Session: the non-blocking TLS state of one connection
+//   socket.hpp          Socket: an Asio stream with optional TLS, built on Session
+//   client_socket.hpp   ClientSocket: a blocking client connection with optional TLS
+//   openssl.hpp         OpenSSL helpers, internal to this module
+//
+// Rules:
+//
+//   * Connections need TLS 1.2 or later. Peer connections need TLS 1.3 and a member certificate on
+//     both ends.
+//   * Sessions are never resumed, so every connection is verified against the current CAs and time.
+//   * A reload that fails leaves the previous certificates in use. An established connection keeps
+//     the certificates with which it began.
+//   * Socket runs the handshake computations on a worker thread, not on the event loop.
+//
+// The module establishes only who the remote end is (net::PeerIdentity); net/auth decides what it
+// may do. Certificate revocation lists and encrypted private keys are not supported.
+
 namespace graftd::tls {
 
 struct Context;
 
+// The settings of a Certificates object: the directory to load, the requirements on tls.crt, and
+// the log callbacks.
 struct CertificatesOptions {
-  // With ca.crt, the authorities that are trusted, and tls.crt and tls.key, which are shown. Who
-  // only asks can do without the last two.
+  // The directory with ca.crt (the trusted CAs), and tls.crt and tls.key (this process's
+  // certificate and key). A client may omit the last two.
   std::string directory;
+  // True if the process accepts connections. tls.crt must then be an unexpired certificate that is
+  // valid for servers, and a background thread watches the directory.
   bool is_server = false;
-  std::string member_id{};  // not empty: tls.crt has to be of the member with this id
-  // On the way from an open cluster to a closed one: who speaks no TLS is served, and spoken to.
+  // If not empty, tls.crt must be a member certificate for this node ID that verifies against
+  // ca.crt.
+  std::string member_id{};
+  // If true, connections to and from endpoints without TLS are allowed too. This is for enabling
+  // TLS on a running cluster.
   bool allows_plaintext = false;
-  // From any thread.
+  // Logs a successful reload. May be called on any thread.
   std::function<void(const std::string& message)> log_info = [](const std::string&) {};
+  // Logs a failed reload or a certificate that expires soon. May be called on any thread.
   std::function<void(const std::string& message)> log_warning = [](const std::string&) {};
 };
 
-// The folder of -certs, as it was when it was last whole: a change counts within a second, and one
-// that cannot be used is told once and changes nothing. Any thread may call it.
+// The TLS certificates of a process, loaded from the -certs directory and reloaded automatically. A
+// change to the files takes effect within a second. If the changed files are invalid, a warning is
+// logged once and the previous certificates remain in use. Thread-safe.
 class Certificates {
  public:
-  // Throws std::runtime_error that says what is wrong with the folder, and what to do.
+  // Loads and validates the files in `options.directory`. Throws std::runtime_error with a message
+  // that says what is wrong and how to fix it.
   explicit Certificates(CertificatesOptions options);
   ~Certificates();
   Certificates(const Certificates&) = delete;
   Certificates& operator=(const Certificates&) = delete;
 
+  // Returns true if connections without TLS are also allowed
+  // (CertificatesOptions::allows_plaintext).
   bool allows_plaintext() const;
 
-  // These may read the disk, so they are not for a loop.
+  // Returns the current OpenSSL context for a new connection; never null. May reload the files
+  // first, so do not call it on an event loop.
   std::shared_ptr<const Context> context();
+  // Returns the details of this process's certificate (tls.crt), or nullopt if it has none. May
+  // reload the files first, so do not call it on an event loop.
   std::optional<CertificateInfo> own_certificate();
 
  private:
@@ -45,10 +86,12 @@ class Certificates {
   std::unique_ptr<Impl> impl_;
 };
 
-// Has all folders read before the next handshake. A signal handler may call this.
+// Makes every Certificates object in the process reload its directory before the next handshake.
+// Safe to call from a signal handler.
 void request_reload() noexcept;
 
-// Nothing when there is no such file. Throws std::runtime_error when it cannot be read.
+// Returns the contents of the file at `path`, or nullopt if it does not exist. Throws
+// std::system_error if the file cannot be read or has 4 MiB or more.
 std::optional<std::string> read_small_file(const std::string& path);
 
 }  // namespace graftd::tls

@@ -16,10 +16,12 @@ class Certificates;
 // fails; the object is unusable afterwards.
 class ClientSocket {
  public:
+  // The time on the steady clock at which a blocking call gives up.
   using Deadline = std::chrono::steady_clock::time_point;
 
-  // Connects. If `certificates` is not null, also completes a TLS handshake that verifies the host
-  // name and offers `protocol` through ALPN.
+  // Connects to `server`. If `certificates` is not null, also completes a TLS handshake that
+  // verifies the host name and offers `protocol` through ALPN. Throws std::runtime_error on failure
+  // or at `deadline`.
   ClientSocket(const HostPort& server,
                const std::shared_ptr<Certificates>& certificates,
                std::string_view protocol,
@@ -28,10 +30,12 @@ class ClientSocket {
   ClientSocket(const ClientSocket&) = delete;
   ClientSocket& operator=(const ClientSocket&) = delete;
 
-  // Sends as much as the kernel accepts and buffers the rest, which receive() sends.
+  // Sends as much of `bytes` as the kernel accepts without blocking, and buffers the rest. Later
+  // calls of send() and receive() send the buffered bytes.
   void send(std::string_view bytes);
 
-  // Returns the next bytes from the server, or an empty string at the deadline.
+  // Blocks until bytes arrive from the server and returns them, or returns an empty string at
+  // `deadline`. Throws std::runtime_error if the connection fails or the server closes it.
   std::string receive(Deadline deadline);
 
  private:

@@ -19,12 +19,13 @@ Owned<BIO> make_memory_bio(std::string_view text) {
       BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
 }
 
-// Without it OpenSSL would ask at the terminal.
+// A password callback that always fails. Without it, OpenSSL would prompt on the terminal.
 int no_password(char* /*buffer*/, int /*size*/, int /*for_writing*/, void* /*user_data*/) {
   return -1;
 }
 
-// Empty when it has control characters: it ends up in sentences and events.
+// Returns an empty string if `string` contains control characters, because the result appears in
+// log messages and events.
 std::string to_utf8(const ASN1_STRING* string) {
   unsigned char* bytes = nullptr;
   const int size = ASN1_STRING_to_UTF8(&bytes, string);
@@ -42,7 +43,8 @@ std::vector<std::string> name_entries(const X509_NAME* name, int nid) {
   return entries;
 }
 
-// Of two, an authority may have looked at the other.
+// Returns an empty string unless there is exactly one common name. If there are several, the CA may
+// have validated a different one.
 std::string common_name(const X509_NAME* name) {
   const std::vector<std::string> names = name_entries(name, NID_commonName);
   return names.size() == 1 ? names.front() : "";
@@ -80,8 +82,9 @@ Subject::Kind subject_kind(X509& certificate) {
 
 }  // namespace
 
-// The machine's openssl.cnf may be of another version than the one that is linked in, and threads
-// may still shake hands while the process ends.
+// openssl.cnf is not loaded, because it may be meant for another OpenSSL version than the linked
+// one. The exit handler is disabled, because threads may still be in a handshake when the process
+// exits.
 void initialize() {
   OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, nullptr);
 }

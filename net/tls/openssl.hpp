@@ -11,9 +11,10 @@
 #include <string_view>
 #include <vector>
 
-// What the sources of this room share of OpenSSL; nobody else includes it.
+// OpenSSL helpers for the sources of net/tls. Other modules must not include this header.
 namespace graftd::tls::openssl {
 
+// The deleter of Owned: frees an OpenSSL object with the function for its type.
 struct Free {
   void operator()(BIO* object) const { BIO_free(object); }
 
@@ -30,37 +31,49 @@ struct Free {
   void operator()(X509_STORE_CTX* object) const { X509_STORE_CTX_free(object); }
 };
 
+// A unique_ptr that owns an OpenSSL object, such as an X509 or an SSL_CTX.
 template <class T>
 using Owned = std::unique_ptr<T, Free>;
 
-// Before anything else of OpenSSL; as often as one likes.
+// Initializes OpenSSL without reading openssl.cnf. Call it before other OpenSSL functions. Repeated
+// calls are harmless.
 void initialize();
 
-// Why the last call of this thread failed; then it is forgotten.
+// Returns the reason for the oldest error in this thread's OpenSSL error queue, or "unknown error"
+// if there is none, and clears the queue.
 std::string pop_error_reason();
-// Throws std::runtime_error with `what` and that reason.
+// If `ok` is false, throws std::runtime_error with `message` followed by OpenSSL's reason for the
+// failure, and clears the error queue.
 void require(bool ok, const std::string& message);
 
-// At least one, and all of them whole; else these throw std::runtime_error that names `file`.
+// Parses all certificates in `pem`, in order. Throws std::runtime_error if there is none or one is
+// malformed. `file` is the name used in the error message.
 std::vector<Owned<X509>> parse_pem_certificates(std::string_view pem, const std::string& file);
+// Parses the private key in `pem`. Throws std::runtime_error if it is missing, malformed or
+// encrypted. `file` is the name used in the error message.
 Owned<EVP_PKEY> parse_pem_key(std::string_view pem, const std::string& file);
 
+// Extracts the subject, issuer and expiry time of `certificate`, without verifying it. A common
+// name is returned as empty if it is missing, occurs more than once or contains control characters.
 CertificateInfo certificate_info(X509& certificate);
 
+// Returns true if `host` is an IPv4 or IPv6 address literal, without brackets or a port.
 bool is_ip_address(const std::string& host);
 
-// Makes the handshake fail unless the server's certificate is valid for `host`, and sends the name
-// through SNI. Returns false if `host` cannot be used.
+// Makes the handshake of the client `ssl` fail unless the server's certificate is valid for `host`,
+// a DNS name or an IP address. A DNS name is also sent through SNI. Returns false if `host` cannot
+// be used.
 bool expect_host(SSL* ssl, std::string& host);
 
 }  // namespace graftd::tls::openssl
 
 namespace graftd::tls {
 
-// A folder as it was at one time. A connection keeps the one with which it began.
+// The OpenSSL context built from one version of the certificate directory. A connection keeps the
+// context with which it began, even after a reload.
 struct Context {
   openssl::Owned<SSL_CTX> native;
-  std::atomic<bool> replaced = false;
+  std::atomic<bool> replaced = false;  // Set when a reload has produced a newer context.
 };
 
 }  // namespace graftd::tls

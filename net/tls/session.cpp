@@ -19,11 +19,12 @@ namespace {
 
 using boost::system::error_code;
 
-// Of one recv and one send. What is received begins small, and grows when it was filled.
+// Bounds on the bytes per recv or send call. The input buffer starts small and grows whenever it
+// fills up.
 constexpr std::size_t io_bytes_min = 2 << 10;
 constexpr std::size_t io_bytes_max = 64 << 10;
 
-// Between OpenSSL and the socket, so that many records make one system call.
+// Buffers between OpenSSL and the socket, so that one system call transfers many TLS records.
 struct BioBuffers {
   std::string in;
   std::size_t in_begin = 0;
@@ -43,7 +44,8 @@ int bio_read(BIO* bio, char* buffer, std::size_t size, std::size_t* bytes_read) 
   return 1;
 }
 
-// Who provokes alerts and reads none is at its end here.
+// Fails if too much output is buffered, which ends the connection of a remote end that provokes
+// alerts without reading them.
 int bio_write(BIO* bio, const char* data, std::size_t size, std::size_t* bytes_written) {
   std::string& out = static_cast<BioBuffers*>(BIO_get_data(bio))->out;
   *bytes_written = out.size() < 4 * io_bytes_max ? size : 0;
@@ -69,6 +71,8 @@ BIO* make_bio(BioBuffers& io) {
   return bio;
 }
 
+// An OpenSSL verification callback that also requires the leaf certificate to be a member
+// certificate with a name.
 int verify_member(int preverify_ok, X509_STORE_CTX* verify_context) {
   if (preverify_ok != 1 || X509_STORE_CTX_get_error_depth(verify_context) > 0) {
     return preverify_ok;
@@ -105,7 +109,8 @@ std::string describe_verify_error(long verify_result, const std::string& host) {
   }
 }
 
-// Empty when the last error is no alert about a certificate.
+// Describes the remote end's alert about this end's certificate. Returns an empty string if the
+// pending OpenSSL error is not such an alert.
 std::string describe_peer_alert() {
   switch (ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET) {
     case SSL_AD_CERTIFICATE_EXPIRED:
@@ -181,6 +186,8 @@ struct Session::Impl {
     ERR_clear_error();
   }
 
+  // Encrypts up to `io_bytes_max` bytes of `buffers`, after the first `skip`, into the output
+  // buffer.
   bool encrypt(std::span<const std::string_view> buffers, std::size_t skip) {
     for (const std::string_view buffer : buffers) {
       const std::size_t skipped = std::min(skip, buffer.size());
@@ -202,10 +209,11 @@ struct Session::Impl {
   std::shared_ptr<const Context> context{};
   SSL* ssl = nullptr;
   BioBuffers io{};
-  std::size_t encrypted_bytes = 0;  // of the owner's bytes: encrypted, and not told as written yet
+  // Plaintext bytes that have been encrypted but that write() has not reported as sent yet.
+  std::size_t encrypted_bytes = 0;
   bool has_received = false;
   std::time_t peer_not_after = std::numeric_limits<std::time_t>::max();
-  error_code failure{};  // of all reads from now on
+  error_code failure{};  // Once set, every later read() returns it.
   std::string late_rejection{};
 };
 
@@ -250,7 +258,8 @@ std::optional<HandshakeResult> Session::handshake() {
   return impl.rejection_result();
 }
 
-// A member without certificates hangs up on what is no frame.
+// A member without certificates closes the connection on a ClientHello, which is not a valid peer
+// frame.
 HandshakeResult Session::disconnect_result() const {
   if (impl_->role == Role::peer_client && !impl_->has_received) {
     return {.status = HandshakeResult::Status::plaintext,
@@ -318,7 +327,7 @@ IoResult Session::write(int socket, std::span<const std::string_view> buffers) {
     transferred += flushed;
   }
   if (impl.io.out.capacity() > io_bytes_max / 2) {
-    impl.io.out.shrink_to_fit();  // an idle connection must not hold it
+    impl.io.out.shrink_to_fit();  // An idle connection must not keep a large buffer.
   }
   return {.error = {}, .size = transferred};
 }

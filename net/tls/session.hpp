@@ -16,71 +16,102 @@ namespace graftd::tls {
 
 class Certificates;
 
-// Which end of what this is, and so what the other end has to show.
+// The role of this end of a TLS connection, which determines the certificate required of the remote
+// end.
 enum class Role : std::uint8_t {
-  server,         // nothing, or a good certificate
-  mutual_server,  // a good certificate
-  client,         // one for the host that was called
-  peer_server,    // that of a member, in TLS 1.3
-  peer_client,
+  server,         // A client certificate is optional, but must be valid if presented.
+  mutual_server,  // The client must present a valid certificate.
+  client,         // The server's certificate must be valid for the requested host.
+  peer_server,    // Accepts a peer connection; requires TLS 1.3 and a member certificate.
+  peer_client,    // Opens a peer connection; requires TLS 1.3 and a member certificate.
 };
 
+// Returns true if `role` is the end that initiates the TLS handshake.
 constexpr bool is_client(Role role) { return role == Role::client || role == Role::peer_client; }
 
+// Returns true if `role` is either end of a connection between two cluster members.
 constexpr bool is_peer_role(Role role) {
   return role == Role::peer_server || role == Role::peer_client;
 }
 
+// The outcome of a TLS handshake, with the remote end's identity or the reason for the failure.
 struct HandshakeResult {
+  // How the handshake ended.
   enum class Status : std::uint8_t {
-    established,
-    plaintext,     // the other end speaks no TLS
-    rejected,      // by either end
-    disconnected,  // the connection ended
+    established,   // The handshake succeeded.
+    plaintext,     // The remote end does not use TLS.
+    rejected,      // One of the ends rejected the other's certificate or parameters.
+    disconnected,  // The connection ended, or TLS could not be started.
   };
 
   Status status = Status::disconnected;
-  std::string reason{};  // a part of a sentence, in which "it" is the other end
+  // Why the handshake failed, as a phrase for an error message in which "its" refers to the remote
+  // end. Empty on success.
+  std::string reason{};
+  // The identity in the remote end's verified certificate. Null if the handshake failed, or if
+  // there was no certificate or no usable common name.
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
 };
 
+// The result of a non-blocking TLS read or write: an error, or the number of bytes transferred.
 struct IoResult {
-  boost::system::error_code error;  // would_block: nothing for now
-  std::size_t size = 0;
+  boost::system::error_code error;  // would_block if the caller must wait for the socket.
+  std::size_t size = 0;             // In plaintext bytes.
 };
 
-// TLS on one connection. It never waits: its owner receives for it, and waits until the socket
-// takes more. One thread at a time.
+// The TLS state of one connection. It never waits for the network. The owner receives bytes from
+// the socket into input_buffer(), and waits for the socket to become writable when flush() or
+// write() returns would_block. Call handshake() until it succeeds before reading or writing. Only
+// one thread at a time may use a session.
 class Session {
  public:
-  // Costs next to nothing. `host` is whom a client has called.
+  // Creates a session cheaply; OpenSSL is set up by the first handshake(). For Role::client, `host`
+  // is the name or address for which the server's certificate must be valid.
   Session(std::shared_ptr<Certificates> certificates, Role role, std::string host = {});
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // Where the next bytes of the connection go, when those before did not suffice.
+  // Returns the buffer into which the owner receives the next encrypted bytes from the socket,
+  // followed by commit_input(). Call it only when handshake() or read() needs more input.
   std::span<char> input_buffer();
+  // Reports that the owner has stored `bytes` received bytes at the start of input_buffer().
   void commit_input(std::size_t bytes);
 
-  // As far as what has come allows; nothing: more is needed. Either way flush() is next.
+  // Advances the handshake with the input received so far. Returns the outcome, or nullopt if more
+  // input is needed. In both cases, call flush() next. It is CPU-intensive and may read the
+  // certificate files, so keep it off event loops.
   std::optional<HandshakeResult> handshake();
-  // What it means that the connection has ended before that.
+  // Returns the outcome to report if the connection ended before the handshake finished. The status
+  // is `plaintext` if a peer closed it without sending anything, as a member without TLS does, and
+  // otherwise `disconnected`.
   HandshakeResult disconnect_result() const;
+  // Sends the buffered TLS output to the file descriptor `socket` without blocking. Returns no
+  // error if all of it was sent, would_block if some remains, or the socket's error.
   boost::system::error_code flush(int socket);
 
-  // False: read() has nothing.
+  // Returns true if read() may return data or an error without further input from the socket. If
+  // false, read() would return would_block.
   bool has_input() const;
+  // Decrypts received input into `buffer` and returns the number of bytes stored. The error is
+  // would_block if more input is needed, eof after the remote end's close_notify, or EPROTO after a
+  // TLS error.
   IoResult read(std::span<char> buffer);
-  // What was not taken may be encrypted already, so the next write has to begin with it.
+  // Encrypts `buffers` and sends them to the file descriptor `socket` without blocking. Returns the
+  // number of bytes sent, which may be fewer than given, or would_block if there were none. The
+  // remaining bytes may already be encrypted, so the next call must begin with exactly those bytes.
   IoResult write(int socket, std::span<const std::string_view> buffers);
-  // If the socket takes it at once.
+  // Sends the TLS close_notify alert to `socket`, if that is possible without blocking. Does
+  // nothing after a failure or during an incomplete write.
   void send_close_notify(int socket);
 
-  // In TLS 1.3 who calls learns only by a read that fails that its certificate was refused, and
-  // that nothing of what it wrote was read. Empty when that is not so.
+  // Returns why the remote end rejected this end's certificate after the handshake, or an empty
+  // string if it did not. In TLS 1.3, a client learns of the rejection only through a failed
+  // read(); the server has then read nothing that the client wrote.
   const std::string& late_rejection() const;
-  // The folder has changed since the handshake, or the certificate of the other end has ended.
+  // Returns true if the certificates have been reloaded since the handshake or the remote end's
+  // certificate has expired, so the connection should be replaced. Requires: the handshake has
+  // succeeded.
   bool is_outdated() const;
 
  private:

@@ -20,8 +20,9 @@ using boost::system::error_code;
 
 namespace {
 
-// A record of a handshake. No request begins so; but the greeting of a peer that has 790 bytes
-// begins as SSL 3.0 does.
+// Returns true if `prefix`, the first one to three bytes of a connection, can begin a TLS handshake
+// record. No HTTP request begins this way, but the length prefix of a plaintext peer hello of 790
+// bytes (16 03 00) looks like SSL 3.0. It counts as plaintext where that is allowed.
 bool may_be_tls(std::string_view prefix, bool allows_plaintext) {
   return std::string_view("\x16\x03").starts_with(prefix.substr(0, 2)) &&
          (prefix.back() != '\0' || !allows_plaintext);
@@ -63,11 +64,13 @@ std::string format_endpoint(const asio::ip::tcp::endpoint& endpoint) {
                                     : fmt::format("{}:{}", host, port);
 }
 
-// The loop receives and sends, the worker computes; they have the session by turns.
+// One handshake in progress. The event loop does the socket I/O and the worker does the
+// cryptography; they take turns using the session.
 template <class Executor>
 struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<HandshakeOperation> {
   explicit HandshakeOperation(Socket& socket) : owner(socket), loop(socket.get_executor()) {}
 
+  // On a server, checks whether the client uses TLS without consuming any input.
   void peek() {
     owner.socket_.async_receive(
         asio::buffer(prefix),
@@ -93,7 +96,8 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
         });
   }
 
-  // The worker keeps no share of this, so that whatever `done` holds ends on the loop.
+  // Runs the next handshake step on the worker. The task moves its reference back to the loop, so
+  // that whatever `on_done` has captured is destroyed there.
   void run_step() {
     auto& context = asio::query(loop.get_executor(), asio::execution::context);
     asio::use_service<HandshakeService>(context).submit(
@@ -166,7 +170,7 @@ void Socket<Executor>::read_tls(std::span<char> buffer,
   if (read.error != asio::error::would_block) {
     return has_waited ? completion->complete(read) : post_completion(std::move(completion), read);
   }
-  tls_->flush(socket_.native_handle());  // what TLS itself has answered
+  tls_->flush(socket_.native_handle());  // Sends any reply that TLS itself has generated.
   const std::span<char> space = tls_->input_buffer();
   socket_.async_read_some(asio::buffer(space.data(), space.size()),
                           [this, buffer, pending = std::move(completion)](
@@ -193,7 +197,7 @@ void Socket<Executor>::write_tls(const BufferArray& buffers,
       });
 }
 
-// Who has closed may have let go of the bytes.
+// Checks for a closed socket first, because the caller may have freed the buffers after close().
 template <class Executor>
 IoResult Socket<Executor>::try_write_tls(const BufferArray& buffers) {
   if (!socket_.is_open()) {

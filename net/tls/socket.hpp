@@ -15,40 +15,52 @@
 
 namespace graftd::tls {
 
-// "10.0.0.1:80", "[::1]:80"
+// Formats `endpoint` as "address:port", for example "10.0.0.1:80" or "[::1]:80".
 std::string format_endpoint(const boost::asio::ip::tcp::endpoint& endpoint);
 
-// A stream of Asio that is its socket and nothing more until it has shaken hands, and TLS from then
-// on. Of one loop's thread; it is neither moved nor destroyed while an operation is under way.
+// An Asio stream over TCP with optional TLS. It behaves as the plain socket until async_handshake()
+// succeeds, and encrypts all data from then on. Use the object only on its event loop's thread, and
+// do not move or destroy it while an operation is pending.
 template <class Executor>
 class Socket {
  public:
   using executor_type = Executor;
+  // The type of the underlying TCP socket.
   using TcpSocket = boost::asio::basic_stream_socket<boost::asio::ip::tcp, Executor>;
+  // Receives the outcome of async_handshake() on the event loop's thread.
   using HandshakeHandler = std::function<void(const HandshakeResult&)>;
 
+  // Takes ownership of `socket`. The stream starts without TLS.
   explicit Socket(TcpSocket socket) : socket_(std::move(socket)) {}
 
   executor_type get_executor() noexcept { return socket_.get_executor(); }
 
+  // Returns the underlying TCP socket. Reading or writing it directly bypasses TLS.
   TcpSocket& next_layer() { return socket_; }
 
-  // Null without TLS.
+  // Returns the TLS session, or null unless a handshake has succeeded.
   Session* tls() { return tls_.get(); }
 
+  // Sets an Asio socket option, such as tcp::no_delay, on the underlying TCP socket.
   template <class Option>
   void set_option(const Option& option, boost::system::error_code& error) {
     socket_.set_option(option, error);
   }
 
-  // Nothing is read or written until `done`; who has waited long enough closes. A server that is
-  // told `plain` may go on so, and has lost no byte. After any other failure nothing can be
-  // written.
+  // Performs the TLS handshake in `role` and passes the outcome to `on_done`. `host` is the server
+  // name to verify, for Role::client only. Do not read or write until `on_done` has run. There is
+  // no timeout; call close() to abort.
+  //
+  // If a server gets the status `plaintext`, no input has been consumed and it may continue without
+  // TLS. After any other failure, the socket is shut down for writing.
   void async_handshake(std::shared_ptr<Certificates> certificates,
                        Role role,
                        std::string host,
                        HandshakeHandler on_done);
 
+  // Reads at least one byte into `buffers`, decrypting it if TLS is active, and then calls
+  // `handler(error, bytes_read)`, as in Asio's AsyncReadStream. With TLS, only the first non-empty
+  // buffer is filled.
   template <class Buffers, class Handler>
   void async_read_some(const Buffers& buffers, Handler&& handler) {
     if (tls_) [[unlikely]] {
@@ -61,7 +73,9 @@ class Socket {
     socket_.async_read_some(buffers, std::forward<Handler>(handler));
   }
 
-  // Of both: the next write begins with what this one has not taken.
+  // Writes some of `buffers`, encrypting them if TLS is active, and then calls `handler(error,
+  // bytes_written)`, as in Asio's AsyncWriteStream. After a partial write, the next write must
+  // begin with the remaining bytes, because they may already be encrypted.
   template <class Buffers, class Handler>
   void async_write_some(const Buffers& buffers, Handler&& handler) {
     if (tls_) [[unlikely]] {
@@ -71,6 +85,9 @@ class Socket {
     socket_.async_write_some(buffers, std::forward<Handler>(handler));
   }
 
+  // Writes some of `buffers` synchronously and returns the number of bytes written. With TLS it
+  // never blocks, and sets `error` to would_block instead. The next write must begin with the
+  // remaining bytes, because they may already be encrypted.
   template <class Buffers>
   std::size_t write_some(const Buffers& buffers, boost::system::error_code& error) {
     if (tls_) [[unlikely]] {
@@ -81,14 +98,18 @@ class Socket {
     return socket_.write_some(buffers, error);
   }
 
+  // Shuts down the TCP socket in `direction`. If TLS is active, first tries to send close_notify
+  // without blocking.
   void shutdown(boost::asio::socket_base::shutdown_type direction,
                 boost::system::error_code& error);
+  // Closes the socket and aborts pending operations, including a handshake. If TLS is active, first
+  // tries to send close_notify without blocking.
   void close(boost::system::error_code& error);
 
  private:
   struct HandshakeOperation;
 
-  // A handler, which may not be one that can be copied.
+  // A type-erased completion handler. Unlike std::function, it accepts move-only handlers.
   struct Completion {
     virtual ~Completion() = default;
     virtual void complete(const IoResult& result) = 0;
@@ -110,6 +131,7 @@ class Socket {
   static constexpr std::size_t buffers_max = 4;
   using BufferArray = std::array<boost::asio::const_buffer, buffers_max>;
 
+  // Returns the first `buffers_max` non-empty buffers of the sequence, padded with empty ones.
   template <class Buffer, class Buffers>
   static std::array<Buffer, buffers_max> first_buffers(const Buffers& buffers) {
     std::array<Buffer, buffers_max> result;
@@ -124,6 +146,8 @@ class Socket {
     return result;
   }
 
+  // `has_waited` is false within the initiating call, where the completion must be posted and not
+  // invoked directly.
   void read_tls(std::span<char> buffer, std::unique_ptr<Completion> completion, bool has_waited);
   void write_tls(const BufferArray& buffers, std::unique_ptr<Completion> completion);
   IoResult try_write_tls(const BufferArray& buffers);

@@ -9,11 +9,12 @@ namespace graftd::store::etcd {
 namespace {
 
 constexpr std::uint32_t magic = 0xED0CDAED;
-constexpr std::size_t header_bytes = 16;   // of a page
-constexpr std::size_t element_bytes = 16;  // of what a page lists
+constexpr std::size_t header_bytes = 16;  // The size of a page header.
+// The size of an element header in a branch or leaf page.
+constexpr std::size_t element_bytes = 16;
 constexpr std::uint16_t branch_flag = 1;
 constexpr std::uint16_t leaf_flag = 2;
-constexpr std::uint32_t bucket_flag = 1;  // of an element
+constexpr std::uint32_t bucket_flag = 1;  // A flag of a leaf element; the two above are page flags.
 
 std::string_view checked_slice(std::string_view bytes, std::size_t offset, std::size_t size) {
   if (offset > bytes.size() || size > bytes.size() - offset) {
@@ -22,7 +23,7 @@ std::string_view checked_slice(std::string_view bytes, std::size_t offset, std::
   return bytes.substr(offset, size);
 }
 
-// As bbolt writes them: in the order of x86 and ARM.
+// Reads an integer in native byte order, as bbolt writes it (little-endian on x86 and ARM).
 template <class Integer>
 Integer load_integer(std::string_view bytes, std::size_t offset) {
   Integer value = 0;
@@ -39,7 +40,8 @@ std::uint64_t fnv1a64(std::string_view bytes) {
   return hash;
 }
 
-// One of the two pages that say where the tree begins; the later one that is whole counts.
+// One of the two meta pages, which point to the root page. The valid one with the higher `txid` is
+// current.
 struct Meta {
   std::size_t page_bytes = 0;
   std::uint64_t root = 0;
@@ -122,7 +124,8 @@ void BoltFile::walk(std::size_t offset,
   }
 }
 
-// A small bucket has its one page behind its number.
+// A bucket's value begins with its root page ID. For a small bucket the ID is 0, and its only page
+// is stored inline after the bucket header.
 void BoltFile::for_each(std::string_view bucket, const KeyValueCallback& visit) const {
   constexpr std::size_t bucket_header_bytes = 16;
   std::size_t pages_left = bytes_.size() / page_bytes_ + 1;

@@ -9,28 +9,33 @@
 
 namespace graftd::store::etcd {
 
-// A file that is not as its writer left it.
+// Thrown when an etcd snapshot or bbolt file is truncated or malformed. what() names the defect.
 class CorruptFileError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
-// A file of bbolt, in which etcd keeps its store: a B+ tree of pages, whose leaves hold pairs and
-// further trees, the buckets (go.etcd.io/bbolt: db.go, page.go, bucket.go). Read only; what it
-// reads of may come from anybody.
+// A read-only parser for a bbolt database held in memory. bbolt is etcd's storage engine: a B+ tree
+// of pages whose leaves hold key-value pairs and nested trees, called buckets (go.etcd.io/bbolt:
+// db.go, page.go, bucket.go). The input is untrusted, so all offsets are checked.
 class BoltFile {
  public:
+  // Receives one key-value pair of a bucket. Both views point into the bytes of the file.
   using KeyValueCallback = std::function<void(std::string_view key, std::string_view value)>;
 
+  // Returns true if `bytes` has bbolt's magic number in its first meta page. Checks nothing else.
   static bool has_magic(std::string_view bytes);
 
-  // Throws DamagedFile. The bytes must stay.
+  // Parses the meta pages of the file `bytes`, which must outlive this object. Throws
+  // CorruptFileError if neither meta page is valid.
   explicit BoltFile(std::string_view bytes);
 
-  // All pairs of a bucket, in the order of their keys; none if there is no such bucket.
+  // Calls `visit` for each key-value pair of the top-level bucket `bucket`, in key order. Does
+  // nothing if the bucket does not exist. Throws CorruptFileError if a page is malformed.
   void for_each(std::string_view bucket, const KeyValueCallback& visit) const;
 
  private:
+  // An entry of a leaf page: a key-value pair or a nested bucket.
   struct Element {
     bool is_bucket = false;
     std::string_view key;
@@ -40,8 +45,8 @@ class BoltFile {
   using ElementCallback = std::function<void(const Element&)>;
 
   std::size_t page_offset(std::uint64_t page_id) const;
-  // Leaves below the page at this place, from left to right. `left`: pages that may still be read,
-  // so that a page that leads to itself has an end.
+  // Visits the leaf elements of the subtree whose root page is at byte `offset`, in key order.
+  // `pages_left` limits the number of pages read, so that a cycle of pages ends in an error.
   void walk(std::size_t offset, std::size_t& pages_left, const ElementCallback& on_element) const;
 
   std::string_view bytes_;

@@ -18,14 +18,15 @@ namespace graftd::store::etcd {
 namespace {
 
 constexpr std::size_t chunk_bytes = 256 << 10;
-constexpr std::size_t sector_bytes = 512;  // the file has whole ones, and then its checksum
+// The size of a bbolt file is a multiple of this, so a remainder reveals an appended checksum.
+constexpr std::size_t sector_bytes = 512;
 
-// The tag of a field of protobuf: its number, and whether bytes follow or a number.
+// A protobuf tag combines the field number with the wire type: 0 for a varint, 2 for bytes.
 constexpr std::uint64_t varint_tag(std::uint64_t number) { return number << 3U; }
 
 constexpr std::uint64_t bytes_tag(std::uint64_t number) { return number << 3U | 2U; }
 
-// mvccpb.KeyValue; etcd.proto has its fields.
+// Decodes an mvccpb.KeyValue. See etcd.proto for its fields.
 kv::KeyValue parse_key_value(std::string_view bytes) {
   kv::KeyValue kv;
   kv::VersionedValue& versioned = kv.versioned;
@@ -60,7 +61,7 @@ kv::KeyValue parse_key_value(std::string_view bytes) {
   return kv;
 }
 
-// leasepb.Lease: its number and its time in seconds; what was left of it does not count.
+// Decodes a leasepb.Lease into its ID and its granted TTL. The remaining TTL is ignored.
 std::pair<LeaseId, Duration> parse_lease(std::string_view bytes) {
   LeaseId id;
   std::uint64_t seconds = 1;
@@ -82,6 +83,7 @@ std::pair<LeaseId, Duration> parse_lease(std::string_view bytes) {
 
 constexpr std::size_t revision_bytes = 17;
 
+// Returns the main revision of an encoded etcd revision, which is in its first eight bytes.
 Revision parse_revision(std::string_view bytes) {
   if (bytes.size() < revision_bytes) {
     throw CorruptFileError("a revision cannot be decoded");
@@ -93,8 +95,8 @@ Revision parse_revision(std::string_view bytes) {
   return {revision};
 }
 
-// Each change is a pair of its own: the revision, big endian, '_', its place in it, and a 't' if
-// the key was deleted.
+// Replays the `key` bucket to find the live keys and the latest revision. Each change is one pair,
+// whose key is the big-endian revision, '_', the sub-revision, and a final 't' for a tombstone.
 struct KeyIndex {
   void add(std::string_view revision_key, std::string_view value) {
     revision = std::max(revision, parse_revision(revision_key));
@@ -107,7 +109,7 @@ struct KeyIndex {
   }
 
   Revision revision{1};
-  std::map<std::string, std::string_view> live_keys;  // as the file has them
+  std::map<std::string, std::string_view> live_keys;  // Key to encoded mvccpb.KeyValue.
 };
 
 void convert_to_backup(std::string_view bytes,
@@ -121,7 +123,7 @@ void convert_to_backup(std::string_view bytes,
   file.for_each("lease", [&](std::string_view /*id*/, std::string_view value) {
     leases.insert(parse_lease(value));
   });
-  // A compaction may have removed the last changes, if they were deletes.
+  // If the latest changes were deletes, a compaction may have removed them and their revisions.
   file.for_each("meta", [&](std::string_view name, std::string_view value) {
     if (name == "scheduledCompactRev" || name == "finishedCompactRev") {
       keys.revision = std::max(keys.revision, parse_revision(value));
@@ -173,7 +175,7 @@ bool ends_with_own_sha256(std::string_view file) {
   const unsigned char* result = SHA256(reinterpret_cast<const unsigned char*>(file.data()),
                                        file.size() - digest.size(),
                                        digest.data());
-  ensure(result != nullptr, "OpenSSL has SHA-256");
+  ensure(result != nullptr, "OpenSSL computes SHA-256");
   return file.ends_with({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 

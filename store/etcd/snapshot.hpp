@@ -4,13 +4,35 @@
 
 #include <string_view>
 
+// The store/etcd module imports etcd snapshots, so that `graftd restore` can migrate the data of an
+// etcd cluster. It converts a snapshot into the chunks of a graftd backup (core/kv/backup.hpp),
+// which are then validated and restored like any other backup.
+//
+// An etcd snapshot is a bbolt database, which bolt_file.hpp parses. `etcdctl snapshot save` appends
+// a SHA-256 checksum, which is verified if present. These buckets are read:
+//
+//   key         every change to a key, by revision; replayed to find the live keys
+//   lease       the ID and TTL of each lease
+//   meta        the compacted revision, which may be newer than any remaining change
+//   authUsers   the user names, only to report that these users are not imported
+//
+// Keys keep their value, create revision, modification revision, version and lease. A key whose
+// lease is missing from the snapshot is imported without one. Leases start again with their full
+// TTL.
+//
+// The MVCC history, users, roles and cluster membership are not imported. The whole file must be in
+// memory. It is untrusted input, so a malformed file produces an error message.
+
 namespace graftd::store::etcd {
 
-// A file that `etcdctl snapshot save` has written, or the `db` of a member that was stopped.
+// Returns true if `bytes` looks like an etcd snapshot: a file from `etcdctl snapshot save`, or the
+// `db` file of a stopped etcd member. Checks only the magic number.
 bool is_snapshot(std::string_view bytes);
 
-// Its keys as they were in the end, with revisions, versions and leases, as the parts of a backup.
-// What is wrong with it; nothing: it is whole.
+// Converts the etcd snapshot `bytes` into the chunks of a graftd backup and passes them to
+// `on_chunk` in order. They contain the leases and the latest version of each key, with its
+// revisions, version and lease. Returns nullopt on success, otherwise an error message; the caller
+// must then discard the chunks that it has received.
 kv::BackupError read_snapshot(std::string_view bytes,
                               const kv::BackupReader::ChunkCallback& on_chunk);
 

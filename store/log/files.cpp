@@ -21,7 +21,7 @@ namespace graftd::store::log {
 namespace {
 
 constexpr std::size_t identity_file_bytes_max = 4096;
-// A WAL is as large as a checkpoint lets it get, 4 MiB, and one batch.
+// Far above the real size of a WAL, which is about 4 MiB plus one batch.
 constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 
 constexpr const char* recovery_advice =
@@ -60,8 +60,8 @@ void check_node_id(const DataDirectory& directory, const NodeId& stored, const N
   }
 }
 
-// SQLite itself would take an empty file for a new database and delete the WAL, and would roll a
-// foreign journal back into the file. So look before it does.
+// Runs before SQLite opens raft.db. SQLite would treat an empty file as a new database and delete
+// the WAL, and would roll another program's journal back into the file.
 void check_main_file(const DataDirectory& directory) {
   const auto header = directory.read("raft.db", 100);
   if (!header) {
@@ -77,6 +77,7 @@ void check_main_file(const DataDirectory& directory) {
   }
 }
 
+// Throws StoreError if the WAL is corrupt, or if it is missing or empty after a crash.
 void check_wal(const DataDirectory& directory,
                const std::string& wal,
                const IdentityFile& identity_file) {
@@ -186,9 +187,10 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
   return log;
 }
 
-// The WAL goes into raft.db first, so that the next commit starts it anew: what a crash left torn
-// behind its end never mixes with what comes now (store/log/wal_check.hpp). Where nothing in it is
-// whole there is nothing to start anew from, and it is emptied, as in an orderly stop.
+// The WAL is checkpointed first, so that the next commit restarts it with new salts. Torn frames
+// that a crash left at its end then cannot be confused with new ones (store/log/wal_check.hpp).
+// SQLite does not restart a WAL that has no complete transaction, so such a WAL is truncated
+// instead, with the same steps as in a clean shutdown.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous) {
   raft::Identity& identity = log.stored.identity;
   if (log.is_first_start) {
@@ -247,7 +249,8 @@ std::optional<std::uint64_t> parse_uint64(std::string_view text) {
   return value;
 }
 
-// Cuts "name value\n" off the front.
+// Removes the line "name value\n" from the front of `input` and returns the value. Returns an empty
+// view if `input` does not begin with that field.
 std::string_view consume_field(std::string_view& input, const std::string& name) {
   const std::size_t end = input.find('\n');
   if (end == std::string_view::npos || !input.starts_with(name + " ")) {
@@ -263,7 +266,7 @@ std::string_view consume_field(std::string_view& input, const std::string& name)
 std::string encode_identity_file(const IdentityFile& identity_file) {
   const raft::Identity& identity = identity_file.identity;
   ensure((identity.cluster.text + identity.node.text).find('\n') == std::string::npos,
-         "names are one line");
+         "cluster and node IDs contain no newline");
   std::string text(identity_file_header);
   text += fmt::format("cluster {}\n", identity.cluster.text);
   text += fmt::format("node {}\n", identity.node.text);

@@ -12,26 +12,36 @@
 #include <string_view>
 #include <utility>
 
+// Creation and startup verification of raft.db, its WAL and the `identity` file. LogStore (log.hpp)
+// is the interface for other modules.
+
 namespace graftd::store::log {
 
-// What the file `identity` says beside raft.db. It is written after raft.db at each start and at
-// each orderly stop, so that a raft.db that went missing, came from another directory or is older
-// than it should be is recognised, and so is a WAL that is gone though it was needed.
+// The contents of the text file `identity` in the data directory. The file is written after raft.db
+// at every start and clean shutdown. Comparing the two reveals a raft.db that is missing, outdated
+// or from another directory, and a missing WAL that was still needed.
 struct IdentityFile {
+  // Only the cluster, node, storage ID and incarnation are stored.
   raft::Identity identity;
-  // An orderly stop leaves everything in raft.db and needs no WAL.
+  // True if the node shut down cleanly. Then raft.db is complete and its WAL is not needed.
   bool clean_shutdown = false;
-  // What raft.db had then (digest_of_rows); not said by older programs.
+  // The result of compute_rows_digest() at the clean shutdown. Absent while the node runs, and in
+  // files written by older versions.
   std::optional<Digest> rows_digest{};
 };
 
+// Returns the text of the `identity` file: a header, one "name value" line per field, and a
+// checksum. Requires: the cluster and node IDs contain no newline.
 std::string encode_identity_file(const IdentityFile& identity_file);
-// Nothing unless the bytes are whole and of our format.
+// Parses the text of the `identity` file. Returns nullopt if the text is malformed, has another
+// format version or does not match its checksum.
 std::optional<IdentityFile> decode_identity_file(std::string_view bytes);
 
+// Returns the position of the last entry of the log `recovered`, or its base if it has no entries.
 Position last_position(const raft::RecoveredLog& recovered);
 
-// The log after all checks; nothing has been written yet. The statements point into it.
+// An open raft.db that has passed the startup checks, together with its contents; the result of
+// open_and_verify_log(). It cannot be copied or moved, because `statements` refers to `database`.
 struct VerifiedLog {
   explicit VerifiedLog(Database opened) : database(std::move(opened)) {}
 
@@ -41,29 +51,39 @@ struct VerifiedLog {
   Database database;
   PreparedStatements statements{database};
   StoredLog stored;
-  bool is_first_start = false;
-  bool wal_is_torn = false;  // a crash cut short its first transaction, and there is no other
+  bool is_first_start = false;  // True if the `identity` file does not exist yet.
+  // True if the WAL has data but no complete transaction, because a crash interrupted the first
+  // one.
+  bool wal_is_torn = false;
 };
 
-// raft.db, complete and durable, or none: it gets its name last.
+// Creates raft.db with `identity` and the hard state, base and entries of `initial`. Durable on
+// return; after a crash the file is either complete or absent. Throws StoreError.
 void create_log_database(DataDirectory& directory,
                          const raft::Identity& identity,
                          const raft::RecoveredLog& initial);
 
-// Whose directory it is, by its mark. StoreError when it is nobody's.
+// Returns the ID of the node that owns `directory`, according to its `identity` file. Throws
+// StoreError if that file is missing or corrupt.
 NodeId read_node_id(const DataDirectory& directory);
 
-// Compares the files with each other, then reads the log. StoreError for the first flaw, with
-// every file as it was.
+// Opens raft.db, reads the whole log, and verifies it together with the WAL and the `identity` and
+// `incarnations` files. Changes no file. Throws StoreError at the first problem, or if the
+// directory does not belong to `expected_node`.
 std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
                                                  const NodeId& expected_node);
 
-// Counts the incarnation up, in raft.db and then in the mark, to one later than `before`, too.
-// Until then it is 0 in both, which is how a directory that never started is told from one that
-// lost files. Brings an older format up to date. StoreError if that cannot be written.
+// Records a new start of the node by advancing its incarnation to one more than the greater of the
+// stored value and `min_previous`. Updates `log`, then raft.db, the `incarnations` file and the
+// `identity` file, in that order. Throws StoreError if a write fails.
+//
+// The incarnation is 0 until the first call, which distinguishes a directory that has never been
+// started from one that has lost files.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous);
 
+// Writes `log.stored.identity` to raft.db in a transaction of its own. Throws SqliteError.
 void commit_identity_row(VerifiedLog& log);
+// Atomically replaces the `identity` file in `directory`. Durable on return. Throws StoreError.
 void write_identity_file(DataDirectory& directory, const IdentityFile& identity_file);
 
 }  // namespace graftd::store::log

@@ -39,7 +39,8 @@ std::string encode_incarnations(const raft::Identity& identity,
   return bytes;
 }
 
-// Nothing where a byte of it is not as it was written.
+// Appends this node's incarnations to `identity` and returns those of the peers. Returns nullopt if
+// the file is malformed or does not match its checksum.
 std::optional<raft::PeerIncarnations> decode_incarnations(std::string_view bytes,
                                                           raft::Identity& identity) {
   constexpr std::size_t checksum_bytes = 8;

@@ -3,17 +3,22 @@
 #include "core/raft/effects.hpp"
 #include "store/data_directory.hpp"
 
+// The file `incarnations` stores the recent incarnations (starts) of this data directory and the
+// last known incarnation of each peer. Raft uses them to detect a disk that was rolled back
+// (core/raft/incarnations.cpp). They are kept outside raft.db so that a version of graftd that does
+// not know the file can still use the directory.
+
 namespace graftd::store::log {
 
-// The file `incarnations`: the last starts of this directory, and the last known one of each
-// other server (core/raft/incarnations.cpp). It lies beside raft.db, so that a graftd that does not
-// know it goes on with the directory; without it nothing is known.
-
-// Fills in `identity.starts` and returns those of the others. Throws StoreError.
+// Reads the `incarnations` file. Appends the incarnations of the node `identity.node` to
+// `identity.incarnations`, newest first, and returns those of its peers. A missing file counts as
+// empty. Throws StoreError if the file is unreadable or corrupt.
 raft::PeerIncarnations read_incarnations_file(const DataDirectory& directory,
                                               raft::Identity& identity);
 
-// Durable on return. Throws StoreError, of which LackOfSpace leaves all as it was.
+// Atomically replaces the `incarnations` file with this node's `identity.incarnations` and the last
+// known incarnations of its `peers`. Durable on return. Throws StoreError; after a NoSpaceError the
+// old file is intact.
 void write_incarnations_file(DataDirectory& directory,
                              const raft::Identity& identity,
                              const raft::PeerIncarnations& peers);

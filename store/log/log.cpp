@@ -18,18 +18,17 @@ namespace graftd::store::log {
 
 namespace {
 
-// After this much the WAL is copied into raft.db by the write itself, 4 MiB: where tidy() is not
-// called, or a write alone is that large.
+// The WAL size (4 MiB) at which a write performs the checkpoint itself. It is reached only if
+// maybe_checkpoint() is not called or a single write is very large.
 constexpr int wal_pages_max = 1024;
 
-// Free pages of a compacted log that stay for the entries to come, 16 MiB; beyond them the file
-// shrinks, some pages with each compaction.
+// The free pages (16 MiB) that are kept for future entries. Beyond this, each compaction returns a
+// few pages to the file system.
 constexpr std::int64_t free_pages_max = 4096;
 
 }  // namespace
 
 struct LogStore::Impl {
-  // Runs after everything has been checked.
   Impl(DataDirectory& directory_, std::unique_ptr<VerifiedLog> log_)
       : directory(directory_), log(std::move(log_)) {
     const raft::RecoveredLog& recovered = log->stored.recovered;
@@ -37,8 +36,9 @@ struct LogStore::Impl {
     base = recovered.base;
   }
 
-  // An orderly stop. If it fails the next start is like one after a crash: all is in the WAL, which
-  // is emptied last. A start without the mark refuses an empty one.
+  // Performs a clean shutdown. If a step fails, the next start recovers as after a crash. The WAL
+  // is truncated last, because startup rejects an empty WAL unless the `identity` file records a
+  // clean shutdown.
   ~Impl() {
     try {
       log->database.checkpoint();
@@ -70,13 +70,14 @@ struct LogStore::Impl {
 
   DataDirectory& directory;
   std::unique_ptr<VerifiedLog> log;
-  HardStateRow row;
+  HardStateRow row;  // The current term, vote and last position.
   Position base;
-  int checkpoint_threshold = wal_pages_max;
+  int checkpoint_threshold = wal_pages_max;  // In WAL pages.
+  // True from a checkpoint until the next commit, which must call rewrite_metadata_rows().
   bool wal_is_new = false;
 };
 
-// False: there was no space for it, and all is as before.
+// Returns false, with the log unchanged, if the disk is full.
 bool LogStore::Impl::commit(const raft::LogWrite& write) {
   const HardStateRow old_row = row;
   const Position old_base = base;
@@ -90,7 +91,8 @@ bool LogStore::Impl::commit(const raft::LogWrite& write) {
     }
     row = old_row;
     base = old_base;
-    // What it left behind the end of the WAL would look like a damaged transaction after a crash.
+    // The failed write may have left frames past the end of the WAL, which would look like a
+    // corrupt transaction after a crash. Force a checkpoint after the next successful write.
     checkpoint_threshold = 0;
     return false;
   }
@@ -101,7 +103,7 @@ bool LogStore::Impl::commit(const raft::LogWrite& write) {
   return true;
 }
 
-// Where a checkpoint is put off for lack of space, it is here too.
+// If a checkpoint has been postponed for lack of space, this threshold rises by the same amount.
 void LogStore::Impl::maybe_checkpoint(int wal_pages) {
   const int deferred_pages = std::max(checkpoint_threshold - wal_pages_max, 0);
   if (log->database.wal_pages() >= wal_pages + deferred_pages) {
@@ -109,7 +111,8 @@ void LogStore::Impl::maybe_checkpoint(int wal_pages) {
   }
 }
 
-// Without space for it everything stays in the WAL, which has been synced, and grows.
+// If the disk is full, the checkpoint is postponed. The data is durable in the WAL, which keeps
+// growing.
 void LogStore::Impl::checkpoint() {
   try {
     log->database.checkpoint();
@@ -159,9 +162,10 @@ void LogStore::Impl::reset(Position to) {
   row.end = to;
 }
 
-// A step at a time, as the replica asks; so it holds no other write up.
+// The replica compacts in small steps, so that the deletion does not delay other writes.
 void LogStore::Impl::compact(Position to) {
-  ensure(to.index > base.index && to.index <= row.end.index, "the log has what is compacted");
+  ensure(to.index > base.index && to.index <= row.end.index,
+         "the compaction target is an entry of the log");
   log->statements.compact_to.bind(to.index.value).run();
   write_base_row(log->statements, to);
   base = to;
@@ -170,9 +174,10 @@ void LogStore::Impl::compact(Position to) {
   }
 }
 
-// A cut past the end is fine: what it was meant for went within the same batch.
+// `from` may be past the end, if the entries to remove were appended and truncated within one batch
+// and so never written.
 void LogStore::Impl::truncate_from(Index from) {
-  ensure(from > base.index, "what is in a snapshot is not cut off");
+  ensure(from > base.index, "truncation starts after the base of the log");
   if (from > row.end.index) {
     return;
   }
@@ -180,19 +185,19 @@ void LogStore::Impl::truncate_from(Index from) {
   row.end = base;
   if (from.prev() != base.index) {
     Statement& query = log->statements.read_position.bind(from.prev().value);
-    ensure(query.step(), "the log has no hole");
+    ensure(query.step(), "the log has no gaps");
     row.end = {{query.integer(0)}, {query.integer(1)}, {query.integer(2)}};
     query.reset();
   }
 }
 
-// What open() would refuse is never written.
+// Checks the invariants that open() verifies, so that a log that it would reject is never written.
 void LogStore::Impl::append(std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
-    ensure(entry.index == row.end.index.next(), "an entry follows the end of the log");
-    ensure(entry.term >= row.end.term, "terms never go back along the log");
+    ensure(entry.index == row.end.index.next(), "an appended entry has the next index");
+    ensure(entry.term >= row.end.term, "terms never decrease along the log");
     ensure(entry.log_hash == next_log_hash(row.end.log_hash, entry.term, entry.payload),
-           "an entry carries the hash chain on");
+           "an appended entry continues the log hash");
     row.end = position_of(entry);
   }
   append_entries(log->statements, entries);
@@ -268,8 +273,9 @@ void LogStore::align_with_snapshot(const Position& snapshot_position) {
 
 bool LogStore::was_member() const { return impl_->row.end.index.value > 0; }
 
-// The mark allows any cluster first, so that a crash on the way leaves a directory that starts, as
-// a member of the old cluster or of the new one.
+// The cluster ID in the `identity` file is cleared first, because an empty ID matches any cluster.
+// After a crash at any step the node can start, as a member of either the old cluster or the new
+// one.
 std::optional<Position> LogStore::force_new_cluster(const ClusterId& cluster,
                                                     const Member& self,
                                                     const kv::BumpRevision& bump) {

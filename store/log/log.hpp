@@ -8,74 +8,120 @@
 #include <optional>
 #include <string>
 
+// The store/log module persists a node's Raft log, term, vote and identity. Raft requires them to
+// be durable before the node sends a message that depends on them, and a node that silently lost
+// some of them could cause the loss of committed data. The module therefore fsyncs every write and
+// refuses to start from data that it cannot verify.
+//
+// The data is in the SQLite database raft.db. One raft::LogWrite is one transaction with one fsync.
+// The whole log is read into memory at startup; afterwards the database serves no reads for Raft.
+//
+//   log.hpp                 LogStore, the interface for other modules
+//   tables.hpp              the schema, the row checksums and the SQL statements
+//   recovery.hpp            reading and verifying the rows at startup
+//   wal_check.hpp           distinguishing a corrupt WAL from one that a crash left torn
+//   files.hpp               the `identity` file and the checks across files
+//   incarnations_file.hpp   the `incarnations` file, which reveals rolled-back disks
+//
+// Invariants, all verified at startup:
+//
+//   * Every row matches its checksum. SQLite's pages have no checksums of their own.
+//   * The entries follow the base (the position just before the first entry) without gaps, their
+//     terms never decrease, and each log hash continues the previous one.
+//   * The hard state row records the last position in the same transaction as the entries, so a
+//     log that has lost its tail is not mistaken for a shorter log.
+//   * raft.db belongs to the same directory as the `identity` file and is not older than it.
+//
+// Snapshots are in store/state. The caller decides when to compact, and must make the snapshot
+// durable first. See docs/internals/storage.md.
+
 namespace graftd::store::log {
 
-// Of a directory that is about to be initialised; never 0.
+// Returns a random, nonzero ID for a data directory that is about to be initialized.
 StorageId random_storage_id();
 
-// The log, term and vote of one node on its disk: SQLite `raft.db`, see docs/internals/storage.md.
+// The durable Raft log, term and vote of one node, stored in the SQLite database raft.db.
 //
-// After start-up only one thread may use it, the disk thread; identity() may be read by others,
-// too. `directory` must outlive it.
+// After startup only the disk thread may use the object, except that any thread may call
+// identity(). The DataDirectory must outlive it.
 //
-// Whatever is wrong with the stored data is a StoreError of create() and open(), with no byte of
-// it changed. Whatever fails later ends the process, but for lack of space, which is seen before
-// anything is synced: a server that cannot write must not speak, and a sync that failed once must
-// not be tried again, because the kernel drops the pages.
+// create() and open() throw StoreError if the stored data is invalid, and leave it unchanged. Any
+// later I/O failure aborts the process: a node that cannot persist its state must not send
+// messages, and a failed fsync must not be retried, because the kernel drops the dirty pages. The
+// exception is a full disk in try_write(), which is detected before the fsync.
 class LogStore {
  public:
-  // Whether this directory was ever initialised, even if files went missing since.
+  // Returns true if `directory` has been initialized for a node, even if some of its files are
+  // missing: that is, if raft.db, its WAL or the `identity` file exists.
   static bool exists(const DataDirectory& directory);
 
-  // The node that an initialised directory belongs to. StoreError when there is none.
+  // Returns the ID of the node that owns `directory`, without opening the log. Throws StoreError if
+  // the `identity` file is missing or corrupt.
   static NodeId stored_node_id(const DataDirectory& directory);
 
-  // First start. `identity.incarnation` is counted up from what is given; the cluster is empty for
-  // a node that has yet to join one. All or nothing: a crash on the way leaves no initialised
-  // directory.
+  // Initializes `directory` for a node's first start, with the hard state and entries of `initial`,
+  // and opens the log. The first incarnation is `identity.incarnation` + 1. `identity.cluster` may
+  // be empty for a node that has not joined a cluster yet. A crash never leaves a partially created
+  // log. Throws StoreError.
   static LogStore create(DataDirectory& directory,
                          raft::Identity identity,
                          const raft::RecoveredLog& initial);
-  // Later starts: checks everything, then counts the incarnation up, to one later than `before`.
+  // Opens and verifies an existing log, then durably records a new incarnation that is greater than
+  // both the stored one and `min_previous`. Throws StoreError if the data is missing or corrupt, or
+  // does not belong to `expected_node`.
   static LogStore open(DataDirectory& directory,
                        const NodeId& expected_node,
                        Incarnation min_previous = {});
 
+  // Checkpoints the WAL and records a clean shutdown. If that fails, the next start recovers as
+  // after a crash.
   ~LogStore();
   LogStore(LogStore&&) noexcept;
   LogStore& operator=(LogStore&&) noexcept;
 
+  // Returns the node's cluster ID, node ID, storage ID and current incarnation.
   const raft::Identity& identity() const;
-  // The position just before the first entry.
+  // Returns the position just before the first entry of the log. Compaction advances it.
   Position base() const;
-  // Before take_recovered() and before anything is written: the log as it goes on from a state that
-  // ends there: behind it, or, when it does not hold that entry, not at all. That is what a crash
-  // leaves when a state that a leader sent has come to the disk and the log has not been dropped.
+  // Makes the log consistent with the recovered snapshot, whose last entry is at
+  // `snapshot_position`. If the log contains that position or has it as its base, does nothing.
+  // Otherwise durably discards all entries and makes it the base. This is needed after a crash
+  // between installing a leader's snapshot and resetting the log. Call it before
+  // release_recovered() and before any write.
   void align_with_snapshot(const Position& snapshot_position);
-  // Once, before the first write; without a state.
+  // Moves out the hard state, entries and peer incarnations that were read at startup. Call it
+  // once, before the first write(). The snapshot is not included; StateStore provides it.
   raft::RecoveredLog release_recovered();
 
-  // Until take_recovered(): whether it ever held an entry.
+  // Returns true if the log has ever held an entry (its last index is above 0), which shows that
+  // the node has been a member of a cluster.
   bool was_member() const;
 
-  // Before take_recovered(): goes on as the only voter of a new cluster, in a term of its own, with
-  // all entries, committed or not, followed by `bump`. All or nothing. Returns the last entry that
-  // was there; nothing, and nothing is changed, when there was none.
+  // Makes this node the only voter of the new cluster `cluster`, to recover from a permanent loss
+  // of quorum. Keeps all entries, committed or not, and appends two in a new term: a configuration
+  // that contains only `self`, and `bump`. The change is atomic and durable; a failed write aborts
+  // the process.
+  //
+  // Returns the position of the last entry before the change. Returns nullopt and changes nothing
+  // if the log has never held an entry. Call it before release_recovered().
   std::optional<Position> force_new_cluster(const ClusterId& cluster,
                                             const Member& self,
                                             const kv::BumpRevision& bump);
 
-  // One transaction; durable on return. Stops the process if that fails.
+  // Applies `write` to the log and the hard state in one transaction; durable on return. Aborts the
+  // process on any failure, including a full disk. Requires: the new entries continue the log.
   void write(const raft::LogWrite& write);
-  // The same, but false if there is no space for it: then nothing of it is on the disk, and it may
-  // be tried again.
+  // Applies `write` to the log and the hard state in one transaction; durable on return. Returns
+  // false if the disk is full: the log and the hard state are then unchanged, and the caller may
+  // retry. Aborts the process on any other failure. Requires: the new entries continue the log.
   bool try_write(const raft::LogWrite& write);
 
-  // 2 MiB: often enough that no write waits long for it, seldom enough that a sync more in some
-  // hundred does not count.
+  // The default WAL size for maybe_checkpoint(), in pages (2 MiB). It is small enough that a
+  // checkpoint delays the next write only briefly, and large enough that the extra fsync is rare.
   static constexpr int idle_checkpoint_pages = 512;
-  // Between writes, while nobody waits for one: copies the WAL into raft.db when it has so many
-  // pages. Stops the process if that fails.
+  // Checkpoints the WAL into raft.db if it has at least `wal_pages` pages. Call it between writes,
+  // while no write is waiting. A full disk postpones the checkpoint; any other failure aborts the
+  // process.
   void maybe_checkpoint(int wal_pages = idle_checkpoint_pages);
 
  private:

@@ -4,22 +4,29 @@
 #include "store/data_directory.hpp"
 #include "store/log/tables.hpp"
 
+// Reads and verifies the contents of raft.db at startup.
+
 namespace graftd::store::log {
 
+// The contents of raft.db as read at startup: the node's identity, and its hard state and entries.
 struct StoredLog {
   raft::Identity identity;
   raft::RecoveredLog recovered;
 };
 
-// Ours, of this format, with our tables and no others.
+// Verifies that `database` is a graftd log database with exactly the expected schema. Throws
+// UnsupportedFormatError if it has another format version, and CorruptionError for any other
+// mismatch.
 void check_format(Database& database);
 
-// Reads everything once and checks everything on the way: checksum of each row, no hole in the
-// indexes, the hash chain, and that the log ends where the state row says. Throws LogDamage at
-// the first flaw; writes nothing.
+// Reads the identity, the hard state and all entries from raft.db. Verifies the checksum of each
+// row, that indexes are consecutive and terms never decrease, the log hash chain, and that the log
+// ends where the hard state row says. Throws CorruptionError at the first problem. Writes nothing.
 StoredLog read_log(PreparedStatements& statements);
 
-// Of term, vote, and the first and last entry: an older copy has others, or is as good.
+// Returns a digest of the term, the vote, the base and the last position stored in raft.db. It is
+// recorded at a clean shutdown to detect later that raft.db was replaced by an older copy; a copy
+// with the same digest is equivalent.
 Digest compute_rows_digest(Database& database);
 
 }  // namespace graftd::store::log

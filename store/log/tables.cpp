@@ -109,7 +109,7 @@ void create_tables(Database& database,
   transaction.commit();
 }
 
-// A failure ends the whole transaction anyway: so no journal is kept to undo the statement alone.
+// OR FAIL spares SQLite a statement journal. A failure rolls back the whole transaction anyway.
 std::string make_insert_sql(std::size_t row_count) {
   std::string sql = "INSERT OR FAIL INTO entry VALUES (?, ?, ?, ?, ?)";
   for (std::size_t row = 1; row < row_count; ++row) {
@@ -159,7 +159,8 @@ void rewrite_metadata_rows(PreparedStatements& statements,
                            const raft::Identity& identity,
                            const HardStateRow& row,
                            const Position& base) {
-  // SQLite does not write a page for an update that changes nothing.
+  // Delete and insert the rows, because SQLite does not write a page for an UPDATE that changes
+  // nothing.
   for (const char* sql : {"DELETE FROM identity",
                           "DELETE FROM state",
                           "DELETE FROM base",

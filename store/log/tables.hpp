@@ -8,39 +8,56 @@
 #include <span>
 #include <string>
 
+// The schema of raft.db and the functions that write its rows. See docs/internals/storage.md.
+
 namespace graftd::store::log {
 
+// The format version of raft.db, stored as SQLite's user_version. Other versions are rejected.
 constexpr std::int64_t format_version = 2;
-// "grft": `file` and we know whose database it is.
+// SQLite's application_id of raft.db, "grft" in ASCII. It identifies the file to graftd and
+// file(1).
 constexpr std::int64_t application_id = 0x67726674;
 
-// An empty log of this identity. One transaction; `database` must be an empty file.
+// Creates the tables of raft.db and stores `identity` and the hard state, base and entries of
+// `initial`, all in one transaction. Requires: `database` is empty.
 void create_tables(Database& database,
                    const raft::Identity& identity,
                    const raft::RecoveredLog& initial);
 
-// The state row: hard state, and where the log ends, so that a log that lost its tail is not
-// taken for a shorter one.
+// The single row of the `state` table: Raft's term and vote, and the position at which the log
+// ends. The position keeps a log that has lost its tail from being mistaken for a shorter log.
 struct HardStateRow {
   raft::HardState hard_state;
-  Position end;
+  Position end;  // The position of the last entry, or the base if there are no entries.
 };
 
-// Each row carries one; they cover every column.
+// Returns the checksum stored with `entry` in the `entry` table. It covers all other columns.
 Digest row_checksum(const Entry& entry);
+// Returns the checksum stored in the `state` table. It covers the term, vote and end position.
 Digest row_checksum(const HardStateRow& row);
+// Returns the checksum stored in the `identity` table. It covers the cluster ID, node ID, storage
+// ID and incarnation.
 Digest row_checksum(const raft::Identity& identity);
+// Returns the checksum stored in the `base` table. It covers the index, term and log hash of
+// `base`, the position just before the first entry.
 Digest base_row_checksum(const Position& base);
 
-// The schema as SQLite keeps it: anything else in the file is not from us.
+// Returns the CREATE statements of raft.db, one per line: what read_schema() returns for a valid
+// log database.
 std::string expected_schema();
+// Returns the CREATE statements of all tables and indexes in `database`, one per line, in order of
+// creation.
 std::string read_schema(Database& database);
 
-// A statement costs SQLite more than a small row does, so entries go in by so many at once.
+// The number of log entries inserted by one multi-row INSERT. Executing a statement costs SQLite
+// more than storing a small row.
 constexpr std::size_t insert_batch_rows = 8;
+// Returns an INSERT statement for `row_count` (at least 1) rows of the `entry` table, with five
+// parameters per row.
 std::string make_insert_sql(std::size_t row_count);
 
-// All SQL that runs after creation.
+// The prepared SQL statements that read and write raft.db. Construct it as
+// `PreparedStatements{database}` once the tables exist. The database must outlive it.
 struct PreparedStatements {
   Database& database;
 
@@ -66,13 +83,20 @@ struct PreparedStatements {
       "UPDATE identity SET cluster = ?, node = ?, directory = ?, incarnation = ?, checksum = ?"};
 };
 
+// Inserts `entries`, with their checksums, into the `entry` table in the caller's transaction. Does
+// not update the end position in the hard state row.
 void append_entries(PreparedStatements& statements, std::span<const Entry> entries);
+// Stores `base`, the position just before the first entry, in the caller's transaction.
 void write_base_row(PreparedStatements& statements, const Position& base);
+// Stores the term, the vote and the log's end position in the caller's transaction.
 void write_hard_state_row(PreparedStatements& statements, const HardStateRow& row);
+// Stores the cluster ID, node ID, storage ID and incarnation in the caller's transaction.
 void write_identity_row(PreparedStatements& statements, const raft::Identity& identity);
 
-// All three, each on a page that is written even if nothing on it changes. In the first transaction
-// of a WAL: so nothing of an older raft.db beside this WAL passes for what it was.
+// Stores the identity, hard state and base rows in the caller's transaction, and forces SQLite to
+// write their pages even if they are unchanged. Call it in the first transaction after a
+// checkpoint. The WAL then holds current copies of all three rows, so that verification fails if it
+// is combined with an older raft.db.
 void rewrite_metadata_rows(PreparedStatements& statements,
                            const raft::Identity& identity,
                            const HardStateRow& row,

@@ -12,7 +12,8 @@ namespace {
 // https://www.sqlite.org/fileformat2.html#walformat
 constexpr std::size_t header_bytes = 32;
 constexpr std::size_t frame_header_bytes = 24;
-constexpr std::uint32_t magic = 0x377f0682;  // the last bit: checksums over big-endian words
+// The lowest bit of the stored magic number is set if checksums use big-endian words.
+constexpr std::uint32_t magic = 0x377f0682;
 
 std::uint32_t load_big_endian32(std::string_view bytes, std::size_t offset) {
   std::uint32_t value = 0;
@@ -26,6 +27,7 @@ std::uint32_t byte_swap(std::uint32_t value) {
   return value >> 24 | (value >> 8 & 0xff00) | (value << 8 & 0xff0000) | value << 24;
 }
 
+// SQLite's cumulative WAL checksum.
 struct Checksum {
   std::uint32_t first = 0;
   std::uint32_t second = 0;
@@ -45,6 +47,8 @@ Checksum checksum_at(std::string_view bytes, std::size_t offset) {
   return {load_big_endian32(bytes, offset), load_big_endian32(bytes, offset + 4)};
 }
 
+// A parser for the frames of a WAL. Verification consumes the running checksum, so call only one of
+// count_valid_frames() and has_complete_transaction(), and only once.
 class WalFrames {
  public:
   explicit WalFrames(std::string_view wal) : wal_(wal) {
@@ -61,12 +65,12 @@ class WalFrames {
 
   std::size_t count() const { return (wal_.size() - header_bytes) / frame_bytes(); }
 
-  // Of this generation of the WAL, and not a remainder of an earlier one.
+  // Returns false for a frame left over from before the last restart of the WAL.
   bool has_current_salts(std::size_t index) const { return frame(index).substr(8, 8) == salts(); }
 
   bool is_commit_frame(std::size_t index) const { return load_big_endian32(frame(index), 4) != 0; }
 
-  // Frames in front of the first bad one.
+  // Returns the number of frames before the first invalid one.
   std::size_t count_valid_frames() {
     std::size_t index = 0;
     while (verify_frame(index)) {
@@ -75,7 +79,7 @@ class WalFrames {
     return index;
   }
 
-  // A whole one.
+  // Returns true if a commit frame precedes the first invalid frame.
   bool has_complete_transaction() {
     std::size_t index = 0;
     while (verify_frame(index)) {
@@ -95,7 +99,7 @@ class WalFrames {
     return wal_.substr(header_bytes + index * frame_bytes(), frame_bytes());
   }
 
-  // Asked of one after the other: each goes into the checksum of the next.
+  // Must be called for the frames in order, because each checksum continues the previous one.
   bool verify_frame(std::size_t index) {
     return index < count() && has_current_salts(index) && verify_checksum(frame(index));
   }

@@ -4,22 +4,31 @@
 #include <string>
 #include <string_view>
 
+// Checks the bytes of raft.db's write-ahead log (WAL) before SQLite opens it.
+//
+// SQLite treats the first invalid frame as the end of the WAL. That is correct for a transaction
+// that a crash interrupted. But if a durable transaction was corrupted later, SQLite would silently
+// drop it and all that follow (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based
+// Storage", FAST 2018).
+//
+// The two cases can be distinguished because every commit is fsynced, so only the last transaction
+// can be torn. An invalid frame that is followed by a later transaction is corruption. As in any
+// log, corruption of the very last transaction looks like a crash.
+
 namespace graftd::store::log {
 
-// SQLite takes the first bad frame of a WAL for the end of it: right for the transaction that a
-// crash cut short, wrong for one that was durable and rotted, which would vanish with all after it
-// (FAST'18, "Protocol-Aware Recovery"). Both can be told apart, because we sync at each commit: at
-// most one transaction, the last, can be torn. So a bad frame that a *later* transaction follows
-// is damage. Only damage to the last transaction of all looks like a crash, in any log.
-
-// Zero bytes only: nothing was ever committed through it.
+// Returns true if `wal`, the contents of a WAL file, is empty or all zeros, so that it holds no
+// committed transaction.
 bool is_unused_wal(std::string_view wal);
 
-// No transaction in it is whole: SQLite goes on at its beginning, with the salts that are there, so
-// what a crash has left behind would seem to follow what comes.
+// Returns true if `wal`, the contents of a WAL file, has an invalid header or no complete
+// transaction. Such a WAL must be truncated before use: SQLite would overwrite it from the start
+// with the same salts, and leftover frames would then look like later transactions.
 bool lacks_complete_transaction(std::string_view wal);
 
-// What is wrong with the WAL; nothing if a crash can have left it like this.
+// Returns a description of the corruption in `wal`, the contents of a WAL file: an invalid header,
+// or an invalid frame followed by a later transaction. Returns nullopt if the WAL is intact or only
+// its last transaction is torn, as after a crash.
 std::optional<std::string> find_wal_corruption(std::string_view wal);
 
 }  // namespace graftd::store::log

@@ -83,12 +83,12 @@ std::size_t database_bytes(const DataDirectory& directory) {
   return directory.file_size("state.db") + directory.file_size("state.db-wal");
 }
 
-// Not worth a thread.
+// Returns true if the database is too small to be worth a reader thread.
 bool is_small(const DataDirectory& directory) {
   return database_bytes(directory) <= KeyLoader::buffer_bytes / 2;
 }
 
-// In memory a key has two headers of the allocator and the links of the tree besides.
+// In memory, each key also needs two allocator headers and the links of the tree.
 std::size_t estimate_heap_bytes(const DataDirectory& directory) {
   return database_bytes(directory) * 3 / 2;
 }
@@ -118,8 +118,8 @@ void read_blocks(VerifiedState& state, KeyLoader& loader) {
   }
 }
 
-// Reads the records, hands all runs and cells to `loader`, and looks at the structure of all pages
-// while those are loaded.
+// Loads the metadata records and passes all blocks and large values to `loader`. Then runs SQLite's
+// quick_check while the loader is still working, and returns its result.
 std::optional<std::string> read_rows(VerifiedState& state, KeyLoader& loader) {
   try {
     read_records(state);
@@ -147,7 +147,7 @@ void finish_loading(VerifiedState& state) {
   }
 }
 
-// The digest tells that no cell and no record is missing or left over from another state.
+// The state hash detects a key or record that is missing or left over from another snapshot.
 void check_state_hash(const VerifiedState& state) {
   if (kv::compute_state_hash(state.state_machine, state.sessions) !=
       state.row.metadata.state_hash) {
@@ -158,6 +158,7 @@ void check_state_hash(const VerifiedState& state) {
   }
 }
 
+// Throws StoreError if the snapshot is from another directory or ends before the log begins.
 void check_origin(const DataDirectory& directory,
                   const SnapshotRow& row,
                   const raft::Identity& identity,
@@ -203,7 +204,7 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
         auto reader = std::async(small ? std::launch::deferred : std::launch::async,
                                  [&] { return read_rows(*state, loader); });
         if (small) {
-          reader.wait();  // it fits into what the loader takes without waiting
+          reader.wait();  // Cannot block: all rows fit into the loader's queue.
         }
         std::optional<HeapReservation> heap;
         if (!small) {
@@ -224,7 +225,7 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
 namespace {
 
 constexpr std::size_t batch_bytes = 256 << 10;
-// Batches that wait for the thread; then the reader waits.
+// The reader thread blocks while this many batches are queued.
 constexpr std::size_t queued_batches_max = KeyLoader::buffer_bytes / batch_bytes;
 
 }  // namespace
@@ -273,7 +274,7 @@ void KeyLoader::finish() {
   changed_.notify_all();
 }
 
-// After the first flaw the rest is taken, too, so that nobody waits for room.
+// After an error, the queue is still drained so that the reader thread does not block forever.
 kv::StateMachine KeyLoader::load() {
   std::optional<CorruptionError> first_error;
   for (Batch batch; next_batch(batch);) {
@@ -291,7 +292,7 @@ kv::StateMachine KeyLoader::load() {
   return std::move(state_machine_);
 }
 
-// Gives the batch before it back. False after the last.
+// Recycles `batch` and replaces it with the next one. Returns false at the end of the input.
 bool KeyLoader::next_batch(Batch& batch) {
   batch.bytes.clear();
   batch.rows.clear();
@@ -309,7 +310,7 @@ bool KeyLoader::next_batch(Batch& batch) {
   return true;
 }
 
-// Parts behind each other read as one.
+// Concatenated blocks can be decoded as one block.
 void KeyLoader::load_blocks(const Batch& batch) {
   BlockReader reader(batch.bytes);
   while (const std::optional<kv::KeyWrite> write = reader.next()) {

@@ -15,9 +15,14 @@
 #include <string_view>
 #include <vector>
 
+// Creation of state.db, and its verification and loading at startup. StateStore (state.hpp) is the
+// interface for other modules.
+
 namespace graftd::store::state {
 
-// The state after all checks; nothing has been written yet. The statements point into it.
+// An open state.db that has passed the startup checks, together with the snapshot loaded from it;
+// the result of open_and_verify_state(). It cannot be copied or moved, because `statements` refers
+// to `database`.
 struct VerifiedState {
   explicit VerifiedState(Database opened) : database(std::move(opened)) {}
 
@@ -29,46 +34,55 @@ struct VerifiedState {
   SnapshotRow row;
   kv::StateMachine state_machine;
   kv::Sessions sessions;
-  kv::History history;  // to be taken into `values`, as the leases
-  kv::Leases leases;
+  kv::History history;  // Used only during loading, then moved into `state_machine`.
+  kv::Leases leases;    // Used only during loading, then moved into `state_machine`.
 };
 
-// state.db, complete and durable, or none: it gets its name last.
+// Creates state.db with an empty snapshot that belongs to the node `identity`. Durable on return;
+// after a crash the file is either complete or absent. Throws StoreError.
 void create_state_database(DataDirectory& directory, const raft::Identity& identity);
 
-// Reads all of it and checks all of it. StoreError for the first flaw, with the file as it was.
+// Opens state.db, loads the whole snapshot into memory and verifies it, without changing the file.
+// Throws StoreError if the file is corrupt, belongs to a node or directory other than `identity`,
+// or ends before `log_base`, the position just before the Raft log's first entry.
 std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& directory,
                                                      const raft::Identity& identity,
                                                      Position log_base);
 
-// Puts a state together while its rows are still being read: who reads them hands them over in
-// batches, and another thread checks and stores them. With a million keys that halves the time of a
-// start.
+// Builds the state machine's keys from the rows of state.db while they are still being read. A
+// reader thread calls add_block(), add_large_value() and finish(); a second thread runs load().
+// With a million keys, this halves the startup time.
 class KeyLoader {
  public:
-  // Keys and values that can be added before load() is called.
+  // The approximate number of bytes that can be queued for load() before the reader thread blocks.
   static constexpr std::size_t buffer_bytes = std::size_t{2} << 20;
 
+  // `generation` is the snapshot generation of the rows, which their checksums include.
   explicit KeyLoader(std::uint64_t generation) : generation_(generation) {}
 
-  // ---- the thread that reads ----
+  // ---- Reader thread ----
 
-  // A part of a run; the oldest run first. Waits when load() lags.
+  // Queues a copy of one block of a sorted run, whose checksum the caller has verified. Add blocks
+  // in order, oldest run first. Blocks while the queue is full.
   void add_block(std::string_view bytes);
-  // Behind all of them: a row of `large_value`.
+  // Queues a copy of one row of the `large_value` table; load() verifies its `checksum`. Call it
+  // only after the last add_block(). Blocks while the queue is full.
   void add_large_value(std::string_view key,
                        Revision revision,
                        std::string_view value,
                        std::uint64_t checksum);
-  // Nothing more comes; always said.
+  // Signals the end of the input. Call it even if reading has failed, or load() never returns.
   void finish();
 
-  // ---- the one that loads ----
+  // ---- Loading thread ----
 
-  // Returns after end(). LogDamage if a row does not match its checksum.
+  // Applies the queued rows until finish() has been called, and returns a state machine with their
+  // keys. The history and the leases are not loaded yet. Throws CorruptionError if a block cannot
+  // be decoded or a large value does not match its checksum.
   kv::StateMachine load();
 
  private:
+  // A row of `large_value`. Its key and value are stored consecutively in Batch::bytes.
   struct Row {
     std::size_t key_bytes = 0;
     std::size_t value_bytes = 0;
@@ -76,7 +90,8 @@ class KeyLoader {
     std::uint64_t checksum = 0;
   };
 
-  // No allocation a row: the bytes lie behind each other. Without rows: parts of runs.
+  // Rows concatenated in one buffer, to avoid an allocation per row. If `rows` is empty, `bytes`
+  // holds blocks of sorted runs.
   struct Batch {
     std::string bytes;
     std::vector<Row> rows;
@@ -93,7 +108,7 @@ class KeyLoader {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Batch> queue_;
-  std::vector<Batch> free_batches_;  // to be filled again
+  std::vector<Batch> free_batches_;  // Empty batches whose buffers can be reused.
   bool finished_ = false;
 
   kv::StateMachine state_machine_;

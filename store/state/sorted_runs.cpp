@@ -9,16 +9,16 @@ namespace graftd::store::state {
 
 namespace {
 
-// Such a value has a row in `large_value`.
+// Values of at least this size are stored in the `large_value` table.
 constexpr std::size_t large_value_bytes = 1000;
-// The oldest run is merged when those after it are as large, but not before there are so many
-// bytes.
+// A merge by size starts when the newer runs together are as large as the oldest run and have at
+// least this many bytes.
 constexpr std::uint64_t merge_bytes_min = 32 << 20;
-// In one step.
+// Limits on the work of one merge step, which is one transaction.
 constexpr int keys_per_merge_step = 2000;
 constexpr std::uint64_t blocks_per_delete_step = 100;
 
-// Of the keys of one generation.
+// Writes keys to a run of one generation, and keeps the `large_value` table consistent with it.
 class KeyWriter {
  public:
   KeyWriter(PreparedStatements& statements, std::uint64_t generation, const Run& run)
@@ -92,7 +92,7 @@ bool SortedRuns::merge_step(std::size_t run_threshold) {
   return true;
 }
 
-// Nothing: there are few, and they are small.
+// Returns the index of the oldest run to merge, or nullopt if no merge is due.
 std::optional<std::size_t> SortedRuns::pick_merge(std::size_t run_threshold) const {
   if (runs_.size() < 2) {
     return std::nullopt;
@@ -110,8 +110,9 @@ std::optional<std::size_t> SortedRuns::pick_merge(std::size_t run_threshold) con
              : std::nullopt;
 }
 
-// The oldest run to which those after it have as many bytes, or as many writes (what erases a key
-// is smaller than what it frees).
+// Returns the index of the oldest run whose successors together have at least as many bytes or
+// writes, or else that of the second newest. Writes count too, because a tombstone is smaller than
+// the value that it frees.
 std::size_t SortedRuns::pick_first_run() const {
   std::size_t first = runs_.size() - 2;
   Run newer;
@@ -131,14 +132,16 @@ void SortedRuns::begin_merge(std::size_t first) {
   runs_.push_back({.number = runs_.back().number + 1});
 }
 
-// After an error nothing of this step is in the result, and all is read again.
+// Merges the next batch of keys. After an error the step is rolled back, and the next one reads the
+// inputs from their beginning.
 void SortedRuns::merge_keys() {
   try {
     Transaction transaction(database_);
     RunWriter output(statements_, generation_, runs_[merge_->output_index()]);
     std::optional<std::string> last_key = merge_into(output);
     const Run run = output.flush();
-    // What it says there is in the result, and older than all else.
+    // The consumed blocks of the oldest input can be deleted at once: the output covers their keys,
+    // and they override no other input.
     statements_.delete_blocks_before
         .bind(generation_, runs_[merge_->first].number, merge_->input->oldest_run_block())
         .run();
@@ -152,7 +155,7 @@ void SortedRuns::merge_keys() {
   }
 }
 
-// The last key of this step; nothing: there are no more.
+// Returns the last key merged in this step, or nullopt if the inputs are exhausted.
 std::optional<std::string> SortedRuns::merge_into(RunWriter& output) {
   std::optional<kv::KeyWrite> write;
   for (int count = 0; count < keys_per_merge_step; ++count) {
@@ -160,7 +163,8 @@ std::optional<std::string> SortedRuns::merge_into(RunWriter& output) {
     if (!write) {
       return std::nullopt;
     }
-    // There is nothing older that an erased key has to be kept away from.
+    // Drop a tombstone if there is no older run. A write with metadata but no value is not a
+    // tombstone: its value is in `large_value`.
     if (write->value || write->metadata.version > 0 || merge_->first > 0) {
       output.add(*write);
     }
@@ -168,6 +172,7 @@ std::optional<std::string> SortedRuns::merge_into(RunWriter& output) {
   return std::string(write->key);
 }
 
+// Returns the next write of the inputs, skipping the keys that earlier steps have merged.
 std::optional<kv::KeyWrite> SortedRuns::next_to_merge() {
   if (!merge_->input) {
     std::vector<std::uint64_t> run_numbers;
@@ -183,8 +188,8 @@ std::optional<kv::KeyWrite> SortedRuns::next_to_merge() {
   return write;
 }
 
-// Some of it. The oldest goes first: what is left then holds nothing that a run before it was
-// needed for.
+// Deletes some blocks of the oldest remaining input. Inputs are deleted oldest first, so that a
+// tombstone never disappears before the value that it hides.
 void SortedRuns::delete_oldest_input() {
   const std::size_t oldest = merge_->first;
   Transaction transaction(database_);
@@ -198,7 +203,7 @@ void SortedRuns::delete_oldest_input() {
   if (--merge_->count > 0) {
     return;
   }
-  if (runs_[oldest].writes == 0) {  // the result: all has been erased
+  if (runs_[oldest].writes == 0) {  // The output is empty: all its keys were deleted.
     remove_run(oldest);
   }
   merge_.reset();
@@ -261,7 +266,7 @@ MergingIterator::Cursor* MergingIterator::pop_min() {
   return cursor;
 }
 
-// Leaves it out when its run is at the end.
+// Moves `cursor` to its next write and pushes it onto the heap, unless its run is exhausted.
 void MergingIterator::advance(Cursor& cursor) {
   std::optional<kv::KeyWrite> write = cursor.reader.next();
   if (!write && read_block(cursor)) {
@@ -274,7 +279,8 @@ void MergingIterator::advance(Cursor& cursor) {
   }
 }
 
-// What has been damaged since the start is found here, before it gets a sum of its own.
+// Verifies the block's checksum, so that data corrupted since startup does not get a valid checksum
+// in the merge output. Returns false at the end of the run.
 bool MergingIterator::read_block(Cursor& cursor) {
   Statement& query = statements_.read_next_block.bind(generation_, cursor.run, cursor.next_block);
   if (!query.step()) {
@@ -291,7 +297,7 @@ bool MergingIterator::read_block(Cursor& cursor) {
 
 namespace {
 
-// What follows a key and its revision.
+// Flags in the byte after a write's key and revision. They say which optional fields follow.
 constexpr std::uint8_t value_flag = 1;
 constexpr std::uint8_t metadata_flag = 2;
 

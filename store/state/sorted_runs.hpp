@@ -11,68 +11,78 @@
 #include <string_view>
 #include <vector>
 
+// Stores the keys of a snapshot as sorted runs in state.db: a log-structured merge tree (O'Neil et
+// al., 1996).
+//
+// With one row per key, changing a key would cost a whole page: read, written to the WAL, fsynced
+// and copied into the database file. With a million keys, each snapshot would touch nearly every
+// page. Instead, each incremental snapshot appends its writes as one run, sorted by key and stored
+// in blocks of about 32 KiB. A run is merged with all newer runs once they are together as large as
+// it is, so a write is rewritten only each time the data saved after it doubles. Merges proceed in
+// small steps while no snapshot is waiting.
+//
+// The newest run that contains a key determines its state. The output of a merge ranks as newer
+// than its inputs and older than runs written during the merge. Therefore no merge step changes the
+// logical contents, and neither does deleting the inputs afterwards, oldest first. A tombstone must
+// be kept as long as an older run may contain the key.
+//
+// A value of 1,000 bytes or more fills pages of its own, so merging would only rewrite it. It is
+// stored in the `large_value` table instead, and the run has a write without a value that carries
+// only the key's metadata, if any. The row overrides the runs, and is replaced or deleted with the
+// next write to the key.
+
 namespace graftd::store::state {
 
-// The keys of a state as sorted runs (a log-structured merge tree; O'Neil et al. 1996).
-//
-// A row that changes costs its page: read, written to the WAL, synced, copied into the file. Of a
-// million keys each save changes another one in nearly every page. So a save appends what it says
-// as one run, which costs its bytes, and a run is merged with those after it once they are as large
-// together: in steps, while nothing else is to be written. That way a write is written again only
-// as often as what has been saved since has doubled.
-//
-// A key is what the newest run says that knows it. A merge writes what its runs say together into
-// one that counts as newer than they and as older than what is saved meanwhile; so each step of it
-// changes nothing of the state, nor does erasing them afterwards, the oldest first. That a key was
-// erased has to be said as long as an older run may know it.
-//
-// What is large has pages of its own, and would be written twice: it has a row in `large_value`,
-// and the runs say that the key was erased, or only its counts if it has some. Such a row is there
-// while it is true, and no longer.
-
-// A part of a run: writes to keys, in the order of the keys, as bytes.
+// Encodes `write` and appends it to `block`. A block is the unit in which a sorted run is stored,
+// so the caller must append writes in key order. BlockReader decodes the result.
 void append_to_block(std::string& block, const kv::KeyWrite& write);
 
-// Reads one. What it returns points into `bytes`, which must outlive it.
+// Decodes the writes in a block of a sorted run, as encoded by append_to_block(). The block's bytes
+// must outlive the reader and the returned writes, which point into them.
 class BlockReader {
  public:
   explicit BlockReader(std::string_view bytes) : input_(bytes) {}
 
-  // Nothing: that was all. LogDamage for bytes that append_to_part() has not written.
+  // Returns the next write, or nullopt at the end of the block. Throws CorruptionError if the bytes
+  // are malformed.
   std::optional<kv::KeyWrite> next();
 
  private:
   std::string_view input_;
 };
 
-// The writes of several runs as one: in the order of the keys, of each key the last.
+// Iterates over several sorted runs in state.db as if they were one: in key order, with only the
+// newest write to each key, which may be a tombstone. Holds one block per run in memory.
 class MergingIterator {
  public:
-  // `numbers`: the oldest run first. It reads a part of each at a time.
+  // Reads the runs `run_numbers` (oldest first) of the snapshot generation `generation`.
+  // `statements` must outlive the iterator.
   MergingIterator(PreparedStatements& statements,
                   std::uint64_t generation,
                   const std::vector<std::uint64_t>& run_numbers);
   MergingIterator(const MergingIterator&) = delete;
   MergingIterator& operator=(const MergingIterator&) = delete;
 
-  // Nothing: that was all. What it points to is there until the next call.
+  // Returns the newest write to the next key, or nullopt at the end. The write's key and value are
+  // valid until the next call. Throws CorruptionError if a block is corrupt.
   std::optional<kv::KeyWrite> next();
 
-  // Of the oldest run the parts before this one have been returned as a whole.
+  // Returns the number of the block being read in the oldest run. All earlier blocks of that run
+  // have been consumed completely.
   std::uint64_t oldest_run_block() const { return cursors_.front().block_number; }
 
  private:
-  // A place in one run.
+  // The read position in one run.
   struct Cursor {
     std::uint64_t run = 0;
     std::uint64_t next_block = 0;
-    std::uint64_t block_number = 0;  // of `bytes`
+    std::uint64_t block_number = 0;  // The number of the block in `bytes`.
     std::string bytes;
     BlockReader reader{{}};
     kv::KeyWrite write;
   };
 
-  // For a heap: the first key on top, and of one key the newest run.
+  // The heap order: the smallest key is on top, and for equal keys the newest run.
   static bool comes_later(const Cursor* a, const Cursor* b);
 
   void advance(Cursor& cursor);
@@ -83,27 +93,31 @@ class MergingIterator {
   std::uint64_t generation_;
   std::deque<Cursor> cursors_;
   std::vector<Cursor*> heap_;
-  std::vector<Cursor*> consumed_;  // their write has been returned, or is older than that
+  std::vector<Cursor*> consumed_;  // Cursors that the next call of next() must advance.
 };
 
-// What is there of one.
+// The number and size of one sorted run in state.db.
 struct Run {
-  std::uint64_t number = 0;  // later ones are larger
-  std::uint64_t bytes = 0;
-  std::uint64_t writes = 0;
-  std::uint64_t next_block = 0;  // for who writes it
+  std::uint64_t number = 0;      // Newer runs have higher numbers.
+  std::uint64_t bytes = 0;       // The total size of the run's blocks.
+  std::uint64_t writes = 0;      // The number of puts and tombstones.
+  std::uint64_t next_block = 0;  // The number of the next block to write. Only used while writing.
 };
 
-// Writes a run, or more of one that is there: a part at a time, in the transaction of the caller.
+// Appends writes to a new or partly written sorted run, one block at a time, in the caller's
+// transaction. Call flush() before committing.
 class RunWriter {
  public:
+  // Continues `run` in the snapshot generation `generation`. For a new run, set only `run.number`.
+  // `statements` must outlive the writer.
   RunWriter(PreparedStatements& statements, std::uint64_t generation, const Run& run)
       : statements_(statements), generation_(generation), run_(run) {}
 
-  // In the order of the keys.
+  // Appends `write` to the current block, and stores the block once it is full. Requires: keys are
+  // added in ascending order.
   void add(const kv::KeyWrite& write);
 
-  // So that all that has been added is in parts.
+  // Stores the current block unless it is empty, and returns the run with its updated size.
   const Run& flush();
 
  private:
@@ -111,43 +125,57 @@ class RunWriter {
   std::uint64_t generation_;
   Run run_;
   std::string block_;
-  std::uint64_t block_writes_ = 0;  // in it
+  std::uint64_t block_writes_ = 0;  // The number of writes in `block_`.
 };
 
-// The runs that there are, oldest first, and the merge that makes them fewer.
+// Manages the sorted runs of the current snapshot in state.db: writes new runs and merges existing
+// ones in small steps. Not thread-safe.
 class SortedRuns {
  public:
-  // The runs that are there.
+  // Reads the list of runs of the snapshot generation `generation`. `database` and `statements`
+  // must outlive this object.
   SortedRuns(Database& database, PreparedStatements& statements, std::uint64_t generation);
 
-  // In the transaction of the caller: the writes, in the order of their keys, in cells and a run of
-  // their own. Once that is durable, the run is to be added.
+  // Stores `writes`, which must be sorted by key, as a new run in the caller's transaction; large
+  // values go to the `large_value` table. Returns the run, or nullopt if `writes` is empty. Pass
+  // the run to add() after the transaction has committed.
   std::optional<Run> write(const std::vector<kv::KeyWrite>& writes);
 
+  // Registers `run`, a result of write(), as the newest run. Call it after its transaction has
+  // committed.
   void add(const Run& run) { runs_.push_back(run); }
 
-  // Another state has come; the runs of the one before are left over.
+  // Switches to the runs of `generation` after a new snapshot has been installed, and abandons any
+  // merge in progress. The caller deletes the rows of the old generation.
   void begin_generation(std::uint64_t generation);
 
+  // Returns the number of runs, including the output of a merge in progress.
   std::size_t size() const { return runs_.size(); }
 
-  // More are merged before another is written: each takes a part's memory while they are.
+  // The number of runs at which the caller must merge before it writes another. A merge holds one
+  // block of each run in memory.
   static constexpr std::size_t runs_max = 128;
 
-  // A step of a merge: one transaction. False: there is nothing to do, because there are fewer than
-  // `runs`, and they are small. SqliteError: nothing has been done, and it may be tried again.
+  // Performs one step of a merge, in a transaction of its own. Starts a merge if there are at least
+  // `run_threshold` runs, or if the newer runs together reach 32 MiB and the size of the oldest.
+  // Returns false if there was nothing to do. After a SqliteError the step has had no effect and
+  // may be retried.
   bool merge_step(std::size_t run_threshold);
 
  private:
-  // So many of `runs_` become one, or have become it, that stands behind them.
+  // A merge in progress. Its inputs are the `count` runs from `runs_[first]`, and its output is the
+  // run after them.
   struct Merge {
     Merge(std::size_t first_, std::size_t count_) : first(first_), count(count_) {}
 
     std::size_t first;
     std::size_t count;
-    std::optional<MergingIterator> input;        // nothing: to be read from the beginning
-    std::optional<std::string> last_merged_key;  // up to this key they are in the result
-    bool is_output_complete = false;             // all are, and the runs are being erased
+    // nullopt if the inputs must be read from their beginning.
+    std::optional<MergingIterator> input;
+    // The output contains all keys up to and including this one.
+    std::optional<std::string> last_merged_key;
+    // True once all keys are merged and the inputs are being deleted.
+    bool is_output_complete = false;
 
     std::size_t output_index() const { return first + count; }
   };
@@ -164,12 +192,13 @@ class SortedRuns {
   Database& database_;
   PreparedStatements& statements_;
   std::uint64_t generation_;
-  std::vector<Run> runs_;  // the oldest first
+  std::vector<Run> runs_;  // Oldest first.
   std::optional<Merge> merge_;
 };
 
-// Adds keys to another state, which is being put together in a generation of its own: to cells and
-// to the run there, which it returns.
+// Stores `kvs`, a chunk of a snapshot that is being received, in the caller's transaction. Appends
+// them to `run` in that snapshot's `generation`, with large values in the `large_value` table, and
+// returns the updated run. Requires: keys ascend within and across calls.
 Run write_key_values(PreparedStatements& statements,
                      std::uint64_t generation,
                      const Run& run,

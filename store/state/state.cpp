@@ -19,13 +19,14 @@ namespace graftd::store::state {
 
 namespace {
 
-// After this much the WAL is copied into state.db, 16 MiB.
+// The WAL size (16 MiB) at which the WAL is checkpointed into state.db.
 constexpr int wal_pages_max = 4096;
-// Free pages that stay for the next writes, 8 MiB or half of the file, because runs come and go;
-// beyond them the file shrinks, some at a time.
+// Runs are constantly written and deleted, so this many free pages (8 MiB) or half of the file,
+// whichever is more, are kept for reuse. Beyond that, the file shrinks in steps.
 constexpr std::int64_t free_pages_min = 2048;
 
-// A log that begins later needs one.
+// Returns true if state.db exists. Throws StoreError if it is missing although the log has been
+// compacted.
 bool has_state_database(const DataDirectory& directory, Position log_base) {
   if (directory.contains("state.db")) {
     return true;
@@ -53,7 +54,7 @@ struct StateStore::Impl {
     verified->statements.newest_generation.reset();
   }
 
-  // An orderly stop; if it fails, all is in the WAL.
+  // If the checkpoint fails, the data is still durable in the WAL.
   ~Impl() {
     try {
       verified->database.checkpoint_and_truncate_wal();
@@ -65,18 +66,20 @@ struct StateStore::Impl {
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
+  // The progress of a snapshot transfer from the leader.
   struct IncomingSnapshot {
-    // The generation that parts go to: always newer than all there is, so that what is left of an
-    // interrupted transfer never mixes with another.
+    // The generation that receives the chunks. Each transfer uses a number above all existing ones,
+    // so that the rows of an interrupted transfer never mix with those of another.
     std::uint64_t generation = 0;
     bool receiving = false;
-    Run run;  // its keys
+    Run run;  // Holds the keys received so far.
   };
 
-  // What is true once the transaction is durable, and not before.
+  // Changes to the in-memory bookkeeping, which on_committed() applies only after the transaction
+  // is durable.
   struct WriteResult {
     std::uint64_t bytes = 0;
-    std::optional<SnapshotRow> row;  // if it changed
+    std::optional<SnapshotRow> row;  // Set if the `snapshot` row changed.
     std::optional<Run> run;
     IncomingSnapshot incoming;
   };
@@ -103,7 +106,7 @@ struct StateStore::Impl {
   int checkpoint_threshold = wal_pages_max;
 };
 
-// Nothing: there was no space for it, and all is as before.
+// Returns nullopt, with the stored snapshot unchanged, if the disk is full.
 std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& write) {
   std::optional<ScopedThrottle> throttle;
   WriteResult result;
@@ -111,7 +114,8 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
     while (runs.size() >= SortedRuns::runs_max) {
       merge_runs(SortedRuns::runs_max);
     }
-    // Changes wait in memory for as long as it takes; an installed state is waited for.
+    // Only local snapshots are throttled: their changes can wait in memory, whereas the leader
+    // waits for each chunk.
     if (std::holds_alternative<kv::SnapshotDelta>(write)) {
       throttle.emplace();
     }
@@ -131,7 +135,7 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   return bytes;
 }
 
-// False for lack of space, too: it is tried again later.
+// Also returns false if the disk is full; a later call retries.
 bool StateStore::Impl::run_maintenance(std::size_t run_threshold) {
   try {
     return delete_stale_generations() || merge_throttled(run_threshold) || vacuum_step();
@@ -144,7 +148,7 @@ bool StateStore::Impl::run_maintenance(std::size_t run_threshold) {
   }
 }
 
-// Not while another state comes in, which replaces this one.
+// Does not merge during a snapshot transfer, which is about to replace the runs.
 bool StateStore::Impl::merge_throttled(std::size_t run_threshold) {
   const ScopedThrottle throttle;
   return !incoming.receiving && merge_runs(run_threshold);
@@ -171,7 +175,8 @@ void StateStore::Impl::on_committed(WriteResult result) {
   verified->row = std::move(*result.row);
 }
 
-// Without space for it everything stays in the WAL, which has been synced, and grows.
+// If the disk is full, the checkpoint is postponed. The data is durable in the WAL, which keeps
+// growing.
 void StateStore::Impl::checkpoint_if_due() {
   if (verified->database.wal_pages() < checkpoint_threshold) {
     return;
@@ -187,7 +192,7 @@ void StateStore::Impl::checkpoint_if_due() {
   }
 }
 
-// What a large write took before it failed would be missing to the log.
+// Releases the WAL space that a failed write has used, because the Raft log may need it.
 void StateStore::Impl::truncate_wal() {
   try {
     verified->database.checkpoint_and_truncate_wal();
@@ -201,7 +206,7 @@ void StateStore::Impl::truncate_wal() {
 SnapshotRow StateStore::Impl::write_metadata(std::uint64_t generation,
                                              const kv::SnapshotMetadata& metadata) {
   ensure(metadata.position.index > verified->row.metadata.position.index,
-         "the state on the disk does not go back");
+         "a new snapshot has a higher log index than the stored one");
   SnapshotRow row{.generation = generation,
                   .node = verified->row.node,
                   .storage_id = verified->row.storage_id,
@@ -237,7 +242,7 @@ StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& ch
                        .receiving = true,
                        .run = {.number = 1}};
   }
-  ensure(result.incoming.receiving, "a part follows the first one");
+  ensure(result.incoming.receiving, "a snapshot transfer begins with its first chunk");
   for (const kv::StateRecord& record : chunk.records) {
     write_record(verified->statements, result.incoming.generation, record.name, record.bytes);
     result.bytes += kv::approximate_record_bytes(record.name, record.bytes);
@@ -254,7 +259,8 @@ StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& ch
   return result;
 }
 
-// Not while a state comes in: its generation is no leftover.
+// Deletes some rows of generations other than the current one, and returns true if there were any.
+// Does nothing during a snapshot transfer, whose generation is not current yet.
 bool StateStore::Impl::delete_stale_generations() {
   if (!has_stale_generations || incoming.receiving) {
     return false;
@@ -277,6 +283,7 @@ bool StateStore::Impl::delete_stale_generations() {
   return deleted;
 }
 
+// Returns some free pages to the file system. Returns false if there are no excess free pages.
 bool StateStore::Impl::vacuum_step() {
   const std::int64_t free_pages_limit =
       std::max(free_pages_min, verified->database.query_integer("PRAGMA page_count") / 2);
@@ -286,7 +293,7 @@ bool StateStore::Impl::vacuum_step() {
     return true;
   }
   if (std::exchange(has_vacuumed, false)) {
-    verified->database.checkpoint();  // this is when the file gets shorter
+    verified->database.checkpoint();  // The file shrinks only at a checkpoint.
   }
   return false;
 }
@@ -325,7 +332,7 @@ std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
 std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& write) {
   try {
     return impl_->commit(write);
-  } catch (const std::runtime_error& error) {  // of SQLite, or damage found on the way
+  } catch (const std::runtime_error& error) {  // SqliteError, or CorruptionError from a merge.
     abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }

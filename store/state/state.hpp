@@ -8,17 +8,47 @@
 #include <memory>
 #include <optional>
 
+// The store/state module persists snapshots of the state machine, so that the Raft log can be
+// compacted (thesis §5.1). The SQLite database state.db always holds the state as of exactly one
+// log entry. It is loaded into memory at startup and serves no client reads.
+//
+// There are two kinds of write (kv::SnapshotWrite), and each is one transaction:
+//
+//   * A delta is a local, incremental snapshot. It stores only what has changed since the previous
+//     snapshot, so its cost does not depend on the size of the state.
+//   * A chunk is part of a complete snapshot from the leader. Every row belongs to a generation,
+//     and only the generation named in the `snapshot` row is valid. Chunks fill a new generation,
+//     and the last chunk makes it current, so an interrupted transfer leaves the old snapshot
+//     intact.
+//
+// Keys are stored in sorted runs, as in an LSM tree. Sessions, leases and the MVCC history are
+// opaque records in the `metadata` table.
+//
+//   state.hpp         StateStore, and Stores, which pairs it with the Raft log
+//   tables.hpp        the schema, the row checksums and the SQL statements
+//   sorted_runs.hpp   writing and merging sorted runs
+//   recovery.hpp      loading and verifying the snapshot at startup
+//   wipe.hpp          deleting or archiving the files of a node
+//
+// Invariants: the snapshot's log index only increases, and is never before the base of the log.
+// Every row has a checksum, and a hash of the whole state reveals missing or stale rows at startup.
+//
+// The replica decides when to take a snapshot and what it contains. See docs/internals/storage.md.
+
 namespace graftd::store::state {
 
-// The state of one node on its disk: SQLite `state.db`, see docs/internals/storage.md. The log goes
-// on behind it; what is in it may go from the log.
+// The durable snapshot of one node's state machine, stored in the SQLite database state.db. Log
+// entries that the snapshot includes may be compacted.
 //
-// After start-up only one thread may use it. `directory` must outlive it. Errors are handled as in
-// LogStore: a StoreError at the start, with the file as it was, and the end of the process later.
+// After startup only one thread may use the object. The DataDirectory must outlive it. open()
+// throws StoreError if the stored data is invalid, and leaves it unchanged. Any later I/O failure
+// aborts the process, except for a full disk in try_write() and run_maintenance().
 class StateStore {
  public:
-  // Reads and checks everything. Without a file, one is made when the log needs none: `log_base` is
-  // where that begins.
+  // Opens state.db, loads the snapshot and verifies that it is intact and belongs to `identity`.
+  // `log_base` is the position just before the Raft log's first entry; the snapshot must reach at
+  // least that far. If the file is missing and the log has never been compacted, creates an empty
+  // one. Throws StoreError.
   static StateStore open(DataDirectory& directory,
                          const raft::Identity& identity,
                          Position log_base);
@@ -27,21 +57,28 @@ class StateStore {
   StateStore(StateStore&&) noexcept;
   StateStore& operator=(StateStore&&) noexcept;
 
-  // Once, right after open().
+  // Moves out the snapshot that open() loaded. Call it once, before the first write.
   kv::Snapshot release_recovered();
 
-  // One transaction; durable on return. The cost is that of what it says, not that of the state.
-  // Returns the bytes it said.
+  // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, in one
+  // transaction; durable on return. Returns the approximate size of its keys and records in bytes.
+  // Aborts the process on any failure, including a full disk. Requires: a completed snapshot has a
+  // higher log index than the stored one.
   std::uint64_t write(const kv::SnapshotWrite& write);
-  // The same, but nothing if there is no space for it: then nothing of it is on the disk, and it
-  // may be tried again.
+  // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, in one
+  // transaction; durable on return. Returns the approximate size of its keys and records in bytes.
+  // Returns nullopt if the disk is full: the stored snapshot is then unchanged, and the caller may
+  // retry. Aborts the process on any other failure.
   std::optional<std::uint64_t> try_write(const kv::SnapshotWrite& write);
 
+  // The default number of sorted runs at which run_maintenance() starts a merge, however small they
+  // are.
   static constexpr std::size_t default_run_threshold = 64;
 
-  // What can wait, a bit at a time: merges what was saved, when there are so many runs of it
-  // (store/state/sorted_runs.hpp) or they are large, and gives space back that old states took.
-  // True: there is more to do, and space to do it in.
+  // Performs one small step of background work: deleting the rows of obsolete snapshots, merging
+  // sorted runs (if there are `run_threshold` of them or they are large), or returning free pages
+  // to the file system. Returns true if the caller should call again, and false if nothing is left
+  // to do or the disk is full.
   bool run_maintenance(std::size_t run_threshold = default_run_threshold);
 
  private:
@@ -51,21 +88,26 @@ class StateStore {
   std::unique_ptr<Impl> impl_;
 };
 
-// Both databases of a directory.
+// The two open databases of a data directory, the Raft log and the snapshot store, as returned by
+// open_stores().
 struct Stores {
   log::LogStore log;
   StateStore state;
-  kv::Snapshot snapshot;  // that the state recovered
+  kv::Snapshot snapshot;  // Loaded from `state`; valid until release_recovered().
 
-  // Once: what the log recovered, and the snapshot.
+  // Moves out the log contents and the snapshot that were read at startup, from which the replica
+  // is constructed. Call it once, before the first write.
   replica::RecoveredState release_recovered();
 };
 
-// Opens the state of a directory whose log is open; the log goes on from there.
+// Opens the snapshot store in `directory`, whose Raft log `log` is already open, and returns both.
+// If the log does not contain the snapshot's last entry, resets it to begin after the snapshot.
+// Throws StoreError.
 Stores open_stores(DataDirectory& directory, log::LogStore log);
 
-// What the start of that node would be refused for, as a StoreError; nothing is changed. Returns
-// whether the node was ever a member.
+// Runs the startup checks on the log and the snapshot in `directory` without changing any file.
+// Throws the StoreError that would keep `expected_node` from starting. Returns true if the node has
+// ever stored a log entry or a snapshot, which shows that it has been a member of a cluster.
 bool verify_stores(DataDirectory& directory, const NodeId& expected_node);
 
 }  // namespace graftd::store::state

@@ -11,8 +11,8 @@ namespace graftd::store::state {
 
 namespace {
 
-// `run` has an index of its own: where rows lie in their key's tree, SQLite reads all of each row
-// that it compares a key with.
+// `run` has a separate index instead of being WITHOUT ROWID. In such a table, SQLite reads the
+// whole of each large row whose key it compares.
 constexpr std::array schema_statements = {
     "CREATE TABLE large_value(generation INTEGER NOT NULL, key BLOB NOT NULL, revision INTEGER NOT "
     "NULL, value BLOB NOT NULL, checksum INTEGER NOT NULL, PRIMARY KEY(generation, key)) STRICT, "

@@ -7,44 +7,62 @@
 #include <cstdint>
 #include <string>
 
+// The schema of state.db and the functions that write its rows. See docs/internals/storage.md.
+//
+// Every row belongs to a generation. Only the generation named in the `snapshot` row is valid; the
+// others hold replaced snapshots or one that is still being received.
+
 namespace graftd::store::state {
 
+// The format version of state.db, stored as SQLite's user_version. Other versions are rejected.
 constexpr std::int64_t format_version = 6;
-// "grfs": `file` and we know whose database it is.
+// SQLite's application_id of state.db, "grfs" in ASCII. It identifies the file to graftd and
+// file(1).
 constexpr std::int64_t application_id = 0x67726673;
 
-// The one row of `snapshot`: which cells and records count, and what they are.
+// The single row of the `snapshot` table, which describes the current snapshot and names its owner.
 struct SnapshotRow {
-  std::uint64_t generation = 0;
-  NodeId node;
-  StorageId storage_id;
+  std::uint64_t generation = 0;  // Only rows with this generation belong to the snapshot.
+  NodeId node;                   // The node that wrote the file.
+  StorageId storage_id;          // The data directory in which the file was created.
   kv::SnapshotMetadata metadata;
 };
 
-// A row of `run`: some of its writes, as bytes (store/state/sorted_runs.hpp).
+// One row of the `run` table: a block of consecutive writes of a sorted run
+// (store/state/sorted_runs.hpp).
 struct RunBlock {
-  std::uint64_t run = 0;
-  std::uint64_t number = 0;
-  std::uint64_t writes = 0;
-  std::string_view bytes;
+  std::uint64_t run = 0;     // The number of the run.
+  std::uint64_t number = 0;  // The position of the block within the run, from 0.
+  std::uint64_t writes = 0;  // The number of writes in `bytes`.
+  std::string_view bytes;    // The writes, as encoded by append_to_block(). Not owned.
 };
 
-// Each row carries one; they cover every column.
+// Returns the checksum stored in the `snapshot` table, which covers all other columns. `metadata`
+// is `row.metadata` as encoded by encode_snapshot_metadata().
 Digest row_checksum(const SnapshotRow& row, std::string_view metadata);
+// Returns the checksum stored in the `large_value` row that has these column values.
 Digest large_value_checksum(std::uint64_t generation,
                             std::string_view key,
                             std::string_view value,
                             Revision revision);
+// Returns the checksum stored in the `metadata` row that holds the record `name` with the contents
+// `bytes` in the snapshot generation `generation`.
 Digest record_checksum(std::uint64_t generation, std::string_view name, std::string_view bytes);
+// Returns the checksum stored with `block` in the `run` table. It covers all other columns.
 Digest row_checksum(std::uint64_t generation, const RunBlock& block);
 
+// Returns `metadata` in the binary encoding in which the `snapshot` row stores it.
 std::string encode_snapshot_metadata(const kv::SnapshotMetadata& metadata);
 
-// An empty state of this node. One transaction; `database` must be an empty file.
+// Creates the tables of state.db with an empty snapshot that belongs to `node` and `storage_id`, in
+// one transaction. Requires: `database` is empty.
 void create_tables(Database& database, const NodeId& node, StorageId storage_id);
+// Returns the CREATE statements of state.db, one per line: what log::read_schema() returns for a
+// valid state database.
 std::string expected_schema();
 
-// All SQL that runs after creation.
+// The prepared SQL statements that read and write state.db. Construct it as
+// `PreparedStatements{database}` once the tables exist. The database must outlive it.
 struct PreparedStatements {
   Database& database;
 
@@ -66,7 +84,7 @@ struct PreparedStatements {
                              "SELECT EXISTS(SELECT 1 FROM large_value WHERE generation = ?)"};
   Statement write_record{database, "INSERT OR REPLACE INTO metadata VALUES (?, ?, ?, ?)"};
   Statement delete_record{database, "DELETE FROM metadata WHERE generation = ? AND name = ?"};
-  // In the order in which they were written.
+  // Lists the number, byte size and write count of each run of a generation, oldest first.
   Statement list_runs{database,
                       "SELECT number, sum(length(bytes)), sum(writes) FROM run WHERE generation = "
                       "? GROUP BY number ORDER BY number"};
@@ -81,12 +99,13 @@ struct PreparedStatements {
   Statement write_block{database, "INSERT INTO run VALUES (?, ?, ?, ?, ?, ?)"};
   Statement delete_blocks_before{
       database, "DELETE FROM run WHERE generation = ? AND number = ? AND part < ?"};
-  // Some at a time.
+  // Deletes the first blocks of a run. The last parameter limits how many.
   Statement delete_blocks{database,
                           "DELETE FROM run WHERE (generation, number, part) IN (SELECT generation, "
                           "number, part FROM run WHERE generation = ? AND number = ? ORDER BY part "
                           "LIMIT ?)"};
-  // What no generation that counts needs; some at a time.
+  // Each of the next six statements deletes a limited number of rows whose generation is older or
+  // newer than the given one. Repeat them until no row changes.
   Statement delete_older_large_values{
       database,
       "DELETE FROM large_value WHERE (generation, key) IN (SELECT generation, "
@@ -107,24 +126,35 @@ struct PreparedStatements {
   Statement delete_newer_runs{database,
                               "DELETE FROM run WHERE (generation, number, part) IN (SELECT "
                               "generation, number, part FROM run WHERE generation > ? LIMIT 100)"};
+  // Returns the highest generation of any key or record, or 0 if there are none.
   Statement newest_generation{
       database,
       "SELECT max(coalesce((SELECT max(generation) FROM large_value), 0), coalesce((SELECT "
       "max(generation) FROM metadata), 0), coalesce((SELECT max(generation) FROM run), 0))"};
 };
 
+// Replaces the `snapshot` row in the caller's transaction, which makes `row.generation` the current
+// generation.
 void write_snapshot_row(PreparedStatements& statements, const SnapshotRow& row);
+// Inserts or replaces the `large_value` row of `key` in the snapshot generation `generation`, in
+// the caller's transaction. `revision` is the key's modification revision.
 void write_large_value(PreparedStatements& statements,
                        std::uint64_t generation,
                        std::string_view key,
                        std::string_view value,
                        Revision revision);
+// Inserts `block` of a sorted run, with its checksum, into the snapshot generation `generation`, in
+// the caller's transaction.
 void write_run_block(PreparedStatements& statements,
                      std::uint64_t generation,
                      const RunBlock& block);
-// What `read_parts` or `read_next_part` stands at; the bytes are there until its next step.
-// LogDamage if it does not match its checksum.
+// Returns the block in the current row of `query`, which must be the `read_blocks` or
+// `read_next_block` statement for `generation`. The block's bytes are valid until `query` is
+// stepped or reset. Throws CorruptionError if the row does not match its checksum.
 RunBlock read_run_block(Statement& query, std::uint64_t generation);
+// Inserts or replaces the record `name` in the `metadata` table of the snapshot generation
+// `generation`, in the caller's transaction. A record is opaque state other than keys, such as a
+// lease, a session or a page of MVCC history.
 void write_record(PreparedStatements& statements,
                   std::uint64_t generation,
                   std::string_view name,

@@ -8,6 +8,7 @@ namespace graftd::store::state {
 
 namespace {
 
+// This file is moved last, so its presence marks an archive as complete.
 constexpr std::string_view last_file = "identity";
 
 std::vector<std::string> existing_store_files(const DataDirectory& directory) {
@@ -23,7 +24,7 @@ std::vector<std::string> existing_store_files(const DataDirectory& directory) {
   return files;
 }
 
-// The first that is free, or was not filled to the end.
+// Returns the name of the first archive that does not exist or is incomplete.
 std::string next_archive_name(const DataDirectory& directory) {
   std::size_t number = 1;
   const auto archive_name = [&] {

@@ -8,11 +8,13 @@
 #include <string>
 #include <utility>
 
+// Tests base64 encoding and strict decoding.
+
 using namespace graftd::net;
 
 namespace graftd::test {
 
-TEST_CASE("the examples of RFC 4648") {
+TEST_CASE("base64 matches the test vectors of RFC 4648") {
   constexpr std::array<std::pair<const char*, const char*>, 7> rows = {{{"", ""},
                                                                         {"f", "Zg=="},
                                                                         {"fo", "Zm8="},
@@ -26,7 +28,7 @@ TEST_CASE("the examples of RFC 4648") {
   }
 }
 
-TEST_CASE("any bytes come back, and nothing else is taken") {
+TEST_CASE("base64 round-trips arbitrary bytes and rejects non-canonical input") {
   Random random(1);
   for (int round = 0; round < 1000; ++round) {
     std::string bytes;

@@ -9,6 +9,8 @@
 #include <future>
 #include <netinet/in.h>
 
+// Tests host name resolution: resolve_host() with its timeout, and AsyncResolver.
+
 namespace graftd::net {
 namespace {
 
@@ -21,7 +23,8 @@ int port_of(const AddressList& addresses) {
   return ntohs(address.sin_port);
 }
 
-// As a name server that does not answer until it is let go.
+// Simulates a DNS server that hangs: lookups through resolver() block until `release` is set, and
+// then return 127.0.0.1.
 struct BlockedDns {
   std::promise<void> release;
   std::shared_future<void> released = release.get_future().share();
@@ -41,7 +44,7 @@ struct BlockedDns {
   }
 };
 
-TEST_CASE("an address needs no name server") {
+TEST_CASE("an IP address is resolved without DNS") {
   const BlockedDns dns;
   const auto result = resolve_host("127.0.0.1", 11000, 0s, dns.resolver());
   REQUIRE(result.has_value());
@@ -49,13 +52,13 @@ TEST_CASE("an address needs no name server") {
   CHECK(resolve_host("::1", 11000, 0s, dns.resolver()).has_value());
 }
 
-TEST_CASE("a name is looked up") {
+TEST_CASE("a host name is resolved") {
   const auto result = resolve_host("localhost", 12000, 10s);
   REQUIRE(result.has_value());
   CHECK(*result != nullptr);
 }
 
-TEST_CASE("a name server that does not answer holds nobody longer than asked for") {
+TEST_CASE("resolve_host times out when the DNS server hangs") {
   BlockedDns dns;
   const auto start = std::chrono::steady_clock::now();
   const auto result = resolve_host("node0", 11000, 50ms, dns.resolver());
@@ -67,7 +70,7 @@ TEST_CASE("a name server that does not answer holds nobody longer than asked for
   dns.release.set_value();
 }
 
-TEST_CASE("an unknown name is told with the reason") {
+TEST_CASE("an unknown host name yields an error with the reason") {
   const ResolveFunction unknown = [](const char*, const char*, const addrinfo*, addrinfo**) {
     return EAI_NONAME;
   };
@@ -76,7 +79,7 @@ TEST_CASE("an unknown name is told with the reason") {
   CHECK(result.error().message.starts_with("cannot resolve the host name ("));
 }
 
-TEST_CASE("look-ups that hang are limited, and are made again when they have ended") {
+TEST_CASE("the number of hanging lookups is limited, and lookups work again once they finish") {
   BlockedDns dns;
   int rejected = 0;
   for (int i = 0; i < 40; ++i) {
@@ -92,7 +95,7 @@ TEST_CASE("look-ups that hang are limited, and are made again when they have end
   }
 }
 
-TEST_CASE("a loop goes on while a name hangs, and other names are found meanwhile") {
+TEST_CASE("a hanging lookup blocks neither the event loop nor other resolvers") {
   BlockedDns dns;
   boost::asio::io_context loop;
   const auto work_guard = boost::asio::make_work_guard(loop);
@@ -104,19 +107,21 @@ TEST_CASE("a loop goes on while a name hangs, and other names are found meanwhil
   other.resolve("there", 12000, count);
   loop.run_one_for(10s);
   CHECK(results == 1);
-  hanging.resolve("gone", 12000, count);  // the same thread answers
+  hanging.resolve("gone", 12000, count);  // Shares the thread of the pending lookup.
   dns.release.set_value();
   loop.run_one_for(10s);
   CHECK(results == 2);
 }
 
-TEST_CASE("who has gone is not told any more") {
+TEST_CASE("a destroyed AsyncResolver does not run its callback") {
   BlockedDns dns;
   boost::asio::io_context loop;
   const auto work_guard = boost::asio::make_work_guard(loop);
   {
     AsyncResolver resolver(loop, dns.resolver());
-    resolver.resolve("gone", 12000, [](const AsyncResolver::Result&) { FAIL("nobody is there"); });
+    resolver.resolve("gone", 12000, [](const AsyncResolver::Result&) {
+      FAIL("the callback ran after the resolver was destroyed");
+    });
   }
   dns.release.set_value();
   CHECK(loop.run_for(100ms) == 0);

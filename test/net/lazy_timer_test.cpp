@@ -5,6 +5,8 @@
 #include <chrono>
 #include <vector>
 
+// Tests LazyTimer against the real clock.
+
 using namespace graftd::net;
 
 namespace graftd::test {
@@ -18,7 +20,7 @@ Instant from_now(Duration delay) {
 
 }  // namespace
 
-TEST_CASE("an alarm rings once, at the time that was set last, be that later or sooner") {
+TEST_CASE("a LazyTimer fires once at the most recently set deadline, whether later or earlier") {
   boost::asio::io_context loop;
   std::vector<Instant> fired;
   LazyTimer timer(loop, [&] { fired.push_back(from_now({})); });
@@ -34,7 +36,7 @@ TEST_CASE("an alarm rings once, at the time that was set last, be that later or 
   }
 }
 
-TEST_CASE("an alarm that is set for the same time while it rings, rings again") {
+TEST_CASE("a LazyTimer fires again if its callback sets the same deadline") {
   boost::asio::io_context loop;
   const Instant due = from_now({});
   int fired = 0;

@@ -10,8 +10,8 @@
 
 namespace graftd::test {
 
-// A loop that runs in a thread of its own until it goes. What lives on the loop is made before
-// start() and taken away by on_loop().
+// An event loop that runs on its own thread from start() until this object is destroyed. Create the
+// objects that use the loop before start(), and destroy them inside run_on_loop().
 class LoopThread {
  public:
   LoopThread() : work_guard_(loop_.get_executor()) {}
@@ -33,7 +33,8 @@ class LoopThread {
     thread_ = std::thread([this] { loop_.run(); });
   }
 
-  // Runs `work` on the loop and waits for it.
+  // Runs `task` on the loop thread and waits for completion. Requires: start() has been called, and
+  // the caller is not the loop thread.
   void run_on_loop(const std::function<void()>& task) {
     std::promise<void> done;
     boost::asio::post(loop_, [&] {

@@ -2,11 +2,14 @@
 
 #include <doctest/doctest.h>
 
+// Tests password hashing with scrypt.
+
 using namespace graftd::net;
 using namespace graftd;
 
-TEST_CASE("a slow hash fits its secret alone, and is never the same twice") {
-  // As Python's hashlib.scrypt makes it: what is on disks has to fit for ever.
+TEST_CASE("a password hash matches only its password and has a random salt") {
+  // This hash was computed with Python's hashlib.scrypt. Stored hashes must remain verifiable by
+  // every later version.
   const std::string stored_hash =
       "scrypt$0123456789abcdef0123456789abcdef$"
       "2007f1c174a908df9003a78956a705c46bafd57f387d10a719e0d7411045e687";

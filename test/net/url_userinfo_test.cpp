@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+// Tests the extraction of credentials from the userinfo part of a URL.
+
 namespace graftd::net {
 
-TEST_CASE("a URL is parted into what is told and what is not") {
+TEST_CASE("a URL is split into its token and a URL without credentials") {
   struct Row {
     std::string url;
     std::string stripped;

@@ -14,6 +14,8 @@
 #include <thread>
 #include <vector>
 
+// Tests Worker: priorities, queue limits, shutdown, and the setup of its thread.
+
 namespace graftd::net {
 
 namespace {

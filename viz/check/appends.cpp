@@ -15,7 +15,9 @@ bool is_write_or_append(const Operation& operation) {
   return operation.kind == OperationKind::write || operation.kind == OperationKind::append;
 }
 
-// Which operation each text is of. Nothing: two are alike, or one begins with another.
+// Maps the text of each write and append to its index in `operations`. Returns nullopt if a read
+// result could not be split into these texts unambiguously (a text is empty, repeated or a prefix
+// of another), or if the history has a remove or compare_and_set.
 std::optional<std::map<std::string_view, std::size_t>> index_by_value(
     const std::vector<Operation>& operations) {
   std::map<std::string_view, std::size_t> writers;
@@ -38,12 +40,14 @@ std::optional<std::map<std::string_view, std::size_t>> index_by_value(
              : std::nullopt;
 }
 
-// The values that there were, each reached by one operation from the one before it.
+// The values that the key is known to have had, numbered from 1; 0 means that the key does not
+// exist. Each operation is one edge from a value to its successor.
 class ValueGraph {
  public:
   explicit ValueGraph(std::size_t operations) : edges_(operations) {}
 
-  // Goes on from a value; nothing: the operation has led from another one already.
+  // Returns the value that `operation` produces from the value `from`, and adds that edge if it is
+  // new. Returns nullopt if the operation is already known to start from a different value.
   std::optional<std::size_t> advance(std::size_t from, std::size_t operation) {
     Edge& edge = edges_[operation];
     if (edge.to == 0) {
@@ -52,10 +56,10 @@ class ValueGraph {
     return edge.from == from ? std::optional(edge.to) : std::nullopt;
   }
 
-  // 0 is what there was at first: no such key.
+  // The values before and after an operation.
   struct Edge {
     std::size_t from = 0;
-    std::size_t to = 0;  // 0: nobody saw it
+    std::size_t to = 0;  // 0 if no read observed the operation.
   };
 
   const Edge& edge(std::size_t operation) const { return edges_[operation]; }
@@ -69,7 +73,9 @@ std::optional<std::string> value_label(std::size_t value) {
   return value == 0 ? std::nullopt : std::optional(std::to_string(value));
 }
 
-// What a read saw, piece by piece; nothing: no order makes it.
+// Splits the result of a read into the texts of the operations that produced it and adds their
+// edges to `graph`. Returns the number of the value, or nullopt if no order of the operations
+// produces it.
 std::optional<std::size_t> trace_read(const std::map<std::string_view, std::size_t>& writers,
                                       const std::vector<Operation>& operations,
                                       std::string_view observed,

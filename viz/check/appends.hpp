@@ -7,16 +7,23 @@
 
 namespace graftd::viz::check {
 
-// Appends whose texts are all different leave an order behind: what a read saw tells who came after
-// whom. So each append that was seen can have done one thing only, which is to lead from one known
-// value to the next. It becomes a compare_and_set of these; what nobody saw becomes a write of a
-// value that nobody reads. That leaves few orders to try, where fifty clients append at a time.
+// Rewrites the history of one key so that it contains no appends, which makes the linearizability
+// search feasible with dozens of concurrent appenders. Requires: the key does not exist initially.
 //
-// Nothing: the texts do not tell. `impossible` is set when no order makes what the reads saw.
+// If every write and append has a distinct text, the result of a read reveals which operations
+// produced it, and in what order. An append that some read observed can therefore only have changed
+// one known value into the next, and it becomes a compare_and_set between short labels for those
+// two values. A write or append that no read observed becomes a write of `unobserved_value`, or is
+// dropped if its outcome is unknown.
+//
+// Returns nullopt in two cases. If no order can produce the results of the reads, also sets
+// `impossible` to true. If the rewrite does not apply, leaves `impossible` unchanged: a text is
+// empty, repeated or a prefix of another, or the history has a remove or compare_and_set.
 std::optional<std::vector<Operation>> unfold_appends(const std::vector<Operation>& operations,
                                                      bool& impossible);
 
-// What nobody ever reads: no text of a client, as it begins with a control character.
+// The placeholder that unfold_appends() writes for an operation that no read observed. It begins
+// with a control character so that it differs from the values that clients write.
 inline constexpr const char* unobserved_value = "\x01 unseen";
 
 }  // namespace graftd::viz::check

@@ -11,9 +11,10 @@
 namespace graftd::viz::check {
 namespace {
 
-// Every message that is received was sent, earlier by the hybrid clock, as far as the receiver goes
-// by the sender's: one that is far ahead may be refused. A server names its messages by a counter,
-// so that what it told tells also what it did not send.
+// Checks that every received message was sent, and at an earlier hybrid logical clock (HLC) time. A
+// large inversion only gives an unknown verdict, because a receiver may refuse to adopt a clock
+// that is far ahead of its own. A node numbers its messages consecutively, so a number that is
+// missing from a complete sequence of events proves that the message was never sent.
 class Causality final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -49,8 +50,9 @@ class Causality final : public Rule {
   }
 
  private:
+  // Number of recent sends that are kept per node.
   static constexpr std::size_t sends_max = 8192;
-  // Clocks that differ by more are wrong, and their order says nothing.
+  // An inversion larger than this is attributed to a wrong clock and is not a violation.
   static constexpr std::int64_t clock_skew_us_max = 1'000'000;
 
   struct Send {
@@ -58,15 +60,17 @@ class Causality final : public Rule {
     HlcTime hlc;
   };
 
-  // The numbers of an incarnation that were told, and which may have been lost.
+  // The messages that the latest incarnation of a node is known to have sent.
   struct Sender {
     std::uint64_t incarnation = 0;
-    std::uint64_t highest_seq = 0;  // the highest
+    std::uint64_t highest_seq = 0;  // The highest message number seen.
     std::deque<Send> sends;
-    std::uint64_t gap_start = 0;   // 0: nothing is hidden
-    std::uint64_t known_from = 0;  // below this number some were lost
+    std::uint64_t gap_start = 0;   // Nonzero if events were lost since the last known send.
+    std::uint64_t known_from = 0;  // Sends with a lower number may be missing from `sends`.
   };
 
+  // A received message. `hlc` and `id` belong to the receiver's event, `incarnation` and `seq` to
+  // the message ID.
   struct Receipt {
     HlcTime hlc;
     std::string sender;
@@ -97,6 +101,7 @@ class Causality final : public Rule {
     }
   }
 
+  // Compares `receipt` with the sender's events. Returns false if those events may still arrive.
   bool try_resolve(const Receipt& receipt,
                    WaitStatus wait,
                    const Model& model,
@@ -109,7 +114,7 @@ class Causality final : public Rule {
     }
     const Sender& sender = found->second;
     if (sender.incarnation > receipt.incarnation) {
-      // It crashed, and what it did last was not told.
+      // The sender has restarted and may have crashed before it emitted the send event.
       report.record_pass();
       return true;
     }
@@ -139,7 +144,7 @@ class Causality final : public Rule {
           node->full_trace == false ? WaitStatus::timed_out : wait, receipt, report);
     }
     if (receipt.seq < sender.known_from) {
-      report.record_pass();  // what is lost or long past cannot be compared
+      report.record_pass();  // The send event was lost or has been evicted.
       return true;
     }
     report.record_violation(

@@ -18,18 +18,18 @@ namespace graftd::viz::check {
 
 namespace {
 
-// One line, by its place in the order of its node.
+// An event line and its sort keys.
 struct RecordedLine {
   std::uint64_t incarnation = 0;
   std::uint64_t seq = 0;
-  HlcTime hlc;
-  std::uint64_t number = 0;
+  HlcTime hlc;  // The key for merging nodes; derived from `number` in an ordered recording.
+  std::uint64_t number = 0;  // The field `n`, or 0 if it is absent.
   std::string_view text;
 };
 
 using LinesByNode = std::map<std::string, std::vector<RecordedLine>>;
 
-// Its place in the order of the record; nothing: it has none.
+// The field `n`, which is an event's position in an ordered recording; nullopt if it is absent.
 using RecordNumber = std::optional<std::uint64_t>;
 
 std::optional<Event> parse_event_line(std::string_view text, RecordNumber& number) {
@@ -46,6 +46,7 @@ bool is_blank(std::string_view text) {
   return text.find_first_not_of(" \t\r") == std::string_view::npos;
 }
 
+// Groups the event lines of `text` by stream_key() and sorts each group into the order of emission.
 LinesByNode index_lines(std::string_view text, FileStats& stats) {
   LinesByNode nodes;
   bool numbered = true;
@@ -81,7 +82,8 @@ LinesByNode index_lines(std::string_view text, FileStats& stats) {
   return nodes;
 }
 
-// The next line of one node.
+// Points to the next line of one node. The comparison is reversed so that std::priority_queue
+// yields the earliest line first.
 struct MergeCursor {
   HlcTime hlc;
   const std::vector<RecordedLine>* lines = nullptr;

@@ -6,31 +6,41 @@
 #include <functional>
 #include <string_view>
 
+// Reads recorded event files for offline checking and comparison.
+
 namespace graftd::viz::check {
 
-// What recorded lines hold.
+// Counts of the lines in a recording. Blank lines and arrival markers count as neither events nor
+// unparsed lines.
 struct FileStats {
   std::uint64_t events = 0;
-  std::uint64_t unparsed = 0;             // lines that are no event
-  std::uint64_t first_unparsed_line = 0;  // the number of the first one
+  std::uint64_t unparsed = 0;             // Lines that could not be parsed as an event.
+  std::uint64_t first_unparsed_line = 0;  // Line number, from 1; 0 if `unparsed` is 0.
 };
 
-// Lines that begin so stand between events in the files that vizor keeps (viz/eventlog/files.hpp),
-// and are none.
+// The prefix of an arrival marker: a line in vizor's event files (viz/eventlog/files.hpp) that
+// records when the following lines were received. A marker is not an event.
 inline constexpr std::string_view arrival_marker_prefix = "{\"arrived_us\":";
 
+// Returns true if `line` is an arrival marker (a receive timestamp in vizor's event files) and not
+// an event.
 inline bool is_arrival_marker(std::string_view line) {
   return line.starts_with(arrival_marker_prefix);
 }
 
-// Recorded event lines, in whatever order they are and however many files were joined, one by one:
-// within a node in its order, and between nodes in that of the hybrid clocks, or in that of their
-// numbers where all have one and they ascend, as in a record that vizor or the simulator has put in
-// order.
+// Sorts the events in `text` (one JSON object per line, in any order, possibly from several
+// concatenated files) and calls `on_line` for each. Skips lines that are not events. The views
+// point into `text`. Returns the line counts.
+//
+// The events of one node are ordered by incarnation and sequence number, and nodes are merged by
+// hybrid logical clock. If every event has a position `n` and these ascend, vizor or the simulator
+// has already ordered the recording, and nodes are merged by `n` instead.
 FileStats for_each_event_line(std::string_view text,
                               const std::function<void(std::string_view line)>& on_line);
 
-// Checks recorded event lines to their end.
+// Sorts the recorded events in `text` (one JSON object per line), adds them to `checker` and calls
+// checker.finish(). Returns the line counts. `checker` should be constructed with `recorded` set to
+// true.
 FileStats check_lines(std::string_view text, Checker& checker);
 
 }  // namespace graftd::viz::check

@@ -19,14 +19,14 @@ void ReorderBuffer::add(Event event, std::int64_t now_us, const EventCallback& o
   node.last_active = ++events_;
   const auto position = std::pair(event.incarnation, event.seq);
   if (node.next_seq == 0) {
-    // The record of this node begins here: what was before is no loss.
+    // This is the first event seen from this node. Earlier events do not count as lost.
     node.incarnation = event.incarnation;
     node.next_seq = event.seq;
   }
   if (position < std::pair(node.incarnation, node.next_seq)) {
     node.duplicate_incarnation =
         node.duplicate_incarnation || is_duplicate_incarnation(node, event);
-    return;  // came before, or was given up
+    return;  // A duplicate, or its gap was already skipped.
   }
   if (const auto* gap = std::get_if<Gap>(&event.body);
       gap != nullptr && event.incarnation == node.incarnation && gap->from != 0 &&
@@ -94,7 +94,8 @@ void ReorderBuffer::flush(const EventCallback& on_event) {
   }
 }
 
-// An event that is told twice has the same time both times.
+// A redelivered event has its original timestamp. The same event ID with a different timestamp
+// means that two processes, a node and its clone, use the same incarnation.
 bool ReorderBuffer::is_duplicate_incarnation(const Node& node, const Event& event) {
   return event.incarnation == node.incarnation &&
          ((event.seq == 1 && node.first_hlc && *node.first_hlc != event.hlc) ||
@@ -120,8 +121,8 @@ void ReorderBuffer::deliver_ready(Node& node, const EventCallback& on_event) {
   while (!node.buffered.empty()) {
     const auto first = node.buffered.begin();
     const auto [incarnation, seq] = first->first;
-    // What the last incarnation told may be on its way still, but the first of a new one is told
-    // when the old one is no more, on the same way.
+    // Do not wait for the rest of the previous incarnation. It exited before the new one emitted
+    // its first event, and both send their events over the same path.
     const bool starts_incarnation = incarnation > node.incarnation && seq == 1;
     if (!starts_incarnation && (incarnation != node.incarnation || seq != node.next_seq)) {
       if (incarnation == node.incarnation && skip_dropped(node)) {
@@ -206,8 +207,9 @@ void Checker::process(const Event& event) {
   }
 }
 
-// A server that has not joined yet tells no run. In another cluster the same names are other
-// servers, who count from 1 again.
+// Returns false if `event` belongs to a superseded cluster. Starts over if it has a new cluster ID,
+// because the same node names then denote different servers, whose terms and indexes start again. A
+// node that has not joined a cluster yet reports no ID.
 bool Checker::select_cluster(const Event& event) {
   if (event.cluster_id.empty() || event.cluster_id == cluster_id_) {
     return true;
@@ -230,8 +232,9 @@ bool Checker::select_cluster(const Event& event) {
   return true;
 }
 
-// A backup of all disks that is put back takes the whole cluster to an earlier time: terms, votes
-// and entries come again, and nothing can be held against them. What was found before stays.
+// Resets the model and the rules once a majority of the voters has restarted from old copies of
+// their data directories. Such a restore takes the whole cluster back in time, so terms, votes and
+// log indexes are legitimately reused. The findings so far are kept.
 void Checker::track_stale_storage(const Event& event) {
   if (const auto* change = std::get_if<ConfigChange>(&event.body)) {
     if (change->kind == "promote") {
@@ -294,7 +297,7 @@ std::vector<std::string> limit_evidence(std::vector<std::string> evidence) {
   return evidence;
 }
 
-// The finding that the verdict rests on; null when it holds.
+// Returns the first finding that justifies the report's verdict, or null if the property holds.
 const Finding* decisive_finding(const Report& report) {
   const bool violated = report.verdict() == Verdict::violated;
   const auto found =
@@ -347,7 +350,7 @@ std::string pad_right(std::string text, std::size_t width) {
 
 std::string render_json(const Checker& checker, std::uint64_t upto) {
   if (checker.events() == 0) {
-    return "[]";  // "holds" would say that somebody looked
+    return "[]";  // A verdict of "holds" would imply that something was checked.
   }
   std::string out = "[";
   append_list(out, checker.properties(), [&](const Property& property) {

@@ -12,60 +12,107 @@
 #include <string>
 #include <vector>
 
+// The safety checker: verifies Raft's invariants and the linearizability of client operations from
+// the event stream alone. vizor runs it on live clusters, `graftd vizor check` on recordings, and
+// the simulator on simulated runs. docs/reference/invariants.md lists the properties, and
+// docs/reference/events.md describes the events.
+//
+// Each event passes through these stages:
+//
+//   parse_event()   event.hpp      extracts the fields that the checks need.
+//   ReorderBuffer   checker.hpp    restores each node's order and detects lost events.
+//   Model           model.hpp      tracks what is known about each node, and merges all
+//                                  Raft logs into one EntryTree (entries.hpp).
+//   Rule            property.hpp   checks one property and writes the result to a Report.
+//
+// Checker drives the last three stages. The rules are in election.cpp, log.cpp, commit.cpp,
+// durability.cpp, membership.cpp, causality.cpp and client_history.cpp. The last of these uses the
+// search in linearizability.hpp. check_files.hpp feeds a recording to a Checker.
+//
+// The main goal is to avoid false positives. Events can be lost, duplicated or delayed, and nodes
+// can be restarted, cloned or restored from a backup. Therefore:
+//
+// * A rule reports a violation only if it has evidence. Otherwise the verdict is `unknown`.
+// * When events of a node are lost, the Model discards everything that they could have changed
+//   before any rule sees the next event.
+// * Only the order within a node is reliable. A check that needs events of another node waits
+//   for them in DeferredChecks. No Raft invariant compares the clocks of two nodes.
+//
+// Histories and queues have size limits, so the checker can run indefinitely.
+//
+// The module does no I/O and reads no clock: the caller passes in the time. Nothing in it is
+// thread-safe. Liveness is not checked.
+
 namespace graftd::viz::check {
 
-// Brings the events of each node back into the node's own order, whatever order they arrive in, and
-// says where some are lost. It waits for what is missing until the node says that it dropped it, or
-// begins anew, or the time is over.
+// Restores the order in which each node emitted its events, drops duplicates and detects lost
+// events. Events after a gap in a node's sequence numbers are buffered until the gap is filled, the
+// node reports that it dropped the missing events, the node restarts, or a timeout or size limit is
+// reached. Events of different nodes are not ordered relative to each other. Not thread-safe.
 class ReorderBuffer {
  public:
+  // Receives each released event, with Event::lost_before and Event::duplicate_incarnation filled
+  // in.
   using EventCallback = std::function<void(Event)>;
 
-  // `waits` = false: each node's events come in its order already, so a hole is a loss at once.
+  // Pass false for `wait_for_gaps` if each node's events arrive in order. A gap then counts as a
+  // loss immediately.
   explicit ReorderBuffer(bool wait_for_gaps = true) : wait_for_gaps_(wait_for_gaps) {}
 
-  // Beyond, the client that was silent longest is forgotten; without one, the new node is not
-  // checked.
+  // Maximum number of tracked nodes and clients. At the limit, a new one replaces the client that
+  // has been idle longest. If no client is tracked, the events of the new one are discarded.
   static constexpr std::size_t nodes_max = 64;
-  // Events of one node that wait behind a hole; beyond, the hole is a loss.
+  // Maximum number of buffered events per node. When it is exceeded, the missing events count as
+  // lost.
   static constexpr std::size_t buffered_max = 4096;
+  // Maximum number of dropped ranges (`trace.gap` events) that are remembered per node.
   static constexpr std::size_t dropped_max = 1024;
+  // How long to wait for missing events before they count as lost.
   static constexpr std::int64_t gap_timeout_us = 2'000'000;
 
+  // Adds an event that arrived at `now_us` and calls `on_event`, before returning, for each event
+  // that is now in order. Discards the event if it is a duplicate or if its gap has already been
+  // skipped.
   void add(Event event, std::int64_t now_us, const EventCallback& on_event);
-  // Holes that are older than wait_us at this time are losses.
+  // For each node that has waited at least gap_timeout_us, treats the first gap as lost events and
+  // passes the events that follow it to `on_event`.
   void expire(std::int64_t now_us, const EventCallback& on_event);
-  // Nothing more will come.
+  // Treats all gaps as lost events and passes every buffered event to `on_event`. Call it at the
+  // end of the stream.
   void flush(const EventCallback& on_event);
 
  private:
   struct Node {
     std::uint64_t incarnation = 0;
-    std::uint64_t next_seq = 0;                                         // 0: nothing came yet
-    std::uint64_t lost = 0;                                             // not yet told
-    std::map<std::pair<std::uint64_t, std::uint64_t>, Event> buffered;  // by incarnation and number
-    std::map<std::uint64_t, std::uint64_t> dropped;  // of this incarnation: from, to
-    std::int64_t gap_since_us = 0;
+    std::uint64_t next_seq = 0;  // 0 before the node's first event.
+    std::uint64_t lost = 0;      // Lost events, to be reported with the next delivered event.
+    std::map<std::pair<std::uint64_t, std::uint64_t>, Event> buffered;  // By (incarnation, seq).
+    // Inclusive ranges that the current incarnation reported as dropped: first -> last.
+    std::map<std::uint64_t, std::uint64_t> dropped;
+    std::int64_t gap_since_us = 0;  // When the wait for the current gap began.
     bool is_client = false;
-    std::uint64_t last_active = 0;  // the last of all events that was its own
-    // When the first event of this incarnation and the last one were told.
+    std::uint64_t last_active = 0;  // The value of events_ at the node's latest event.
+    // The timestamps of this incarnation's event number 1 and of the latest delivered event.
     std::optional<HlcTime> first_hlc;
     std::optional<HlcTime> last_hlc;
-    bool duplicate_incarnation = false;  // two have told under these numbers
+    // A clone was detected; reported with the next delivered event.
+    bool duplicate_incarnation = false;
   };
 
+  // Returns null if the node is new and no slot can be freed for it.
   Node* find_or_add_node(const Event& event, const EventCallback& on_event);
   bool evict_idle_client(const EventCallback& on_event);
 
   static bool is_duplicate_incarnation(const Node& node, const Event& event);
   static void deliver(Node& node, Event event, const EventCallback& on_event);
   static void deliver_ready(Node& node, const EventCallback& on_event);
-  // Gives up what is missing before the first event that waits.
+  // Counts the events missing before the first buffered one as lost, and resumes delivery.
   static void skip_gap(Node& node, const EventCallback& on_event);
+  // Skips a range at next_seq that the node reported as dropped. Returns false if there is none.
   static bool skip_dropped(Node& node);
 
   bool wait_for_gaps_;
-  std::map<std::string, Node> nodes_;  // by counter_of()
+  std::map<std::string, Node> nodes_;  // By stream_key().
   std::uint64_t events_ = 0;
 };
 
@@ -73,39 +120,52 @@ class ReorderBuffer {
 
 namespace graftd::viz::check {
 
-// A finding and the property it is about.
+// A finding, together with the property that it belongs to.
 struct PropertyFinding {
-  std::string property;
-  std::string title;
+  std::string property;  // Property::name, such as "election-safety".
+  std::string title;     // Property::title, such as "Election safety".
   Finding finding;
 };
 
-// Checks the safety of a cluster on its event stream and nothing else. Events of one node may come
-// in any order, and those of different nodes at any distance: what needs evidence waits for it. Its
-// memory is bounded. One thread; the time is told.
+// Checks the safety properties of a cluster using only its event stream. Events may arrive out of
+// order, and one node's events may lag behind another's; a check that lacks evidence is deferred.
+// An event with a new cluster ID discards all state and results and starts over. Memory use does
+// not grow with the length of the stream. Not thread-safe.
 class Checker {
  public:
-  // With `recorded`, all events are there already, and each node's come in its order.
+  // Pass true for `recorded` when checking a recording in which each node's events are already in
+  // order, so that the checker does not wait for missing events.
   explicit Checker(bool recorded = false);
 
+  // Adds an event, which is checked as soon as the earlier events of its node have arrived or count
+  // as lost. `now_us` is the arrival time in microseconds and is used only for timeouts; pass 0 for
+  // a recording. Ignores events of a cluster that has been superseded.
   void add(Event event, std::int64_t now_us);
-  // Call it now and then: losses are given up, checks that waited are decided.
+  // Advances the time to `now_us` (microseconds): stops waiting for overdue events and retries the
+  // deferred checks. Call it periodically on a live stream.
   void tick(std::int64_t now_us);
-  // Nothing more will come.
+  // Marks the end of the stream: checks all buffered events and resolves the deferred checks with
+  // the available evidence.
   void finish();
 
+  // Returns all properties with their results so far.
   const std::vector<Property>& properties() const { return properties_; }
 
+  // Returns `violated` if any property is violated, otherwise `unknown` if any is unknown,
+  // otherwise `holds`.
   Verdict verdict() const;
 
+  // Returns the number of events checked so far, which excludes duplicates and events that are
+  // still buffered.
   std::uint64_t events() const { return events_; }
 
-  // Since the last call.
+  // Returns the findings of all properties that were added since the previous call.
   std::vector<PropertyFinding> drain_new_findings();
 
  private:
-  // Runs of the cluster that ended: what is still told of them does not count.
+  // Number of superseded cluster IDs that are remembered, so that their late events are ignored.
   static constexpr std::size_t old_clusters_max = 64;
+  // Deferred checks are retried after this many events.
   static constexpr std::uint64_t resolve_every = 64;
 
   void process(const Event& event);
@@ -119,14 +179,16 @@ class Checker {
   std::vector<Property> properties_;
   std::string cluster_id_;
   std::set<std::string> old_cluster_ids_;
-  std::set<std::string> stale_nodes_;  // servers that were put back to one, not taken back yet
+  // Nodes that restarted from an old copy of their data directory since the last promotion.
+  std::set<std::string> stale_nodes_;
   std::uint64_t events_ = 0;
 };
 
-// A list with an object for each property; docs/reference/invariants.md describes it. Empty as long
-// as there was no event to check.
+// Returns the results as a JSON array with one object per property (see
+// docs/reference/invariants.md), or "[]" if no event has been checked. `upto`, the number of events
+// that the caller has recorded so far, is copied into each object.
 std::string render_json(const Checker& checker, std::uint64_t upto);
-// The same as a table for people.
+// Returns the results as a plain-text table: one row per property, followed by its findings.
 std::string render_table(const Checker& checker);
 
 }  // namespace graftd::viz::check

@@ -15,12 +15,16 @@ namespace graftd::viz::check {
 
 namespace {
 
-// Each key behaves as if its operations took effect one after another, each between its call and
-// its return. The events of clients tell (their clocks have to agree); a key's operations are
-// searched in windows that end where one operation is alone, so that the value is known. An
-// operation of unknown outcome stays: it may take effect at any later time, or never. What a client
-// writes that nobody recorded is not seen at all: a value of unknown origin is no violation. Only
-// times by one clock are compared: clients on another machine than the first count as not recorded.
+// Checks that the operations on each key are linearizable, using the `op.invoke` and `op.return`
+// events of clients.
+//
+// A key's history is searched in windows. A window ends with an operation that overlaps no other
+// completed one, because the key's value is known after it. A write with an unknown outcome is
+// carried into later windows, since it may take effect at any later time or never.
+//
+// Clients that emit no events are invisible, so reading a value of unknown origin is not a
+// violation. Times are comparable only on one clock, so clients on a different machine than the
+// first client count as not recorded.
 class LinearizableKeys final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -37,7 +41,7 @@ class LinearizableKeys final : public Rule {
       return;
     }
     now_us_ = model.now_us();
-    // In the order of their times: clients' events come on different ways.
+    // Sort by time, because the events of different clients arrive over different paths.
     reorder_buffer_.emplace(time_of(event), BufferedEvent{event, model.now_us()});
     if (reorder_buffer_.size() > reorder_buffer_max) {
       process_oldest(report);
@@ -72,18 +76,22 @@ class LinearizableKeys final : public Rule {
   static constexpr std::size_t keys_max = 4096;
   static constexpr std::size_t reorder_buffer_max = 16'384;
   static constexpr std::int64_t reorder_window_us = 1'000'000;
-  // So long after a fault was seen, another client's events may yet turn out to be lost or late.
+  // A suspected violation is reported only after this delay, because events of another client may
+  // still turn out to be lost or late.
   static constexpr std::int64_t confirm_after_us = 5'000'000;
   static constexpr std::size_t suspected_max = 64;
-  // Of one key in one window, and clients' open ones.
+  // Maximum number of operations in one window of a key.
   static constexpr std::size_t operations_max = 512;
-  // From so many on a window does not wait for writes that have not returned.
+  // A window with this many operations no longer waits for writes that have not returned.
   static constexpr std::size_t long_window_operations = 128;
+  // Maximum number of operations, over all keys, that are waiting for their return.
   static constexpr std::size_t open_max = 16'384;
-  // Of unknown outcome: so many of a key are tried in each place; what more of them, on all keys,
-  // may write is only remembered.
+  // Maximum number of writes with an unknown outcome that the search tries individually for a key.
+  // If there are more, only their values are kept, in Key::possible.
   static constexpr std::size_t unknown_max = 64;
+  // Maximum total size of Key::possible over all keys.
   static constexpr std::size_t possible_max = 65'536;
+  // Step limit for the search of one window.
   static constexpr std::uint64_t steps_max = 200'000;
 
   struct BufferedEvent {
@@ -91,7 +99,7 @@ class LinearizableKeys final : public Rule {
     std::int64_t since_us = 0;
   };
 
-  // What no order explains, as far as clients have told.
+  // A window that is not linearizable according to the events received so far.
   struct SuspectedViolation {
     std::int64_t since_us = 0;
     std::string message;
@@ -101,22 +109,24 @@ class LinearizableKeys final : public Rule {
   struct Call {
     Operation operation;
     std::string id;
-    bool open = true;  // its client may still hear the outcome
+    bool open = true;  // The client may still receive the outcome.
 
     bool is_read() const { return operation.kind == OperationKind::read; }
   };
 
   struct Key {
-    // The record may begin in the middle.
+    // The value at the start of the window. It is unknown at first, because the recording may begin
+    // in the middle of a run.
     KeyState initial = {.value = {}, .unknown = true};
-    std::map<std::string, Call> calls;  // by op
-    PossibleValues possible;  // by writes of unknown outcome that are no longer in `calls`
-    bool abandoned = false;
+    std::map<std::string, Call> calls;  // By operation_id().
+    // The values of writes with an unknown outcome that were removed from `calls`.
+    PossibleValues possible;
+    bool abandoned = false;  // The key exceeded possible_max and is not checked.
 
     bool is_evictable() const { return calls.empty() && possible.empty() && !abandoned; }
   };
 
-  // Nothing: no event of a client.
+  // Returns the ID of the client's clock, or null if `body` is not a client event.
   static const std::string* clock_of(const Body& body) {
     if (const auto* invoke = std::get_if<Invoke>(&body)) {
       return &invoke->clock;
@@ -129,7 +139,8 @@ class LinearizableKeys final : public Rule {
     return event.mono_us ? HlcTime{*event.mono_us, event.seq} : event.hlc;
   }
 
-  // Places in one sequence; of the same instant, calls come first: that makes them overlap.
+  // Returns the event's position in the history. Within one microsecond, calls precede returns, so
+  // that such operations count as concurrent.
   static std::uint64_t history_time(const Event& event, bool is_return) {
     const auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(0, time_of(event).us));
     return us * 2 + (is_return ? 1 : 0);
@@ -144,7 +155,7 @@ class LinearizableKeys final : public Rule {
       suspected_.clear();
     }
     if (event.lost_before > 0 || event.duplicate_incarnation) {
-      // An operation may be among the lost events, and take effect at any later time.
+      // A lost event may have been the call of a write, which can take effect at any later time.
       report.record_unknown("client events were lost", {event_id(event)});
       incomplete_ = true;
       suspected_.clear();
@@ -161,12 +172,14 @@ class LinearizableKeys final : public Rule {
     }
   }
 
-  // A client that is started again counts its operations from 1 again.
+  // The ID includes the incarnation, because a restarted client numbers its operations from 1
+  // again.
   static std::string operation_id(const Event& event, const std::string& op) {
     return fmt::format("{}/{} {}", event.node, event.incarnation, op);
   }
 
-  // An idle key may be forgotten: then its value is not known.
+  // Makes room for the key `name`, evicting an idle key if necessary; the evicted key's value
+  // becomes unknown. Returns false if there is no room.
   bool reserve_key(const std::string& name) {
     if (keys_.contains(name) || keys_.size() < keys_max) {
       return true;
@@ -180,7 +193,8 @@ class LinearizableKeys final : public Rule {
     return true;
   }
 
-  // What comes late may have taken effect in a window that is over: its outcome is unknown.
+  // A `late` write may have taken effect in a window that is already closed, so its outcome counts
+  // as unknown. A late read is ignored.
   void on_invoke(const Event& event, const Invoke& invoke, bool late, Report& report) {
     const std::string op = operation_id(event, invoke.op);
     if (open_.size() >= open_max || !reserve_key(invoke.key)) {
@@ -215,8 +229,9 @@ class LinearizableKeys final : public Rule {
     }
   }
 
-  // From an unknown value. A write that is under way may have taken effect already, or may yet do
-  // so: from now on it is one of unknown outcome, whatever its client is told.
+  // Discards the key's window unchecked and starts a new one with an unknown value. A write in
+  // flight may have taken effect already or may do so later, so its outcome counts as unknown
+  // regardless of the response that its client receives.
   void reset_key(Key& key, Report& report) {
     for (const auto& [op, call] : key.calls) {
       open_.erase(op);
@@ -241,7 +256,7 @@ class LinearizableKeys final : public Rule {
     Operation& operation = call->second.operation;
     const bool is_read = call->second.is_read();
     if (result.status == "refused" || (is_read && result.status == "unknown")) {
-      key->second.calls.erase(call);  // surely without effect
+      key->second.calls.erase(call);  // The operation had no effect.
     } else if (result.status != "unknown") {
       operation.returned = history_time(event, true);
       if (is_read && result.status == "ok") {
@@ -251,8 +266,9 @@ class LinearizableKeys final : public Rule {
     }
   }
 
-  // Another one that has returned overlaps with it only if it returned after this was called. A
-  // write that takes very long is taken for one of unknown outcome: it may come at any later time.
+  // Checks and closes the key's window if the operation `op`, which has just returned, overlaps no
+  // other: none is still open, and all completed ones returned before `op` was called. In a long
+  // window, writes that are still open are treated as having an unknown outcome instead.
   void try_close_window(const std::string& name, Key& key, const std::string& op, Report& report) {
     const Operation done = key.calls.at(op).operation;
     const bool is_long = key.calls.size() >= long_window_operations;
@@ -278,8 +294,9 @@ class LinearizableKeys final : public Rule {
     mark_outcomes_unknown(key, report);
   }
 
-  // All calls of the key are writes of unknown outcome. Any of them may come at any later time, and
-  // a search that tries many in each place would have no end.
+  // Marks the key's remaining calls, which must all be writes, as having an unknown outcome. Each
+  // may take effect at any later time, so the search grows exponentially with their number. Beyond
+  // unknown_max, only their values are kept.
   void mark_outcomes_unknown(Key& key, Report& report) {
     if (key.calls.size() <= unknown_max) {
       for (auto& [op, call] : key.calls) {
@@ -324,6 +341,8 @@ class LinearizableKeys final : public Rule {
     }
   }
 
+  // Handles a window that is not linearizable. Records an unknown verdict if lost events or an
+  // unrecorded client could explain the window, and otherwise a suspected violation.
   void diagnose_failure(const std::string& name,
                         const Key& key,
                         const std::vector<Operation>& operations,
@@ -358,12 +377,12 @@ class LinearizableKeys final : public Rule {
 
   std::multimap<HlcTime, BufferedEvent> reorder_buffer_;
   std::map<std::string, Key> keys_;
-  std::map<std::string, std::string> open_;  // op: key
-  std::size_t possible_count_ = 0;           // of all keys
+  std::map<std::string, std::string> open_;  // Operation ID -> key.
+  std::size_t possible_count_ = 0;           // Total size of Key::possible over all keys.
   WrittenValues written_;
-  std::optional<std::string> clock_;
-  HlcTime watermark_;        // no event before it is waited for
-  bool incomplete_ = false;  // some operations were not told
+  std::optional<std::string> clock_;  // The clock of the first client seen.
+  HlcTime watermark_;                 // Time of the latest processed event; earlier ones are late.
+  bool incomplete_ = false;           // Some client events were lost.
   std::vector<SuspectedViolation> suspected_;
   std::int64_t now_us_ = 0;
 };

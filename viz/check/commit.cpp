@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t terms_max = 1024;
 
-// The leader of a term has everything that was committed in earlier ones (thesis figure 3.2).
+// Checks that a leader has every entry that was committed in an earlier term (thesis figure 3.2).
 class LeaderCompleteness final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -70,7 +70,7 @@ class LeaderCompleteness final : public Rule {
       highest = {entry, event_id(event)};
     }
     keep_highest(committed_, terms_max);
-    // A leader of a later term may have been told of first.
+    // The election of a later term's leader may have been reported before this commit.
     for (auto it = leaders_.upper_bound(event.term); it != leaders_.end(); ++it) {
       check_or_defer({it->first, it->second, {entry, event_id(event)}}, model, report);
     }
@@ -109,18 +109,21 @@ class LeaderCompleteness final : public Rule {
     return true;
   }
 
-  std::map<std::uint64_t, Leader> leaders_;
+  std::map<std::uint64_t, Leader> leaders_;  // By term.
+  // By term: the highest entry committed in that term.
   std::map<std::uint64_t, Committed> committed_;
   DeferredChecks<PendingCheck> deferred_;
 };
 
-// The commit a leader reaches by counting replicas, if that is what was seen.
+// Returns the event's body if it is a commit that a leader reached by counting replicas, otherwise
+// null.
 const Commit* quorum_commit(const Event& event) {
   const auto* commit = std::get_if<Commit>(&event.body);
   return commit != nullptr && commit->by_quorum ? commit : nullptr;
 }
 
-// A leader counts replicas only of entries of its own term (thesis §3.6.2, figure 3.7).
+// Checks that only a leader commits by counting replicas, and only entries of its own term (thesis
+// §3.6.2, figure 3.7).
 class CommitRule final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -146,8 +149,9 @@ class CommitRule final : public Rule {
   }
 };
 
-// What a leader commits is on its disk or acknowledged to it, by a majority of its voters. That who
-// acknowledges has it on its disk is for PersistBeforeReply.
+// Checks that a leader commits an entry only when a majority of the voters has it, as shown by
+// their acknowledgments and the leader's own disk write. PersistBeforeReply checks that an
+// acknowledged entry is on the follower's disk.
 class CommitQuorum final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -195,8 +199,8 @@ class CommitQuorum final : public Rule {
   }
 };
 
-// A follower commits and acknowledges only what its leader showed it to match: behind it, its log
-// may go on with entries of another leader.
+// Checks that a follower commits and acknowledges only entries that AppendEntries has shown to
+// match the leader's log. After that point, its log may still hold entries of an earlier leader.
 class CommitVerified final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {

@@ -11,9 +11,10 @@ namespace {
 
 std::string format_term(std::uint64_t term) { return fmt::format("term {}", term); }
 
-// A vote, an acknowledgement or a claim to lead leaves only after the disk has what it promises.
-// Within a node's events the order shows it; and whatever another server received must still be
-// there when the sender comes back.
+// Checks that a node persists its term, vote and entries before it sends a message that depends on
+// them. For a granted vote or an acknowledgment, the persist event must precede the send event. In
+// addition, whatever a peer received (including a RequestVote or AppendEntries, which imply the
+// sender's vote for itself) must still be on the sender's disk after a restart.
 class PersistBeforeReply final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -31,13 +32,13 @@ class PersistBeforeReply final : public Rule {
  private:
   using Kind = MessageEvent::Kind;
 
-  // A message that was received, whose sender has to remember it.
+  // The state that a received message implies, which its sender must still have after a restart.
   struct Obligation {
     std::uint64_t incarnation = 0;
     std::uint64_t term = 0;
-    std::string candidate;    // of a vote
-    std::uint64_t match = 0;  // of an acknowledgement
-    std::string id;
+    std::string candidate;    // The node that the sender voted for; empty for an acknowledgment.
+    std::uint64_t match = 0;  // The acknowledged index; 0 for a vote.
+    std::string id;           // The ID of the receive event.
   };
 
   struct Restart {
@@ -47,8 +48,7 @@ class PersistBeforeReply final : public Rule {
   };
 
   struct Sender {
-    std::vector<Obligation>
-        obligations;  // the highest vote and acknowledgement of each incarnation
+    std::vector<Obligation> obligations;  // The latest vote and acknowledgment of each incarnation.
     std::vector<Restart> restarts;
   };
 
@@ -116,7 +116,8 @@ class PersistBeforeReply final : public Rule {
     }
   }
 
-  // Only the highest one of a kind counts: later promises include the earlier ones.
+  // Keeps only the latest vote and the latest acknowledgment of each incarnation, because they
+  // subsume the earlier ones.
   static void add_obligation(Sender& sender, Obligation obligation) {
     const bool is_vote = !obligation.candidate.empty();
     for (Obligation& known : sender.obligations) {
@@ -155,7 +156,7 @@ class PersistBeforeReply final : public Rule {
                             const Model& model,
                             Report& report) {
     const Start& restored = restart.restored;
-    // An emptied directory has forgotten everything, and promises nothing.
+    // A node with a wiped data directory has a new storage ID and none of the old obligations.
     const std::uint64_t storage_id =
         model.storage_id_of(node, obligation.incarnation, obligation.incarnation);
     const std::uint64_t restart_storage_id =
@@ -190,7 +191,8 @@ class PersistBeforeReply final : public Rule {
   std::map<std::string, Sender> senders_;
 };
 
-// A server comes back with what it had on its disk.
+// Checks that a node restarts with the term, vote and log that it had persisted, and with the
+// entries that it had committed.
 class Durability final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -244,6 +246,7 @@ class Durability final : public Rule {
     std::vector<std::string> ids;
   };
 
+  // Describes the persisted state that is missing after the restart, or returns "" if none is.
   static std::string describe_lost_state(const PreviousIncarnation& previous,
                                          const Start& start,
                                          const Model& model) {
@@ -256,7 +259,8 @@ class Durability final : public Rule {
       return fmt::format(
           "its vote for {} in {}", previous.hard_state->voted_for, format_term(start.term));
     }
-    // What is replaced by other entries is cut off in the same write; so a mere suffix is not lost.
+    // A conflicting suffix is truncated in the same write that appends its replacement. A shorter
+    // log is therefore a loss only if it is a prefix of the old one.
     if (previous.durable && start.last_entry.index < previous.durable->index &&
         model.entries().contains(*previous.durable, start.last_entry) == Tristate::yes) {
       return fmt::format(

@@ -14,7 +14,7 @@ constexpr std::size_t votes_max = 4096;
 
 std::string in_term(std::uint64_t term) { return fmt::format(" in term {}", term); }
 
-// At most one server leads a term (thesis figure 3.2).
+// Checks that each term has at most one leader (thesis figure 3.2).
 class ElectionSafety final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -47,11 +47,13 @@ class ElectionSafety final : public Rule {
     }
   }
 
+  // Term -> (leader, event ID).
   std::map<std::uint64_t, std::pair<std::string, std::string>> leaders_;
 };
 
-// A server votes for one candidate a term, whatever happens to it in between. An emptied directory
-// is another server; where the directory is not known, only votes of one life are compared.
+// Checks that a node votes for at most one candidate per term, even across restarts. A node with a
+// wiped data directory counts as a different node. If the storage ID is unknown, only the votes of
+// one incarnation are compared.
 class OneVote final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -99,12 +101,14 @@ class OneVote final : public Rule {
   }
 
   static constexpr std::size_t voters_max = 256;
+  // (voter, incarnation) -> term -> vote. The incarnation is 0 if the storage ID is known.
   std::map<std::pair<Voter, std::uint64_t>, std::map<std::uint64_t, Vote>> votes_;
 };
 
-// A leader has the votes of a majority of the voters of its configuration, given in its term. It is
-// compared with what the leader received, or, where that is not told, with what the voters tell:
-// clocks say nothing about who was first.
+// Checks that a majority of the voters in a leader's configuration voted for it in its term. The
+// votes that the leader claims are compared with the replies that it received or, if those are not
+// traced, with the voters' own events. Timestamps are not used, because the clocks of different
+// nodes do not prove an order.
 class ElectionQuorum final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -113,7 +117,7 @@ class ElectionQuorum final : public Rule {
         record_vote(vote->term, event.node, vote->candidate);
       }
     } else if (const auto* start = std::get_if<Start>(&event.body)) {
-      // Cast before the crash that lost the event.
+      // The node may have voted just before a crash that lost the `vote` event.
       record_vote(start->term, event.node, start->voted_for);
     } else if (const auto* role = std::get_if<RoleChange>(&event.body)) {
       if (role->to == "leader") {
@@ -133,8 +137,8 @@ class ElectionQuorum final : public Rule {
     std::uint64_t term = 0;
     std::string leader;
     std::string id;
-    std::vector<std::string> votes;  // of voters, without the leader's own
-    std::size_t needed = 0;
+    std::vector<std::string> votes;  // The voters that the leader claims, excluding itself.
+    std::size_t needed = 0;          // How many of `votes` are required.
   };
 
   struct Vote {
@@ -151,6 +155,7 @@ class ElectionQuorum final : public Rule {
     }
   }
 
+  // Returns the voters at the time of the election, or null if the model lacks that configuration.
   static const std::vector<Voter>* current_voters(const RoleChange& role, const NodeModel& node) {
     if (node.configurations.empty()) {
       return nullptr;

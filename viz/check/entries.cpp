@@ -44,7 +44,7 @@ Tristate EntryTree::contains(const EntryId& last_entry, const EntryId& entry) co
     if (slot == nullptr) {
       return Tristate::unknown;
     }
-    // From a committed entry on, all logs are the same.
+    // This log has a committed entry here, so all of its earlier entries are the committed ones.
     if (slot->committed && slot->committed->hash == log_hash) {
       if (const Slot* target = find(entry.index); target != nullptr && target->committed) {
         return target->committed->hash == entry.log_hash ? Tristate::yes : Tristate::no;
@@ -133,7 +133,7 @@ bool EntryTree::extend_to(std::uint64_t index) {
     return false;
   }
   if (index - base_ > slots_.size() + indexes_max) {
-    // The record begins in the middle of a long log, or a snapshot jumped ahead.
+    // The recording begins in the middle of a long log, or a snapshot jumped far ahead.
     slots_.clear();
     base_ = index - 1;
     base_log_hash_.reset();

@@ -11,57 +11,72 @@
 
 namespace graftd::viz::check {
 
-// Names an event in few bytes; Model::id_of makes the text.
+// A compact reference to an event. Model::make_ref() creates one, and Model::event_id_of() converts
+// it to an event ID. The default value refers to no event.
 struct EventRef {
-  std::uint32_t node = 0;
-  std::uint32_t incarnation = 0;
+  std::uint32_t node = 0;         // NodeModel::ordinal of the emitting node.
+  std::uint32_t incarnation = 0;  // The low 32 bits of the incarnation.
   std::uint64_t seq = 0;
 };
 
+// The answer to a yes-or-no question for which the evidence may be missing.
 enum class Tristate : std::uint8_t { no, yes, unknown };
 
-// All entries of all logs as one tree: each names what is before it. What every node has applied is
-// folded into one checkpoint, and so is the oldest part when there is too much.
+// The Raft logs of all nodes, merged into one tree in which each entry links to its predecessor by
+// log hash. Detects logs, commits and state machines that disagree at an index. Indexes up to
+// base() are compacted into a checkpoint that keeps only the hashes at base(). Not thread-safe.
 class EntryTree {
  public:
-  // Indexes that are kept at most.
+  // Maximum number of log indexes kept. Beyond it, the oldest are compacted.
   static constexpr std::size_t indexes_max = 65'536;
-  // Of one index; further ones are not compared.
+  // Maximum number of different entries stored per index. Further ones are not stored.
   static constexpr std::size_t forks_max = 16;
 
+  // One of the entries that logs have had at a given index.
   struct Fork {
-    std::uint64_t log_hash = 0;
-    std::uint64_t term = 0;
-    std::optional<std::uint64_t> prev_log_hash;
-    EventRef ref;
+    std::uint64_t log_hash = 0;  // The cumulative hash of the log through this entry.
+    std::uint64_t term = 0;      // 0 if unknown.
+    std::optional<std::uint64_t> prev_log_hash;  // The predecessor's log hash; nullopt if unknown.
+    EventRef ref;                                // The first event that reported the entry.
   };
 
-  // Something that all must agree on, and who said it first.
+  // A hash on which all nodes must agree at an index (the log hash of the committed entry, or the
+  // state hash), and the first event that reported it.
   struct AgreedHash {
     std::uint64_t hash = 0;
     EventRef ref;
   };
 
-  // An entry of some log; its term may be 0, and what is before it unknown. Returns another entry
-  // that has the same index and term: there must not be one.
+  // Records an entry of some node's log, as reported by the event `ref`. The term may be 0 and
+  // `prev_log_hash` nullopt if they are unknown. If the entry is new and a different one has the
+  // same index and term, which violates Log Matching, returns that other entry. Ignores compacted
+  // indexes.
   std::optional<Fork> add(EntryId entry, std::optional<std::uint64_t> prev_log_hash, EventRef ref);
 
-  // Whether the log that ends in `tip` has `entry`, which is committed or was in such a log.
+  // Returns whether the log that ends with `last_entry` contains `entry`, or `unknown` if links
+  // between the two are missing. If `entry` is compacted, it is assumed to be the committed entry
+  // at its index.
   Tristate contains(const EntryId& last_entry, const EntryId& entry) const;
 
-  // The entry is committed, and so are those before it as far as they are known. Returns another
-  // one that is committed at the index.
+  // Marks `entry` and its known predecessors as committed, as reported by the event `ref`. If a
+  // different entry is already committed at one of those indexes, returns its log hash; otherwise
+  // returns nullopt.
   std::optional<AgreedHash> record_commit(const EntryId& entry, EventRef ref);
-  // The state after the entries up to an index. Returns another one that was told.
+  // Records the hash of a state machine that has applied the log through `index`, as reported by
+  // the event `ref`. Returns the hash recorded earlier for that index if it differs, otherwise
+  // nullopt. Ignores indexes below base().
   std::optional<AgreedHash> record_state(std::uint64_t index,
                                          std::uint64_t state_hash,
                                          EventRef ref);
 
-  // Up to here everything is the same for all.
+  // Discards the entries through `index` and advances base(), at most to the last stored index. The
+  // discarded entries can no longer be compared.
   void compact(std::uint64_t index);
 
+  // Returns the highest compacted index, or 0 if nothing has been compacted.
   std::uint64_t base() const { return base_; }
 
+  // Returns the number of indexes stored after base().
   std::size_t size() const { return slots_.size(); }
 
  private:
@@ -71,15 +86,17 @@ class EntryTree {
     std::optional<AgreedHash> state_hash;
   };
 
+  // Returns the slot for `index`, creating it if necessary, or null if the index is compacted.
   Slot* slot_at(std::uint64_t index);
   const Slot* find(std::uint64_t index) const;
   static const Fork* find(const Slot& slot, std::uint64_t log_hash);
-  // Makes room for an index. False when it is folded already.
+  // Adds slots through `index`. Returns false if the index is already compacted.
   bool extend_to(std::uint64_t index);
 
-  std::deque<Slot> slots_;
+  std::deque<Slot> slots_;  // slots_[0] is index base_ + 1.
   std::uint64_t base_ = 0;
-  std::optional<std::uint64_t> base_log_hash_ = 0;  // of the empty log
+  // nullopt if unknown. The empty log hashes to 0.
+  std::optional<std::uint64_t> base_log_hash_ = 0;
   std::optional<AgreedHash> base_state_hash_;
 };
 

@@ -16,7 +16,7 @@ namespace json = boost::json;
 
 using Details = json::object;
 
-// More of either is hostile or broken.
+// Longer lists and names come from a malicious or broken source and are truncated.
 constexpr std::size_t items_max = 4096;
 constexpr std::size_t name_bytes_max = 256;
 
@@ -40,7 +40,7 @@ std::optional<std::uint64_t> get_digest(const Details& details, std::string_view
   return text.empty() ? std::nullopt : parse_digest(text);
 }
 
-// `take(value)` for each element.
+// Calls `callback` with each of the first items_max elements of the array `field`, if it exists.
 template <class Callback>
 void for_each_item(const Details& details, std::string_view field, Callback callback) {
   const json::array* list = find_array(details, field);
@@ -69,7 +69,7 @@ std::vector<std::uint64_t> get_digests(const Details& details, std::string_view 
   return digests;
 }
 
-// "dirs" names the directories of the voters, in their order.
+// Returns the voters, sorted. The array "dirs" holds their storage IDs in the order of "voters".
 std::vector<Voter> get_voters(const Details& details) {
   std::vector<Voter> voters;
   const std::vector<std::uint64_t> storage_ids = get_digests(details, "dirs");
@@ -168,7 +168,8 @@ Body parse_config_change(const Details& details) {
   return change;
 }
 
-// "node0.1.42": sender, its incarnation, number.
+// Parses a message ID such as "node0.1.42" (sender, incarnation, number). The sender's name may
+// contain dots.
 void parse_message_id(std::string_view id, MessageEvent& message) {
   const std::size_t last = id.rfind('.');
   const std::size_t middle =
@@ -218,6 +219,7 @@ Body parse_snapshot(const Details& details, bool installed) {
                   .kept_suffix = get_bool(details, "kept_suffix")};
 }
 
+// Returns the value as "LENGTH:TEXT", where LENGTH is its size before truncation.
 std::string get_value(const Details& details) {
   const json::value* value = find_field(details, "val");
   const std::string_view text = get_string(details, "val");
@@ -286,6 +288,7 @@ constexpr std::array event_parsers = {
                 }},
 };
 
+// The event types that a node emits only at trace level `full`.
 constexpr std::array<std::string_view, 6> full_trace_types = {
     "msg.send", "msg.recv", "log.append", "log.persist", "apply", "progress"};
 

@@ -9,161 +9,191 @@
 #include <variant>
 #include <vector>
 
-// What the safety checker reads from one line of the event stream, and nothing else: it must work
-// on the lines of any program that tells the same.
+// The parts of an event that the safety checker reads (see docs/reference/events.md). These types
+// are independent of core/event, so that the checker works with any program that emits the same
+// format.
 
 namespace graftd::viz::check {
 
-// The hybrid logical clock.
+// A hybrid logical clock timestamp. A message is normally received at a later time than it was
+// sent, even if the nodes' wall clocks differ.
 struct HlcTime {
-  std::int64_t us = 0;
-  std::uint64_t counter = 0;
+  std::int64_t us = 0;        // Microseconds since the Unix epoch.
+  std::uint64_t counter = 0;  // Orders events with the same `us`.
   auto operator<=>(const HlcTime&) const = default;
 };
 
-// An entry and, through the hash chain, everything before it.
+// Identifies a log entry and, through the cumulative log hash, all entries before it.
 struct EntryId {
   std::uint64_t index = 0;
-  std::uint64_t term = 0;  // 0: not told
+  std::uint64_t term = 0;  // 0 if the event does not include the term.
   std::uint64_t log_hash = 0;
 };
 
-// A server is its name and its data directory: an emptied one is another server. 0: not told.
+// The identity of a voting member: its name and the random ID of its data directory. A node whose
+// directory was wiped is a different voter.
 struct Voter {
   std::string name;
-  std::uint64_t storage_id = 0;
+  std::uint64_t storage_id = 0;  // 0 if unknown.
   auto operator<=>(const Voter&) const = default;
 };
 
+// The body of an event whose details the checker does not use.
 struct Other {};
 
+// A `node.start` event: the node has started, with the state that it restored from disk.
 struct Start {
-  std::optional<bool> full_trace;  // whether everything is told; nothing: the line does not say
-  std::uint64_t storage_id = 0;
-  std::uint64_t previous_incarnation = 0;  // the last start that the directory knows; 0: not told
-  std::vector<Voter> voters;
-  std::uint64_t config_index = 0;
+  std::optional<bool> full_trace;  // True at trace level `full`; nullopt if the event does not say.
+  std::uint64_t storage_id = 0;    // The random ID of the data directory; 0 if unknown.
+  // The last earlier incarnation that the data directory records; 0 if unknown.
+  std::uint64_t previous_incarnation = 0;
+  std::vector<Voter> voters;       // The voters of the restored configuration, sorted.
+  std::uint64_t config_index = 0;  // The log index of that configuration.
   std::uint64_t term = 0;
-  std::string voted_for;
+  std::string voted_for;  // Empty if the node has not voted in `term`.
   EntryId last_entry;
-  std::optional<EntryId> snapshot;
+  std::optional<EntryId> snapshot;  // The snapshot's last entry; nullopt if there is no snapshot.
 };
 
+// A `trace.gap` event: the node dropped its events with sequence numbers `from` through `to`,
+// inclusive.
 struct Gap {
   std::uint64_t from = 0;
   std::uint64_t to = 0;
 };
 
+// A `node.stat` event: the node's periodic status report.
 struct Stat {
-  std::uint64_t applied = 0;
+  std::uint64_t applied = 0;  // The applied index.
   std::uint64_t last_index = 0;
-  std::optional<std::uint64_t> log_hash;
-  std::optional<std::uint64_t> state_hash;
+  std::optional<std::uint64_t> log_hash;    // The log hash at `last_index`.
+  std::optional<std::uint64_t> state_hash;  // The hash of the state machine at `applied`.
 };
 
+// A `role.change` event: the node has changed its Raft role.
 struct RoleChange {
-  std::string to;
+  std::string to;  // "follower", "pre-candidate", "candidate" or "leader".
   EntryId last_entry;
-  std::vector<std::string> votes;
-  std::optional<std::uint64_t> config_index;  // of the configuration in force
+  std::vector<std::string> votes;             // For a new leader, the nodes that voted for it.
+  std::optional<std::uint64_t> config_index;  // The log index of the current configuration.
 };
 
+// A `vote` event: the node has granted or rejected a vote or pre-vote, or voted for itself.
 struct VoteCast {
   std::string candidate;
-  std::uint64_t term = 0;
+  std::uint64_t term = 0;  // The term that the candidate is campaigning for.
   bool granted = false;
   bool pre_vote = false;
 };
 
-// The term and the vote are on the disk.
+// An `hs.persist` event: the node has written its term and vote to disk.
 struct HardState {
   std::uint64_t term = 0;
-  std::string voted_for;
+  std::string voted_for;  // Empty if the node has not voted in `term`.
 };
 
+// A `log.append` event: the node has appended entries to its log. They may not be on disk yet.
 struct Append {
-  std::uint64_t first = 0;
-  std::uint64_t prev_log_hash = 0;  // the chain before the first
+  std::uint64_t first = 0;          // The index of the first new entry.
+  std::uint64_t prev_log_hash = 0;  // The log hash at index `first` - 1.
   std::vector<EntryId> entries;
-  bool complete = true;  // false: the line was too long to name all of them
+  // False if `entries` is empty or was truncated to fit the event's size limit.
+  bool complete = true;
 };
 
+// A `log.truncate` event: the node has removed a suffix of its log.
 struct Truncate {
-  std::uint64_t from = 0;
-  std::uint64_t new_log_hash = 0;
+  std::uint64_t from = 0;          // The first removed index.
+  std::uint64_t new_log_hash = 0;  // The log hash of the new last entry.
 };
 
-// The log up to here is on the disk.
+// A `log.persist` event: the node's log is on disk through `last_entry`.
 struct Persist {
   EntryId last_entry;
 };
 
+// A `commit` event: the node's commit index has advanced. If it advanced because of a snapshot,
+// both flags are false.
 struct Commit {
-  std::uint64_t from = 0;
-  EntryId to;
-  bool by_quorum = false;  // a leader counted
-  bool by_leader = false;  // a follower was told
+  std::uint64_t from = 0;  // The previous commit index.
+  EntryId to;              // The entry at the new commit index.
+  bool by_quorum = false;  // The node is the leader and counted replicas.
+  bool by_leader = false;  // The node learned the commit index from the leader.
 };
 
+// An `apply` event: the node has applied the entries `first` through `last`, inclusive, to its
+// state machine.
 struct Apply {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
-  std::vector<std::uint64_t> log_hashes;
-  bool complete = true;
-  std::uint64_t state_hash = 0;
+  std::vector<std::uint64_t> log_hashes;  // One per entry, starting at `first`.
+  bool complete = true;                   // False if `log_hashes` does not cover the whole range.
+  std::uint64_t state_hash = 0;           // The hash of the state machine after `last`.
 };
 
+// A `config.change` event: a membership change was appended, committed or rolled back on the node.
 struct ConfigChange {
+  // What happened to the configuration entry. `rolled_back` means that it was truncated from the
+  // log, and `other` that the phase was not recognized.
   enum class Phase : std::uint8_t { appended, committed, rolled_back, other };
-  std::uint64_t index = 0;
-  std::string kind;
+  std::uint64_t index = 0;  // The log index of the configuration entry.
+  std::string kind;         // "add", "remove", "promote", "snapshot" and so on; may be empty.
   Phase phase = Phase::other;
-  std::vector<Voter> voters;
-  std::vector<std::string> old_voters;
+  std::vector<Voter> voters;            // The voters after the event, sorted.
+  std::vector<std::string> old_voters;  // The voters before the event; may be empty.
 };
 
+// A `msg.send` or `msg.recv` event: the node has sent or received a Raft message.
 struct MessageEvent {
+  // The message type: AppendEntries, RequestVote, the reply to one of them, or any other.
   enum class Kind : std::uint8_t { append, append_reply, vote, vote_reply, other };
-  bool received = false;
+  bool received = false;  // False for `msg.send`.
+  // The three parts of the message ID, "sender.incarnation.seq".
   std::string sender;
   std::uint64_t sender_incarnation = 0;
-  std::uint64_t seq = 0;  // 0: the name of the message cannot be read
-  std::string peer;
+  std::uint64_t seq = 0;  // 0 if the message ID could not be parsed.
+  std::string peer;       // The sender of a received message, or the recipient of a sent one.
   Kind kind = Kind::other;
-  std::uint64_t term = 0;  // of the message
-  std::uint64_t prev_index = 0;
-  std::uint64_t entry_count = 0;
-  std::uint64_t match = 0;
-  bool accepted = false;
-  bool granted = false;
+  std::uint64_t term = 0;         // The term in the message. Received messages only.
+  std::uint64_t prev_index = 0;   // AppendEntries: the index before the new entries.
+  std::uint64_t entry_count = 0;  // AppendEntries: the number of entries.
+  std::uint64_t match = 0;        // AppendEntriesReply: the last matching index, if accepted.
+  bool accepted = false;          // AppendEntriesReply: whether the request succeeded.
+  bool granted = false;           // RequestVoteReply: whether the vote was granted.
   bool pre_vote = false;
-  std::string result;
+  std::string result;  // Received messages only: "ok", "stale-term" or "mismatch".
 };
 
-// A snapshot was made, or one of another server was taken in.
+// A `snap.end` or `snap.install` event: the node has written a snapshot or installed one from the
+// leader.
 struct Snapshot {
-  EntryId last_entry;
+  EntryId last_entry;  // The last entry that the snapshot covers.
   std::optional<std::uint64_t> state_hash;
-  bool installed = false;
-  bool kept_suffix = false;
+  bool installed = false;    // True for `snap.install`.
+  bool kept_suffix = false;  // The installation kept the log entries after `last_entry`.
 };
 
-// What a client began, or what it was told.
+// An `op.invoke` event: a client has started an operation on a key.
 struct Invoke {
-  std::string clock;  // which the times are read from; of the machine
-  std::string op;
-  std::string kind;
+  std::string clock;  // Identifies the monotonic clock that Event::mono_us was read from.
+  std::string op;     // Identifies the operation among those of the same client.
+  std::string kind;   // "put", "del" or "get".
   std::string key;
-  std::string value;  // with its length: equal texts mean equal values
-};
-
-struct Return {
-  std::string clock;
-  std::string op;
-  std::string status;  // ok, missing, refused, unknown
+  // The value of a put, as "LENGTH:TEXT". The event may truncate the text, so the full length helps
+  // to distinguish values.
   std::string value;
 };
 
+// An `op.return` event: a client's operation has completed or failed.
+struct Return {
+  std::string clock;   // Identifies the monotonic clock that Event::mono_us was read from.
+  std::string op;      // Matches Invoke::op.
+  std::string status;  // "ok", "missing" (no such key), "refused" (no effect) or "unknown".
+  std::string value;   // The value that a get returned, as "LENGTH:TEXT".
+};
+
+// The type-specific part of an event. It is `Other` for the types that the checker does not
+// interpret.
 using Body = std::variant<Other,
                           Start,
                           Gap,
@@ -182,34 +212,44 @@ using Body = std::variant<Other,
                           Invoke,
                           Return>;
 
+// One event of a node or client, reduced to the fields that the checker needs. `node`,
+// `incarnation` and `seq` identify it.
 struct Event {
-  std::string cluster_id;
-  std::string node;
+  std::string cluster_id;  // Empty if the emitter does not belong to a cluster.
+  std::string node;        // The name of the node or client that emitted the event.
+  // Identifies one start of the emitter; increases with each restart.
   std::uint64_t incarnation = 0;
-  std::uint64_t seq = 0;
+  std::uint64_t seq = 0;  // Consecutive within an incarnation, starting at 1.
   HlcTime hlc;
-  std::optional<std::int64_t>
-      mono_us;  // by a clock that nobody sets; others of the machine share it
-  std::uint64_t term = 0;
-  // Told only at trace level full: then the node tells everything.
+  // Monotonic time in microseconds, comparable only within one machine; nullopt if absent.
+  std::optional<std::int64_t> mono_us;
+  std::uint64_t term = 0;  // The node's Raft term; 0 if absent.
+  // True if this type of event is emitted only at trace level `full`, which proves that the node
+  // also reports all of its messages and log writes.
   bool implies_full_trace = false;
   Body body;
-  // Set by Sequence: how many events of this node were lost just before this one, and whether two
-  // lives of it have told under one number, as a server and a copy of its directory do.
+  // The number of this node's events that were lost immediately before this one. Set by
+  // ReorderBuffer.
   std::uint64_t lost_before = 0;
+  // True if two processes, such as a node and a clone of its data directory, were just found to
+  // emit events under this node name and incarnation. Set by ReorderBuffer.
   bool duplicate_incarnation = false;
 };
 
-// "node0/1/42".
+// Returns the event's ID, "node/incarnation/seq", for example "node0/1/42".
 std::string event_id(const Event& event);
 
+// Returns true for the events that clients emit: `op.invoke` and `op.return`.
 bool is_client_event(const Event& event);
 
-// Who counts these numbers: a server whatever incarnation it is in, but several clients may bear
-// one name at the same time.
+// Returns the key of the ordered stream that `event` belongs to. For a server, this is the node
+// name, because its incarnations follow each other. For a client, it is "name/incarnation", because
+// several clients may use one name at the same time.
 std::string stream_key(const Event& event);
 
-// A line of the event stream; nothing when it has no number.
+// Parses one JSON object of the event stream. Returns nullopt if `seq` is missing or 0. Other
+// missing or malformed fields get default values, overlong names and lists are truncated, and an
+// unknown event type gets the body `Other`.
 std::optional<Event> parse_event(const boost::json::object& line);
 
 }  // namespace graftd::viz::check

@@ -24,7 +24,7 @@ bool read_matches(const Operation& operation, State& state, const PossibleValues
 
 bool compare_and_set(const Operation& operation, State& state) {
   const bool known = operation.returned.has_value();
-  // Of an unknown value nothing is known but what the client was told.
+  // If the value is unknown, only the result that the client received says whether it matched.
   const bool matches =
       state.unknown ? known && operation.succeeded : state.value == operation.expected;
   if (matches) {
@@ -33,7 +33,8 @@ bool compare_and_set(const Operation& operation, State& state) {
   return !known || matches == operation.succeeded;
 }
 
-// Applies the operation; false when what its client saw could not have been seen in this state.
+// Applies `operation` to `state`. Returns false if the result that the client observed is
+// impossible in that state.
 bool apply_operation(const Operation& operation, State& state, const PossibleValues& possible) {
   switch (operation.kind) {
     case OperationKind::read:
@@ -55,7 +56,7 @@ bool apply_operation(const Operation& operation, State& state, const PossibleVal
   return false;
 }
 
-// A set of operations and the state after them: what the search need not try twice.
+// The memoization key: a bit set of the linearized operations, and the state after them.
 struct SearchState {
   std::vector<std::uint64_t> linearized;
   State state;
@@ -74,8 +75,9 @@ struct SearchStateHash {
   }
 };
 
-// Calls and returns in the order of time, as a list from which operations are lifted out when they
-// are placed, and into which they are put back.
+// Wing and Gong's backtracking search. Calls and returns form a doubly linked list in time order.
+// Linearizing an operation lifts its call and return out of the list, and backtracking puts them
+// back.
 class LinearizationSearch {
  public:
   LinearizationSearch(std::vector<Operation> operations,
@@ -101,7 +103,8 @@ class LinearizationSearch {
   Linearizability run();
 
  private:
-  // Moment 2i is the call of operation i, 2i + 1 its return; the last one is the list's head.
+  // In history_, node 2i is the call of operation i and node 2i + 1 its return. The last node is
+  // the sentinel of the circular list.
   struct HistoryNode {
     std::size_t prev = 0;
     std::size_t next = 0;
@@ -110,7 +113,7 @@ class LinearizationSearch {
   struct Frame {
     std::size_t operation = 0;
     State state_before;
-    bool forced = false;  // there was no choice
+    bool forced = false;  // Linearized by linearize_forced(), so there is no alternative to try.
   };
 
   std::size_t sentinel() const { return history_.size() - 1; }
@@ -137,17 +140,17 @@ class LinearizationSearch {
   std::vector<HistoryNode> history_;
   State state_;
   std::vector<Frame> stack_;
-  std::size_t remaining_ = 0;  // operations that returned and are not placed
+  std::size_t remaining_ = 0;  // Operations that have returned and are not linearized yet.
   std::unordered_set<SearchState, SearchStateHash> visited_;
 
-  // Of a value, by operations that are not placed.
+  // How many of the operations that are not linearized yet read and write a given value.
   struct Uses {
     int readers = 0;
     int writers = 0;
   };
 
   std::unordered_map<std::optional<std::string>, Uses> uses_;
-  bool values_known_ = false;  // what an operation writes is known without the order
+  bool values_known_ = false;  // Every possible value is known in advance, so uses_ is valid.
 };
 
 void LinearizationSearch::link_history() {
@@ -180,8 +183,8 @@ void LinearizationSearch::relink(std::size_t node) {
   history_[history_[node].next].prev = node;
 }
 
-// A value that nobody writes again is gone for good when it is left: all who saw it must have done
-// so by then.
+// Returns true if moving to `next` would overwrite a value that a remaining read returned and that
+// no remaining operation writes again. Such an order cannot succeed.
 bool LinearizationSearch::strands_readers(const State& next) const {
   if (!values_known_ || next == state_) {
     return false;
@@ -198,9 +201,10 @@ void LinearizationSearch::update_uses(const Operation& operation, int delta) {
   }
 }
 
-// Whoever reads what is there may as well have read it now: nothing else changes by it, and no
-// other order has to be tried. Where nothing is known of the value, a read tells something. The
-// same holds for writes that nobody saw, once such a one was the last.
+// Linearizes, without branching, every eligible read that returned the current value. Such a read
+// does not change the state, so no other position for it needs to be tried. The same holds for a
+// write of `unobserved_value` when that is already the current value. Does nothing if the state is
+// unknown or possible_ is not empty, because a read can then change the state.
 void LinearizationSearch::linearize_forced() {
   if (state_.unknown || !possible_.empty()) {
     return;
@@ -214,14 +218,15 @@ void LinearizationSearch::linearize_forced() {
         (operation.kind == OperationKind::write && operation.value == unobserved_value);
     if (forced && operation.returned && operation.value == state_.value) {
       lift(node / 2, state_, true);
-      node = history_[sentinel()].next;  // another return may have come first
+      node = history_[sentinel()].next;  // Removing the return may have made more calls eligible.
     } else {
       node = next;
     }
   }
 }
 
-// False when it cannot have been next, or when that was tried.
+// Linearizes `operation` next. Returns false if that contradicts an observed result or leads to a
+// state that has already been explored.
 bool LinearizationSearch::try_linearize(std::size_t operation) {
   State next = state_;
   if (!apply_operation(operations_[operation], next, possible_) || strands_readers(next)) {
@@ -249,8 +254,8 @@ void LinearizationSearch::lift(std::size_t operation, State next, bool forced) {
   }
 }
 
-// The last one that was a choice, and all behind it. Returns the call from which to go on; nothing:
-// there was no choice.
+// Undoes the most recent choice and the forced operations after it. Returns the call node of the
+// chosen operation, or nullopt if there is no choice left to undo.
 std::optional<std::size_t> LinearizationSearch::backtrack() {
   while (!stack_.empty()) {
     const bool was_forced = stack_.back().forced;
@@ -289,7 +294,7 @@ Linearizability LinearizationSearch::run() {
     } else if (is_call) {
       node = history_[node].next;
     } else {
-      // A return: what returned here has to be placed before anything that comes later.
+      // This is a return, so no later call can be linearized before its operation. Backtrack.
       const std::optional<std::size_t> call = backtrack();
       if (!call) {
         return Linearizability::no;
@@ -300,9 +305,10 @@ Linearizability LinearizationSearch::run() {
   return Linearizability::yes;
 }
 
-// A write of unknown outcome whose value nobody has read explains nothing: if it took effect, it
-// was overwritten before anybody looked, and all else is the same without it. Left in, many of them
-// would be tried in every order. Where something acts on what it finds, all are needed.
+// Removes reads that never returned, and writes with an unknown outcome whose value no read
+// returned. If such a write took effect, it was overwritten unobserved, so the result is the same
+// without it, and the search need not try it in every position. Removes nothing if the history has
+// an append or compare_and_set, which depend on the previous value.
 void drop_unobserved(std::vector<Operation>& operations) {
   std::set<std::optional<std::string>> read_values;
   for (const Operation& operation : operations) {

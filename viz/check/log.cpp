@@ -10,7 +10,8 @@ namespace graftd::viz::check {
 
 namespace {
 
-// A leader never changes its log, it only adds to it (thesis figure 3.2).
+// Checks that a leader only appends to its log and never overwrites or removes entries (thesis
+// figure 3.2).
 class LeaderAppendOnly final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -56,8 +57,9 @@ class LeaderAppendOnly final : public Rule {
   }
 };
 
-// Two entries of one index and term are the same, and so is everything before them: the hash chain
-// says so in one comparison. Within a node, a log goes on where it ended.
+// Checks that two logs with an entry of the same index and term are identical through that entry,
+// which takes one comparison of the cumulative log hashes. Also checks that each append continues
+// at the end of the node's log.
 class LogMatching final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -110,12 +112,13 @@ class LogMatching final : public Rule {
   }
 };
 
-// No two servers apply different entries at one index, or come to different states.
+// Checks that no two nodes commit or apply different entries at an index, or reach different
+// states.
 class StateMachineSafety final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
     if (std::holds_alternative<Snapshot>(event.body)) {
-      return;  // a property of its own
+      return;  // The Snapshots rule reports these conflicts.
     }
     for (const Conflict& conflict : model.conflicts()) {
       if (conflict.kind == Conflict::Kind::committed) {
@@ -136,7 +139,7 @@ class StateMachineSafety final : public Rule {
   }
 };
 
-// A snapshot is of the log and the state that others had at its index.
+// Checks that a snapshot matches the log and the state that other nodes had at its index.
 class Snapshots final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -155,9 +158,10 @@ class Snapshots final : public Rule {
   }
 };
 
-// What only grows: the term, over restarts too; within an incarnation what is committed and what is
-// applied, in order and not beyond; and what is committed stays. A clock that goes back breaks no
-// rule of Raft, but something is wrong with it.
+// Checks that a node never regresses. Its term never decreases, even across restarts. Within an
+// incarnation, the commit index only advances, entries are applied in order and only once
+// committed, and committed entries are never truncated. A clock that goes backward is suspicious
+// but violates no Raft rule, so it gives an unknown verdict.
 class Monotonic final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -187,7 +191,8 @@ class Monotonic final : public Rule {
   }
 
  private:
-  // An emptied directory is another server, whose terms begin anew.
+  // Returns the term below which `event` must not fall. A node with a wiped data directory is a
+  // different node and starts from 0.
   static std::uint64_t previous_term(const Event& event, const NodeModel& node) {
     const auto* start = std::get_if<Start>(&event.body);
     const bool same_storage = start != nullptr && node.previous && start->storage_id != 0 &&

@@ -9,11 +9,13 @@
 namespace graftd::viz::check {
 namespace {
 
-// Any majority before a change meets any majority after it: one voter at a time, no change while
-// another one is not committed, none before the leader has committed in its own term (thesis §4.1,
-// Ongaro 2015), and a change that is cut off is undone. Who leads decides on changes, so only
-// leaders are judged: `-force-new-cluster` writes one that drops many voters, and all who join copy
-// it.
+// Checks the rules that make any majorities before and after a membership change overlap (thesis
+// §4.1, Ongaro 2015). A leader changes one voter at a time, only when the previous change is
+// committed, and only after it has committed an entry in its own term. A node that truncates a
+// change from its log must roll it back.
+//
+// Only changes that a leader appends are checked. `-force-new-cluster` writes a change that removes
+// many voters at once, and every node that joins later replicates it.
 class MembershipSafety final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
@@ -28,7 +30,8 @@ class MembershipSafety final : public Rule {
   }
 
  private:
-  // The event after one that cuts off a change says that the change is rolled back.
+  // After a truncation that removes a membership change, the node's next event must report the
+  // rollback.
   static void check_rollback(const Event& event,
                              const ConfigChange* change,
                              const TruncatedConfig& truncated,
@@ -53,6 +56,8 @@ class MembershipSafety final : public Rule {
     return names;
   }
 
+  // Counts the voters that are in only one of the sorted lists. Compares names alone if any storage
+  // ID is unknown.
   static std::size_t count_differences(std::vector<Voter> a, std::vector<Voter> b) {
     const auto lacks_storage_id = [](const Voter& voter) { return voter.storage_id == 0; };
     if (std::any_of(a.begin(), a.end(), lacks_storage_id) ||
@@ -83,7 +88,8 @@ class MembershipSafety final : public Rule {
       report.record_unknown(fmt::format("whether {} leads is not known", event.node),
                             {event_id(event)});
     } else if (node.role != "leader") {
-      report.record_pass();  // it copies what a leader decided, or a recovery long ago
+      // The node replicates the change of a leader or of an earlier recovery.
+      report.record_pass();
     } else if (!old_voters.empty() && count_differences(old_voters, change.voters) > 1) {
       report.record_violation(fmt::format("{} changes more than one voter{}", event.node, where),
                               {event_id(event)});

@@ -9,12 +9,13 @@ namespace graftd::viz::check {
 namespace {
 
 constexpr std::uint64_t compact_every = 64;
-// Of whom a node has votes or acknowledgements; of more, none are noted.
+// Maximum number of peers whose votes or acknowledgments are recorded per node.
 constexpr std::size_t peers_max = 256;
 
-// An older copy of the directory does not know the last start: it has forgotten what that promised,
-// as the other members find out (core/raft/incarnations.cpp). Or the start before this one was such
-// a copy, and nothing of it was heard.
+// Returns true if `event` is a start whose data directory records a different previous incarnation
+// than the last one seen. Either the directory is an older copy that has lost votes or entries,
+// which the other members detect too (core/raft/incarnations.cpp), or the previous start may have
+// used such a copy and none of its events arrived.
 bool missed_last_incarnation(const NodeModel& node, const Event& event) {
   const auto* start = std::get_if<Start>(&event.body);
   return node.seq != 0 && start != nullptr && start->previous_incarnation != 0 &&
@@ -36,7 +37,8 @@ void Model::invalidate(const Event& event) {
     advance_term(node, event.term);
     return;
   }
-  // What came before in this term may be lost; a server that has just started has heard nothing.
+  // Earlier messages of this term may be among the lost events, unless the node has just started
+  // and so has received none.
   node.received = ReceivedInTerm(event.term, is_start);
 }
 
@@ -52,8 +54,8 @@ bool Model::is_stale_storage(const Event& event) const {
          missed_last_incarnation(*node, event);
 }
 
-// What the last life told counts only for the start that follows it: without that event, nobody
-// knows whether the server has its directory still.
+// Resets `node` for a new incarnation. The old state is kept in `previous` only if `event` is the
+// `node.start`, because no other event shows whether the node still has the same data directory.
 void Model::begin_incarnation(NodeModel& node, const Event& event) {
   NodeModel next;
   next.name = node.name;
@@ -89,7 +91,7 @@ void Model::record_entries(const Event& event) {
     std::uint64_t index = append->first;
     for (const EntryId& entry : append->entries) {
       if (entry.index != index++) {
-        break;  // no log: LeaderAppendOnly tells
+        break;  // The indexes are not consecutive, which LogMatching reports.
       }
       record_entry(entry, prev_log_hash, ref);
       prev_log_hash = entry.log_hash;
@@ -205,7 +207,7 @@ void Model::update(NodeModel& node, const Event& event, const Truncate& truncate
   if (node.durable && node.durable->index > last_entry.index) {
     node.durable = last_entry;
   }
-  // The first configuration of all cannot be undone: nothing is before it.
+  // The first known configuration cannot be rolled back, because there is none to return to.
   if (node.configurations.size() > 1 && node.configurations.back().index >= truncate.from) {
     node.truncated_config = TruncatedConfig{truncate.from, event_id(event)};
   }
@@ -246,20 +248,21 @@ void Model::update(NodeModel& node, const Event&, const ConfigChange& change) {
     }
   } else if (change.phase == ConfigChange::Phase::committed) {
     std::erase_if(node.configurations, [&](const auto& old) { return old.index < change.index; });
-    // It is told of the last one in the log; that of a snapshot may have others behind it.
+    // A committed configuration is normally the last one in the log. A snapshot's configuration may
+    // be followed by others if the log suffix was kept.
     if (node.configurations.empty() && !(change.kind == "snapshot" && node.kept_suffix)) {
       node.configurations.push_back({change.index, change.voters});
     }
   }
-  // Two are enough for a log that follows the rules.
+  // A correct log needs at most two: the committed configuration and a pending one.
   constexpr std::size_t configurations_max = 64;
   if (node.configurations.size() > configurations_max) {
     node.configurations.erase(node.configurations.begin());
   }
 }
 
-// Acknowledgements and votes of an earlier term count for nothing. The event has the term that the
-// node was in before it read the message.
+// Records a received message, unless it belongs to a different term. Event::term is the node's term
+// before it processed the message, so an AppendEntries may start a new term here.
 void Model::update(NodeModel& node, const Event&, const MessageEvent& message) {
   using Kind = MessageEvent::Kind;
   if (message.received && message.kind == Kind::append) {
@@ -277,7 +280,7 @@ void Model::update(NodeModel& node, const Event&, const MessageEvent& message) {
     std::uint64_t& match = received.acknowledged[message.peer];
     match = std::max(match, message.match);
   } else if (message.kind == Kind::append &&
-             // What is committed is the same everywhere, so it is not compared.
+             // Committed entries are identical on all nodes, so they match without a comparison.
              (message.result == "ok" ||
               (message.result == "mismatch" && message.prev_index < node.commit.value_or(0)))) {
     received.matched =
@@ -289,7 +292,7 @@ void Model::update(NodeModel& node, const Event&, const Snapshot& snapshot) {
   if (!snapshot.installed) {
     return;
   }
-  node.committed = snapshot.last_entry;  // commit tells from where
+  node.committed = snapshot.last_entry;  // The `commit` event that follows updates node.commit.
   if (node.applied) {
     node.applied = std::max(*node.applied, snapshot.last_entry.index);
   }
@@ -297,7 +300,7 @@ void Model::update(NodeModel& node, const Event&, const Snapshot& snapshot) {
   if (!snapshot.kept_suffix) {
     node.last_entry = snapshot.last_entry;
     node.durable = snapshot.last_entry;
-    node.configurations.clear();  // config.change tells which one came with it
+    node.configurations.clear();  // A `config.change` event reports the snapshot's configuration.
   }
 }
 

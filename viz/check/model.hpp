@@ -13,13 +13,13 @@
 
 namespace graftd::viz::check {
 
-// A configuration of one node's log.
+// The voters of a configuration entry in a node's log, and that entry's index.
 struct VoterConfig {
   std::uint64_t index = 0;
   std::vector<Voter> voters;
 };
 
-// What a node has received in the term in which it is.
+// A summary of the Raft messages that a node has received in its current term.
 struct ReceivedInTerm {
   ReceivedInTerm() = default;
 
@@ -27,113 +27,147 @@ struct ReceivedInTerm {
       : term(current_term), complete(is_complete) {}
 
   std::uint64_t term = 0;
-  bool complete = false;                              // none of it can be lost
-  std::optional<std::uint64_t> matched;               // up to here its log is its leader's
-  std::set<std::string> votes;                        // by whom
-  std::map<std::string, std::uint64_t> acknowledged;  // by whom, up to where
+  bool complete = false;                 // False if some of the receive events may have been lost.
+  std::optional<std::uint64_t> matched;  // The highest index known to match the leader's log.
+  std::set<std::string> votes;           // The peers that granted this node their vote.
+  // Peer -> the highest index that it acknowledged.
+  std::map<std::string, std::uint64_t> acknowledged;
 };
 
-// An entry with a change of the membership was cut off, and nothing was told since.
+// A log truncation that removed a configuration entry. The node's next event must report that the
+// membership change was rolled back.
 struct TruncatedConfig {
-  std::uint64_t from = 0;
-  std::string id;
+  std::uint64_t from = 0;  // The first removed index.
+  std::string id;          // The ID of the `log.truncate` event.
 };
 
-// What a node has told since its events were last interrupted. A lost event may have changed any of
-// it, so a loss makes all of it unknown.
+// The Raft state of a node, as derived from its events since its last restart or lost event. A lost
+// event could have changed any field, so a loss resets them all. An empty or nullopt field is
+// unknown.
 struct RecentState {
   std::string role;
   std::optional<EntryId> last_entry;
-  std::optional<EntryId> durable;
-  std::optional<HardState> hard_state;
+  std::optional<EntryId> durable;       // The last entry on disk.
+  std::optional<HardState> hard_state;  // The term and vote on disk.
   std::optional<std::uint64_t> commit;
   std::optional<std::uint64_t> applied;
-  std::vector<VoterConfig> configurations;  // the last one is in force
-  std::uint64_t last_commit_term = 0;       // the last term in which it committed by counting
-  bool kept_suffix = false;                 // behind the snapshot that it installed last
-  std::optional<TruncatedConfig> truncated_config;
+  std::vector<VoterConfig> configurations;  // In log order; the last one is current.
+  // The last term in which the node committed as leader; 0 if none is known.
+  std::uint64_t last_commit_term = 0;
+  bool kept_suffix = false;  // The last installed snapshot kept the entries after it.
+  std::optional<TruncatedConfig> truncated_config;  // Set only until the node's next event.
   ReceivedInTerm received;
 };
 
-// What a server must find on its disk when it starts again, by what it had told before.
+// The state that a node reported before it restarted. If it restarts with the same data directory,
+// it must still have this state. A nullopt field is unknown.
 struct PreviousIncarnation {
-  std::string last_event_id;
-  std::uint64_t storage_id = 0;
+  std::string last_event_id;     // The ID of the last event before the restart.
+  std::uint64_t storage_id = 0;  // The random ID of the data directory; 0 if unknown.
   std::uint64_t term = 0;
-  std::optional<EntryId> durable;
+  std::optional<EntryId> durable;  // The last entry on disk.
   std::optional<HardState> hard_state;
-  std::optional<EntryId> committed;
+  std::optional<EntryId> committed;  // The last entry known to be committed.
 };
 
-// What one node has told of itself. Nothing: it is not known, because the record begins later or
-// events were lost.
+// Everything that the checker has learned about one node from that node's events. A nullopt field
+// is unknown, because the recording started later or events were lost.
 struct NodeModel : RecentState {
   std::string name;
-  std::uint32_t ordinal = 0;
-  // Of one life. A lost event changes none of it, or only upwards.
+  std::uint32_t ordinal = 0;  // The node's number in an EventRef.
+  // The fields from here through `term` describe the current incarnation. They survive a loss of
+  // events, which cannot change them or can only increase them.
   std::uint64_t incarnation = 0;
-  std::uint64_t seq = 0;
-  HlcTime hlc;
-  std::optional<bool> full_trace;  // whether it tells everything
-  std::uint64_t storage_id = 0;
+  std::uint64_t seq = 0;           // The latest event's number; 0 before the incarnation's first.
+  HlcTime hlc;                     // The latest event's timestamp.
+  std::optional<bool> full_trace;  // Whether the node runs at trace level `full`.
+  std::uint64_t storage_id = 0;    // The random ID of the data directory; 0 if unknown.
   std::uint64_t term = 0;
-  std::optional<EntryId> committed;  // the last one whose hash was told, over restarts
-  // While the event is looked at with which a life begins.
+  // The latest entry that the node reported as committed. It survives a restart with the same data
+  // directory.
+  std::optional<EntryId> committed;
+  // The state before the restart. Set only while the rules examine the `node.start` event, and only
+  // if that state can be trusted.
   std::optional<PreviousIncarnation> previous;
-  std::map<std::uint64_t, std::uint64_t> storage_ids;  // of its incarnations; 0: not known
+  // Incarnation -> storage ID, or 0 if unknown.
+  std::map<std::uint64_t, std::uint64_t> storage_ids;
 };
 
-// What the event says contradicts what another one said.
+// A contradiction at one log index between the current event and an earlier one.
 struct Conflict {
+  // What the two events disagree about.
+  // `entry`: two entries have the same index and term but different log hashes.
+  // `committed`: two different entries are committed at the index.
+  // `state`: two state machines differ after applying the index.
   enum class Kind : std::uint8_t { entry, committed, state };
   Kind kind = Kind::entry;
   std::uint64_t index = 0;
-  EventRef other;
+  EventRef other;  // The earlier event.
 };
 
-// What all rules need to know of the past. First forget() and note(), then the rules look, then
-// apply(). So no rule ever sees what a loss, a restart or a copy of a server has made doubtful.
+// The knowledge about past events that all rules share: the state of each node, and the merged
+// logs. For each event, call invalidate() and record_entries(), then run the rules, then call
+// apply(). This order ensures that no rule sees state that a lost event, a restart or a cloned node
+// has made unreliable. Not thread-safe.
 class Model {
  public:
-  // A node that told nothing for so long does not hold up the folding.
+  // A node whose latest event is this much older than the newest event of any node does not hold
+  // back the compaction of entries().
   static constexpr std::int64_t liveness_window_us = 30'000'000;
+  // Compaction of entries() keeps this many indexes below the lowest applied index of the live
+  // nodes.
   static constexpr std::uint64_t compaction_margin = 256;
+  // Number of recent incarnations per node whose storage IDs are remembered.
   static constexpr std::size_t incarnations_max = 64;
 
-  // The one place where something becomes unknown: whatever happened between the node's last event
-  // and this one and was not told.
+  // Discards the state of the event's node that may be out of date because the node restarted, was
+  // cloned or lost events since its previous event. Adds the node if it is new. Call it for each
+  // event before the rules run.
   void invalidate(const Event& event);
 
-  // Before that: whether the event is the start of a server whose directory does not know its last
-  // start, so that it has forgotten what it promised.
+  // Returns true if `event` is the start of a node whose data directory has no record of the node's
+  // latest known incarnation. The directory is then an older copy and may have lost votes and
+  // acknowledged entries. Call it before invalidate().
   bool is_stale_storage(const Event& event) const;
 
-  // The entries, commits and states of the event.
+  // Adds the log entries, commits and state hashes that `event` reports to entries(), and replaces
+  // conflicts() with the contradictions found.
   void record_entries(const Event& event);
 
-  // What of it contradicts.
+  // Returns the contradictions with earlier events that the latest call of record_entries() found.
   const std::vector<Conflict>& conflicts() const { return conflicts_; }
 
+  // Updates the state of the event's node with the contents of `event`. Call it after the rules
+  // have run.
   void apply(const Event& event);
 
+  // Returns the state of the node with this name, or null if no event of that node has been seen.
   const NodeModel* find(const std::string& node) const;
 
-  // The one that tells the event; forget() has made it.
+  // Returns the state of the node that emitted `event`. Requires: invalidate(event) has been
+  // called.
   const NodeModel& emitter(const Event& event) const { return nodes_.at(event.node); }
 
-  // In which directory the node lived; 0: not known, then or in a life since `from`.
+  // Returns the ID of the data directory that `node` used in `incarnation`. Returns 0 if that ID is
+  // unknown, or if the ID is unknown for any observed incarnation from `from` through
+  // `incarnation`. Requires: `from` <= `incarnation`.
   std::uint64_t storage_id_of(const std::string& node,
                               std::uint64_t incarnation,
                               std::uint64_t from) const;
 
+  // Returns the merged logs of all nodes.
   const EntryTree& entries() const { return entries_; }
 
-  // The time at which events come, told by whoever feeds them; 0: they come all at once.
+  // Returns the current arrival time in microseconds, which the rules use for timeouts. This is the
+  // value last passed to set_now(), or 0 if the caller supplies no times.
   std::int64_t now_us() const { return now_us_; }
 
   void set_now(std::int64_t now_us) { now_us_ = now_us; }
 
+  // Returns a compact reference to `event`. Adds the event's node if it is new.
   EventRef make_ref(const Event& event);
+  // Returns the ID ("node/incarnation/seq") of the event that `ref` refers to, or "" if it refers
+  // to none.
   std::string event_id_of(const EventRef& ref) const;
 
  private:
@@ -160,15 +194,16 @@ class Model {
   template <class Body>
   void update(NodeModel&, const Event&, const Body&) {}
 
+  // Compacts entries_ up to a margin below the lowest applied index of the live nodes.
   void compact();
 
   std::map<std::string, NodeModel> nodes_;
-  std::vector<std::string> names_;
+  std::vector<std::string> names_;  // By NodeModel::ordinal.
   EntryTree entries_;
   std::vector<Conflict> conflicts_;
   HlcTime latest_hlc_;
   std::int64_t now_us_ = 0;
-  std::uint64_t applies_ = 0;
+  std::uint64_t applies_ = 0;  // Counts `apply` and `node.stat` events to pace compact().
 };
 
 }  // namespace graftd::viz::check

@@ -14,40 +14,57 @@
 
 namespace graftd::viz::check {
 
+// The result of checking a property. `unknown` means that no violation was found, but some checks
+// lacked evidence.
 enum class Verdict : std::uint8_t { holds, violated, unknown };
 
+// Returns "holds", "violated" or "unknown".
 std::string_view name_of(Verdict verdict);
 
-// One place where a property is violated, or cannot be told to hold.
+// One violation of a property, or one reason why the property could not be checked.
 struct Finding {
-  bool violated = false;
-  std::string message;
-  std::vector<std::string> evidence;  // event ids
+  bool violated = false;              // False if the check lacked evidence.
+  std::string message;                // Human-readable.
+  std::vector<std::string> evidence;  // The IDs ("node/incarnation/seq") of the relevant events.
 };
 
-// What was found about one property. Findings beyond a few are only counted.
+// The accumulated results for one property. It counts all checks but stores only the first few
+// findings.
 class Report {
  public:
+  // Once this many findings are stored, only violations are added, up to twice this number in
+  // total.
   static constexpr std::size_t findings_max = 16;
+  // Maximum number of distinct reasons for which record_unknown() stores a finding.
   static constexpr std::size_t reasons_max = 16;
 
+  // Counts one check that found no violation.
   void record_pass() { ++checked_; }
 
+  // Counts one check that found a violation and stores a finding if there is room. `evidence` holds
+  // the IDs of the events that prove the violation.
   void record_violation(std::string message, std::vector<std::string> evidence);
-  // Evidence is missing. `reason` is told once.
+  // Counts one check that could not be decided because evidence is missing. Stores at most one
+  // finding per distinct `reason`. `evidence` holds the IDs of the affected events.
   void record_unknown(std::string reason, std::vector<std::string> evidence);
 
+  // Returns `violated` if any check found a violation, otherwise `unknown` if any lacked evidence,
+  // otherwise `holds`.
   Verdict verdict() const;
 
+  // Returns the total number of checks: passes, violations and unknowns.
   std::uint64_t checked() const { return checked_; }
 
+  // Returns the number of checks that found a violation.
   std::uint64_t violations() const { return violations_; }
 
+  // Returns the number of checks that lacked evidence.
   std::uint64_t unknowns() const { return unknowns_; }
 
+  // Returns the stored findings, oldest first.
   const std::vector<Finding>& findings() const { return findings_; }
 
-  // Those since the last call.
+  // Returns the findings stored since the previous call. They also remain in findings().
   std::vector<Finding> drain_new_findings();
 
  private:
@@ -61,14 +78,16 @@ class Report {
   std::set<std::string> reasons_;
 };
 
-// Why a check that waits for evidence is looked at again.
+// Whether a deferred check can keep waiting for evidence.
 enum class WaitStatus : std::uint8_t {
-  pending,  // there may be more evidence
-  timed_out,
-  end_of_stream,  // what would come later is nobody's loss
+  pending,    // More evidence may arrive.
+  timed_out,  // Last attempt: the check waited too long, or too many are waiting.
+  // Last attempt: the stream has ended, so missing events were not necessarily lost.
+  end_of_stream,
 };
 
-// A rule on the stream.
+// The interface for checking one safety property against the event stream. A rule sees each node's
+// events in the order in which that node emitted them; the order across nodes is arbitrary.
 class Rule {
  public:
   Rule() = default;
@@ -76,34 +95,42 @@ class Rule {
   Rule& operator=(const Rule&) = delete;
   virtual ~Rule() = default;
 
-  // `model` is the past before this event; the event's entries are noted already.
+  // Checks `event` and records the results in `report`. The node states in `model` are those before
+  // the event, but model.entries() and model.conflicts() already include it.
   virtual void on_event(const Event& event, const Model& model, Report& report) = 0;
-  // Decides what waited for evidence; with `ends`, nothing more will come.
+  // Retries the checks that were deferred for lack of evidence and records the results in `report`.
+  // Called periodically; `at_end` is true when no more events will arrive. The default does
+  // nothing.
   virtual void resolve(const Model& model, Report& report, bool at_end);
 };
 
-// A property with its name, its rule, and what was found so far.
+// A safety property: its names, the rule that checks it, and the results so far.
 struct Property {
-  std::string name;   // "election-safety"
-  std::string title;  // "Election safety"
+  std::string name;   // For programs: "election-safety".
+  std::string title;  // For display: "Election safety".
   std::unique_ptr<Rule> rule;
   Report report;
 };
 
-// Checks that wait for evidence. Those that waited too long, and the oldest when there are too
-// many, are decided with what there is.
+// A queue of checks that cannot be decided until more events arrive. `Check` holds the data that
+// the rule needs to retry one. A check gets a last attempt and is removed when it times out, the
+// queue is too long or the stream ends.
 template <class Check>
 class DeferredChecks {
  public:
+  // If more checks than this are waiting, resolve() treats the oldest ones as timed out.
   static constexpr std::size_t checks_max = 1024;
+  // How long a check may wait for evidence, measured by Model::now_us().
   static constexpr std::int64_t timeout_us = 10'000'000;
 
+  // Queues `check`. Its timeout starts at model.now_us().
   void add(Check check, const Model& model) {
     pending_.push_back({std::move(check), model.now_us()});
   }
 
-  // `decide(check, wait)` returns whether it is decided; anything but Wait::goes_on is the last
-  // call for this check.
+  // Calls `try_resolve(const Check&, WaitStatus)` for each queued check, oldest first. The callback
+  // returns true if it has decided the check. A check is removed if it was decided or if its status
+  // was not `pending`. Pass true for `at_end` when no more events will arrive.
   template <class TryResolve>
   void resolve(const Model& model, bool at_end, const TryResolve& try_resolve) {
     std::size_t excess = pending_.size() > checks_max ? pending_.size() - checks_max : 0;
@@ -126,10 +153,11 @@ class DeferredChecks {
   std::deque<Pending> pending_;
 };
 
-// "entry 7".
+// Returns the name of a log entry for use in messages, for example "entry 7".
 std::string format_entry(std::uint64_t index);
 
-// Maps by term keep the highest ones.
+// Erases the lowest keys of an ordered map or set until at most `limit` remain. For a container
+// keyed by term, this keeps the latest terms.
 template <class Map>
 void keep_highest(Map& map, std::size_t limit) {
   while (map.size() > limit) {
@@ -137,17 +165,26 @@ void keep_highest(Map& map, std::size_t limit) {
   }
 }
 
-// All properties of the list in docs/reference/invariants.md, in its order.
+// Returns a new instance of every property, in the order of docs/reference/invariants.md.
 std::vector<Property> all_properties();
 
-// One function a family; each appends its properties.
+// Appends the properties `election-safety`, `one-vote` and `election-quorum`.
 void add_election_properties(std::vector<Property>& properties);
+// Appends the properties `leader-append-only`, `log-matching`, `state-machine-safety` and
+// `snapshots`.
 void add_log_properties(std::vector<Property>& properties);
+// Appends the properties `leader-completeness`, `commit-rule`, `commit-quorum` and
+// `commit-verified`.
 void add_commit_properties(std::vector<Property>& properties);
+// Appends the properties `persist-before-reply` and `durability`.
 void add_durability_properties(std::vector<Property>& properties);
+// Appends the property `monotonic`: a node's term, commit index and applied index never decrease.
 void add_progress_properties(std::vector<Property>& properties);
+// Appends the property `membership`: voters change one at a time and only when that is safe.
 void add_membership_properties(std::vector<Property>& properties);
+// Appends the property `causality`: every received message was sent earlier.
 void add_message_properties(std::vector<Property>& properties);
+// Appends the property `linearizability`, which checks the operations that clients report.
 void add_client_properties(std::vector<Property>& properties);
 
 }  // namespace graftd::viz::check

@@ -11,11 +11,13 @@
 
 namespace graftd::viz::check {
 
-// What recorded clients have called for lately, by key: who reads something else reads what another
-// client wrote, or what was written long ago.
+// Remembers the most recent writes and deletes that recorded clients have invoked, as hashes of key
+// and value. If a read returns a value that is not here, an unrecorded client or an old write may
+// have stored it, so the read does not prove a violation of linearizability.
 class WrittenValues {
  public:
-  // Nothing: a deletion.
+  // Records a write of `value` to `key`; nullopt is a delete. Evicts the oldest write if more than
+  // 65,536 are stored.
   void add(const std::string& key, const std::optional<std::string>& value) {
     order_.push_back(hash_of(key, value));
     ++counts_[order_.back()];
@@ -28,6 +30,8 @@ class WrittenValues {
     }
   }
 
+  // Returns true if a write of `value` to `key` (a delete, if `value` is nullopt) is among the
+  // remembered writes.
   bool contains(const std::string& key, const std::optional<std::string>& value) const {
     return counts_.contains(hash_of(key, value));
   }
@@ -40,8 +44,8 @@ class WrittenValues {
     return digest_of(value.value_or(""), key_digest).value;
   }
 
-  std::unordered_map<std::uint64_t, std::size_t> counts_;  // by a hash of key and value
-  std::deque<std::uint64_t> order_;
+  std::unordered_map<std::uint64_t, std::size_t> counts_;  // By hash_of().
+  std::deque<std::uint64_t> order_;                        // The hashes, oldest first.
 };
 
 }  // namespace graftd::viz::check

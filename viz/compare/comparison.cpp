@@ -16,10 +16,10 @@ namespace graftd::viz::compare {
 
 namespace {
 
-// Of one kind: leaders, commits, faults.
+// Maximum number of milestones shown of each kind: leaders, commits and faults.
 constexpr std::size_t milestones_max = 16;
 
-// Where a history has nothing.
+// The placeholder for a milestone that only the other run has.
 const Milestone no_milestone{"nothing", "", 0};
 
 std::string format_seconds(std::int64_t us) {
@@ -34,7 +34,8 @@ std::string format_milliseconds(std::uint64_t us) {
   return text.data();
 }
 
-// Times of one run, from its first leader on.
+// Formats the times of one run relative to the election of its first leader, or to its first event
+// if it had no leader.
 class TimeFormatter {
  public:
   explicit TimeFormatter(const RunSummary& summary)
@@ -67,6 +68,8 @@ class Comparer {
   }
 
  private:
+  // Adds a "First difference" row. `same_count` is the number of matching items, and `left` and
+  // `right` are the first that differ, each null if that history has ended.
   void add_difference(std::string label,
                       std::string same_count,
                       const Milestone* left,
@@ -131,7 +134,8 @@ class Comparer {
                    right_it == right.end() ? nullptr : &*right_it);
   }
 
-  // Of those that both runs tell of: a record may begin after a snapshot.
+  // Compares only the indexes that both runs report, because a recording may begin after a
+  // snapshot.
   void compare_entries() {
     std::uint64_t same_count = 0;
     for (const auto& [index, entry] : left_.entries) {
@@ -180,7 +184,8 @@ class Comparer {
          .right_id = id(right_)});
   }
 
-  // Numbered, or by what they are where `name` is empty.
+  // Adds a row for each pair of milestones, starting at position `from`. The label is `name` plus a
+  // number, or the milestone's description if `name` is empty.
   void compare_each(const std::string& name,
                     const std::vector<Milestone>& left,
                     const std::vector<Milestone>& right,
@@ -202,7 +207,7 @@ class Comparer {
     }
   }
 
-  // The first column says it already.
+  // Removes `label` from the start of `text`, because the row's label already shows it.
   static void strip_label(std::string& text, const std::string& label) {
     if (text.starts_with(label + ", ")) {
       text.erase(0, label.size() + 2);
@@ -272,7 +277,7 @@ Comparison compare_runs(const RunSummary& left, const RunSummary& right) {
 
 namespace {
 
-using Cells = std::array<std::string, 4>;  // a mark, what, and one for each run
+using Cells = std::array<std::string, 4>;  // Difference marker, label, left run, right run.
 
 Cells to_cells(const Row& row) {
   const auto with_id = [](const std::string& text, const std::string& id) {

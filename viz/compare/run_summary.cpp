@@ -89,6 +89,7 @@ class Summarizer {
     }
   }
 
+  // Handles the event types whose details check::Event does not carry.
   void add_by_type(std::string_view type,
                    const boost::json::object& details,
                    const check::Event& event) {

@@ -24,6 +24,7 @@ constexpr std::size_t container_id_digits = 64;
 constexpr std::size_t short_id_digits = 12;
 constexpr std::int64_t ns_per_ms = 1'000'000;
 
+// Returns the first nonempty scalar at one of `paths` as text, or "" if there is none.
 std::string first_scalar(const json::object& object,
                          std::initializer_list<std::string_view> paths) {
   for (const std::string_view path : paths) {
@@ -40,7 +41,8 @@ bool is_container_id(std::string_view text) {
   return text.size() == container_id_digits && std::all_of(text.begin(), text.end(), is_hex);
 }
 
-// The id in ".../containers/<64 hex digits>/...-json.log".
+// Returns the container ID in a path such as ".../containers/<64 hex digits>/...-json.log", or ""
+// if there is none.
 std::string container_id_from_path(std::string_view path) {
   std::size_t begin = 0;
   while (begin < path.size()) {
@@ -81,7 +83,8 @@ std::string find_node_name(const json::object& object,
   return node.empty() ? "unknown" : std::string(truncate_utf8(node, node_name_bytes_max));
 }
 
-// Only a string is a line: "log" and "event" are objects in newer shapes.
+// Returns the text of the log line, or "". Only strings qualify, because "log" and "event" are
+// objects in newer document formats.
 std::string find_log_line(const json::object& object) {
   for (const std::string_view path : {"message", "log", "event.original", "line"}) {
     const json::value* value = find_path(object, path);
@@ -92,8 +95,9 @@ std::string find_log_line(const json::object& object) {
   return {};
 }
 
-// Some collectors decode the line themselves: its keys then stand in the document, or in an object
-// of it.
+// Some collectors parse the hclog line themselves and put its fields at the top level of the
+// document or in a nested object. Returns those fields serialized as a line, or "" if there are
+// none.
 std::string find_decoded_line(const json::object& object) {
   if (object.contains("@message") || object.contains("@level")) {
     return json::serialize(object);
@@ -107,7 +111,8 @@ std::string find_decoded_line(const json::object& object) {
   return {};
 }
 
-// The cut is at byte 16,384, but where it went through a character both halves were replaced.
+// Docker splits at byte 16,384. The size varies slightly, because both halves of a split UTF-8
+// character are replaced.
 bool is_chunk_sized(std::string_view text) { return text.size() >= 16370 && text.size() <= 16400; }
 
 bool parses_as_object(std::string_view line) {
@@ -116,7 +121,7 @@ bool parses_as_object(std::string_view line) {
   return value && value->is_object();
 }
 
-// A line whose brackets close is no piece; asking that first saves most of the parsing.
+// A cheap test that saves parsing most incomplete lines.
 bool may_be_object(std::string_view line) { return line.starts_with('{') && line.ends_with('}'); }
 
 bool is_object(std::string_view line) { return may_be_object(line) && parses_as_object(line); }
@@ -156,8 +161,9 @@ std::optional<LogDocument> parse_log_document(const json::object& object, std::s
   document.timestamp = first_scalar(object, {"@timestamp", "timestamp", "time"});
   document.time_ns = parse_timestamp(document.timestamp);
   if (!document.time_ns) {
-    // Where a line of a file stands that tells no time itself (viz/sources/tail_collector.hpp). It
-    // is no part of what makes lines the same.
+    // For a line without a timestamp, the tail collector (viz/sources/tail_collector.hpp) supplies
+    // an estimate. It is used for ordering and is not one of the fields that document_hash()
+    // hashes.
     document.time_ns = parse_timestamp(first_scalar(object, {"stands_at"}));
   }
   document.offset = get_uint(find_path(object, "offset"));
@@ -168,7 +174,7 @@ std::optional<LogDocument> parse_log_document(const json::object& object, std::s
 }
 
 std::optional<std::uint64_t> document_hash(const LogDocument& document) {
-  // Without an offset only a clock that is fine enough tells two equal lines apart.
+  // Without an offset, only a precise timestamp distinguishes two lines with the same text.
   const bool has_sub_ms_time = document.time_ns && *document.time_ns % ns_per_ms != 0;
   const bool line_has_time = document.message.find("\"@timestamp\"") != std::string::npos;
   if (!document.offset && !has_sub_ms_time && !line_has_time) {

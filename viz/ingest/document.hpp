@@ -14,56 +14,71 @@
 #include <tuple>
 #include <vector>
 
+// Parses the JSON documents in which log collectors deliver a program's output.
+
 namespace graftd::viz::ingest {
 
-// A line of a program's output as a collector sends it: log-pilot or Filebeat through Logstash,
-// Vector, Fluent Bit. They agree on little, so each field has several names.
+// A line of a program's output with its metadata, as a log collector delivers it: log-pilot or
+// Filebeat through Logstash, Vector, or Fluent Bit. The collectors use different JSON field names;
+// this is their common form. A field that the collector did not send is empty.
 struct LogDocument {
-  std::string node;
-  std::string container;  // who wrote it, for telling repetitions apart
-  std::string source;     // the file it was read from
-  std::string stream;     // stdout or stderr
-  std::string timestamp;  // as it came
-  std::optional<std::int64_t> time_ns;
-  std::optional<std::uint64_t> offset;
-  std::string message;
+  std::string node;       // The name of the node that wrote the line; never empty.
+  std::string container;  // The container ID, or else `node`. Scopes duplicate detection.
+  std::string source;     // The path of the log file, or "engine" for the Docker API.
+  std::string stream;     // "stdout" or "stderr".
+  std::string timestamp;  // The collector's timestamp, verbatim.
+  std::optional<std::int64_t> time_ns;  // Nanoseconds since the Unix epoch.
+  std::optional<std::uint64_t> offset;  // The line's byte offset in `source`.
+  std::string message;                  // The log line itself.
 };
 
-// Nothing when the object holds neither a line nor the keys of one. `node` stands for documents
-// that name none; "unknown" when that is empty too.
+// Extracts the log line and its metadata from a collector's JSON document. Returns nullopt if
+// `object` contains neither the line's text nor decoded hclog fields. A nonempty `node` overrides
+// the node name in the document. Without either, the name is the short container ID or "unknown".
 std::optional<LogDocument> parse_log_document(const boost::json::object& object,
                                               std::string_view node);
 
-// Whether a key belongs to the collector and not to the program that wrote the line.
+// Returns true if the JSON key `key` is metadata that log collectors add, such as "offset" or
+// "kubernetes", as opposed to a field that the program logged.
 bool is_collector_key(std::string_view key);
 
-// A document that is sent again has the same hash. Nothing when it cannot be told from another line
-// with the same words.
+// Returns a hash that is the same when a collector sends `document` again. Returns nullopt if the
+// document has neither an offset nor a precise timestamp, because a resend could then not be
+// distinguished from a new line with the same text.
 std::optional<std::uint64_t> document_hash(const LogDocument& document);
 
+// Returns the route by which `document` reached vizor: `file` if it has an offset, `docker` if
+// vizor read it from the Docker API, and `other` otherwise.
 IngestPath ingest_path_of(const LogDocument& document);
-// What a line of a container has in common on all ways (viz/ingest/duplicates.hpp); nothing when it
-// is not known which container wrote it, or when.
+// Returns a hash of the container, stream, millisecond and text of a log line, which is the same
+// whichever collector delivers the line. It is the key for CrossPathDeduplicator. Returns nullopt
+// if the container ID or the time is unknown.
 std::optional<std::uint64_t> cross_path_key(const LogDocument& document);
 
-// Docker cuts a line of more than 16 KiB into pieces, and old collectors do not join them: the
-// pieces come as documents of one source, stream and time. This holds them until the line is whole.
+// Rejoins long JSON log lines. Docker splits a line of more than 16 KiB into chunks, and older
+// collectors deliver each chunk as its own document, with the same source, stream and timestamp.
+// This class buffers the chunks until the line is complete. Not thread-safe.
 class LineReassembler {
  public:
-  // More lines at once, or a longer one: what is held is given out as it is.
+  // Maximum number of incomplete lines. One more releases all buffered lines as they are.
   static constexpr std::size_t lines_max = 256;
+  // A line that grows beyond this size is released without waiting for more chunks.
   static constexpr std::size_t line_bytes_max = 1 << 20;
-  // A piece that never comes is not waited for longer.
+  // How long after its first chunk an incomplete line is released by flush().
   static constexpr std::int64_t timeout_us = 1'000'000;
 
-  // Adds the documents that are whole now to `out`.
+  // Adds a document that arrived at `now_us` and appends any documents that are now finished to
+  // `out`. A document that is not a chunk of a long line passes through unchanged.
   void add(LogDocument document, std::int64_t now_us, std::vector<LogDocument>& out);
-  // Those that waited too long.
+  // Appends to `out` the incomplete lines that have waited at least timeout_us, and removes them
+  // from the buffer.
   void flush(std::int64_t now_us, std::vector<LogDocument>& out);
 
+  // Returns the number of lines that are waiting for more chunks.
   std::size_t pending_count() const { return pending_.size(); }
 
  private:
+  // (container + source, stream, timestamp)
   using Key = std::tuple<std::string, std::string, std::string>;
 
   struct PendingLine {

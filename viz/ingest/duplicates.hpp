@@ -10,43 +10,51 @@
 #include <unordered_set>
 #include <vector>
 
-// What came already. All of it is bounded: what is older than a window counts as new, because an
-// event shown twice is a smaller evil than one that is lost.
+// Duplicate detection for events and log lines. All of these sets are bounded: an item that has
+// been evicted counts as new, because showing an event twice is better than losing one. None of the
+// classes is thread-safe.
 
 namespace graftd::viz::ingest {
 
-// Which numbers of one incarnation of a node came, among the last `window` ones.
+// Tracks which sequence numbers of one incarnation of a node have been seen, within a sliding
+// window that ends at the highest one.
 class SeqWindow {
  public:
+  // The number of consecutive sequence numbers that the window covers.
   static constexpr std::uint64_t window_size = 1 << 20;
 
-  // False when it came before.
+  // Records `seq`. Returns false if it is a duplicate. A number older than the window counts as
+  // new.
   bool insert(std::uint64_t seq);
 
  private:
   std::uint64_t max_seq_ = 0;
-  std::vector<std::uint64_t> bits_;  // number modulo window
+  std::vector<std::uint64_t> bits_;  // A bitmap indexed by seq % window_size.
 };
 
-// Native events, by node, incarnation and number.
+// Detects duplicates of graftd's own events by their ID: node, incarnation and sequence number.
 class SeenEvents {
  public:
-  // Incarnations of one node that are told apart; the lowest one is forgotten beyond.
+  // Maximum number of incarnations tracked per node. One more evicts the lowest.
   static constexpr std::size_t incarnations_max = 4;
-  // Nodes; the first name in the alphabet is forgotten beyond.
+  // Maximum number of nodes tracked. One more evicts the node whose name sorts first.
   static constexpr std::size_t nodes_max = 32;
 
+  // Records an event ID. Returns false if it is a duplicate. An ID that has been evicted counts as
+  // new.
   bool insert(const std::string& node, std::uint64_t incarnation, std::uint64_t seq);
 
  private:
   std::map<std::string, std::map<std::uint64_t, SeqWindow>> nodes_;
 };
 
-// Hashes of documents; at least the last `keys_max` are remembered, at most twice as many.
+// A bounded set of recent hashes. It remembers at least the last `keys_max` distinct hashes and at
+// most twice as many.
 class SeenHashes {
  public:
   explicit SeenHashes(std::size_t keys_max) : keys_max_(keys_max) {}
 
+  // Adds `hash`. Returns false if it is already in the set.
   bool insert(std::uint64_t hash);
 
   std::size_t size() const { return current_.size() + previous_.size(); }
@@ -57,41 +65,47 @@ class SeenHashes {
   std::unordered_set<std::uint64_t> previous_;
 };
 
-// Documents by the container they come from.
+// Detects log documents that a collector has sent again, by their document_hash(). Each container
+// has its own set of hashes, so a busy container cannot evict those of the others.
 class SeenDocuments {
  public:
+  // At least this many recent hashes are remembered per container.
   static constexpr std::size_t keys_max = 32768;
-  // More share one memory.
+  // Maximum number of containers with their own set of hashes. All further containers share one
+  // set.
   static constexpr std::size_t containers_max = 64;
 
+  // Records the hash of a document from `container`. Returns false if it is a duplicate.
   bool insert(const std::string& container, std::uint64_t hash);
 
  private:
   std::map<std::string, SeenHashes> containers_;
 };
 
-// The ways on which a container's line may come.
+// The route by which a container's log line reaches vizor. The same line may arrive by several.
 enum class IngestPath : std::uint8_t {
-  file,    // a collector reads the engine's file and counts offsets: log-pilot, Filebeat
-  docker,  // vizor follows the engine itself
-  other,
+  file,    // A collector such as log-pilot or Filebeat reads Docker's log file and sends offsets.
+  docker,  // vizor follows the logs through the Docker API.
+  other,   // Any other collector.
 };
 
-// Tells a line that came on another way before from one that is merely equal: each way brings a
-// line once, so the n-th of equal lines on one way is the n-th on every other. Equal means the same
-// container, stream and words in the same millisecond, because that is all the ways have in common.
+// Detects a log line that has already arrived by a different IngestPath, without dropping a line
+// that the program really logged twice. Lines count as equal if they have the same container,
+// stream, text and millisecond, which is all that every path preserves. Each path delivers a line
+// once, so the nth of several equal lines on one path is the nth on every other.
 class CrossPathDeduplicator {
  public:
-  // Lines remembered at least; at most twice as many.
+  // Remembers at least the last `keys_max` distinct keys, and at most twice as many.
   explicit CrossPathDeduplicator(std::size_t keys_max) : keys_max_(keys_max) {}
 
-  // False when the line came on another way.
+  // Records that the line with the cross_path_key() `key` has arrived by `path`. Returns false if
+  // another path has already delivered this occurrence of the line.
   bool insert(std::uint64_t key, IngestPath path);
 
  private:
   struct Counts {
-    std::array<std::uint16_t, 3> per_path{};
-    std::uint16_t accepted = 0;
+    std::array<std::uint16_t, 3> per_path{};  // Occurrences received, by IngestPath.
+    std::uint16_t accepted = 0;               // The maximum of per_path.
   };
 
   std::size_t keys_max_;

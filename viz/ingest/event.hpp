@@ -10,101 +10,120 @@
 
 namespace graftd::viz::ingest {
 
-// The members by one entry of the log.
+// The cluster membership that one configuration entry defines.
 struct MemberList {
-  std::uint64_t index = 0;
-  std::vector<std::string> names;
-  std::vector<std::string> old_voters;
+  std::uint64_t index = 0;              // The log index of the entry.
+  std::vector<std::string> names;       // The voters, followed by the learners.
+  std::vector<std::string> old_voters;  // The voters before the change; may be empty.
   bool operator==(const MemberList&) const = default;
 };
 
-// What one event says about the node it comes from. An empty leader or vote: none.
+// What one event reveals about the state of the node that emitted it. A nullopt field means that
+// the event has no information about it.
 struct NodeChange {
-  std::optional<std::string> role;  // follower, pre-candidate, candidate, leader, learner
-  std::optional<std::string> leader;
-  std::optional<std::string> vote;
+  // "follower", "pre-candidate", "candidate", "leader" or "learner".
+  std::optional<std::string> role;
+  std::optional<std::string> leader;  // An empty string means that the node knows no leader.
+  std::optional<std::string> vote;    // An empty string means that the node has not voted.
   std::optional<std::uint64_t> term;
   std::optional<std::uint64_t> commit_index;
   std::optional<std::uint64_t> applied_index;
   std::optional<std::uint64_t> last_index;
-  std::optional<std::string> http_address;  // where it takes requests: host:port
-  std::optional<std::string> raft_address;  // where it hears the other nodes
-  std::vector<std::string> voters;          // of the configuration in force; empty: not told
-  std::optional<MemberList> members;
-  bool started = false;
-  bool stopped = false;
-  // The node began with an empty log in term 0: terms that were seen before count no more.
+  std::optional<std::string> http_address;  // "host:port" for clients.
+  std::optional<std::string> raft_address;  // "host:port" for peers.
+  std::vector<std::string> voters;          // The current voters; empty if not reported.
+  std::optional<MemberList> members;        // Set by a `config.change` event.
+  bool started = false;                     // The process has started.
+  bool stopped = false;                     // The process is shutting down or has exited.
+  // True if the node started with an empty log in term 0, so that the terms seen earlier are
+  // obsolete.
   bool empty_state = false;
-  // `commit` and `applied` may be further in truth.
+  // True if the real commit and applied indexes may be higher than `commit_index` and
+  // `applied_index`.
   bool is_lower_bound = false;
   bool operator==(const NodeChange&) const = default;
 };
 
+// The start or end of a fault, from a `fault.begin` or `fault.end` event.
 struct FaultChange {
-  bool begins = false;
-  std::string id;
-  std::string kind;
-  std::string description;  // what it does, for people
-  std::vector<std::string> nodes;
+  bool begins = false;             // False if the fault ends.
+  std::string id;                  // The same in both events of a fault.
+  std::string kind;                // For example "partition" or "disk-full".
+  std::string description;         // Human-readable, for example "node2 partitioned".
+  std::vector<std::string> nodes;  // The affected nodes; empty if unknown.
 };
 
-// What a log line of one node says of another one.
+// What one node's hashicorp/raft log line reveals about another node, the peer.
 struct PeerReport {
+  // What the logging node observed.
+  // `granted_vote`: the peer voted for it.
+  // `is_follower`: the peer accepts its entries.
+  // `not_listening`: a connection to the peer was refused or had no route, so the peer is down.
   enum class Kind : std::uint8_t { granted_vote, is_follower, not_listening };
   Kind kind = Kind::not_listening;
-  std::string node;
+  std::string node;  // The peer's name.
 };
 
-// Numbers that the emitter says it had to drop: from <= seq <= to.
+// The sequence numbers of events that a node dropped or that never arrived: `from` through `to`,
+// inclusive.
 struct DroppedRange {
   std::uint64_t from = 0;
   std::uint64_t to = 0;
 };
 
+// The input format from which a StoredEvent was created.
 enum class Origin : std::uint8_t {
-  native,  // a line of the event stream
-  hclog,   // a structured log line of another program
-  text,    // anything else
+  native,  // An event in graftd's own format (docs/reference/events.md).
+  hclog,   // A JSON log line of another program, normally in HashiCorp's hclog format.
+  text,    // Any other log line.
 };
 
-// One event as vizor keeps it on its way from the door to the record.
+// vizor's common representation of a graftd event or another program's log line. Ingester creates
+// it, and the event log (viz/eventlog) orders and stores it.
 struct StoredEvent {
   Origin origin = Origin::text;
-  std::string cluster_id;
-  std::string node;
-  // 0: the event brings none. Node, incarnation and number are the identity of a native event.
+  std::string cluster_id;  // Empty if unknown.
+  std::string node;        // The name of the node, client or other source.
+  // `node`, `incarnation` and `seq` identify a native event. The two numbers are 0 if the input has
+  // none, as in a log line.
   std::uint64_t incarnation = 0;
   std::uint64_t seq = 0;
-  // The place in the order between nodes: hybrid clock, or the time of a log line.
+  // The key for ordering events across nodes, in nanoseconds since the Unix epoch: the hybrid
+  // logical clock, or else the timestamp of the log line, or else the arrival time.
   std::int64_t time_ns = 0;
-  std::uint32_t hlc_counter = 0;
-  std::int64_t wall_us = 0;     // what a clock on the wall showed
-  std::int64_t arrived_us = 0;  // at vizor, by vizor's clock
-  std::string type;
-  std::uint64_t term = 0;
-  std::string level;  // trace, debug, info, warn, error, or unknown
-  std::string module;
-  std::string caller;       // file:line
-  std::string message;      // of a log line
-  std::string description;  // one sentence for people
-  std::string json;         // the event as an object
-  // Speaks of Raft, so its node is a member of the cluster.
+  std::uint32_t hlc_counter = 0;  // Breaks ties in `time_ns`. For a log line, its file offset.
+  std::int64_t wall_us = 0;       // The emitter's wall-clock time, since the Unix epoch.
+  std::int64_t arrived_us = 0;    // The arrival time by vizor's clock.
+  std::string type;               // For example "role.change"; "log" for an unrecognized log line.
+  std::uint64_t term = 0;         // The node's Raft term; 0 if unknown.
+  std::string level;              // "trace", "debug", "info", "warn", "error" or "unknown".
+  std::string module;             // The component that emitted the event, for example "raft".
+  std::string caller;             // The source location, "file:line".
+  std::string message;            // The message of a log line; empty for a native event.
+  std::string description;        // A human-readable summary in one line.
+  std::string json;               // The event as a serialized JSON object.
+  // True if the event shows that its source is a Raft member and not, for example, a client.
   bool from_member = false;
+  // True if the event arrived after later ones had already been released in order. Set by the event
+  // log.
   bool late = false;
-  // `change` was read from text for people: it may be wrong.
+  // True if `change` was inferred from a log message and so may be wrong.
   bool inferred = false;
   NodeChange change;
-  std::optional<FaultChange> fault;
+  std::optional<FaultChange> fault;  // Set for `fault.begin` and `fault.end`.
   std::optional<PeerReport> peer_report;
-  std::optional<DroppedRange> dropped;
-  // What the safety checker reads of it; it takes it when the event arrives.
+  std::optional<DroppedRange> dropped;  // Set for `trace.gap`.
+  // The input for the safety checker; nullopt for a log line. The event log moves it out when the
+  // event arrives.
   std::optional<check::Event> check_event;
-  // What it says for the story, which takes it in the record's order. Of a log line nothing: what
-  // is new in it depends on what was known before (viz/eventlog/log_observations.hpp).
+  // The input for the incident timeline, which consumes it in event-log order. nullopt for a log
+  // line, whose observations depend on the earlier lines and are derived later
+  // (viz/eventlog/log_observations.hpp).
   std::optional<timeline::Observation> observation;
 };
 
-// "node0/1/42", empty when the event has no number.
+// Returns the event's ID, "node/incarnation/seq", for example "node0/1/42". Returns "" if the event
+// has no sequence number.
 std::string event_id(const StoredEvent& event);
 
 }  // namespace graftd::viz::ingest

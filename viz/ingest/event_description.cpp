@@ -21,7 +21,8 @@ constexpr std::size_t description_bytes_max = 400;
 
 using Details = json::object;
 
-// A field as a word of a sentence; "?" when the event does not bring it.
+// Returns a field's value as text, truncated if it is long, or "?" if the field is missing or
+// empty.
 std::string format_field(const Details& details, std::string_view field) {
   const std::string text = scalar_to_string(find_field(details, field));
   if (text.empty()) {
@@ -35,7 +36,7 @@ bool has_field(const Details& details, std::string_view field) {
   return !scalar_to_string(find_field(details, field)).empty();
 }
 
-// `before` + the field, or nothing when there is none.
+// Returns `prefix` followed by the field's value, or "" if the field is missing or empty.
 std::string format_optional(std::string_view prefix,
                             const Details& details,
                             std::string_view field) {
@@ -65,7 +66,8 @@ std::string format_count(std::uint64_t count,
   return fmt::format("{} {}", count, count == 1 ? singular : plural_form);
 }
 
-// " after 246 ms": three digits are enough to see what takes long. Nothing when it is not told.
+// Returns `prefix` followed by a duration field (microseconds) with about three digits, as in "
+// after 246 ms". Returns "" if the field is missing.
 std::string format_elapsed(std::string_view prefix,
                            const Details& details,
                            std::string_view field) {
@@ -209,7 +211,7 @@ std::string describe_append(const Details& details, const StoredEvent&) {
                      format_field(details, "first"));
 }
 
-// `from` is what was committed before.
+// The field "from" is the previous commit index, so the new range starts one later.
 std::string describe_commit(const Details& details, const StoredEvent&) {
   const std::uint64_t from = get_uint(details, "from").value_or(0) + 1;
   const std::uint64_t to = get_uint(details, "to").value_or(from);

@@ -25,11 +25,11 @@ std::string fault_param(const json::object& params, std::string_view field) {
       truncate_utf8(scalar_to_string(find_field(params, field)), fault_name_bytes_max));
 }
 
-// Between whom. An empty peer: all of them.
+// The connections that a network fault affects. An empty `peer` means all peers.
 struct Link {
   std::string node;
   std::string peer;
-  std::string direction;  // in, out or both, as the node sees it
+  std::string direction;  // "in", "out" or "both", from the viewpoint of `node`.
 };
 
 Link parse_link(const json::object& params, const std::string& node) {
@@ -66,7 +66,8 @@ std::string describe_messages(const Link& link, const std::string& rpc) {
          (all_peers ? "of " + link.node : fmt::format("between {} and {}", link.node, link.peer));
 }
 
-// Numbers come as text; 0 for none.
+// Parses a numeric parameter, which may be a JSON string. Returns 0 if it is missing, invalid or
+// negative.
 double numeric_param(const json::object& params, std::string_view field) {
   const std::string text = scalar_to_string(find_field(params, field));
   double value = 0;
@@ -74,7 +75,7 @@ double numeric_param(const json::object& params, std::string_view field) {
   return std::isfinite(value) ? std::max(value, 0.0) : 0;
 }
 
-// With one digit after the point, where it is not 0.
+// Formats `value` with one decimal place, which is omitted if it is 0.
 std::string format_decimal(double value) {
   std::array<char, 32> text{};
   const double tenths = std::min(std::round(value * 10), 1e15);
@@ -91,7 +92,8 @@ std::string format_duration_us(double us) {
                        : format_decimal(us / us_per_s) + " s";
 }
 
-// "50 ms ± 10 ms late, 30% lost"
+// Describes delay, loss, duplication and reordering, for example "50 ms ± 10 ms late, 30% lost".
+// Returns "" if the fault has none of them.
 std::string describe_impairments(const json::object& params) {
   std::string text;
   const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : ", ") + part; };
@@ -114,6 +116,7 @@ std::string describe_impairments(const json::object& params) {
   return text;
 }
 
+// Returns the node that the fault affects, or "" if `graftd chaos` reported it without naming one.
 std::string find_target_node(const json::object& details,
                              const json::object& params,
                              const std::string& reporter) {
@@ -127,7 +130,8 @@ std::string find_target_node(const json::object& details,
   return reporter == "chaos" ? std::string() : reporter;
 }
 
-// In the words of who made it; else just its kind.
+// Returns the description that the fault's creator supplied, or else the fault's kind and the
+// affected nodes.
 std::string describe_generic_fault(const json::object& params,
                                    const std::string& kind,
                                    const Link& link) {

@@ -13,7 +13,8 @@
 
 namespace graftd::viz::ingest {
 
-// A log message, independent of its spelling in a particular version.
+// A known log message of hashicorp/raft, Consul, Nomad or Vault, independent of its spelling in a
+// particular version.
 enum class HashicorpMessage : std::uint8_t {
   unknown,
 
@@ -72,26 +73,28 @@ enum class HashicorpMessage : std::uint8_t {
   adding_server,
 };
 
-// Identifies a message by its exact text, without level, module and fields. Returns `unknown` for
-// any other text.
+// Identifies a hashicorp/raft log message by its exact text, without level, module and fields.
+// Returns `unknown` for any other text.
 HashicorpMessage parse_hashicorp_message(std::string_view text);
 
 // Returns the text of `message`, which must not be `unknown`. The text has static lifetime.
 std::string_view hashicorp_message_text(HashicorpMessage message);
 
-// A server as a log field describes it. The views point into the parsed text; a part that the text
-// lacks is empty.
+// A Raft server as a field of a hashicorp/raft log line describes it. The views point into the
+// parsed text; a part that the text lacks is empty.
 struct HashicorpServer {
   std::string_view id;
   std::string_view address;  // "host:port"
   bool voter = true;
 };
 
-// Parses "{Suffrage:Voter ID:a Address:h:1}", "{Voter a h:1}", the equivalent JSON object, a bare
-// ID or a bare address.
+// Parses a server in a hashicorp/raft log field: "{Suffrage:Voter ID:a Address:h:1}", "{Voter a
+// h:1}", the equivalent JSON object, a bare ID or a bare address. Parts that cannot be found are
+// left empty. The result points into `text`.
 HashicorpServer parse_hashicorp_server(std::string_view text);
 
-// Parses a configuration: "[{Suffrage:Voter ID:a Address:h:1} {...}]".
+// Parses the servers of a configuration as hashicorp/raft logs it: "[{Suffrage:Voter ID:a
+// Address:h:1} {...}]". Returns an empty vector if there are none. The results point into `list`.
 std::vector<HashicorpServer> parse_hashicorp_servers(std::string_view list);
 
 }  // namespace graftd::viz::ingest

@@ -30,6 +30,7 @@ std::string parse_level(const json::object& line) {
   return std::find(levels.begin(), levels.end(), level) == levels.end() ? "unknown" : level;
 }
 
+// Reads the "raft-state" object, in which a line reports the node's state directly.
 void parse_raft_state(const json::object& state, StoredEvent& event) {
   NodeChange& change = event.change;
   change.term = get_uint(state, "currentTerm");
@@ -125,7 +126,8 @@ void HclogParser::update_node_state(StoredEvent& event) {
   NodeState& state = nodes_[event.node];
   NodeChange& change = event.change;
   if (event.type == "node.start") {
-    // It does not say with what; a reader that forgets all at a start is told.
+    // The log line does not include the restored state. Supply the last known one, because
+    // consumers reset a node's state when it starts.
     change.role = "follower";
     change.term = change.term.value_or(state.term);
     change.commit_index = state.commit_index;
@@ -142,8 +144,9 @@ void HclogParser::update_node_state(StoredEvent& event) {
   event.term = state.term;
 }
 
-// A vote for it, success where it replicates, and what the kernel says when nobody listens. Any
-// other failure to reach a server may be the network's, and that server is well.
+// Recognizes a vote from a peer, successful replication to a peer, and the socket errors that mean
+// that the peer is down. Any other failure to reach a peer may be a network problem while the peer
+// is healthy.
 std::optional<PeerReport> HclogParser::infer_peer_report(Message message,
                                                          const json::object& line,
                                                          const StoredEvent& event) const {
@@ -261,13 +264,14 @@ void HclogParser::infer_request(Message message,
     return;
   }
   NodeChange& change = event.change;
-  // A heartbeat of this library leaves the term, and nothing else, filled in.
+  // Heartbeats of hashicorp/raft fill in the term but leave the indexes at 0.
   if (const auto term = get_uint(*request, "Term"); term && *term != 0) {
     change.term = term;
   }
   change.role = received ? "follower" : "leader";
   change.leader = received ? names_.node_for_address(get_string(*request, "Leader")) : event.node;
-  // A leader may send what a follower lacks and it has had for long.
+  // A leader may be sending old entries to a lagging follower, which must not lower its own last
+  // index.
   const auto state = nodes_.find(event.node);
   const std::uint64_t known_last_index =
       received || state == nodes_.end() ? 0 : state->second.last_index;
@@ -276,7 +280,7 @@ void HclogParser::infer_request(Message message,
     change.last_index = last;
   }
   if (const auto commit = get_uint(*request, "LeaderCommitIndex"); sent && commit && *commit != 0) {
-    // This library hands over to the state machine what it commits.
+    // hashicorp/raft passes entries to the state machine as soon as it commits them.
     change.commit_index = commit;
     change.applied_index = commit;
   }

@@ -14,20 +14,24 @@
 
 namespace graftd::viz::ingest {
 
-// Reads the state of a node out of the log lines of hashicorp/raft, as the seed, Consul, Nomad and
-// Vault write them. Their words change between versions and the types of their fields even within
-// one, so everything here is a guess and marked as such.
+// Infers the Raft state of nodes from the JSON log lines (hclog format) of hashicorp/raft, as
+// written by Consul, Nomad, Vault and the original Go demo. Messages change between versions, and
+// field types vary even within one, so every result is a guess and is marked with
+// StoredEvent::inferred. The parser keeps state across lines; use one instance for all nodes of a
+// cluster. Not thread-safe.
 class HclogParser {
  public:
-  // Beyond, nothing is remembered of further ones.
+  // Maximum number of nodes whose term and indexes are tracked across lines. Lines of further nodes
+  // are parsed without that state.
   static constexpr std::size_t nodes_max = 64;
 
-  // An object that has keys of hclog: level, module, caller and text, and what follows for the
-  // node. Time and node are set already; the line's own time wins.
+  // Fills in `event` from the JSON log line `line`: level, module, caller, message, type, and any
+  // state that the message implies. All hclog fields are optional. The caller must have set the
+  // event's node and time; a timestamp in the line overrides the time.
   void parse(const boost::json::object& line, StoredEvent& event);
 
  private:
-  // What is known of a node from its lines so far.
+  // The state of a node, accumulated from its lines so far.
   struct NodeState {
     std::uint64_t term = 0;
     std::uint64_t commit_index = 0;
@@ -46,10 +50,12 @@ class HclogParser {
   std::optional<PeerReport> infer_peer_report(Message message,
                                               const boost::json::object& line,
                                               const StoredEvent& event) const;
+  // Merges `event.change` into the node's accumulated state, and fills in the event's term and
+  // indexes from that state.
   void update_node_state(StoredEvent& event);
 
   ServerNames names_;
-  std::map<std::string, NodeState> nodes_;  // by node
+  std::map<std::string, NodeState> nodes_;  // By node name.
 };
 
 }  // namespace graftd::viz::ingest

@@ -86,7 +86,8 @@ void ServerNames::learn_address(std::string address, std::string id) {
   }
 }
 
-// Of Consul and Nomad the ids are no names: they are only known to be a node's when it said so.
+// In Consul and Nomad, server IDs differ from node names, and the mapping is known only once a node
+// has logged its own ID.
 std::string ServerNames::node_for_id(std::string_view id) const {
   const auto found = node_by_id_.find(std::string(id));
   return found == node_by_id_.end() ? std::string(id) : found->second;
@@ -97,7 +98,7 @@ std::string ServerNames::node_for_address(std::string_view address) const {
   return found == id_by_address_.end() ? std::string(address) : node_for_id(found->second);
 }
 
-// An object with id and address, or one of the two.
+// The field is either an object with an ID and an address, or a string that holds one of the two.
 std::string ServerNames::find_peer(const json::object& line) const {
   for (const std::string_view name : {"peer", "target"}) {
     if (const json::object* server = find_object(line, name)) {

@@ -160,7 +160,7 @@ Ingester::Outcome Ingester::ingest_document(LogDocument document,
   return outcome;
 }
 
-// Of several lines, one that is new counts for all.
+// A document may contain several lines. It counts as accepted if at least one of them is.
 Ingester::Outcome Ingester::ingest_lines(const LogDocument& document,
                                          std::int64_t now_us,
                                          std::vector<StoredEvent>& out) {
@@ -209,7 +209,8 @@ Ingester::Outcome Ingester::accept_event(StoredEvent event,
   return Outcome::accepted;
 }
 
-// Anybody may invent names: they do not keep the real ones out for long.
+// Any sender can invent node names. Evicting silent members keeps such names from locking out the
+// real ones for long.
 bool Ingester::track_member(const std::string& name, std::int64_t now_us) {
   if (const auto found = member_last_seen_us_.find(name); found != member_last_seen_us_.end()) {
     found->second = now_us;

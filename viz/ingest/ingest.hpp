@@ -18,27 +18,57 @@
 #include <utility>
 #include <vector>
 
+// Ingestion: converts the request bodies that vizor receives into StoredEvents (event.hpp), the
+// form that the event log, the safety checker and the web UI work with.
+//
+// A body is a JSON array or a sequence of JSON objects, optionally compressed with gzip.
+// JsonSplitter (json_splitter.hpp) splits it into elements, each of which is one of two things:
+//
+// * A native event, in graftd's own format (docs/reference/events.md). native.hpp parses it, and
+//   event_description.hpp and fault_description.hpp describe it in English.
+// * A document from a log collector, which wraps a line of some program's output (document.hpp).
+//   Lines that Docker has split are rejoined first. The line may itself be a native event.
+//   Otherwise log_event.hpp converts it, and hclog.hpp infers Raft state from the JSON logs of
+//   hashicorp/raft.
+//
+// Collectors retry, and the same line may arrive by several routes, so duplicates are dropped
+// (duplicates.hpp): native events by their ID, and documents by a hash.
+//
+// All input is untrusted. A malformed element is counted and skipped without affecting the rest of
+// the body. Every size and table has a limit, and a large body can be processed in batches so that
+// it does not block the thread.
+//
+// The module does no I/O and reads no clock: `now_us` parameters are the current time in
+// microseconds since the Unix epoch. Events leave in the order of arrival; viz/eventlog orders and
+// stores them.
+
 namespace graftd::viz::ingest {
 
+// Maximum size of a request body for ingestion, which also limits its size after decompression.
 inline constexpr std::size_t body_bytes_max = 64 << 20;
+// Maximum size of one JSON element or line in a request body. A longer one counts as malformed.
 inline constexpr std::size_t line_bytes_max = 1 << 20;
-// Documents and lines that one body may hold, so that nobody is held up for long by a few bytes.
+// Maximum number of documents plus log lines that are read from one request body; the rest is
+// dropped. It bounds the work that a small body can cause.
 inline constexpr std::size_t body_lines_max = 1 << 19;
 
-// What became of one body. `accepted`, `duplicate` and `malformed` count its documents and lines;
-// `refused` those of nodes beyond the limit.
+// The outcome of ingesting one request body. Each element of the body (a native event or a log
+// collector's document) is counted in exactly one of the four counters.
 struct IngestResult {
   std::uint64_t accepted = 0;
   std::uint64_t duplicate = 0;
   std::uint64_t malformed = 0;
-  std::uint64_t rejected = 0;
-  bool empty = false;  // there was nothing in it at all
-  // Why the rest of the body was not read, as a sentence; empty: all was.
+  std::uint64_t rejected = 0;  // From a new member while Ingester::members_max are active.
+  bool empty = false;          // The body was empty or contained only whitespace.
+  // An error message for the sender if a size limit cut off all or part of the body; otherwise
+  // empty.
   std::string too_large_error;
-  std::vector<StoredEvent> events;
+  std::vector<StoredEvent> events;  // The events created from the accepted elements.
 };
 
-// A body that is being read. It stays where it is, since its parts point into it.
+// A request body and the progress of ingesting it. Ingester::open() creates one, and
+// Ingester::ingest_batch() advances it. It cannot be copied or moved, because `splitter` points
+// into `text`.
 struct BodyCursor {
   BodyCursor(std::string bytes, std::string_view node_name)
       : text(std::move(bytes)), node(node_name), splitter(text, line_bytes_max) {}
@@ -46,46 +76,64 @@ struct BodyCursor {
   BodyCursor(const BodyCursor&) = delete;
   BodyCursor& operator=(const BodyCursor&) = delete;
 
-  const std::string text;
-  const std::string node;
+  const std::string text;  // The decompressed body.
+  const std::string node;  // If not empty, overrides the node name in log documents.
   JsonSplitter splitter;
-  std::size_t lines = 0;  // documents, and lines in them, so far
-  IngestResult result;    // the counts are of all parts; the events those that nobody took yet
+  std::size_t lines = 0;  // The number of documents plus log lines read so far.
+  // The counters cover all batches so far. The caller may remove `result.events` between batches.
+  IngestResult result;
 };
 
-// Understands everything that arrives at `POST /log` and `POST /ingest`; nothing in a body can make
-// it fail. One thread at a time.
+// Converts the bodies of `POST /log` and `POST /ingest`, which hold graftd events or log
+// collectors' documents, into StoredEvents and drops duplicates. Invalid input is counted in the
+// result and never causes a failure. Not thread-safe.
 class Ingester {
  public:
-  // Members of a cluster that are told apart. The next one takes the place of the one that has been
-  // silent for longest, if that is a while; else it is refused.
+  // Maximum number of cluster members whose events are accepted. A further member replaces the one
+  // that has been silent longest, if that has lasted evict_after_us; otherwise its events are
+  // rejected.
   static constexpr std::size_t members_max = 16;
+  // How long a member must be silent before a new one may take its slot when members_max is
+  // reached.
   static constexpr std::int64_t evict_after_us = 10'000'000;
-  // Lines that are recognised when they come on a second way.
+  // At least this many recent log lines are remembered to detect their arrival by a second
+  // IngestPath.
   static constexpr std::size_t cross_path_keys_max = 1 << 18;
 
-  // Called with each element that was accepted, as it came.
+  // Receives the verbatim JSON text of an accepted element, the `node` that was passed with its
+  // body, and the arrival time. The views are valid only during the call.
   using AcceptedCallback =
       std::function<void(std::string_view element, std::string_view node, std::int64_t now_us)>;
 
+  // Sets a callback that runs synchronously for each accepted element of a body, for example to
+  // persist it. Replaces any earlier callback.
   void on_accepted(AcceptedCallback callback) { on_accepted_ = std::move(callback); }
 
-  // `encoding` is the header Content-Encoding, `node` the name of documents that bring none.
+  // Prepares `body` for ingest_batch() and returns a cursor, which is never null. Decompresses the
+  // body if `encoding` (the Content-Encoding header) or its first bytes indicate gzip; if that
+  // fails, the cursor has no elements and its result reports the error. A nonempty `node` overrides
+  // the node name in log documents, but not in native events.
   std::unique_ptr<BodyCursor> open(std::string body,
                                    std::string_view encoding,
                                    std::string_view node);
-  // Reads on for about so many lines; false when that was the last part.
+  // Ingests the next elements of `body` until about `lines` documents and log lines have been read,
+  // and adds the outcome to `body.result`. `now_us` is the arrival time. Returns true if the caller
+  // should call again, and false when the body is finished.
   bool ingest_batch(BodyCursor& body, std::size_t lines, std::int64_t now_us);
-  // The whole of it at once.
+  // Ingests a whole request body in one call and returns its events and counts. `encoding` is the
+  // Content-Encoding header, and `now_us` the arrival time. A nonempty `node` overrides the node
+  // name in log documents.
   IngestResult ingest_body(std::string_view body,
                            std::string_view encoding,
                            std::string_view node,
                            std::int64_t now_us);
 
-  // Lines whose second half did not come. Call it now and then.
+  // Returns events for the long log lines that Docker split and whose remaining chunks have not
+  // arrived within LineReassembler::timeout_us. Call it periodically.
   std::vector<StoredEvent> flush(std::int64_t now_us);
 
-  // The beginning of the last text that was malformed, for people.
+  // Returns the first 200 bytes of the most recent malformed element as valid UTF-8, or a
+  // description of a bad gzip body, for diagnostics. Empty if there has been neither.
   const std::string& last_malformed() const { return last_malformed_; }
 
  private:
@@ -110,6 +158,7 @@ class Ingester {
                       std::int64_t now_us,
                       std::vector<StoredEvent>& out);
   Outcome accept_event(StoredEvent event, std::int64_t now_us, std::vector<StoredEvent>& out);
+  // Records that the member `name` is active. Returns false if it is new and no slot is available.
   bool track_member(const std::string& name, std::int64_t now_us);
   void record_malformed(std::string_view text);
 
@@ -118,10 +167,10 @@ class Ingester {
   SeenDocuments seen_documents_;
   CrossPathDeduplicator cross_path_{cross_path_keys_max};
   LineReassembler reassembler_;
-  std::size_t element_lines_ = 0;  // of the element that is being read
+  std::size_t element_lines_ = 0;  // The documents plus log lines in the current element.
   HclogParser hclog_;
-  std::map<std::string, std::int64_t, std::less<>>
-      member_last_seen_us_;  // when each was heard last
+  // The arrival time of each member's latest event.
+  std::map<std::string, std::int64_t, std::less<>> member_last_seen_us_;
   std::string last_malformed_;
 };
 

@@ -8,7 +8,8 @@ namespace {
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
-// Bytes of the object or array that `text` begins with; nothing when its brackets do not close.
+// Returns the size in bytes of the object or array at the start of `text`, or nullopt if its
+// brackets do not close.
 std::optional<std::size_t> bracketed_size(std::string_view text) {
   std::size_t depth = 0;
   bool in_string = false;
@@ -33,7 +34,8 @@ std::optional<std::size_t> bracketed_size(std::string_view text) {
   return std::nullopt;
 }
 
-// "^C" as a terminal echoes it: two characters.
+// Removes a leading terminal echo of a control key, such as the two characters "^C". Returns false
+// if there is none.
 bool skip_echo(std::string_view& line) {
   if (line.size() < 2 || line[0] != '^' || (line[1] != 'C' && line[1] != 'Z' && line[1] != '\\')) {
     return false;
@@ -42,7 +44,8 @@ bool skip_echo(std::string_view& line) {
   return true;
 }
 
-// ESC [ parameters, final byte from '@' to '~'.
+// Removes a leading ANSI control sequence: ESC, '[', parameters, and a final byte from '@' to '~'.
+// Returns false if there is none.
 bool skip_control_sequence(std::string_view& line) {
   constexpr std::string_view introducer = "\x1b[";
   if (!line.starts_with(introducer)) {

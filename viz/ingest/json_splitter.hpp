@@ -7,10 +7,10 @@
 
 namespace graftd::viz::ingest {
 
-// Takes the body of a request apart into the texts of its JSON values, without building any of
-// them: the elements of an array, or values one after another (NDJSON, joined objects, or a single
-// one). Where the brackets of a value do not close, or it is too long, the rest of the body is
-// taken line by line, so that one broken value costs no other.
+// Splits a request body into the texts of its JSON values without parsing them. The body is an
+// array, whose elements are returned, or a sequence of values (NDJSON, concatenated objects or a
+// single object). After a value that is unbalanced, too long, or not an object or array, the rest
+// of the body is split at newlines, so that the values on other lines are not lost.
 //
 // This class matches brackets instead of using boost::json::stream_parser, because that parser
 // stops at the first error and cannot find the end of the bad value. Logstash sends a batch as an
@@ -18,9 +18,12 @@ namespace graftd::viz::ingest {
 // all later elements of the batch.
 class JsonSplitter {
  public:
+  // `body` must outlive the splitter and the views that it returns. `element_bytes_max` limits the
+  // size of one value.
   JsonSplitter(std::string_view body, std::size_t element_bytes_max);
 
-  // The next one; nothing at the end. What is too long comes as a text that is no JSON.
+  // Returns the text of the next value, which may be invalid JSON, or nullopt at the end of the
+  // body. A line that exceeds the size limit is replaced by a placeholder that is not JSON.
   std::optional<std::string_view> next();
 
  private:
@@ -34,14 +37,19 @@ class JsonSplitter {
   bool by_line_ = false;
 };
 
-// Takes away what terminals and containers leave around a line: carriage returns, the echo of ^C,
-// ^Z and ^\ and colour sequences, the latter two only in front of it.
+// Returns `line` without the characters that terminals and containers add: carriage returns at
+// either end, trailing newlines, and leading ANSI control sequences and echoes of ^C, ^Z or ^\
+// (backslash).
 std::string_view clean_line(std::string_view line);
 
-// Collectors join no more; what claims it would make many events out of few bytes.
+// Maximum number of lines into which split_joined_lines() splits a message. Real collectors join
+// fewer, and the limit keeps a small document from creating a large number of events.
 inline constexpr std::size_t joined_lines_max = 1024;
 
-// Several objects that were joined by newlines are told apart; any other text is one line.
+// Splits a message in which a collector has joined several JSON objects with newlines, and returns
+// its nonempty lines, passed through clean_line(). Returns the whole message as one element if any
+// line does not start with '{' or there are more than joined_lines_max. The views point into
+// `message`.
 std::vector<std::string_view> split_joined_lines(std::string_view message);
 
 }  // namespace graftd::viz::ingest

@@ -18,7 +18,7 @@ namespace {
 
 namespace json = boost::json;
 
-// What is kept of a line and of its fields; more is cut, and the event says so.
+// Size limits for a log line and its fields. Longer text is truncated.
 constexpr std::size_t text_bytes_max = 64 << 10;
 constexpr std::size_t details_bytes_max = 64 << 10;
 constexpr std::size_t message_bytes_max = 300;
@@ -36,7 +36,8 @@ StoredEvent make_base_event(const LogDocument& document) {
   return event;
 }
 
-// Not to the collector that sent it. Both have an index: log-pilot's is a name, Raft's a number.
+// Returns true if the program logged this field, and false if it is an hclog "@" field or the
+// collector added it. "index" can be either: log-pilot's is a name, and Raft's is a number.
 bool is_program_field(std::string_view key, const json::value& value) {
   const bool raft_index = key == "index" && value.is_number();
   return !key.starts_with("@") && (!is_collector_key(key) || raft_index);
@@ -56,8 +57,8 @@ std::string format_details_json(const json::object& line) {
              : text;
 }
 
-// "peer=server-b", as hclog writes it where its lines are no JSON; of a server its id. Nothing for
-// what is no short word.
+// Formats a field as hclog's text format does, for example "peer=server-b". A server object is
+// shown as its ID. Returns "" for other values that are not scalars or are empty.
 std::string format_log_field(std::string_view name, const json::value& value) {
   constexpr std::size_t shown_bytes_max = 100;
   const json::object* server = value.if_object();
@@ -65,7 +66,8 @@ std::string format_log_field(std::string_view name, const json::value& value) {
   return text.empty() ? text : fmt::format("{}={}", name, truncate_utf8(text, shown_bytes_max));
 }
 
-// Why something failed comes last: it is long.
+// Formats the first few fields as ": a=1 b=2", or returns "" if there are none. The "error" field
+// comes last, because it is long.
 std::string format_log_fields(const json::object& line) {
   constexpr std::size_t fields_max = 6;
   std::string out;
@@ -93,7 +95,7 @@ void append_if_not_empty(std::string& out, std::string_view name, std::string_vi
   }
 }
 
-// {"role":"leader","term":2}: what was read between the lines.
+// Returns the inferred state as a JSON object, for example {"role":"leader","term":2}.
 std::string format_change_json(const NodeChange& change) {
   std::string out;
   const auto append_if_set = [&](std::string_view name, const auto& value) {
@@ -113,7 +115,7 @@ std::string format_change_json(const NodeChange& change) {
   return "{" + out.substr(out.empty() ? 0 : 1) + "}";
 }
 
-// What stands before another field.
+// Returns `"name":value,` with a trailing comma, so another field must follow.
 std::string json_field(std::string_view name, std::string_view text) {
   std::string out = fmt::format("\"{}\":", name);
   append_ascii_json_string(out, text);
@@ -231,7 +233,7 @@ StoredEvent event_from_text_line(const LogDocument& document, std::string_view l
   if (event.message.size() < line.size()) {
     event.json += fmt::format(",\"msg_len\":{}", line.size());
   }
-  // An object that ends in the middle: the program was killed while it wrote.
+  // An incomplete JSON object usually means that the program was killed while it wrote the line.
   event.json += line.starts_with('{') ? ",\"truncated_json\":true}}" : "}}";
   return event;
 }

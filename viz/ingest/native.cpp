@@ -22,7 +22,8 @@ namespace json = boost::json;
 
 constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t names_max = 64;
-// Beyond the year 2200 no clock is right; keeps nanoseconds within 63 bits.
+// The start of the year 2200. Later times are clamped, which keeps nanosecond values within 63
+// bits.
 constexpr std::uint64_t time_us_max = 7'258'118'400'000'000;
 
 using Details = json::object;
@@ -35,7 +36,8 @@ std::int64_t clamp_time_us(std::uint64_t value) {
   return static_cast<std::int64_t>(std::min(value, time_us_max));
 }
 
-// An event without a hybrid clock stands where its wall clock puts it.
+// Sets the event's times. If the hybrid logical clock or the wall clock is missing, the other takes
+// its place. The field "at", which an earlier vizor added, overrides the wall clock.
 void parse_clocks(const json::object& object, StoredEvent& event) {
   const std::optional<std::uint64_t> wall = get_uint(object, "wall");
   const json::array* hlc = find_array(object, "hlc");
@@ -52,7 +54,8 @@ void parse_clocks(const json::object& object, StoredEvent& event) {
   }
 }
 
-// Without what a record adds to its events: this record adds its own.
+// Returns the event's JSON without the fields that an earlier vizor's event log added, because this
+// event log adds its own.
 std::string original_event_json(const json::object& object, std::string_view line) {
   if (!get_uint(object, "n")) {
     return to_valid_utf8(line);
@@ -146,7 +149,7 @@ void on_truncate(const Details& details, StoredEvent& event) {
   }
 }
 
-// Only a leader counts a quorum, and only a leader sends entries.
+// The source of a commit reveals the role: only a leader counts a quorum.
 void on_commit(const Details& details, StoredEvent& event) {
   event.change.commit_index = get_uint(details, "to");
   if (get_string(details, "by") == "quorum") {
@@ -157,6 +160,7 @@ void on_commit(const Details& details, StoredEvent& event) {
   }
 }
 
+// Only a leader sends AppendEntries.
 void on_send(const Details& details, StoredEvent& event) {
   if (get_string(details, "kind") == "AppendEntries") {
     event.change.role = "leader";
@@ -177,7 +181,7 @@ void on_fault(const Details& details, StoredEvent& event) {
   fault.nodes = get_names(details, "nodes");
   fault.description = describe_fault(details, event.node);
   if (fault.nodes.empty()) {
-    // Who tells of it may be another than whom it is done to.
+    // The event may come from `graftd chaos` and not from the affected node.
     const json::object* params = find_object(details, "params");
     const std::string target = params == nullptr ? std::string() : get_name(*params, "node");
     if (!target.empty() || event.node != "chaos") {
@@ -218,7 +222,8 @@ constexpr std::array change_parsers = {
     ChangeParser{"fault.end", on_fault},
 };
 
-// Clients, chaos and people tell events too; they are no members.
+// Returns false for the events of clients, `graftd chaos` and other tools, which are not cluster
+// members.
 bool is_member_event(const StoredEvent& event) {
   constexpr std::array<std::string_view, 5> non_member_prefixes = {
       "fault.", "op.", "run.", "check.", "clock."};
@@ -228,8 +233,8 @@ bool is_member_event(const StoredEvent& event) {
                       [&](std::string_view prefix) { return event.type.starts_with(prefix); });
 }
 
-// What it says about its node: `change`, `fault`, `dropped` and `of_member`. Envelope and type are
-// read already.
+// Fills in the event's `change`, `fault`, `dropped` and `from_member` from `details`. Requires: the
+// envelope fields, including the type, are set.
 void parse_change(const json::object& details, StoredEvent& event) {
   event.from_member = is_member_event(event);
   if (event.from_member && (event.term != 0 || event.type == "node.start")) {
@@ -251,8 +256,8 @@ bool is_native_event(const json::object& object) {
          !get_string(object, "node").empty();
 }
 
-// The view, the checker, the story and the sentence look up the details each for itself: they want
-// other fields of them, and take what is missing in other ways.
+// The cluster view, the checker, the timeline and the description each read the details separately,
+// because they need different fields and handle missing ones differently.
 std::optional<StoredEvent> parse_native_event(const json::object& object, std::string_view line) {
   const std::string_view node = get_string(object, "node");
   if (!is_native_event(object) || node.size() > node_name_bytes_max) {

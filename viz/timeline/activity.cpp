@@ -26,14 +26,15 @@ void ActivityTracker::observe(const Observation& obs) {
     reset_baseline(activity, at_us);
     activity.full_trace = false;
   } else if (change != nullptr && change->role == Role::leader) {
-    reset_baseline(activity, at_us);  // it tells each heartbeat now, however quiet it was before
+    // A leader traces every heartbeat, however quiet it was before.
+    reset_baseline(activity, at_us);
   } else if (const auto* alive = std::get_if<Alive>(&obs.body)) {
     activity.has_heartbeats = activity.has_heartbeats || activity.regular;
     activity.full_trace = activity.full_trace || alive->full_trace;
   } else if (const auto* following = std::get_if<Following>(&obs.body);
              following != nullptr && following->duration_us > 0) {
-    activity.has_heartbeats =
-        activity.has_heartbeats || activity.regular;  // once a second, whatever happens
+    // Only node.stat, which a node emits every second, carries a duration.
+    activity.has_heartbeats = activity.has_heartbeats || activity.regular;
   }
 }
 
@@ -58,7 +59,7 @@ void ActivityTracker::record_gap(MemberActivity& activity, std::int64_t until_us
       activity.silences.pop_front();
     }
   }
-  // What is judged later is judged by what was usual then.
+  // Save the threshold once per second, so that later queries use the one that applied then.
   constexpr std::int64_t baseline_interval_us = 1'000'000;
   if (activity.baselines.empty() ||
       activity.last_active_us >= activity.baselines.back().to_us + baseline_interval_us) {
@@ -67,12 +68,12 @@ void ActivityTracker::record_gap(MemberActivity& activity, std::int64_t until_us
   constexpr double decay_us = 10e6;
   const double gap_us = static_cast<double>(length_us);
   activity.typical_gap_us *= std::exp(-gap_us / decay_us);
-  // One long silence is no habit.
+  // Limit the growth, so that a single long gap does not become the typical one.
   activity.typical_gap_us = std::max(
       activity.typical_gap_us, std::min(gap_us, std::max(1.2 * activity.typical_gap_us, 100e3)));
 }
 
-// A word that came late proves that it was not silent then.
+// Splits the silence that contains `at_us`: a late observation proves that the member was active.
 void ActivityTracker::split_silence(MemberActivity& activity, std::int64_t at_us) {
   for (auto it = activity.silences.begin(); it != activity.silences.end(); ++it) {
     if (it->from_us < at_us && at_us < it->to_us) {
@@ -169,9 +170,8 @@ std::optional<Silence> ActivityTracker::longest_silence(const std::string& membe
     consider(candidate);
   }
   if (found->second.last_active_us < to_us) {
-    consider({found->second.last_active_us,
-              to_us,
-              silence_threshold_us(found->second)});  // it has not spoken since
+    // The member has not been active since, so its silence is still open.
+    consider({found->second.last_active_us, to_us, silence_threshold_us(found->second)});
   }
   return longest;
 }

@@ -11,42 +11,59 @@
 
 namespace graftd::viz::timeline {
 
+// An interval in which a member emitted no events or log lines. Times are in microseconds since the
+// Unix epoch.
 struct Silence {
-  std::int64_t from_us = 0;
-  std::int64_t to_us = 0;
-  std::int64_t threshold_us = 0;  // shorter ones were no news then
+  std::int64_t from_us = 0;       // The last activity before the silence.
+  std::int64_t to_us = 0;         // The first activity after the silence.
+  std::int64_t threshold_us = 0;  // Gaps up to this length were normal for the member at that time.
 };
 
-// When each member has said anything at all: who runs, speaks, and who is stopped does not. Words
-// may come late, and then fill a silence.
+// Tracks when each member emitted any event or log line, and remembers unusually long gaps. A
+// running node emits events and a paused or dead one does not, so the gaps help to find the cause
+// of an incident. Observations may arrive late; a late one splits the silence that it falls into.
 class ActivityTracker {
  public:
-  // A node of graftd speaks once a second at least.
+  // The gap, in microseconds, after which a member counts as silent. A running graftd node emits an
+  // event at least once per second. A node that traces every message gets an adaptive threshold
+  // instead, which is usually shorter.
   static constexpr std::int64_t default_threshold_us = 1'500'000;
 
+  // Creates a tracker that follows at most twice `members_max` members and ignores any others.
   explicit ActivityTracker(std::size_t members_max) : members_max_(members_max) {}
 
+  // Records that `obs.member` was active at the time of `obs`.
   void observe(const Observation& obs);
 
-  // Whether its silence means something: programs that tell only what is notable may be silent for
-  // days.
+  // Returns true if `member` has emitted graftd events, so that its silence is significant. Returns
+  // false for a member that is known only from text logs, which may stay silent for days.
   bool emits_regularly(const std::string& member) const;
+  // Returns true if at least one member has emitted graftd events, as opposed to text logs only.
   bool any_emits_regularly() const;
-  // It has said that it lives, as nodes of graftd do once a second.
+  // Returns true if `member` has emitted routine graftd events, such as the statistics that a node
+  // reports once per second, so that more are expected. This does not refer to Raft heartbeats.
   bool emits_heartbeats(const std::string& member) const;
-  // Whether a silence between the two was so unusual for it then that it would be known.
+  // Returns true if a gap from `from_us` to `to_us` would have been recorded as a silence, because
+  // it exceeds the threshold that applied to `member` at `from_us`. Returns false for an unknown
+  // member.
   bool would_detect_silence(const std::string& member,
                             std::int64_t from_us,
                             std::int64_t to_us) const;
-  // Others have said a lot since it spoke last. Clocks that differ do not matter for that.
+  // Returns true if `member` emits graftd events, but the newest event time of the cluster has
+  // advanced by more than default_threshold_us since its last one arrived. The member's own
+  // timestamps are not compared with those of others, so a constant clock skew does not matter.
   bool is_silent(const std::string& member) const;
-  // When it spoke last.
+  // Returns the time of the newest observation from `member`, in microseconds since the Unix epoch,
+  // or nullopt if there has been none.
   std::optional<std::int64_t> last_active_us(const std::string& member) const;
-  // When it first spoke after this time.
+  // Returns the time at which `member` was next active after `after_us`: the end of the silence
+  // that contains `after_us`, or `after_us` itself if there is no such silence. Returns nullopt if
+  // the member has not been active since then.
   std::optional<std::int64_t> next_active_us(const std::string& member,
                                              std::int64_t after_us) const;
-  // Its longest silence that has begun before `to_us` and ended after `from_us`, if it was longer
-  // than those that were usual for it then.
+  // Returns the longest silence of `member` that overlaps the interval from `from_us` to `to_us`,
+  // or nullopt if no gap there exceeded the member's threshold. If the member's last activity is
+  // before `to_us`, the gap from then until `to_us` is also considered.
   std::optional<Silence> longest_silence(const std::string& member,
                                          std::int64_t from_us,
                                          std::int64_t to_us) const;
@@ -56,22 +73,22 @@ class ActivityTracker {
   static constexpr std::size_t baselines_max = 64;
   static constexpr std::int64_t threshold_us_min = 60'000;
 
-  // How long it used to be silent until then. It may tell more or less after each start,
-  // and as a leader.
+  // The silence threshold that applied until `to_us`. The event rate of a member can change when
+  // the member restarts or becomes the leader.
   struct Baseline {
     std::int64_t to_us = 0;
     std::int64_t threshold_us = 0;
   };
 
   struct MemberActivity {
-    bool regular = false;
-    bool full_trace = false;
+    bool regular = false;     // Has emitted graftd events, not only text logs.
+    bool full_trace = false;  // Has traced individual messages since its last start.
     bool has_heartbeats = false;
     std::int64_t last_active_us = 0;
-    std::int64_t cluster_time_us = 0;  // the newest time that anybody had told by then
-    double typical_gap_us = 0;  // the longest of the last pauses, which count less as time goes by
+    std::int64_t cluster_time_us = 0;  // The value of latest_us_ when the member was last observed.
+    double typical_gap_us = 0;         // The longest recent gap, decaying over time.
     std::deque<Silence> silences;
-    std::deque<Baseline> baselines;  // before this one
+    std::deque<Baseline> baselines;  // Past thresholds, oldest first.
   };
 
   static void record_gap(MemberActivity& activity, std::int64_t until_us);
@@ -82,7 +99,7 @@ class ActivityTracker {
 
   std::size_t members_max_;
   std::map<std::string, MemberActivity> members_;
-  std::int64_t latest_us_ = 0;
+  std::int64_t latest_us_ = 0;  // The newest time observed from any member.
 };
 
 }  // namespace graftd::viz::timeline

@@ -10,6 +10,9 @@
 #include <set>
 #include <utility>
 
+// The rules behind find_cause(). Each detect_*() function returns a cause if the observations of
+// the incident match its pattern, and nullopt otherwise.
+
 namespace graftd::viz::timeline {
 
 namespace {
@@ -25,7 +28,8 @@ Cause make_cause(const CauseInput& input, Kind kind, const Observation& obs, boo
           .successor = {}};
 }
 
-// By somebody who says so. It began then, if that is earlier than what the others noticed.
+// Builds a cause from the injected fault `obs`. The cause starts at the injection if that precedes
+// the start of the incident by at most a second.
 Cause make_injected_cause(const CauseInput& input, Kind kind, const Observation& obs) {
   Cause cause = make_cause(input, kind, obs);
   cause.detail = std::get<Fault>(obs.body).kind;
@@ -37,7 +41,8 @@ Cause make_injected_cause(const CauseInput& input, Kind kind, const Observation&
   return cause;
 }
 
-// Who leads hands over first, and says farewell when another has taken over.
+// Detects a requested shutdown. A leader first transfers leadership and logs its exit only after
+// the successor has taken over, so the exit may come later than `until_us`.
 std::optional<Cause> detect_shutdown(const CauseInput& input) {
   const bool is_transferring =
       find_first_by_member<LeadershipTransfer>(
@@ -51,7 +56,7 @@ std::optional<Cause> detect_shutdown(const CauseInput& input) {
       find_first_by_member<Exited>(input, [&](const Observation& obs, const Exited& body) {
         return body.reason == Exited::Reason::requested && obs.when.from_us <= latest_us;
       });
-  // Or it was asked to hand over, and to end a moment later.
+  // A late exit is only a likely cause: the transfer and the stop may have been separate requests.
   return exited == nullptr
              ? std::nullopt
              : std::optional(make_cause(input,
@@ -60,7 +65,7 @@ std::optional<Cause> detect_shutdown(const CauseInput& input) {
                                         exited->when.from_us > input.until_us + 200 * ms));
 }
 
-// The last attempt to hand over; null when that failed.
+// Returns the member's last leadership transfer, or null if there is none or the last one failed.
 const Observation* find_last_transfer(const CauseInput& input) {
   const Observation* last = nullptr;
   for (const ObservationRecord& record : input.raw.records) {
@@ -73,7 +78,7 @@ const Observation* find_last_transfer(const CauseInput& input) {
   return last;
 }
 
-// The successor stood for election because the leader wanted it to.
+// Detects a leadership transfer, either on request or because the leader's disk is full.
 std::optional<Cause> detect_transfer(const CauseInput& input) {
   const Observation* transfer = find_last_transfer(input);
   const Observation* campaign =
@@ -87,7 +92,7 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
   const bool has_no_space =
       transfer != nullptr && is_disk_full(input, input.member, transfer->when.from_us);
   if (still_leading && has_no_space) {
-    return make_cause(input, Kind::full_disk, *transfer);  // whom it asked was not elected
+    return make_cause(input, Kind::full_disk, *transfer);  // The transfer target was not elected.
   }
   if (!input.raw.leader_after || still_leading || (transfer == nullptr && campaign == nullptr)) {
     return std::nullopt;
@@ -144,7 +149,7 @@ std::optional<Cause> detect_quorum_loss(const CauseInput& input) {
   return cause;
 }
 
-// ---- the process is gone ----
+// ---- The process is gone ----
 
 std::optional<Cause> detect_unlogged_restart(const CauseInput& input) {
   const Observation* exited = find_unlogged_exit(input.raw, input.member);
@@ -152,6 +157,7 @@ std::optional<Cause> detect_unlogged_restart(const CauseInput& input) {
                            : std::optional(make_cause(input, Kind::stopped, *exited, true));
 }
 
+// Detects an injected kill, or a refused or reset connection to the member.
 std::optional<Cause> detect_stop(const CauseInput& input) {
   if (const Observation* killed = find_fault(input, is_kill)) {
     return make_injected_cause(input, Kind::stopped, *killed);
@@ -171,12 +177,12 @@ std::optional<Cause> detect_stop(const CauseInput& input) {
   return cause;
 }
 
-// It began anew, and had not said that it would end. When that was before another one led, nothing
-// else can have been the cause.
+// Infers a crash from closed connections or from a restart without a shutdown message. The cause is
+// certain if the restart happened before another leader took over.
 std::optional<Cause> detect_likely_stop(const CauseInput& input) {
   const Observation* started = find_restart(input);
   const std::vector<std::string> lost_connections = lost_connection_evidence(input);
-  // It was there when another led already, and stopped later.
+  // The member was still active after the failover, so its stop did not cause the incident.
   const bool stopped_later =
       started != nullptr && was_active_between(input, input.until_us, started->when.from_us);
   if ((started == nullptr && lost_connections.empty()) || stopped_later ||
@@ -196,7 +202,7 @@ std::optional<Cause> detect_likely_stop(const CauseInput& input) {
   return cause.likely && was_alive ? std::nullopt : std::optional(cause);
 }
 
-// ---- it runs, and cannot serve ----
+// ---- The process runs but cannot serve ----
 
 std::optional<Cause> detect_slow_disk(const CauseInput& input) {
   if (const Observation* role =
@@ -208,7 +214,8 @@ std::optional<Cause> detect_slow_disk(const CauseInput& input) {
         is_disk_full(input, input.member, role->when.from_us) ? Kind::full_disk : Kind::slow_disk,
         *role);
   }
-  // Nodes of graftd send heartbeats while they write; those of etcd do not.
+  // A slow write alone explains an incident only in text logs: a graftd leader keeps sending
+  // heartbeats while it writes, but an etcd leader does not.
   constexpr std::int64_t stall_us_min = 500 * ms;
   const Observation* slow =
       find_first_by_member<SlowDisk>(input, [&](const Observation& obs, const SlowDisk& disk) {
@@ -224,7 +231,8 @@ std::optional<Cause> detect_slow_disk(const CauseInput& input) {
   return cause;
 }
 
-// It answered others and told nothing itself: a node speaks when its disk has what it speaks of.
+// Infers a disk stall when the member answered vote requests but emitted no events. A node holds
+// back its events until the state that they describe is on disk.
 std::optional<Cause> detect_likely_disk_stall(const CauseInput& input) {
   const Observation* reply = find_vote_reply(input);
   if (reply == nullptr || !input.activity.emits_regularly(input.member) ||
@@ -234,7 +242,8 @@ std::optional<Cause> detect_likely_disk_stall(const CauseInput& input) {
   const std::int64_t at_us = reply->when.from_us;
   const std::optional<Silence> silence =
       input.activity.longest_silence(input.member, at_us, at_us + 1);
-  constexpr std::int64_t in_flight_us = 100 * ms;  // it may have answered before it fell silent
+  // The reply may have been sent before the silence.
+  constexpr std::int64_t in_flight_us = 100 * ms;
   const bool emits_nothing =
       silence && silence->to_us - silence->from_us > ActivityTracker::default_threshold_us &&
       at_us > silence->from_us + in_flight_us;
@@ -252,8 +261,9 @@ std::optional<Cause> detect_injected_fault(const CauseInput& input) {
   return std::nullopt;
 }
 
-// A leader is missed a moment after its last heartbeat. Of others only their own words tell: they
-// speak once a second, and stood still at some time before the next one.
+// Derives the start and length of a pause from `silence`. For a leader, the followers' last
+// heartbeat gives the start. Any other member emits only one event per second, so the start of its
+// pause is uncertain by up to a second.
 void measure_pause(Cause& cause, const Silence& silence, bool was_leader) {
   const std::int64_t from_us =
       was_leader ? std::max(silence.from_us, cause.since.from_us) : silence.from_us;
@@ -265,7 +275,8 @@ void measure_pause(Cause& cause, const Silence& silence, bool was_leader) {
   cause.duration_us = silence.to_us - from_us;
 }
 
-// It wrote nothing, then went on.
+// Detects a pause from the member's own report, from late heartbeats, or from a silence after which
+// the member resumed.
 std::optional<Cause> detect_pause(const CauseInput& input) {
   if (const Observation* pause_obs =
           find_first_by_member<Paused>(input, [&](const Observation& obs, const Paused&) {
@@ -288,7 +299,7 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   if (!input.activity.emits_regularly(input.member)) {
     return std::nullopt;
   }
-  // Who gave up has nothing to say until it asks for votes.
+  // A leader that has stepped down is quiet until it campaigns, so ignore silence after that.
   const Observation* step_down = find_step_down(input);
   const std::int64_t until_us = step_down == nullptr ? input.until_us : step_down->when.from_us;
   const std::optional<Silence> silence = input.activity.longest_silence(
@@ -297,7 +308,7 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   if (!silence || !last || *last < silence->to_us || silence->from_us > input.from_us + 200 * ms) {
     return std::nullopt;
   }
-  // Others miss a leader only after several heartbeats.
+  // Followers time out only after several missed heartbeats, so a shorter gap explains nothing.
   constexpr std::int64_t leader_pause_us_min = 100 * ms;
   const bool was_leader = input.raw.category == RawIncident::Category::leader;
   if (was_leader && silence->to_us - silence->from_us < leader_pause_us_min) {
@@ -305,13 +316,15 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   }
   Cause cause{
       .kind = Kind::paused, .likely = true, .since = input.raw.from, .evidence = {input.raw.id}};
-  if (!exited_after_failover(input)) {  // else it did not go on, and nobody knows how long it stood
+  // If the process exited instead of resuming, the length of the pause is unknown.
+  if (!exited_after_failover(input)) {
     measure_pause(cause, *silence, was_leader);
   }
   return cause;
 }
 
-// Others did not hear it, and it neither lost them nor missed the leader: it did not run.
+// Infers a pause when connections to the member timed out but the member logged nothing. A
+// partitioned member would have reported lost connections or a lost leader.
 std::optional<Cause> detect_likely_pause(const CauseInput& input) {
   const MemberInfo* member = input.cluster.find(input.member);
   const Observation* timeout =
@@ -328,7 +341,8 @@ std::optional<Cause> detect_likely_pause(const CauseInput& input) {
   return cause;
 }
 
-// It went on speaking, and was not heard, or heard nobody.
+// Infers a partition when the member kept running but could not communicate with its peers. Returns
+// Kind::stepped_down for a leader that stepped down while a quorum was unavailable anyway.
 std::optional<Cause> detect_likely_partition(const CauseInput& input) {
   if (const Observation* step_down = find_step_down(input)) {
     const bool isolated = was_quorum_available(input, step_down->when.from_us);
@@ -337,7 +351,7 @@ std::optional<Cause> detect_likely_partition(const CauseInput& input) {
   }
   const std::optional<std::int64_t> next_active_us =
       input.activity.next_active_us(input.member, input.from_us);
-  // Others did not hear it, and it went on: it asked for votes.
+  // Connections to the member timed out, yet the member was running: it started an election.
   const Observation* timeout =
       find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
         return !connection.up && connection.peer == input.member &&
@@ -355,13 +369,13 @@ std::optional<Cause> detect_likely_partition(const CauseInput& input) {
       *next_active_us >= input.until_us) {
     return std::nullopt;
   }
-  // It may as well have stood still, when it tells so little that nobody would notice. What it said
-  // soon after it was heard last proves nothing.
+  // A member that emits too few events for a silence to be noticed may just as well have been
+  // paused. Activity shortly after the start of the incident proves nothing.
   if (!input.activity.would_detect_silence(input.member, *next_active_us, input.until_us) &&
       !was_active_between(input, std::midpoint(input.from_us, input.until_us), input.until_us)) {
     return std::nullopt;
   }
-  // Nodes of graftd ask for votes only when a majority has missed the leader.
+  // A graftd node starts an election only when a majority has lost contact with the leader.
   const Observation* election =
       find_first<RoleChanged>(input, [&](const Observation& obs, const RoleChanged& role) {
         return role.reason != RoleChanged::Reason::transfer_requested &&
@@ -372,7 +386,7 @@ std::optional<Cause> detect_likely_partition(const CauseInput& input) {
                              : std::optional(make_cause(input, Kind::partitioned, *election, true));
 }
 
-// A leader gives way to whoever comes with a later term, also when nothing else is wrong.
+// Detects a leader that stepped down on seeing a higher term, which can happen without any fault.
 std::optional<Cause> detect_higher_term(const CauseInput& input) {
   const Observation* step_down = find_first_by_member<RoleChanged>(
       input, [&](const Observation& obs, const RoleChanged& role) {

@@ -9,34 +9,39 @@
 
 namespace graftd::viz::timeline {
 
+// The diagnosed reason why a member became unavailable or lost leadership, with the supporting
+// evidence. Produced by find_cause().
 struct Cause {
+  // The category of the failure or of the operator action.
   enum class Kind : std::uint8_t {
     unknown,
-    shutdown,
-    transferred,
-    removed,
-    failed,  // its process ended by itself
-    quorum_lost,
-    stepped_down,  // by a majority, and it is not known of all why
-    stopped,
-    slow_disk,
-    full_disk,
-    paused,
-    partitioned,
-    deposed,  // another had begun a later term
+    shutdown,      // The process was asked to stop and exited cleanly.
+    transferred,   // The leader transferred leadership.
+    removed,       // The member was removed from the cluster.
+    failed,        // The process logged an exit that was not requested.
+    quorum_lost,   // Too many voters were unavailable.
+    stepped_down,  // The leader could not reach a quorum, for reasons not fully known.
+    stopped,       // The process disappeared without a shutdown message (kill or crash).
+    slow_disk,     // A disk write stalled.
+    full_disk,     // The disk ran out of space.
+    paused,        // The process was suspended or starved of CPU.
+    partitioned,   // The process kept running but was cut off from its peers.
+    deposed,       // Another member started a higher term.
   };
   Kind kind = Kind::unknown;
-  bool likely = false;  // it fits and nothing speaks against it; else it is proved
-  TimeRange since;      // when the member did not serve any more
+  bool likely = false;  // True if the cause only fits the evidence; false if it is proven.
+  TimeRange since;      // When the member stopped serving.
+  // The Observation::evidence references that support the cause.
   std::vector<std::string> evidence;
-  std::int64_t duration_us = 0;     // it stood still, or its disk took so long
-  std::int64_t uncertainty_us = 0;  // or by so much less
-  std::string detail;               // why it failed, or by what it was ordered
-  std::string successor;            // who deposed it, or to whom it handed over
+  std::int64_t duration_us = 0;     // The length of the pause or disk stall; 0 if unknown.
+  std::int64_t uncertainty_us = 0;  // The true duration may be shorter by up to this much.
+  std::string detail;     // The exit error, or the kind of the injected fault; may be empty.
+  std::string successor;  // The member that deposed the leader or was the target of its transfer.
 };
 
-// Why `member` went away or did not lead any more: the first cause that fits the signs, by when
-// they began. "Unknown" is a good answer.
+// Determines why `member` became unavailable or lost leadership in the incident `raw`. Tries a
+// fixed list of rules, roughly from direct evidence to inference, and returns the first match.
+// Returns Kind::unknown rather than guessing if no rule matches.
 Cause find_cause(const RawIncident& raw,
                  const std::string& member,
                  const Cluster& cluster,

@@ -23,7 +23,7 @@ MemberState::Role to_member_role(Role role) {
   return MemberState::Role::unknown;
 }
 
-// The earlier one counts: what is told again has begun before.
+// Records that `member` has no leader. Repeated reports keep the earliest start time.
 void record_leader_loss(MemberInfo& member, const Observation& obs) {
   if (member.removed) {
     return;
@@ -49,13 +49,14 @@ bool is_paused(const MemberInfo& member) {
   return !member.pause_faults.empty() || member.paused_until_us != 0;
 }
 
-// A leader that stood still does not know at once that another one leads.
+// A leader that resumes after a pause does not know at once that it has been replaced, so it counts
+// as paused for a little longer. A graftd leader checks its quorum immediately and needs less time.
 constexpr std::int64_t leader_resume_grace_us = 500'000;
-constexpr std::int64_t graftd_leader_resume_grace_us = 100'000;  // it looks for a majority at once
+constexpr std::int64_t graftd_leader_resume_grace_us = 100'000;
 
 }  // namespace
 
-// One that names two members cuts a single link.
+// A partition fault that names two members cuts only the link between them.
 bool is_partition(const Fault& fault) {
   return (fault.kind == "partition" || fault.kind == "isolate") && fault.members.size() == 1;
 }
@@ -64,7 +65,7 @@ bool is_pause(const Fault& fault) { return fault.kind == "pause"; }
 
 bool is_kill(const Fault& fault) { return fault.kind == "kill"; }
 
-// ---- who belongs to it ----
+// ---- Membership ----
 
 const MemberInfo* Cluster::find(std::string_view name) const {
   const auto found = std::find_if(members_.begin(), members_.end(), [&](const MemberInfo& member) {
@@ -77,7 +78,7 @@ MemberInfo* Cluster::find_mutable(std::string_view name) {
   return const_cast<MemberInfo*>(find(name));
 }
 
-// Null when there is none left.
+// Returns null if `name` is empty, or if the member is new and there is no free slot.
 MemberInfo* Cluster::find_or_add(const std::string& name) {
   if (name.empty()) {
     return nullptr;
@@ -129,7 +130,8 @@ void Cluster::fill_in(MembershipChanged& change) const {
     return;
   }
   if (known_members_.empty()) {
-    // The first list that is heard. Who is new does not vote yet.
+    // This is the first known configuration. A new member is a learner, and learners are listed
+    // first.
     if (change.is_add && change.members.size() == change.voters.size() + 1) {
       change.added = {change.members.front()};
     }
@@ -190,9 +192,10 @@ void Cluster::on_membership_change(const MembershipChanged& change) {
   }
 }
 
-// ---- what they do ----
+// ---- Applying observations ----
 
-// A process that has said farewell may still finish a sentence.
+// Returns true if `obs` is output from just after the member's exit message. Such output does not
+// mean that the process is running again.
 bool Cluster::is_trailing_output(const MemberInfo& member, const Observation& obs) {
   constexpr std::int64_t trailing_output_us = 500'000;
   return member.down && member.exited_us != 0 && !std::holds_alternative<Started>(obs.body) &&
@@ -253,7 +256,7 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const Started& star
   member.pause_faults.clear();
   for (MemberInfo& other : members_) {
     if (inferred_) {
-      other.unreachable_from.erase(member.name);  // it knows nothing of them yet
+      other.unreachable_from.erase(member.name);  // The new process has not contacted any peer yet.
     }
   }
   if (known_members_.empty() && !started.voters.empty()) {
@@ -274,8 +277,8 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const RoleChanged& 
   }
   if (change.role == Role::leader) {
     member.following = member.name;
-    member.in_cluster =
-        true;  // also when its removal was stored before: who elected it had not heard
+    // This holds even if its removal was recorded earlier: its voters had not learned of that.
+    member.in_cluster = true;
     member.leader_loss.reset();
     member.isolated = false;
     record_leader(obs, member.name, member.term);
@@ -293,7 +296,7 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const RoleChanged& 
 void Cluster::on(const Observation& obs, MemberInfo& member, const Following& following) {
   member.following = following.leader;
   if (following.leader.empty()) {
-    // No leader waits for another one; so it does not lead any more, if it did.
+    // A leader never waits for another leader, so a member that reports none has stepped down.
     member.role =
         member.role == MemberState::Role::leader ? MemberState::Role::follower : member.role;
     record_leader_loss(member, obs);
@@ -307,7 +310,8 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const Following& fo
         following.leader == member.name ? MemberState::Role::leader : MemberState::Role::follower;
   }
   record_leader(obs, following.leader, obs.term == 0 ? member.term : obs.term);
-  if (known_members_.empty() && !following.voters.empty()) {  // last: members may be moved
+  // This comes last because adding members can invalidate the reference `member`.
+  if (known_members_.empty() && !following.voters.empty()) {
     on_membership_change(
         {.added = {}, .promoted = {}, .removed = {}, .voters = following.voters, .members = {}});
   }
@@ -317,7 +321,7 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const Paused& pause
   member.paused_until_us = obs.when.from_us + paused.duration_us;
 }
 
-// A leader whose own log is missing is known by those who follow it.
+// Records that `name` leads in `term`. A leader whose log is missing is known from its followers.
 void Cluster::record_leader(const Observation& obs, const std::string& name, std::uint64_t term) {
   MemberInfo* leader = find_or_add(name);
   if (leader == nullptr || (known_leader_ && term < known_leader_->term)) {
@@ -340,7 +344,8 @@ void Cluster::record_leader(const Observation& obs, const std::string& name, std
   }
 }
 
-// Somebody else's word about a member; nobody's, when it has fallen silent.
+// Applies one member's report about its connection to a peer. An observation without a member comes
+// from Builder and marks the start or end of the peer's silence.
 void Cluster::on_connection(const Observation& obs, const Connection& connection) {
   const MemberInfo* observer = find(obs.member);
   MemberInfo* peer =
@@ -393,7 +398,7 @@ void Cluster::on_fault(const Fault& fault) {
 }
 
 void Cluster::advance(std::int64_t now_us) {
-  // By then it is known whether the leader is silent itself.
+  // After this delay it is known whether the leader itself has gone silent.
   constexpr std::int64_t isolated_after_us = 1'500'000;
   constexpr std::int64_t report_expiry_us = 1'500'000;
   const MemberInfo* leader = known_leader_ ? find(known_leader_->leader) : nullptr;
@@ -420,7 +425,7 @@ void Cluster::advance(std::int64_t now_us) {
 
 // ---- Availability, leadership and quorum ----
 
-// It leads a term that is over, and has not heard of it.
+// Returns true if `member` still acts as the leader of a term that has been superseded.
 bool Cluster::is_deposed(const MemberInfo& member) const {
   return member.role == MemberState::Role::leader && known_leader_ &&
          member.term < known_leader_->term;
@@ -479,8 +484,8 @@ MissingVoters Cluster::missing_voters() const {
   return missing;
 }
 
-// Logs that begin in the middle may not say how many there are: then one who is there may be
-// enough.
+// Logs that start mid-run may not reveal the size of the cluster. In that case, assume that one
+// available voter is enough.
 bool Cluster::has_quorum() const {
   const std::size_t available = voter_count() - missing_voters().names.size();
   const bool size_unknown = inferred_ && known_voters_.empty() && !has_seen_start_;
@@ -515,11 +520,13 @@ MemberStates Cluster::states() const {
 
 // ---- Members that are silent or whose logs are missing ----
 
+// Returns true if `member` is running and has a log, so that it would report on its peers.
 bool Cluster::can_observe(const MemberInfo& member) const {
   return member.has_log && member.in_cluster && !member.down && member.paused_until_us == 0;
 }
 
-// All others that can tell have lost the connection with it, and not with most of those that ran.
+// Returns true if every observing peer reports a connection timeout to `member`, and at least one
+// of those peers can still reach most of the others. Applies to text logs only.
 bool Cluster::is_unreachable(const MemberInfo& member) const {
   if (!inferred_ || member.unreachable_from.empty()) {
     return false;
@@ -539,14 +546,15 @@ bool Cluster::is_unreachable(const MemberInfo& member) const {
           return peer.in_cluster && peer.paused_until_us == 0 &&
                  peer.unreachable_from.contains(other.name);
         }));
-    // One that has lost its leader as well may be cut off itself.
+    // A peer that has also lost its leader may be the partitioned one.
     any = any || (lost_count <= std::max<std::size_t>(1, (voter_count() - 1) / 2) &&
                   (has_enough_logs() || !other.following.empty()));
   }
   return any;
 }
 
-// Of a leader without a log only the others know that it leads.
+// Returns true if `leader` has no log, no observing member follows it, and at least one has lost
+// it.
 bool Cluster::is_lost_by_followers(const MemberInfo& leader) const {
   if (!inferred_ || leader.has_log) {
     return false;
@@ -556,14 +564,15 @@ bool Cluster::is_lost_by_followers(const MemberInfo& leader) const {
     if (can_observe(member) && member.following == leader.name) {
       return false;
     }
-    // Who is in a later term does not hear it any more, unless it has only begun.
+    // A member in a higher term has left this leader, unless the member has only just started.
     any = any || (can_observe(member) &&
                   (member.leader_loss || (member.has_followed && member.term > leader.term)));
   }
   return any;
 }
 
-// A member without a log is only known to be away while somebody can tell it.
+// Returns true if the availability of `member` is known. Without a log of its own, that is the case
+// only while a running peer reports the member as unreachable.
 bool Cluster::is_observable(const MemberInfo& member) const {
   return !inferred_ || member.has_log ||
          std::any_of(members_.begin(), members_.end(), [&](const MemberInfo& other) {

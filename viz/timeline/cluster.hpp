@@ -19,104 +19,142 @@ inline bool contains_name(const std::vector<std::string>& names, std::string_vie
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-// Somebody is not heard any more, since then, as this event proves.
+// Records that a member lost contact with the leader or with a peer: when, how, and which event
+// proves it.
 struct ContactLoss {
   TimeRange when;
-  std::string evidence;
+  std::string evidence;  // The Observation::evidence reference of the report.
   Connection::Loss kind = Connection::Loss::other;
-  // Of a node of graftd that hears no leader: when it said so last. It says so again and again, and
-  // nothing when the leader is back. 0: others say when it is.
+  // When a graftd node last reported having no leader. A node repeats that report while it has none
+  // and may just stop when the leader is back, so the loss expires if it is not renewed. 0 means
+  // that the loss does not expire: text logs report the recovery explicitly.
   std::int64_t last_reported_us = 0;
-  bool was_up = false;         // there was a connection until then
-  bool start_unknown = false;  // it was lost at some time before
+  bool was_up = false;         // A connection existed until `when`.
+  bool start_unknown = false;  // Contact was lost at an unknown time before `when`.
 };
 
+// The state of one member as reconstructed by Cluster from the observations so far. Times are in
+// microseconds since the Unix epoch.
 struct MemberInfo {
   std::string name;
-  bool in_cluster = true;  // to the cluster, as far as anybody has told
+  bool in_cluster = true;  // Belongs to the current configuration, as far as is known.
   bool is_voter = true;
-  bool removed = false;   // whom it does not hear since then says nothing
-  bool has_log = false;   // its own log is there, so what it does not say means something
-  bool seen = false;      // it was there once: who has never been cannot go away
-  bool down = false;      // its process is gone
-  bool silent = false;    // nothing comes from it any more, and that is not usual
-  bool isolated = false;  // it has heard no leader for long, though others hear one
+  bool removed = false;   // Was removed; its reports of lost contact are ignored.
+  bool has_log = false;   // Its own events or log lines are part of the input.
+  bool seen = false;      // Is known to have run. Only such a member can become unavailable.
+  bool down = false;      // Its process has exited or was killed.
+  bool silent = false;    // Has unexpectedly stopped emitting events.
+  bool isolated = false;  // Has had no leader for over 1.5 s although the cluster has one.
   MemberState::Role role = MemberState::Role::unknown;
   std::uint64_t term = 0;
-  std::string following;
-  bool has_followed = false;  // somebody, since it began
-  std::optional<ContactLoss> leader_loss;
+  std::string following;      // The leader that it follows (itself if it leads); empty if none.
+  bool has_followed = false;  // Has followed a leader since its last start.
+  std::optional<ContactLoss> leader_loss;  // Set while the member has no contact with a leader.
+  // The peers that have lost their connection to this member, by the name of the peer.
   std::map<std::string, ContactLoss> unreachable_from;
-  // Faults in force, by their ids.
-  std::set<std::string> partition_faults;
-  std::set<std::string> pause_faults;
-  std::int64_t up_since_us = 0;      // since when it has been there
-  std::int64_t exited_us = 0;        // when it said farewell; 0: not since its last start
-  std::int64_t paused_until_us = 0;  // it stands still until then, as its log shows
+  std::set<std::string> partition_faults;  // The IDs of the active injected partitions.
+  std::set<std::string> pause_faults;      // The IDs of the active injected pauses.
+  std::int64_t up_since_us = 0;            // When it was first seen or last became available again.
+  std::int64_t exited_us = 0;        // When it logged its exit; 0 if not since its last start.
+  std::int64_t paused_until_us = 0;  // The end of a pause that its log reports; 0 if not paused.
 };
 
+// A member that is known to have been the leader in `term`.
 struct KnownLeader {
   std::string leader;
   std::uint64_t term = 0;
-  TimeRange since;
-  std::string evidence;
+  TimeRange since;       // When the leadership began, or was first observed.
+  std::string evidence;  // The Observation::evidence reference that shows the leadership.
 };
 
-// Voters that are away, as far as anybody can tell.
+// The voters that are known to be unavailable, and whether they all are for the same reason. The
+// three flags are all true if `names` is empty.
 struct MissingVoters {
   std::vector<std::string> names;
-  bool all_down = true;
-  bool all_partitioned = true;
-  bool all_paused = true;
+  bool all_down = true;         // The processes of all of them are gone.
+  bool all_partitioned = true;  // All of them are under an injected partition.
+  bool all_paused = true;       // All of them are paused.
 };
 
-// What the members are at a moment, as their signs add up. Signs come in the order of time.
+// A model of one Raft cluster, reconstructed from observations: the membership, the leader, and the
+// role and availability of each member. Observations must be applied in time order.
+//
+// A member's slot is its index in members() and in every MemberStates vector. A removed member
+// keeps its slot until erase_member() is called.
 class Cluster {
  public:
+  // Creates an empty model that tracks at most `members_max` members and ignores any others.
   explicit Cluster(std::size_t members_max) : members_max_(members_max) {}
 
-  // Fills in who is new and who is gone, where a sign only says who belongs, and who leads, where
-  // it only says that somebody does.
+  // Completes `obs` from the model; call it before observe(). Derives the added, promoted and
+  // removed members of a MembershipChanged that only lists the new configuration, and turns a
+  // LeaderContact into a Following if the leader of that term is known.
   void fill_in(Observation& obs) const;
+  // Updates the model with the next observation, adding any member that is not known yet.
   void observe(const Observation& obs);
-  // Another one of the same servers. None belongs to it yet.
+  // Returns a model for a different cluster on the same servers. The copy has the same member
+  // slots, but none of the members belongs to it yet, and it has no leader.
   Cluster empty_copy() const;
-  // Whom only that one knows gets the same place here, without belonging to it.
+  // Appends the slots that `other` has beyond those of this model, marked as not in this cluster,
+  // so that a slot means the same server in both. Requires: the common slots already match.
   void align_slots_with(const Cluster& other);
-  // Who has heard no leader for long, although there is one, is cut off.
+  // Applies the state changes that only depend on the time `now_us`: ends pauses that are over,
+  // expires old reports of a lost leader, and marks a member as isolated if it has had no leader
+  // for 1.5 s although the cluster has one.
   void advance(std::int64_t now_us);
-  // Makes room. Only who is absent can be forgotten.
+  // Removes members()[slot] to make room for a new member; later slots shift down by one. Intended
+  // only for a member that is not in the cluster.
   void erase_member(std::size_t slot);
 
+  // Returns all tracked members in slot order, including those that are not in the cluster.
   const std::vector<MemberInfo>& members() const { return members_; }
 
+  // Returns the member called `name`, or null if it is not tracked. The pointer is valid until the
+  // model is modified.
   const MemberInfo* find(std::string_view name) const;
 
-  // The last leader that is known, whether it still serves or not.
+  // Returns the leader of the highest term known to have had one, even if that member has since
+  // failed or stepped down. Returns nullopt if no leader has been observed.
   const std::optional<KnownLeader>& known_leader() const { return known_leader_; }
 
+  // Returns true if `member` belongs to the cluster and has run before, but is down, silent,
+  // paused, partitioned, unreachable for its peers, or still acting as the leader of an old term.
   bool is_unavailable(const MemberInfo& member) const;
-  // Its process runs, and says so itself.
+  // Returns true if `member` is in the cluster, its own events or log lines are part of the input,
+  // and it is neither down nor silent.
   static bool is_reporting(const MemberInfo& member);
+  // Returns the number of members that supply their own events or logs and are neither down nor
+  // silent.
   std::size_t reporting_count() const;
-  // Whether the last leader still takes itself for one and can be heard.
+  // Returns true if the last known leader is available and still acts as the leader. If its own log
+  // is missing, the reports of its followers decide.
   bool has_leader() const;
+  // Returns the number of voters in the current configuration, available or not.
   std::size_t voter_count() const;
+  // Returns the names of the voters in the current configuration, available or not.
   std::vector<std::string> voter_names() const;
+  // Returns the voters that are unavailable. With text logs, a voter without its own log is
+  // included only while a running member reports it as unreachable.
   MissingVoters missing_voters() const;
+  // Returns true if a majority of the voters is available. If partial text logs do not reveal the
+  // size of the cluster, one available voter is enough.
   bool has_quorum() const;
+  // Returns the current role, term and availability of every tracked member, in slot order.
   MemberStates states() const;
 
-  // What happened was read out of logs for people. Some may be missing.
+  // Returns true if any observation came from a text log rather than from a graftd event. The logs
+  // of some members may then be missing.
   bool is_inferred() const { return inferred_; }
 
-  // Enough members tell: what none of them says did not happen.
+  // Returns true if the input is complete enough to assume that an unreported event did not happen:
+  // it consists of graftd events, or more than half as many members have logs as there are voters.
   bool has_enough_logs() const;
-  // When a member that stood still goes on, which no sign has to say.
+  // Returns the earliest time at which advance() will end a member's pause, or nullopt if no pause
+  // with a known end is in progress. No observation marks the end of such a pause.
   std::optional<std::int64_t> next_resume_us() const;
 
  private:
-  static constexpr std::size_t faults_max = 16;
+  static constexpr std::size_t faults_max = 16;  // Per member and kind of fault.
 
   void fill_in(MembershipChanged& change) const;
   void update(const Observation& obs);
@@ -148,17 +186,20 @@ class Cluster {
   std::size_t members_max_;
   std::vector<MemberInfo> members_;
   std::optional<KnownLeader> known_leader_;
-  // Who belongs and who votes, as far as anybody has told.
+  // The last reported configuration. A set is empty while it is unknown.
   std::set<std::string> known_members_;
   std::set<std::string> known_voters_;
-  std::uint64_t config_index_ = 0;
+  std::uint64_t config_index_ = 0;  // The log index of the newest applied membership change.
   bool inferred_ = false;
-  bool has_seen_start_ = false;  // somebody was seen to start
+  bool has_seen_start_ = false;  // A Started observation has been applied.
 };
 
-// Whether a fault cuts its members off, or stops them; by its name.
+// Returns true if the injected `fault` cuts one member off from all its peers. Returns false for a
+// fault that cuts only the link between two members.
 bool is_partition(const Fault& fault);
+// Returns true if the injected `fault` suspends the processes of its members.
 bool is_pause(const Fault& fault);
+// Returns true if the injected `fault` kills the processes of its members.
 bool is_kill(const Fault& fault);
 
 }  // namespace graftd::viz::timeline

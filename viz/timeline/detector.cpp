@@ -7,8 +7,8 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-// When the leader began to hand over, by its own words or by those of whom it has asked to stand
-// for election. Null: it did not, or it failed.
+// Returns the first record after `since_us` that shows a leadership transfer: the leader's own
+// report, or the target's campaign. Returns null if there is none or the transfer failed.
 const ObservationRecord* find_transfer_start(const std::deque<ObservationRecord>& recent,
                                              const KnownLeader& known_leader,
                                              std::int64_t since_us) {
@@ -30,9 +30,9 @@ const ObservationRecord* find_transfer_start(const std::deque<ObservationRecord>
   return start;
 }
 
-// Members that go away so soon after each other are one incident.
+// Members that become unavailable within this time of each other form one incident.
 constexpr std::int64_t merge_window_us = 1 * second;
-// What a member says so soon after its return is still about that.
+// A member's observations within this time after its recovery still belong to the incident.
 constexpr std::int64_t recovery_window_us = 10 * second;
 
 void add_unique(std::vector<std::string>& names, const std::string& name) {
@@ -59,7 +59,7 @@ bool mentions(const Observation& obs, const std::set<std::string>& members) {
   return false;
 }
 
-// What is told on the return of a member, and not before.
+// Returns true if `obs` is of a type that a member may report only after it has recovered.
 bool is_recovery_event(const Observation& obs) {
   return std::holds_alternative<LogTruncated>(obs.body) ||
          std::holds_alternative<SnapshotInstalled>(obs.body) ||
@@ -68,12 +68,13 @@ bool is_recovery_event(const Observation& obs) {
          std::holds_alternative<Paused>(obs.body) || std::holds_alternative<SlowDisk>(obs.body);
 }
 
-// Who joins so soon after the founding, or after the one before, is one of the founders.
+// A member that joins within this time of the bootstrap or of the previous join is reported as part
+// of the bootstrap.
 constexpr std::int64_t bootstrap_window_us = 5 * second;
-// What follows so soon is about the same.
+// Minor events of one type that a member repeats within this time form one incident.
 constexpr std::int64_t repeat_window_us = 10 * second;
 
-// Worth a line of its own when it belongs to nothing else.
+// Returns true if `obs` becomes an incident of its own when it belongs to no other incident.
 bool is_minor_event(const Observation& obs) {
   return std::holds_alternative<LeaderChanged>(obs.body) ||
          std::holds_alternative<LogTruncated>(obs.body) ||
@@ -158,7 +159,7 @@ void IncidentDetector::erase_member(std::size_t slot) {
   }
 }
 
-// ---- comparing ----
+// ---- Comparing the cluster state before and after an observation ----
 
 IncidentDetector::PriorState IncidentDetector::capture_state(const Observation& obs) const {
   return {.states = cluster_.states(),
@@ -215,8 +216,8 @@ std::vector<std::string> IncidentDetector::unavailable_members() const {
   return names;
 }
 
-// The earliest proof that the leader does not serve any more: somebody has lost it, or it hands
-// over.
+// Returns the earliest evidence, up to `obs`, that the known leader stopped serving: a member lost
+// contact with the leader, or a leadership transfer began. Falls back to `obs` itself.
 ContactLoss IncidentDetector::earliest_leader_loss(const Observation& obs) const {
   ContactLoss first{.when = obs.when, .evidence = obs.evidence};
   const auto* following = std::get_if<Following>(&obs.body);
@@ -234,14 +235,15 @@ ContactLoss IncidentDetector::earliest_leader_loss(const Observation& obs) const
       first = loss;
     }
   };
-  // Who is elected missed the leader when a majority did. Others may have been cut off before.
+  // A graftd node wins only after a majority has lost the leader, so prefer the winner's time of
+  // loss. Other members may have been partitioned earlier.
   const auto* role = std::get_if<RoleChanged>(&obs.body);
   const MemberInfo* elected = role != nullptr && role->role == Role::leader && !obs.inferred
                                   ? cluster_.find(obs.member)
                                   : nullptr;
   const bool lost_leader = elected != nullptr && elected->leader_loss;
   for (const MemberInfo& member : cluster_.members()) {
-    // Who was removed hears no leader any more, and that is right.
+    // Ignore removed members, for which having no leader is normal.
     if (member.leader_loss && member.in_cluster && member.name != known_leader.leader &&
         !cluster_.is_unavailable(member) && (!lost_leader || &member == elected)) {
       consider(*member.leader_loss);
@@ -262,10 +264,10 @@ ContactLoss IncidentDetector::earliest_leader_loss(const Observation& obs) const
   return first;
 }
 
-// ---- what is remembered ----
+// ---- Recent observations and faults ----
 
 void IncidentDetector::add_recent(const ObservationRecord& record) {
-  // What a process says of its machine, it says again when it begins anew.
+  // A restart ends the faults that the process reported. The new process reports those that remain.
   for (FaultRecord& fault : faults_) {
     if (std::holds_alternative<Started>(record.obs.body) && !fault.end &&
         fault.start.obs.member == record.obs.member) {
@@ -328,8 +330,10 @@ std::int64_t end_time_us(const Observation& obs) {
   return obs.when.to_us;
 }
 
-// ---- beginning ----
+// ---- Opening incidents ----
 
+// Opens an incident that starts at `first`, and gives it the active faults and the recent
+// observations that reach into it.
 RawIncident& IncidentDetector::open_incident(RawIncident::Category category,
                                              const PriorState& before,
                                              const ContactLoss& first) {
@@ -371,14 +375,14 @@ RawIncident& IncidentDetector::open_incident(RawIncident::Category category,
   return incidents_.back();
 }
 
-// The first leader that is known. When nobody has started or won, the record begins in the middle,
-// and that is no incident.
+// Handles the first known leader. If no start or election was observed, the input merely begins
+// mid-run, and no incident is opened.
 void IncidentDetector::on_first_leader(const PriorState& before, const Observation& obs) {
   const auto started =
       std::find_if(recent_.begin(), recent_.end(), [](const ObservationRecord& record) {
         return std::holds_alternative<Started>(record.obs.body);
       });
-  // A server may tell whom it follows only when it loses that leader. Then nobody knows since when.
+  // Some servers log their leader only when they lose it. The time of the election is then unknown.
   constexpr std::int64_t imprecision_us_max = 2 * second;
   const bool is_imprecise = obs.when.to_us - obs.when.from_us > imprecision_us_max;
   if (is_imprecise || !is_initial_election(obs)) {
@@ -414,7 +418,8 @@ void IncidentDetector::on_new_leader(const PriorState& before, const Observation
   raw->awaited.erase(cluster_.known_leader()->leader);
 }
 
-// When too few are left for a majority, that is the incident, and not that the leader gives up.
+// Opens a leader incident, unless the leader was lost because a quorum of followers was. In that
+// case the follower incident becomes the leader incident.
 void IncidentDetector::on_leader_lost(const PriorState& before, const KnownLeader& leader) {
   if (find_leaderless_incident() != nullptr) {
     return;
@@ -439,7 +444,8 @@ void IncidentDetector::on_leader_lost(const PriorState& before, const KnownLeade
   add_unique(raw.members, leader.leader);
 }
 
-// Without a leader, whatever happens belongs together.
+// Returns the open incident that is waiting for a leader, or null. Everything that happens while
+// there is no leader belongs to that incident.
 RawIncident* IncidentDetector::find_leaderless_incident() {
   const auto found =
       std::find_if(incidents_.rbegin(), incidents_.rend(), [](const RawIncident& incident) {
@@ -458,7 +464,8 @@ RawIncident* IncidentDetector::find_follower_incident(std::int64_t since_us) {
   return found == incidents_.rend() ? nullptr : &*found;
 }
 
-// Who hands over and ends has done so because it was told to end.
+// Reopens and returns the incident since `since_us` in which `leader` lost leadership, or returns
+// null. A leader that transfers leadership and then exits was shut down, which is one incident.
 RawIncident* IncidentDetector::reopen_leader_incident(const std::string& leader,
                                                       std::int64_t since_us) {
   const auto found =
@@ -497,11 +504,11 @@ void IncidentDetector::on_member_unavailable(const PriorState& before,
   add_unique(raw->members, name);
 }
 
-// ---- going on, and ending ----
+// ---- Updating and closing incidents ----
 
 void IncidentDetector::update_quorum(const TimeRange& when) {
   const bool has_quorum = cluster_.has_quorum();
-  // It belongs to what happened last.
+  // A loss of quorum is attributed to the most recent incident.
   const std::int64_t latest_us = incidents_.empty() ? 0 : incidents_.back().from.from_us;
   for (RawIncident& raw : incidents_) {
     const bool is_leaderless = raw.category == RawIncident::Category::leader && !raw.leader_after;
@@ -517,7 +524,7 @@ void IncidentDetector::update_quorum(const TimeRange& when) {
     } else if (has_quorum && raw.quorum_lost_at && !raw.quorum_restored_at) {
       raw.quorum_restored_at = when;
     }
-    // Others may go away, too, before it is back.
+    // More voters may become unavailable before the quorum is restored.
     if (raw.quorum_lost_at && !raw.quorum_restored_at) {
       MissingVoters missing = cluster_.missing_voters();
       const std::size_t previous_count = raw.missing.names.size();
@@ -529,14 +536,15 @@ void IncidentDetector::update_quorum(const TimeRange& when) {
   }
 }
 
-// A member that follows somebody again, or says nothing of that but has been there for a while.
+// Returns true if the member is available and follows a leader, has no log, or has been up for 3 s
+// without reporting a lost leader. A member that has left the cluster also counts as recovered.
 bool IncidentDetector::is_recovered(const std::string& name) const {
   constexpr std::int64_t stable_after_us = 3 * second;
   const MemberInfo* member = cluster_.find(name);
   if (member == nullptr || !member->in_cluster) {
     return true;
   }
-  // It cannot have followed a leader before there was one.
+  // The member cannot have followed a leader before there was one.
   const std::int64_t leader_since_us =
       cluster_.known_leader() ? cluster_.known_leader()->since.to_us : 0;
   const bool is_stable = !member->leader_loss &&
@@ -545,7 +553,9 @@ bool IncidentDetector::is_recovered(const std::string& name) const {
          (!member->has_log || !member->following.empty() || is_stable);
 }
 
-// The leader says that it went on, or others who had not missed it. Then whoever had was away.
+// Turns a leader incident that only followers reported into a follower incident if the leader's own
+// log or another follower shows that the leader kept leading. The reporters were then the
+// unavailable ones.
 void IncidentDetector::reclassify(RawIncident& raw) const {
   const std::string& leader = raw.leader_before->leader;
   const auto lost_leader = [&](const std::string& name) {
@@ -576,7 +586,7 @@ void IncidentDetector::close_recovered(const TimeRange& when) {
     std::erase_if(raw.awaited, [this](const std::string& name) { return is_recovered(name); });
     if (raw.category == RawIncident::Category::leader && !raw.leader_after &&
         cluster_.has_leader()) {
-      raw.leader_after = cluster_.known_leader();  // the same one goes on
+      raw.leader_after = cluster_.known_leader();  // The same leader continues.
       periods_.back().to_us = 0;
       reclassify(raw);
     }
@@ -590,7 +600,7 @@ void IncidentDetector::close_recovered(const TimeRange& when) {
 
 bool IncidentDetector::is_relevant(const RawIncident& raw, const Observation& obs) const {
   if (raw.leader_after && !obs.evidence.empty() && raw.leader_after->evidence == obs.evidence) {
-    return true;  // who has won
+    return true;  // The observation that shows the new leader.
   }
   if (raw.category != RawIncident::Category::leader &&
       raw.category != RawIncident::Category::followers) {
@@ -604,7 +614,8 @@ bool IncidentDetector::is_relevant(const RawIncident& raw, const Observation& ob
   return is_leaderless || mentions(obs, raw.awaited);
 }
 
-// What a member threw away or got on its return belongs to one incident: the last one about it.
+// Adds a log truncation or snapshot installation to a single incident: the latest relevant one,
+// preferring those that affected the member.
 void IncidentDetector::assign_to_latest(const ObservationRecord& record) {
   RawIncident* last = nullptr;
   for (RawIncident& raw : incidents_) {
@@ -653,8 +664,8 @@ void IncidentDetector::advance_to_resumes(std::int64_t until_us) {
   }
 }
 
-// Somebody founded the cluster or was elected. Who only finds a leader when it begins anew, or when
-// its log begins, tells of no election.
+// Returns true if the bootstrap or election of the first known leader was observed. A member that
+// merely finds an existing leader after a restart or at the start of its log shows no election.
 bool IncidentDetector::is_initial_election(const Observation& obs) const {
   const auto* change = std::get_if<RoleChanged>(&obs.body);
   if (change != nullptr && change->role == Role::leader) {
@@ -670,11 +681,12 @@ bool IncidentDetector::is_initial_election(const Observation& obs) const {
   });
 }
 
+// Returns true if few logs are available and the new leader is known only from a follower.
 bool IncidentDetector::is_leader_only_discovered(const Observation& obs) const {
   return !cluster_.has_enough_logs() && std::holds_alternative<Following>(obs.body);
 }
 
-// Few can tell, and none of them took part in the election.
+// Returns true if few logs are available and none of them shows a part in the election.
 bool IncidentDetector::is_election_unobserved(const Observation& obs) const {
   if (!is_leader_only_discovered(obs)) {
     return false;
@@ -687,7 +699,8 @@ bool IncidentDetector::is_election_unobserved(const Observation& obs) const {
   });
 }
 
-// Who comes back finds another leader: that belongs to its absence.
+// If `obs` comes from a member that finds a new leader on returning from an outage, records that
+// leader in the outage and returns true.
 bool IncidentDetector::attach_to_outage(const Observation& obs) {
   const auto outage =
       std::find_if(incidents_.rbegin(), incidents_.rend(), [&](const RawIncident& incident) {
@@ -779,7 +792,8 @@ void IncidentDetector::record_minor_event(const PriorState& before,
   raw.to = obs.when;
 }
 
-// All members tell of it, and it lasts until somebody lifts it.
+// Opens an incident when the alarm is raised and closes it when the alarm is cleared. Every member
+// reports the alarm, so repeats are ignored.
 void IncidentDetector::on_quota_alarm(const PriorState& before,
                                       const ObservationRecord& record,
                                       const QuotaAlarm& alarm) {
@@ -801,12 +815,13 @@ void IncidentDetector::on_quota_alarm(const PriorState& before,
 
 // ---- Choosing a cluster when the same servers belonged to several ----
 
-// Its terms, entries and members say nothing of the one that is told of. What names no cluster, as
-// log lines and faults do, is about that one.
+// If `obs` belongs to a cluster other than the reported one, applies it there and returns true.
+// Returns false if the caller must process `obs`, which includes observations without a cluster ID,
+// such as log lines and faults. May switch the reported cluster.
 bool IncidentDetector::route_to_other_cluster(const Observation& obs) {
   if (obs.member.empty()) {
     for (OtherCluster& other : other_clusters_) {
-      other.cluster.observe(obs);  // who is silent, or was cut off, is so in all of them
+      other.cluster.observe(obs);  // Silences and injected faults apply to every cluster.
     }
   }
   if (obs.cluster_id.empty() || obs.member.empty()) {
@@ -836,7 +851,7 @@ bool IncidentDetector::route_to_other_cluster(const Observation& obs) {
   return true;
 }
 
-// A server is in one cluster at a time, and for the others its process is gone.
+// A server is in one cluster at a time, so mark `obs.member` as exited in all the others.
 void IncidentDetector::leave_other_clusters(const Observation& obs) {
   const auto is_reporting = [&](const Cluster& cluster) {
     const MemberInfo* member = cluster.find(obs.member);
@@ -871,7 +886,8 @@ IncidentDetector::OtherCluster& IncidentDetector::find_or_add_cluster(
   return other_clusters_.back();
 }
 
-// With so many more than are heard there by now.
+// Returns true if `other`, counting `extra_members` more, has more reporting members than the
+// reported cluster. On a tie, a cluster with a leader is preferred to one without.
 bool IncidentDetector::is_preferred(const Cluster& other, std::size_t extra_members) const {
   const std::size_t reporting = other.reporting_count() + extra_members;
   return reporting > cluster_.reporting_count() ||
@@ -887,7 +903,7 @@ void IncidentDetector::choose_cluster(const TimeRange& when) {
   }
 }
 
-// What went on in the old one is over, as far as anybody can tell.
+// Makes `other` the reported cluster, and closes the open incidents of the previous one.
 void IncidentDetector::switch_to(OtherCluster& other, const TimeRange& when) {
   for (RawIncident& raw : incidents_) {
     raw.to = raw.to.value_or(when);
@@ -907,7 +923,7 @@ void IncidentDetector::switch_to(OtherCluster& other, const TimeRange& when) {
   }
 }
 
-// So that the states of all of them can stand side by side.
+// Gives each server the same slot in every cluster, so that their member states are comparable.
 void IncidentDetector::align_slots() {
   for (OtherCluster& other : other_clusters_) {
     cluster_.align_slots_with(other.cluster);

@@ -12,59 +12,74 @@
 
 namespace graftd::viz::timeline {
 
-// Takes signs in the order of time and puts those together that belong to one incident. A value:
-// whoever wants to know what the last signs come to goes on with a copy.
+// Groups observations into incidents. The detector applies each observation to a Cluster model and
+// compares the state before and after. A RawIncident opens when the leader or another member is
+// lost and closes when all affected members have recovered. Observations must arrive in time order.
+// The detector is copyable, so a caller can apply provisional observations to a copy.
 //
-// It tells of one cluster: of the one that most servers speak in, where some have founded another,
-// or all began anew with nothing.
+// The same servers can belong to several clusters, for example after a second bootstrap or after
+// all data was wiped. The detector reports on the cluster that has the most reporting members.
 class IncidentDetector {
  public:
+  // Creates a detector that tracks at most `members_max` members and ignores any others.
   explicit IncidentDetector(std::size_t members_max) : cluster_(members_max) {}
 
+  // Processes the next observation in time order, which may open, extend or close incidents.
   void observe(Observation obs);
-  // Nobody has said anything of interest until then.
+  // Advances the detector's time to `now_us` (microseconds since the Unix epoch) without a new
+  // observation. Timeouts may open or close incidents. The time never moves backward.
   void advance(std::int64_t now_us);
-  // What ends by itself until then, at its own time.
+  // Ends every member pause that is over by `until_us`, advancing to the end of each in turn so
+  // that the incident closes at the correct time. Does not advance beyond the last of them.
   void advance_to_resumes(std::int64_t until_us);
 
+  // Returns the model of the cluster that is being reported on, as of the last observation.
   const Cluster& cluster() const { return cluster_; }
 
+  // Returns the most recent periods of leadership, oldest first, without entries for the leaderless
+  // gaps. The last period has a `to_us` of 0 while it lasts.
   const std::deque<LeadershipPeriod>& leadership_periods() const { return periods_; }
 
-  // In the order in which they began.
+  // Returns the open incidents and the closed ones that have not been extracted, in the order in
+  // which they were opened.
   const std::vector<RawIncident>& incidents() const { return incidents_; }
 
-  // Takes out those that were over before this time: nothing changes them any more.
+  // Removes and returns the incidents that ended before `before_us`, which the caller considers
+  // final. If more than 64 incidents are held, also removes the oldest closed ones, up to the
+  // excess.
   std::vector<RawIncident> extract_finished(std::int64_t before_us);
+  // Removes the member at index `slot` of cluster().members() from the model and from all stored
+  // member states, to make room for a new member. Later slots shift down by one.
   void erase_member(std::size_t slot);
 
  private:
-  // What was said so long before an incident may belong to it.
+  // Observations are kept this long, because an incident can start before it is detected.
   static constexpr std::int64_t recent_window_us = 20'000'000;
   static constexpr std::size_t recent_max = 512;
   static constexpr std::size_t faults_max = 64;
   static constexpr std::size_t periods_max = 400;
-  // Beyond, those that are over can not change any more; beyond twice as many, the oldest one is
-  // forgotten.
+  // Above this count, closed incidents are extracted early. At twice this count, the oldest
+  // incident is dropped.
   static constexpr std::size_t incidents_max = 64;
-  // Beyond, the one that was heard of longest ago is forgotten.
+  // Above this count, the least recently observed cluster is dropped.
   static constexpr std::size_t other_clusters_max = 4;
 
-  // What was before a sign, to be compared with what is after it.
+  // The cluster state before an observation, for comparison with the state after it.
   struct PriorState {
     MemberStates states;
     std::optional<KnownLeader> known_leader;
     bool has_leader = false;
     std::vector<std::string> unavailable;
-    ContactLoss loss;  // of the leader, if this sign tells of it
+    ContactLoss loss;  // When the leader was lost, in case this observation reveals a loss.
   };
 
+  // The start of a fault and, once it is over, its end.
   struct FaultRecord {
     ObservationRecord start;
     std::optional<ObservationRecord> end;
   };
 
-  // Another cluster of the same servers: its terms and entries say nothing of this one.
+  // Another cluster on the same servers. Its terms and entries are unrelated to those of cluster_.
   struct OtherCluster {
     std::string cluster_id;
     Cluster cluster;
@@ -122,11 +137,11 @@ class IncidentDetector {
 
   Cluster cluster_;
   std::string cluster_id_;
-  std::deque<OtherCluster> other_clusters_;  // the last one was heard of last
+  std::deque<OtherCluster> other_clusters_;  // Most recently observed last.
   std::deque<ObservationRecord> recent_;
-  MemberStates states_before_recent_;  // before all of them
+  MemberStates states_before_recent_;  // The states before the first record of recent_.
   std::vector<FaultRecord> faults_;
-  std::deque<LeadershipPeriod> periods_;  // the last one goes on while its end is 0
+  std::deque<LeadershipPeriod> periods_;  // The last period is open while its `to_us` is 0.
   std::vector<RawIncident> incidents_;
   std::int64_t now_us_ = 0;
 };

@@ -14,13 +14,13 @@ bool has_voted(const Election& election, const std::string& voter) {
   });
 }
 
-// The same may be told twice: by the voter, and by the candidate.
+// Adds a vote to `election`. The voter and the candidate may both report the same vote.
 void record_vote(Election& election, const Observation& obs, const VoteCast& vote) {
   if (!has_voted(election, obs.member)) {
     election.votes.emplace_back(obs.member, vote.granted);
   }
   (vote.granted ? election.grant_evidence : election.rejection_evidence).push_back(obs.evidence);
-  // That the log is behind explains more than that another was quicker.
+  // An outdated log is more informative than any other reason, so it takes precedence.
   if (!vote.granted && (election.reject_reason == VoteCast::RejectReason::none ||
                         vote.reject_reason == VoteCast::RejectReason::log_behind)) {
     election.reject_reason = vote.reject_reason;
@@ -29,7 +29,7 @@ void record_vote(Election& election, const Observation& obs, const VoteCast& vot
   }
 }
 
-// The leader names its voters; their own words lead to the proof.
+// Adds the voters that the new leader names, unless their own reports are already recorded.
 void add_voters(Election& election, const Observation& obs, const RoleChanged& role) {
   for (const std::string& voter : role.votes) {
     if (voter != election.candidate && !has_voted(election, voter)) {
@@ -49,7 +49,7 @@ std::vector<std::string> filter_voters(const Election& election, bool granted) {
   return names;
 }
 
-// "node0", "both others", "all seven others".
+// Lists up to three voters by name, and more as a count, such as "seven others".
 std::string format_voters(const std::vector<std::string>& names) {
   constexpr std::size_t listed_max = 3;
   return names.size() <= listed_max ? format_list(names) : format_count(names.size()) + " others";
@@ -75,7 +75,8 @@ std::vector<Election> collect_candidacies(const RawIncident& raw) {
   return elections;
 }
 
-// The last one that may have begun before the sign. Who refuses may stay in its own term.
+// Returns the last election of `candidate` that may have started before `obs`, or null. Set
+// `any_term` for a rejection, because the rejecting voter may stay in its own term.
 Election* find_election(std::vector<Election>& elections,
                         const std::string& candidate,
                         const Observation& obs,
@@ -88,7 +89,7 @@ Election* find_election(std::vector<Election>& elections,
   return found == elections.rend() ? nullptr : &*found;
 }
 
-// One may be lost at every start.
+// A single failed election is normal when a cluster starts.
 constexpr std::uint64_t elections_min = 2;
 
 bool implies_leader(const Observation& obs) {
@@ -135,7 +136,7 @@ std::vector<Election> collect_elections(const RawIncident& raw) {
 bool is_won(const RawIncident& raw, const Election& election) {
   const bool leads_after = raw.leader_after && raw.leader_after->term == election.term &&
                            raw.leader_after->leader == election.candidate;
-  // Or it led for a moment, before another one did.
+  // The candidate may also have led briefly before another member took over.
   return leads_after ||
          std::any_of(raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
            const auto* role = std::get_if<RoleChanged>(&record.obs.body);
@@ -208,7 +209,7 @@ Text render_election_win(const Election& election, const KnownLeader& leader) {
                       with_evidence(votes + format_voters(voters), election.grant_evidence)});
 }
 
-// ---- nobody was ever elected ----
+// ---- LeaderlessDetector ----
 
 void LeaderlessDetector::observe(const Observation& obs) {
   has_seen_leader_ = has_seen_leader_ || implies_leader(obs);

@@ -12,48 +12,66 @@
 #include <utility>
 #include <vector>
 
+// Reconstructs elections from observations and describes them in English.
+
 namespace graftd::viz::timeline {
 
-// A member that asked for votes, and what it got.
+// One candidacy: a member's request for votes in one term, and the responses. Excludes pre-votes.
 struct Election {
   std::uint64_t term = 0;
   std::string candidate;
   TimeRange started;
-  std::string evidence;
-  std::vector<std::pair<std::string, bool>> votes;  // of the others
-  std::vector<std::string> grant_evidence;          // the events that prove it
-  std::vector<std::string> rejection_evidence;
+  std::string evidence;  // The Observation::evidence reference of the candidacy.
+  // The other members that responded, each with true if it granted its vote.
+  std::vector<std::pair<std::string, bool>> votes;
+  std::vector<std::string> grant_evidence;      // References to the events that show granted votes.
+  std::vector<std::string> rejection_evidence;  // References to the events that show rejections.
+  // The most informative of the reported reasons for a rejection.
   VoteCast::RejectReason reject_reason = VoteCast::RejectReason::none;
-  std::string rejected_by;
+  std::string rejected_by;  // The voter that gave `reject_reason`.
+  // For log_behind, the entries that the candidate lacked; 0 if unknown.
   std::uint64_t missing_entries = 0;
 };
 
-// In the order in which they began.
+// Returns the elections in the observations of `raw`, each with its votes, in the order in which
+// they started.
 std::vector<Election> collect_elections(const RawIncident& raw);
+// Returns true if the incident `raw` shows that the candidate of `election` became the leader of
+// that term, even briefly.
 bool is_won(const RawIncident& raw, const Election& election);
-// Of these; one without votes when nobody tells of it.
+// Returns the last of `elections` that was won in the incident `raw`, or an empty Election without
+// candidate and votes if there is none.
 Election find_won_election(const RawIncident& raw, const std::vector<Election>& elections);
 
-// "node0 requested votes. node1 refused.", and why.
+// Describes a candidacy and its responses, for example "node0 requested votes. node1 refused."
 Text render_vote_request(const Election& election);
+// Explains why `election` failed, for example "node1 had already voted for another candidate."
+// Returns an empty text if voters responded but no reason is known.
 Text render_reject_reason(const Election& election);
-// "node1 became leader in term 4, with the vote of node0."
+// Describes how `leader` won `election`, for example "node1 became leader in term 4, with the vote
+// of node0." Omits the voters if `election` has no granted votes.
 Text render_election_win(const Election& election, const KnownLeader& leader);
 
-// A record in which members ask for votes again and again, and nobody leads: what people ask about
-// most often. Where anybody is known to have led, that belongs to the incident of that leader.
+// Detects input in which members campaign repeatedly and no leader ever appears, a common reason
+// for analyzing logs. If any leader is known, failed elections belong to the incident in which that
+// leader was lost, and this detector reports nothing.
 class LeaderlessDetector {
  public:
+  // Creates a detector that remembers at most `members_max` candidates, unreachable peers and
+  // rejecting voters each.
   explicit LeaderlessDetector(std::size_t members_max) : members_max_(members_max) {}
 
+  // Records the candidacy, rejected vote or unreachable peer that `obs` shows. Does nothing once
+  // any observation has implied a leader.
   void observe(const Observation& obs);
-  // Nothing: somebody led, or too few have lost for it to mean anything.
+  // Returns a "no-leader-elected" incident, with member states taken from `cluster`. Returns
+  // nullopt if a leader was observed or there were fewer than two elections.
   std::optional<Incident> render(const Cluster& cluster) const;
 
  private:
   struct Candidate {
     std::uint64_t elections = 0;
-    bool in_pre_vote = false;  // whether it could win: the same election
+    bool in_pre_vote = false;  // A pre-vote and the vote that follows count as one election.
   };
 
   void observe(const Observation& obs, const RoleChanged& change);
@@ -61,7 +79,7 @@ class LeaderlessDetector {
 
   std::size_t members_max_;
   bool has_seen_leader_ = false;
-  std::string first_event_id_;  // the event
+  std::string first_event_id_;  // The evidence reference of the first candidacy.
   TimeRange from_;
   TimeRange to_;
   std::map<std::string, Candidate> candidates_;

@@ -8,12 +8,12 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-// Whether it ran and could answer then, as far as that is known.
+// Returns true unless the member `name` is known to have been unable to respond at `at_us`.
 bool was_available(const CauseInput& input, const std::string& name, std::int64_t at_us) {
   if (is_disk_full(input, name, at_us, "none")) {
-    return false;  // it answers nothing that it would have to store
+    return false;  // The member cannot acknowledge anything that it would have to persist.
   }
-  // Who hears no leader has nothing to say until it asks for votes.
+  // Require a long silence, because a member without a leader is quiet until it campaigns.
   const std::optional<Silence> silence = input.activity.longest_silence(name, at_us, at_us + 1);
   if (input.activity.emits_regularly(name) && silence &&
       silence->to_us - silence->from_us > ActivityTracker::default_threshold_us) {
@@ -111,8 +111,9 @@ const Observation* find_restart(const CauseInput& input) {
   });
 }
 
-// Connections break at once when a process ends, and only after 5 s when it or its machine stands
-// still: one that broke after another had taken over proves that the process was there until then.
+// Connections break at once when a process exits, but only after 5 s when the process or its
+// machine is frozen. An earlier break after the failover proves that the process existed until
+// then.
 bool exited_after_failover(const CauseInput& input) {
   constexpr std::int64_t connection_timeout_us = 4'500'000;
   const Observation* started = find_restart(input);

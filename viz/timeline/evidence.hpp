@@ -10,21 +10,25 @@
 #include <variant>
 #include <vector>
 
-// What the signs of an incident say of a member: the causes (cause.cpp) are judged by it.
+// Queries over the observations of an incident, used by the rules in cause.cpp. Returned pointers
+// point into the records of the incident.
 
 namespace graftd::viz::timeline {
 
-// What there is to judge by: the signs of an incident, and when it was over for the others.
+// The input of root-cause analysis: an incident, the member to diagnose, and the time window to
+// examine. Times are in microseconds since the Unix epoch.
 struct CauseInput {
   const RawIncident& raw;
   const std::string& member;
   const Cluster& cluster;
   const ActivityTracker& activity;
-  std::int64_t from_us = 0;
-  std::int64_t until_us = 0;  // another leads, or it is back
+  std::int64_t from_us = 0;  // The start of the incident.
+  // When another leader took over or the incident ended; far in the future if neither has happened.
+  std::int64_t until_us = 0;
 };
 
-// The first sign with such a body for which `fits` holds.
+// Returns the first observation of the incident that has a body of type `Body` and satisfies
+// `matches(observation, body)`, or null if there is none.
 template <class Body, class Predicate>
 const Observation* find_first(const CauseInput& input, Predicate matches) {
   for (const ObservationRecord& record : input.raw.records) {
@@ -36,6 +40,8 @@ const Observation* find_first(const CauseInput& input, Predicate matches) {
   return nullptr;
 }
 
+// Returns the first observation that `input.member` reported in the incident with a body of type
+// `Body` that satisfies `matches(observation, body)`, or null if there is none.
 template <class Body, class Predicate>
 const Observation* find_first_by_member(const CauseInput& input, Predicate matches) {
   return find_first<Body>(input, [&](const Observation& obs, const Body& body) {
@@ -43,6 +49,8 @@ const Observation* find_first_by_member(const CauseInput& input, Predicate match
   });
 }
 
+// Returns the start of the first fault that targets `input.member`, began by `input.until_us` and
+// satisfies `matches(fault)`, or null if there is none.
 template <class Predicate>
 const Observation* find_fault(const CauseInput& input, Predicate matches) {
   return find_first<Fault>(input, [&](const Observation& obs, const Fault& fault) {
@@ -52,30 +60,42 @@ const Observation* find_fault(const CauseInput& input, Predicate matches) {
   });
 }
 
-// Somebody began anew when the incident began, and nobody had lost it before.
+// Returns an exit at the very start of the incident `raw` that is known only from a later restart,
+// or null if there is none. The true start of such an outage is unknown. An empty `member` matches
+// any member.
 const Observation* find_unlogged_exit(const RawIncident& raw, std::string_view member = {});
-// Who lost the connection with it: of a process that ended, all do at once.
+// Returns one evidence reference for each peer that lost its connection to `input.member` by
+// `input.until_us`, other than by a timeout. When a process exits, all its peers notice at once.
 std::vector<std::string> lost_connection_evidence(const CauseInput& input);
+// Returns the first start of the process of `input.member` since the incident began, or null if
+// there is none.
 const Observation* find_restart(const CauseInput& input);
-// Its process was still there when another one had taken over.
+// Returns true if the process of `input.member` exited and restarted, but its connections show that
+// it still existed when another leader took over. The exit then did not cause the failover.
 bool exited_after_failover(const CauseInput& input);
-// Somebody missed it and asked for votes, and it answered. Its own words may be missing: what it
-// has to tell waits for its disk.
+// Returns a peer's report that `input.member` answered a vote request during the incident, or null
+// if there is none. The reply proves that the member was running, even if a stalled disk held back
+// its own events.
 const Observation* find_vote_reply(const CauseInput& input);
-// Another was elected while those that were missing had not begun anew: so there was a majority,
-// and more members vote than anybody has told yet. That is so for a moment after each that joins.
+// Returns true if the incident's missing voters were all down and another leader was elected before
+// any of them restarted. A quorum therefore existed, and the cluster has more voters than have been
+// reported, which is briefly the case after each join.
 bool was_elected_without_missing(const CauseInput& input);
-// The leader heard too few, and gave up by itself.
+// Returns the observation in which `input.member` stepped down as leader because it could not reach
+// a quorum, or null if there is none.
 const Observation* find_step_down(const CauseInput& input);
-// Whether the member said anything of interest between the two.
+// Returns true if the incident holds an observation from `input.member` strictly between `from_us`
+// and `to_us`. Routine events are not stored in incidents and so do not count.
 bool was_active_between(const CauseInput& input, std::int64_t from_us, std::int64_t to_us);
-// A disk at that time, as its node says itself: what a process knows ends with it. `space`: "none"
-// when it can store nothing, "" when it may also be short of it.
+// Returns true if, by its own reports in the incident, `member` had a disk-full condition at
+// `at_us`. A restart clears the condition. Pass "none" as `space` to match only a disk with no
+// space at all; the default also matches low space.
 bool is_disk_full(const CauseInput& input,
                   const std::string& member,
                   std::int64_t at_us,
                   std::string_view space = "");
-// Whether enough of the others were there to follow the member.
+// Returns true if `input.member` and the other voters that were available at `at_us` formed a
+// majority of the incident's voters.
 bool was_quorum_available(const CauseInput& input, std::int64_t at_us);
 
 }  // namespace graftd::viz::timeline

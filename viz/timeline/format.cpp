@@ -25,7 +25,7 @@ std::string format_rounded(std::int64_t us, std::int64_t unit, const char* name)
   return fmt::format("{} {}", (us + unit / 2) / unit, name);
 }
 
-// Seconds without their unit; each number has as many digits as people need.
+// Formats `us` as seconds without the unit, with two decimals below 1 s and one below 10 s.
 std::string format_seconds(std::int64_t us) {
   return format_fixed(us, us < 995 * ms ? 2 : us < 9950 * ms ? 1 : 0);
 }
@@ -136,7 +136,7 @@ bool is_plain(const TextSpan& span) {
   return span.evidence.empty() && span.term == 0 && !span.strong;
 }
 
-// What leads nowhere is one piece, however it was put together.
+// Appends `span`, merging adjacent plain spans into one.
 void append_span(Text& text, const TextSpan& span) {
   if (!text.empty() && is_plain(text.back()) && is_plain(span)) {
     text.back().text += span.text;

@@ -9,40 +9,52 @@
 #include <string_view>
 #include <vector>
 
-// Durations, numbers and names as people say them, and sentences that are put together of parts.
+// Formats durations, counts and names for human readers, and assembles sentences from text spans.
 
 namespace graftd::viz::timeline {
 
-// The time between two moments. Clocks that tell whole seconds leave it open by up to two.
+// Lower and upper bounds of a duration, in microseconds. Between two timestamps that have a
+// resolution of one second, the bounds differ by up to two seconds.
 struct DurationRange {
   std::int64_t min_us = 0;
   std::int64_t max_us = 0;
 };
 
+// Returns the shortest and the longest possible time between two imprecise timestamps. Negative
+// results are clamped to 0.
 DurationRange elapsed(const TimeRange& from, const TimeRange& to);
 
-// "36 ms", "0.68 s", "9.1 s", "75 s", "10 minutes"; "5 to 6 s" when it is not known better.
+// Formats an imprecise duration. Returns a single value such as "0.68 s" if the bounds are close,
+// and otherwise a text such as "5 to 6 s", "up to 2.0 s" or "about 3 minutes".
 std::string format_duration(DurationRange range);
+// Formats a duration given in microseconds, rounded to a suitable unit: "36 ms", "0.68 s", "9.1 s",
+// "75 s", "10 minutes".
 std::string format_duration(std::int64_t us);
 
-// "two", "112".
+// Formats `count` as an English word up to twelve ("no" for 0, "two") and as digits above that.
 std::string format_count(std::uint64_t count);
-// "two votes", "one vote".
+// Formats `count` followed by the matching form of a noun: "no votes", "one vote", "112 votes".
 std::string format_count(std::uint64_t count, std::string_view singular, std::string_view plural);
-// "Two votes".
+// Returns `text` with its first character converted to ASCII uppercase.
 std::string capitalize(std::string text);
-// "node0, node1 and node2"; of many: "node0, node1, node2 and nine others".
+// Joins `names` into an English list: "node0, node1 and node2". More than five names are abridged:
+// "node0, node1, node2 and nine others". Returns an empty string for no names.
 std::string format_list(const std::vector<std::string>& names);
 
-TextSpan plain(std::string text);  // leads nowhere
-// A part that leads to its proof. Empty proofs are left out.
+// Returns a text span without links or emphasis.
+TextSpan plain(std::string text);
+// Returns a text span that links to the events or log lines in `evidence` (Observation::evidence
+// references). Empty and duplicate references are dropped.
 TextSpan with_evidence(std::string text, const std::vector<std::string>& evidence);
+// Returns a text span that is displayed with emphasis.
 TextSpan strong(std::string text);
+// Returns the text span "term N", tagged with the Raft term that it names.
 TextSpan term_span(std::uint64_t term);
 
-// phrase("{} took over after {}.", {...}): each {} is the next part.
+// Builds a text from `pattern`, replacing each "{}" with the next of `spans`, as in format_text("{}
+// took over.", {plain(name)}). Extra spans are ignored, and extra placeholders produce nothing.
 Text format_text(std::string_view pattern, std::initializer_list<TextSpan> spans = {});
-// Another sentence, behind a blank.
+// Appends `sentence` to `text`, separated by a space if both are non-empty.
 void add_sentence(Text& text, const Text& sentence);
 
 }  // namespace graftd::viz::timeline

@@ -3,14 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+// Turns a RawIncident into an Incident: finds the cause, drops false alarms, and assembles the
+// parts from the render_*.cpp files.
+
 namespace graftd::viz::timeline {
 
 namespace {
 
 using Kind = Cause::Kind;
 
-// A leader that was missed for a moment, or a member that was silent only because its events came
-// late.
+// Returns true if the incident is a false alarm, such as a leader that was missed only for a
+// moment, or a member that seemed silent only because its events arrived late.
 bool is_spurious(const IncidentAnalysis& analysis) {
   const RawIncident& raw = analysis.raw;
   if (!analysis.is_leader_incident() && raw.members.empty()) {
@@ -25,7 +28,8 @@ bool is_spurious(const IncidentAnalysis& analysis) {
       analysis.cause.kind == Kind::unknown &&
       analysis.ctx.activity.emits_regularly(analysis.subject) &&
       !analysis.ctx.activity.longest_silence(analysis.subject, raw.from.from_us, raw.to->from_us);
-  // A single one may have lost them one after the other, being cut off itself.
+  // With few logs, a short outage may mean that the reporting member was itself partitioned and
+  // lost its peers one after another.
   constexpr std::int64_t doubtful_us_max = 2'000'000;
   const bool is_doubtful = !analysis.is_leader_incident() && analysis.cause.kind == Kind::unknown &&
                            !analysis.ctx.cluster.has_enough_logs() &&
@@ -45,7 +49,8 @@ Level incident_level(const IncidentAnalysis& analysis) {
              : Level::warn;
 }
 
-// While it stood still, was down or cut off, whatever it believed.
+// Marks the subject as down, paused or partitioned if `at_us` is within its outage, regardless of
+// the state that the subject itself reported.
 void override_state(const IncidentAnalysis& analysis, MemberState& state, std::int64_t at_us) {
   const ObservationRecord* recovery = find_recovery(analysis, analysis.subject);
   if (at_us < analysis.cause.since.from_us ||
@@ -117,7 +122,7 @@ const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const s
   const RawIncident& raw = analysis.raw;
   const std::size_t slot = slot_of(analysis.ctx.cluster, name);
   const std::uint64_t term = raw.leader_after ? raw.leader_after->term : 0;
-  // Who is told to end follows its successor before it goes.
+  // A leader that is shut down follows its successor before it exits, which is not a recovery.
   bool was_unavailable = analysis.is_leader_incident() && name == analysis.subject &&
                          analysis.cause.kind != Kind::shutdown;
   for (const ObservationRecord& record : raw.records) {

@@ -1,4 +1,4 @@
-// How events of graftd call roles and reasons.
+// Parses the names that graftd events use for roles and reasons.
 #include "viz/timeline/observation.hpp"
 
 #include <algorithm>

@@ -7,213 +7,251 @@
 #include <variant>
 #include <vector>
 
-// What a story is made of: one thing that a member said, or that was done to it. Events of graftd's
-// nodes and the log lines of other programs both become these, so that the story is told once.
+// Observations are the input of the incident timeline. Both graftd's events and the text logs of
+// other Raft systems are converted to observations, so that one analysis serves all of them. In the
+// comments below, "the member" is the one that reported the observation (Observation::member).
 
 namespace graftd::viz::timeline {
 
-// In microseconds, as all times of a story.
+// One millisecond in microseconds, the unit of all times in the timeline.
 inline constexpr std::int64_t ms = 1000;
+// One second in microseconds, the unit of all times in the timeline.
 inline constexpr std::int64_t second = 1000 * ms;
 
-// When it began, in microseconds since 1970. A clock that tells whole seconds knows a span only.
+// A point in time that is known only to lie between two bounds, in microseconds since the Unix
+// epoch. The bounds are equal for an exact timestamp and differ for a log that has whole seconds.
 struct TimeRange {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
   bool operator==(const TimeRange&) const = default;
 };
 
-// It speaks, so it is alive. Nothing else follows from it.
+// Observation body: the member emitted a routine event, which only proves that it is running.
 struct Alive {
-  // It tells each message and heartbeat, so a pause between its words means something.
+  // True if the event shows that the member traces every message and heartbeat, so that even a
+  // short gap between its events is significant.
   bool full_trace = false;
 };
 
+// Observation body: the member's process started.
 struct Started {
-  bool had_data = false;
-  std::vector<std::string> voters;  // as it knows them; empty: not told
+  bool had_data = false;            // The member restored state from an earlier run.
+  std::vector<std::string> voters;  // The voters in its configuration; empty if not reported.
 };
 
-// A farewell: a process that was killed says none.
+// Observation body: the member's process exited. A killed process logs no exit, so its exit can
+// only be inferred (Reason::unlogged).
 struct Exited {
-  // unseen: it said no farewell and nobody lost it; it only began anew.
+  // Why the process exited: it was asked to stop, was removed from the cluster, hit an error, or
+  // gave no reason. `unlogged` means that the exit is inferred from a later restart or from the
+  // member's appearance in another cluster.
   enum class Reason : std::uint8_t { requested, removed, failed, unknown, unlogged };
   Reason reason = Reason::unknown;
-  std::string error;  // in its own words
+  std::string error;  // The error message that the process logged; may be empty.
 };
 
+// The Raft role that a member reports for itself. A pre-candidate is running a pre-vote.
 enum class Role : std::uint8_t { follower, learner, pre_candidate, candidate, leader };
 
+// Observation body: the member changed its Raft role to `role`.
 struct RoleChanged {
+  // The reason for the role change.
   enum class Reason : std::uint8_t {
     unknown,
-    higher_term,  // another was in a later term
-    quorum_lost,  // a leader heard too few
-    transferred,
-    transfer_requested,  // to stand for election, by the leader that hands over
-    disk_stalled,        // its own did not answer
-    removed,             // from the cluster
-    leader_seen,         // the one that it had missed
+    higher_term,         // The member saw a higher term.
+    quorum_lost,         // The leader could not reach a quorum.
+    transferred,         // The leader stepped down during its own leadership transfer.
+    transfer_requested,  // The leader asked this member to campaign (TimeoutNow).
+    disk_stalled,        // The leader's disk stopped responding.
+    removed,             // The member was removed from the cluster.
+    leader_seen,         // The member received a message from the current leader.
   };
   Role role = Role::follower;
   Reason reason = Reason::unknown;
-  std::vector<std::string> votes;  // of a leader: who elected it
-  std::string term_source;         // higher_term: who brought it
+  std::vector<std::string> votes;  // For a new leader, the members that voted for it.
+  std::string term_source;         // For higher_term, the member that sent the term, if known.
 };
 
-// Whom it follows now. Empty: nobody.
+// Observation body: the member reports its current leader, or that it has none.
 struct Following {
-  std::string leader;
-  bool start_unknown =
-      false;  // nobody: it has been so for some time, and it does not say since when
-  std::int64_t duration_us = 0;       // it has done so
-  std::vector<std::string> voters{};  // as it knows them; empty: not told
+  std::string leader;  // Empty if the member has no leader.
+  // True if `leader` is empty and the member lost its leader at an unknown earlier time.
+  bool start_unknown = false;
+  std::int64_t duration_us = 0;       // How long it has had this leader; 0 if not reported.
+  std::vector<std::string> voters{};  // The voters in its configuration; empty if not reported.
 };
 
-// Another one leads, or the same one anew. Nobody says in which term, and since when not.
+// Observation body: the member learned that a different leader took over or that the same one was
+// reelected. Neither the term nor the length of the leaderless period is known.
 struct LeaderChanged {
   std::string leader;
   std::string previous_leader;
 };
 
-// A leader told it something, and it does not say which.
+// Observation body: the member received a message from the leader of its term, but the event does
+// not name that leader.
 struct LeaderContact {};
 
+// Observation body: the member granted or rejected the vote request of `candidate`.
 struct VoteCast {
+  // The reason why a voter rejected a vote request.
   enum class RejectReason : std::uint8_t {
-    none,
-    log_behind,
-    already_voted,
-    leader_alive,
-    stale_term
+    none,           // The vote was granted, or no known reason was given.
+    log_behind,     // The candidate's log is less up to date than the voter's.
+    already_voted,  // The voter had voted for another candidate in this term.
+    leader_alive,   // The voter is the leader or has recently heard from the leader.
+    stale_term      // The candidate's term is older than the voter's.
   };
   std::string candidate;
   bool granted = false;
-  bool pre_vote = false;  // only asked whether it could win
+  bool pre_vote = false;  // The request was a pre-vote.
   RejectReason reject_reason = RejectReason::none;
-  std::uint64_t missing_entries = 0;  // log_behind: entries that the candidate lacked; 0: not told
+  // For log_behind, the entries that the candidate lacked; 0 if unknown.
+  std::uint64_t missing_entries = 0;
 };
 
-// A candidate got a no. The voter's own words say more, where they are there.
+// Observation body: the member is a candidate, and the voter `from` rejected its vote request. The
+// voter's own VoteCast, if its log is available, also gives the reason.
 struct VoteRejected {
   std::string from;
 };
 
-// A candidate did not reach one of the others.
+// Observation body: the member is a candidate and could not deliver its vote request to `peer`.
 struct VoteRequestFailed {
   std::string peer;
 };
 
-// Whom it asked for a vote has answered: that one was alive after it was asked.
+// Observation body: the member received a vote or pre-vote reply from `from`, which proves that
+// this peer was running after the request was sent.
 struct VoteReplyReceived {
   std::string from;
 };
 
+// Observation body: the member's connection to `peer` was established or lost. Builder also creates
+// these without a reporting member, to mark the start and end of a silence of `peer`.
 struct Connection {
+  // How a connection was lost, which hints at the state of the peer.
   enum class Loss : std::uint8_t {
     other,
-    refused,  // the machine answers and nobody listens: the process is gone
-    reset,    // in the middle: its process ended at this moment
-    closed,   // in good order
-    timeout,  // frozen, cut off, or the machine is gone
+    refused,  // The host is up but nothing listens: the process is gone.
+    reset,    // The connection broke abruptly: the process exited at this moment.
+    closed,   // The connection was closed in an orderly way.
+    timeout,  // The peer is paused or partitioned, or its host is down.
   };
   std::string peer;
   bool up = false;
-  Loss loss = Loss::other;
-  bool was_up = false;  // there was one until now, so the peer was there
+  Loss loss = Loss::other;  // Meaningful only if `up` is false.
+  bool was_up = false;      // A connection existed until this loss, so the peer had been running.
 };
 
+// Observation body: the member is the leader and started, completed or aborted a leadership
+// transfer to the member `to` (thesis §3.10).
 struct LeadershipTransfer {
   enum class Phase : std::uint8_t { started, done, failed };
   std::string to;
   Phase phase = Phase::started;
 };
 
-// A change that was really made, not one that is read again at a start.
+// Observation body: the cluster configuration changed. Changes that a member merely replays from
+// its log at startup are not reported.
 struct MembershipChanged {
   std::vector<std::string> added;
-  std::vector<std::string> promoted;
+  std::vector<std::string> promoted;  // Learners that became voters.
   std::vector<std::string> removed;
-  std::vector<std::string> voters;  // from now on; empty: not told
-  // All from now on, also who does not vote yet. Then it need not say what has changed.
+  std::vector<std::string> voters;  // The voters after the change; empty if not reported.
+  // All members after the change, learners first; empty if not reported. If this is set,
+  // Cluster::fill_in() derives `added`, `promoted` and `removed`.
   std::vector<std::string> members;
-  std::uint64_t index = 0;  // of the entry that says so: a later one counts more; 0: not told
-  bool is_add = false;      // somebody is new among them
+  std::uint64_t index = 0;  // The log index of the change, used to ignore older ones; 0 if unknown.
+  bool is_add = false;      // The change adds a member, even if `added` does not name it.
 };
 
-// Entries that a member had and that were not confirmed.
+// Observation body: the member discarded `count` uncommitted log entries, starting at
+// `first_index`.
 struct LogTruncated {
   std::uint64_t first_index = 0;
   std::uint64_t count = 0;
 };
 
+// Observation body: a disk write or fsync of the member was slow and took `duration_us`
+// microseconds.
 struct SlowDisk {
   std::int64_t duration_us = 0;
 };
 
-// A leader finds that its heartbeats are late. Why, it does not know.
+// Observation body: the member is the leader and sent a heartbeat to the follower `to` late by
+// `delay_us` microseconds. The leader does not know the reason.
 struct LateHeartbeat {
   std::string to;
   std::int64_t delay_us = 0;
 };
 
-// It did nothing for so long, and then went on: a process that was stopped, or got no time.
+// Observation body: the member's process did not run for `duration_us` microseconds from the time
+// of the observation and then resumed. It was suspended or starved of CPU.
 struct Paused {
   std::int64_t duration_us = 0;
-  bool is_lower_bound = false;  // nobody knows when it began
+  bool is_lower_bound = false;  // The true start is unknown, so the pause may have been longer.
 };
 
-// A follower took over everything at once, because it was far behind.
+// Observation body: the member was far behind and installed a snapshot from the leader `from`.
 struct SnapshotInstalled {
   std::string from;
-  std::uint64_t bytes = 0;  // 0: not told
+  std::uint64_t bytes = 0;  // The size of the snapshot; 0 if not reported.
   std::int64_t duration_us = 0;
 };
 
-// A member answered requests with no: too many, no leader, no space.
+// Observation body: the member rejected client requests, for example because it was overloaded, had
+// no leader or had no space.
 struct RequestsRejected {
   std::uint64_t requests = 1;
   std::string reason;
 };
 
-// The database of a member is as large as it may be. No member takes new data until that is lifted.
+// Observation body: the storage quota alarm (etcd's NOSPACE) was raised or cleared. While the alarm
+// is active, the whole cluster rejects new data.
 struct QuotaAlarm {
   bool active = false;
-  std::string member;
+  std::string member;  // The member that reached its quota; empty means the reporting member.
 };
 
-// What a client saw of its own write.
+// Observation body: the outcome and latency of one client write. The time of the observation is the
+// start of the write.
 struct ClientWrite {
+  // The result that the client received. After `unknown`, the write may or may not have been
+  // applied.
   enum class Outcome : std::uint8_t { committed, rejected, unknown };
   Outcome outcome = Outcome::committed;
   std::int64_t duration_us = 0;
 };
 
-// Somebody broke something on purpose, and says so.
+// Observation body: a fault began or ended. Most faults are injected by `graftd chaos`, but a node
+// also reports its own full disk in this way.
 struct Fault {
-  bool active = false;
-  std::string id;
-  std::string kind;    // kill, pause, partition, isolate, delay, ...
-  std::string detail;  // disk-full: "none" when nothing can be stored any more
-  std::vector<std::string> members;
+  bool active = false;               // True when the fault begins, false when it ends.
+  std::string id;                    // Pairs the end of a fault with its beginning.
+  std::string kind;                  // kill, pause, partition, isolate, delay, ...
+  std::string detail;                // Free text; for disk-full, the space left: "low" or "none".
+  std::vector<std::string> members;  // The targets; for a fault on one link, both ends.
 };
 
-// Events of this member are missing.
+// Observation body: `events` events of the member were lost and are missing from the input.
 struct EventGap {
   std::uint64_t events = 0;
 };
 
+// Observation body: the member's wall clock jumped, or is off, by `offset_us` microseconds.
 struct ClockJump {
   std::int64_t offset_us = 0;
-  bool likely_time_zone = false;  // a multiple of a quarter of an hour
+  bool likely_time_zone = false;  // The offset is a multiple of 15 minutes.
 };
 
-// A rule of Raft did not hold.
+// Observation body: a checker found a violation of a Raft safety invariant.
 struct InvariantViolated {
-  std::string invariant;
-  std::string message;
+  std::string invariant;  // The name of the invariant.
+  std::string message;    // A human-readable description of the violation.
 };
 
+// The payload of an Observation, with one alternative for each kind of fact that can be reported.
 using Body = std::variant<Alive,
                           Started,
                           Exited,
@@ -241,20 +279,28 @@ using Body = std::variant<Alive,
                           InvariantViolated,
                           QuotaAlarm>;
 
+// One fact about a Raft cluster, such as a role change or a lost connection, normalized from a
+// graftd event or from a log line. Observations are the input of the timeline Builder.
 struct Observation {
-  TimeRange when;
-  std::string member;        // who says it; empty: nobody of the cluster
-  std::string cluster_id{};  // the id of its cluster; empty: not told
-  std::uint64_t term = 0;    // that it is in from now on; 0: not told
-  // Where the proof is: the event's id, "node0/2/165", or the place in a file, "node0.log:17".
+  TimeRange when;            // When the event began, which can be before it was logged.
+  std::string member;        // The reporting member; empty if the source is not a member.
+  std::string cluster_id{};  // The ID of the member's cluster; empty if not reported.
+  std::uint64_t term = 0;    // The member's term after the event; 0 if not reported.
+  // A reference to the source: an event ID (node/incarnation/sequence) such as "node0/2/165", or a
+  // file and line such as "node0.log:17".
   std::string evidence;
-  bool inferred = false;  // read out of text for people
+  bool inferred = false;  // Derived from a text log rather than from a graftd event.
   Body body;
 };
 
-// By the words of graftd's events; "unknown" and "none" for others.
+// Parses a role name from a graftd event, such as "leader" or "pre-candidate". Returns nullopt for
+// an unknown name.
 std::optional<Role> parse_role(std::string_view name);
+// Parses the `why` field of a graftd role.change event, such as "quorum-lost". Returns
+// Reason::unknown for a name that has no enumerator.
 RoleChanged::Reason parse_role_reason(std::string_view name);
+// Parses the `why` field of a graftd vote event, such as "log-behind". Returns RejectReason::none
+// for a name that has no enumerator.
 VoteCast::RejectReason parse_reject_reason(std::string_view name);
 
 }  // namespace graftd::viz::timeline

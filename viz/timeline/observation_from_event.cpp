@@ -1,4 +1,5 @@
-// What each event of graftd's stream says for the story.
+// Converts graftd events (docs/reference/events.md) to observations. The input is untrusted, so
+// names, lists and times are clamped.
 #include "viz/json_value.hpp"
 #include "viz/timeline/timeline_builder.hpp"
 
@@ -19,12 +20,14 @@ namespace json = boost::json;
 constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t names_max = 64;
 constexpr std::size_t text_bytes_max = 400;
-// Beyond the year 2200 no clock is right.
+// The start of the year 2200. Larger times and durations are clamped to prevent overflow.
 constexpr std::uint64_t time_us_max = 7'258'118'400'000'000;
-// Disks that are quicker are no story.
+// Faster disk writes are not reported as slow.
 constexpr std::int64_t slow_disk_us_min = 100'000;
 
 using Details = json::object;
+// Converts the "d" object of an event to a body, or returns nullopt to drop the event. May adjust
+// the time and term of the observation.
 using ParseFunction = std::optional<Body> (*)(const Details&, Observation&);
 
 std::string get_name(const Details& details, std::string_view field) {
@@ -46,18 +49,19 @@ std::int64_t get_micros(const Details& details, std::string_view field) {
   return static_cast<std::int64_t>(std::min(get_uint(details, field).value_or(0), time_us_max));
 }
 
+// Moves `obs` back by between `min_us` and `max_us`, to when the reported condition began.
 void backdate(Observation& obs, std::int64_t min_us, std::int64_t max_us) {
   obs.when = {std::max<std::int64_t>(0, obs.when.from_us - max_us),
               std::max<std::int64_t>(0, obs.when.to_us - min_us)};
-  obs.term = 0;  // it is told in one that may not have begun then
+  obs.term = 0;  // The event's term may not have begun at the earlier time.
 }
 
-// ---- the process ----
+// ---- Process and disk ----
 
 std::optional<Body> parse_start(const Details& details, Observation& obs) {
   Started started;
   if (const Details* restored = find_object(details, "restored")) {
-    // A founder begins with the entry that names itself.
+    // A node that bootstraps a cluster starts with one entry, its own configuration.
     started.had_data = get_uint(*restored, "last").value_or(0) > 1 || obs.term > 1;
   }
   if (const Details* config = find_object(details, "config")) {
@@ -80,7 +84,7 @@ std::optional<Body> parse_gap(const Details& details, Observation&) {
   return from == 0 || to < from ? std::nullopt : std::optional<Body>(EventGap{to - from + 1});
 }
 
-// The slowest write of the last second.
+// Parses node.stat, which reports the slowest disk write of the last second and the current leader.
 std::optional<Body> parse_stat(const Details& details, Observation& obs) {
   const std::int64_t duration_us = get_micros(details, "sync_us_max");
   if (const std::string leader = get_name(details, "leader"); duration_us < slow_disk_us_min) {
@@ -94,7 +98,7 @@ std::optional<Body> parse_stat(const Details& details, Observation& obs) {
   return SlowDisk{duration_us};
 }
 
-// It began so long ago.
+// A node reports a stall when it resumes, so the observation is moved back to the start.
 std::optional<Body> parse_stall(const Details& details, Observation& obs) {
   const std::int64_t duration_us = get_micros(details, "us");
   backdate(obs, duration_us, duration_us);
@@ -106,7 +110,7 @@ std::optional<Body> parse_persist(const Details& details, Observation&) {
   return duration_us < slow_disk_us_min ? Body(Alive{}) : Body(SlowDisk{duration_us});
 }
 
-// ---- leaders ----
+// ---- Elections and leadership ----
 
 std::optional<Body> parse_role_change(const Details& details, Observation&) {
   const std::optional<Role> to = parse_role(get_string(details, "to"));
@@ -129,7 +133,7 @@ std::optional<Body> parse_vote(const Details& details, Observation& obs) {
   return vote;
 }
 
-// It has heard no leader since its timer was set.
+// An election timeout means that the node has had no contact with a leader since the timer was set.
 std::optional<Body> parse_timer(const Details& details, Observation& obs) {
   if (get_string(details, "timer") != "election") {
     return Alive{.full_trace = true};
@@ -152,7 +156,7 @@ std::optional<Body> parse_receive(const Details& details, Observation& obs) {
   return Following{get_name(details, "from")};
 }
 
-// Only a leader counts who has an entry; the others hear of it.
+// Only the leader commits by counting a quorum. A follower learns the commit index from the leader.
 std::optional<Body> parse_commit(const Details& details, Observation& obs) {
   return get_string(details, "by") == "quorum" ? Body(Following{obs.member})
                                                : Body(LeaderContact{});
@@ -165,7 +169,7 @@ std::optional<Body> parse_transfer(const Details& details, Observation&) {
       .phase = failed ? LeadershipTransfer::Phase::failed : LeadershipTransfer::Phase::started};
 }
 
-// ---- links and members ----
+// ---- Connections, membership, log and clients ----
 
 std::optional<Body> parse_connection(const Details& details, Observation&) {
   const std::string_view state = get_string(details, "state");
@@ -174,7 +178,7 @@ std::optional<Body> parse_connection(const Details& details, Observation&) {
     return error.find(needle) != std::string_view::npos;
   };
   if (state == "refused") {
-    return Alive{};  // somebody answers, and is none of this cluster
+    return Alive{};  // The peer responds but does not belong to this cluster.
   }
   Connection connection{.peer = get_name(details, "peer"), .up = state == "up"};
   if (error_contains("refused")) {
@@ -210,8 +214,8 @@ std::optional<Body> parse_truncate(const Details& details, Observation&) {
                                     : std::optional<Body>(LogTruncated{first, last - first + 1});
 }
 
-// A write is answered with its place in the log, and a read with a value. What another server has
-// passed on is told there, too.
+// A successful write has a log index and, unlike a read, no value. A forwarded request is skipped,
+// because the node that forwarded it reports it too.
 std::optional<Body> parse_client_response(const Details& details, Observation& obs) {
   const std::string_view status = get_string(details, "status");
   const bool forwarded = !get_string(details, "op").starts_with(fmt::format("op.{}.", obs.member));
@@ -228,7 +232,7 @@ std::optional<Body> parse_client_response(const Details& details, Observation& o
       .duration_us = duration_us};
 }
 
-// ---- what others tell ----
+// ---- Faults and invariant violations ----
 
 std::optional<Body> parse_fault(const Details& details, Observation& obs) {
   Fault fault{.id = get_name(details, "id"),
@@ -246,7 +250,7 @@ std::optional<Body> parse_fault(const Details& details, Observation& obs) {
   if (fault.members.empty() && !obs.member.empty()) {
     fault.members = {obs.member};
   }
-  // Who is cut off from one peer only can still work.
+  // List both ends of a single link, so that is_partition() does not treat the member as isolated.
   const std::string peer = params == nullptr ? "" : get_name(*params, "peer");
   if (!peer.empty() && peer != "*") {
     fault.members.push_back(peer);
@@ -308,7 +312,7 @@ constexpr std::array event_parsers = {
     EventParser{"check.violation", parse_violation},
 };
 
-// Clients, the commands of `graftd chaos` and vizor itself are no members.
+// Returns the node that emitted `event`, or an empty string for clients, `graftd chaos` and vizor.
 std::string reporting_member(const json::object& event, std::string_view type) {
   const std::string_view node = get_string(event, "node");
   const bool external = type.starts_with("op.") || type.starts_with("check.") || node == "chaos" ||
@@ -316,7 +320,8 @@ std::string reporting_member(const json::object& event, std::string_view type) {
   return external ? std::string() : std::string(node.substr(0, name_bytes_max));
 }
 
-// By the clock of the record, where there is one: those of the nodes may differ.
+// Returns the time of `event`. Prefers the event log's time ("at"), then the hybrid logical clock,
+// because the wall clocks of the nodes may differ.
 std::optional<std::int64_t> event_time_us(const json::object& event) {
   std::optional<std::uint64_t> time = get_uint(event, "at");
   const json::array* hlc = find_array(event, "hlc");

@@ -11,49 +11,56 @@
 
 namespace graftd::viz::timeline {
 
-// A sign, and what the members were after it.
+// An observation together with the state of every member just after the observation was applied.
 struct ObservationRecord {
   Observation obs;
   MemberStates states;
 };
 
-// All signs of one incident: what it was, why and what it cost is read from them when it is told.
+// The observations and key times of one incident, as collected by IncidentDetector.
+// render_incident() derives the cause, the impact and the text from them.
 struct RawIncident {
+  // The type of the incident, which selects how it is analyzed and rendered.
   enum class Category : std::uint8_t {
-    first_leader,  // the first leader that is known
-    leader,        // it changed, or is missing
-    followers,     // members were away
-    membership,    // who belongs to the cluster has changed
-    minor_event,   // anything else that is worth a line
+    first_leader,  // The first known leader was elected or bootstrapped the cluster.
+    leader,        // The leader was lost or replaced.
+    followers,     // Members other than the leader were unavailable.
+    membership,    // Members were added, promoted or removed.
+    minor_event,   // A standalone event, such as a clock jump or a quota alarm.
   };
 
+  // The maximum number of observations stored per incident. Later ones are only counted in
+  // `omitted`.
   static constexpr std::size_t records_max = 400;
 
-  std::string id;
+  std::string id;  // The evidence reference of the observation that began the incident.
   Category category = Category::minor_event;
   TimeRange from;
-  std::optional<TimeRange> to;                  // all is well again
-  std::optional<KnownLeader> leader_before;     // who led when it began
-  std::optional<KnownLeader> leader_after;      // who leads since
-  std::optional<TimeRange> quorum_lost_at;      // since when too few were there
-  std::optional<TimeRange> quorum_restored_at;  // since when there were enough again
-  std::set<std::string> awaited;                // who is not back yet
-  std::vector<std::string> members;             // whom it happened to
-  std::vector<std::string> voters;              // when it began, or when too few were left
-  MissingVoters missing;                        // of these, when too few were left
-  MemberStates states_before;                   // before it
+  std::optional<TimeRange> to;                  // The end; nullopt while the incident is open.
+  std::optional<KnownLeader> leader_before;     // The last known leader when it began.
+  std::optional<KnownLeader> leader_after;      // The leader afterward, once there is one.
+  std::optional<TimeRange> quorum_lost_at;      // Set if the quorum was lost.
+  std::optional<TimeRange> quorum_restored_at;  // Set once a lost quorum is available again.
+  std::set<std::string> awaited;                // The members that have not recovered yet.
+  std::vector<std::string> members;             // The affected members.
+  std::vector<std::string> voters;              // The voters at the start or at quorum loss.
+  MissingVoters missing;                        // The unavailable voters, if quorum was lost.
+  MemberStates states_before;                   // The member states just before the incident.
   std::vector<ObservationRecord> records;
-  std::size_t omitted = 0;
-  bool single_bootstrap = false;       // a beginning: one member founded it, and others joined
-  bool quorum_lost_later = false;      // others went away, and then no majority was left
-  bool election_unobserved = false;    // nobody whose log is there took part in electing `after`
-  bool start_unknown = false;          // the leader was lost at some time before `from`
-  bool reported_by_followers = false;  // they missed the leader, whose own log had not begun
+  std::size_t omitted = 0;           // The number of observations dropped because of records_max.
+  bool single_bootstrap = false;     // For first_leader: the cluster began with one voter.
+  bool quorum_lost_later = false;    // The quorum was lost while this incident was open.
+  bool election_unobserved = false;  // No available log shows the election of `leader_after`.
+  bool start_unknown = false;        // The leader was lost at an unknown time before `from`.
+  // Only followers reported the loss; the leader had no log yet.
+  bool reported_by_followers = false;
 };
 
-// Of too many, the first are kept.
+// Appends `record` to the incident `raw`. If the incident already holds RawIncident::records_max
+// records, only increments `raw.omitted`.
 void append_record(RawIncident& raw, const ObservationRecord& record);
-// Until when a sign tells of something.
+// Returns the latest time that `obs` covers, in microseconds since the Unix epoch: its timestamp,
+// plus the duration for a slow disk write, a late heartbeat or a pause.
 std::int64_t end_time_us(const Observation& obs);
 
 }  // namespace graftd::viz::timeline

@@ -15,100 +15,146 @@
 #include <string>
 #include <vector>
 
+// Turns raw incidents and the cluster model into the English text of the timeline. The "subject" of
+// an incident is the member that it is mainly about: the old leader, or the first member that
+// became unavailable.
+
 namespace graftd::viz::timeline {
 
-// How an incident is told: by whom it is known, and from when it is looked at.
+// The inputs, other than the incident itself, that are needed to render an incident: the knowledge
+// about the cluster and the time of viewing. The referenced objects must outlive the context.
 struct RenderContext {
   const Cluster& cluster;
   const ActivityTracker& activity;
   const WriteTracker& writes;
-  bool live = false;  // what lasts is told in the present tense
-  std::int64_t now_us = 0;
-  std::size_t steps_max = 40;
+  bool live = false;           // The input is still arriving; open incidents use the present tense.
+  std::int64_t now_us = 0;     // The current time, or the end of the input if not live.
+  std::size_t steps_max = 40;  // The maximum number of steps per incident.
 };
 
-// An episode with what follows from it.
+// A leader or follower incident together with its diagnosed cause. This is the common argument of
+// the functions that render the title, cause, impact and steps.
 struct IncidentAnalysis {
   const RawIncident& raw;
   const RenderContext& ctx;
-  Cause cause;           // of what happened to `whom`
-  std::string subject;   // the old leader, or the first that went away
-  bool ongoing = false;  // and is looked at while it does
+  Cause cause;           // The cause of what happened to `subject`.
+  std::string subject;   // The old leader, or the first member that became unavailable.
+  bool ongoing = false;  // The incident is still open and the timeline is live.
 
-  // In good order: then writes go on.
+  // Returns true if the leader transferred leadership in an orderly way, on request or because its
+  // disk was full. A transfer does not count as a write outage.
   bool is_transfer() const {
     return cause.kind == Cause::Kind::transferred ||
            (cause.kind == Cause::Kind::full_disk && !cause.successor.empty());
   }
 
+  // Returns true if the leader was lost or replaced, and false if only followers were unavailable.
   bool is_leader_incident() const { return raw.category == RawIncident::Category::leader; }
 
-  // Another leader, or the same one in a new term.
+  // Returns true if the leader was lost and a leader, possibly the same member, was then elected in
+  // a new term.
   bool term_changed() const {
     return is_leader_incident() && raw.leader_after &&
            raw.leader_after->term != raw.leader_before->term;
   }
 };
 
-// Nothing when it was nothing after all.
+// Analyzes `raw` and returns the finished incident with its title, cause, impact and steps. Returns
+// nullopt for a false alarm, such as a member that seemed silent only because its events were late.
 std::optional<Incident> render_incident(const RawIncident& raw, const RenderContext& ctx);
 
-// ---- the parts of it ----
+// ---- Parts of an incident ----
 
+// Returns the value for Incident::kind, such as "leader-stopped" or "follower-unavailable".
 std::string incident_kind(const IncidentAnalysis& analysis);
+// Returns the headline of the incident, such as "node2 stopped. node1 took over after 0.68 s."
 Text render_title(const IncidentAnalysis& analysis);
+// Returns the sentence that explains the diagnosed cause, such as "Its process was asked to stop."
+// The sentence begins with "Likely" if the cause is not proven.
 Text render_cause(const IncidentAnalysis& analysis);
+// Returns sentences on how long writes were unavailable, how many elections failed and how many
+// entries were truncated. The text is empty if none of this is known.
 Text render_impact(const IncidentAnalysis& analysis);
+// Returns the steps of the incident in time order (failure, step-down, elections, recovery), each
+// with the member states at that time. Elides the middle ones beyond RenderContext::steps_max.
 std::vector<Step> render_steps(const IncidentAnalysis& analysis);
 
-// For how long no write could be confirmed, as Raft's rules have it.
+// Returns how long no write could commit because there was no leader or no quorum; an open outage
+// lasts until `ctx.now_us`. Returns nullopt if writes continued or the end of the outage is
+// unknown.
 std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis);
-// Of these, those that came to nothing before somebody won.
+// Returns those of `elections` that were not won, excluding any that started after the new leader
+// had been elected.
 std::vector<Election> failed_elections(const IncidentAnalysis& analysis,
                                        std::vector<Election> elections);
-// When the cluster was led again: by another leader, or by the same one. Nothing: not yet.
+// Returns when the cluster had a leader again: the time of the new election, or the end of the
+// incident if the old leader resumed in its term. Returns nullopt if that has not happened yet.
 std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis);
-// The log of each voter is there. Else another one may have led, and nobody says so.
+// Returns true if the input includes the log of every voter. Otherwise a leader may have been
+// elected without any log showing it.
 bool has_all_voter_logs(const IncidentAnalysis& analysis);
-// Only the old leader tells of the new one, when it is back. Since when that led is not known.
+// Returns true if the new leader is known only from the text log of the old leader after its
+// return, so that the time of the election is unknown.
 bool is_election_time_unknown(const IncidentAnalysis& analysis);
-// Members that were away at the same time as too few were left.
+// Returns the voters that were unavailable while the quorum was lost, or the incident's affected
+// members if the quorum was not lost.
 std::vector<std::string> missing_members(const IncidentAnalysis& analysis);
-// down, cut off, standing still; or away, when not all are the same
+// Returns one word for the state of the voters that were missing from the quorum: "down",
+// "partitioned" or "paused" if all shared that state, otherwise "unavailable".
 std::string describe_missing(const IncidentAnalysis& analysis);
-// What the members were then, in the order in which the cluster has them now.
+// Returns the state of every member at time `at_us` of the incident, in the cluster's current slot
+// order. The state of the subject reflects the diagnosed cause rather than its own reports.
 MemberStates states_at(const IncidentAnalysis& analysis, std::int64_t at_us);
+// Returns true if `state` is down, partitioned or paused.
 bool is_unavailable(const MemberState& state);
-// The sign that shows that a member is back and follows, if it is.
+// Returns the first record of the incident that shows the member `name` available again and, if it
+// has a log, aware of the leader. Returns null if the member has not recovered.
 const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const std::string& name);
+// Returns the index of the member `name` in cluster.members(), or the size of that vector if the
+// member is unknown.
 std::size_t slot_of(const Cluster& cluster, const std::string& name);
-// Logs begin late, or are missing: it began at some time before its first sign, and was over at
-// some time before the last one; and for how long no write went through is only known to members
-// that are a majority.
+// Returns true if the incident begins with an exit that is known only from a later restart, so that
+// the outage really started at an unknown earlier time.
 bool is_start_unobserved(const IncidentAnalysis& analysis);
+// Returns true if it is unknown when an unavailable follower recovered, because its log is missing
+// and a member that could have reported the recovery was itself unavailable in the meantime.
 bool is_end_unobserved(const IncidentAnalysis& analysis);
+// Returns true if the input suffices to say whether and for how long writes were unavailable. With
+// text logs, that usually takes the logs of a majority of the voters.
 bool is_impact_known(const IncidentAnalysis& analysis);
-// Of whom it happened to.
+// Returns true if the input includes the events or log of `analysis.subject`, the member that the
+// incident is about.
 bool has_subject_log(const IncidentAnalysis& analysis);
-// Nobody says since when the old leader did not lead.
+// Returns true if the leader was replaced, other than by a transfer, and no log shows when the old
+// leader stopped serving.
 bool is_loss_time_unknown(const IncidentAnalysis& analysis);
-// "node0 lost its leader node2.", when that is all that is known of node2; else nothing.
+// Returns a text such as "node0 lost its leader node2." if the leader's own log is missing and the
+// followers' reports reveal no cause. Otherwise returns an empty text.
 Text render_loss_by_followers(const IncidentAnalysis& analysis);
-// Its events in this incident.
+// Returns a text span with the member's `name` that links to up to eight of the incident's
+// observations by or about that member.
 TextSpan member_span(const IncidentAnalysis& analysis, const std::string& name);
 
-// Of the beginning, of members that come and go, and of what is one line by itself.
+// Renders an incident of category first_leader: the bootstrap of the cluster with the initial
+// joins, or the first election in the input.
 Incident render_first_leader(const RawIncident& raw, const RenderContext& ctx);
+// Renders an incident of category membership: members were added, promoted or removed.
 Incident render_membership_change(const RawIncident& raw, const RenderContext& ctx);
+// Renders an incident of category minor_event, such as a snapshot installation, a clock jump or a
+// quota alarm, as an incident with a single step.
 Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx);
-// What these have in common.
+// Returns an Incident with the given `kind` and `level` and with the ID, times, members and prior
+// states of `raw`. The caller fills in the texts and steps.
 Incident make_incident(const RawIncident& raw, std::string kind, Level level);
+// Returns a step with the given `icon` and `text` and with the time, member and states of `record`.
 Step make_step(const ObservationRecord& record, Icon icon, Text text);
-// Leaves out what is in the middle: the first and the last ones say most.
+// Shortens `steps` to `limit` entries by replacing the middle ones with one step that says how many
+// were omitted. Does nothing if the steps already fit or `limit` is less than 3.
 void elide_steps(std::vector<Step>& steps, std::size_t limit);
 
-// Is it well, and who leads: as it is now, or as it was when the record ended. `incidents` are
-// those of the story, the newest first.
+// Summarizes the health and leadership of `cluster` at `at_us`, in the present tense if `live` and
+// in the past tense otherwise. `incidents` is the timeline's list, newest first; an invariant
+// violation or an open quota alarm in that list overrides the status and makes the level bad.
 Health render_health(const Cluster& cluster,
                      const std::vector<Incident>& incidents,
                      bool live,

@@ -1,4 +1,4 @@
-// Why it happened, and what it cost.
+// Renders the cause of an incident and its impact on writes.
 #include "viz/timeline/elections.hpp"
 #include "viz/timeline/render.hpp"
 
@@ -88,14 +88,14 @@ bool has_all_events(const RawIncident& raw) {
   });
 }
 
-// When the cluster was led again.
+// Returns true if the input shows whether and when the cluster had a leader again.
 bool is_outage_end_known(const IncidentAnalysis& analysis) {
   return analysis.cause.kind == Kind::transferred ||
          (!is_election_time_unknown(analysis) &&
           (analysis.raw.leader_after || analysis.ongoing || has_all_voter_logs(analysis)));
 }
 
-// What clients saw says more than what the rules of Raft do.
+// Describes the impact as clients measured it, which is preferred to the computed outage.
 Text render_client_waits(const IncidentAnalysis& analysis, const WriteTracker::Waits& waits) {
   const bool none_lost =
       waits.unknown == 0 && count_truncated(analysis.raw) == 0 && has_all_events(analysis.raw);
@@ -119,7 +119,8 @@ Text render_write_outage(const IncidentAnalysis& analysis) {
     return {};
   }
   const std::optional<DurationRange> outage = write_outage(analysis);
-  // Nobody knows since when another one led; or another incident tells of a pause meanwhile.
+  // Do not claim that writes continued if the time of the new election is unknown, or if the term
+  // changed during a follower incident. Another incident reports that outage.
   const bool is_uncertain =
       analysis.is_leader_incident()
           ? !is_outage_end_known(analysis)
@@ -133,14 +134,15 @@ Text render_write_outage(const IncidentAnalysis& analysis) {
                                                       : "Writes continued.");
   }
   if (analysis.cause.kind == Kind::quorum_lost && analysis.term_changed()) {
-    return {};  // the headline says it
+    return {};  // The title already states the outage.
   }
   constexpr std::int64_t simultaneous_us = 1000;
-  constexpr std::int64_t full_shutdown_us = 2'000'000;  // all were ended, one after the other
+  // All members were stopped one after another.
+  constexpr std::int64_t full_shutdown_us = 2'000'000;
   const std::int64_t outage_us_min =
       analysis.ctx.cluster.reporting_count() == 0 ? full_shutdown_us : simultaneous_us;
   if (!analysis.ctx.live && !analysis.raw.leader_after && outage->max_us < outage_us_min) {
-    return {};  // the record ends with it
+    return {};  // The input ends with this incident.
   }
   const std::int64_t from_us = analysis.cause.since.from_us;
   const std::optional<WriteTracker::Waits> observed =
@@ -230,7 +232,7 @@ Text render_cause(const IncidentAnalysis& analysis) {
 std::vector<Election> failed_elections(const IncidentAnalysis& analysis,
                                        std::vector<Election> elections) {
   std::erase_if(elections, [&](const Election& election) {
-    const bool is_late =  // by somebody who has not heard of the new leader
+    const bool is_late =  // The candidate had not heard of the new leader.
         analysis.term_changed() &&
         election.started.from_us > analysis.raw.leader_after->since.from_us;
     return is_late || is_won(analysis.raw, election);

@@ -8,6 +8,7 @@ namespace graftd::viz::timeline {
 
 namespace {
 
+// Groups the unavailable members by their state and renders the Health summary.
 class HealthRenderer {
  public:
   HealthRenderer(const Cluster& cluster, bool live, std::int64_t at_us)
@@ -35,7 +36,7 @@ class HealthRenderer {
         .at_us = at_us_, .level = level(), .title = {}, .details = {}, .states = cluster_.states()};
     if (cluster_.members().empty()) {
       health.title = {format_text("Nothing has happened here yet.")};
-      health.level = Level::warn;  // nobody knows whether it is well
+      health.level = Level::warn;  // The health is unknown.
       return health;
     }
     health.title = {render_status(), render_leadership()};
@@ -113,7 +114,7 @@ class HealthRenderer {
     return format_text(live_ ? "No node is the leader." : "No node was the leader.");
   }
 
-  // ---- since when, in which term, and how many more may fail ----
+  // ---- Details: tenure, term and fault tolerance ----
 
   Text render_tenure() const {
     const KnownLeader& known_leader = *cluster_.known_leader();
@@ -153,7 +154,7 @@ class HealthRenderer {
                                      plain(format_count(voters))});
   }
 
-  // Who has not heard yet that its term is over.
+  // Returns a running member that still acts as the leader of an old term, or null.
   const MemberInfo* find_stale_leader() const {
     const auto found = std::find_if(
         cluster_.members().begin(), cluster_.members().end(), [this](const MemberInfo& member) {

@@ -1,5 +1,5 @@
-// Incidents without a cause to look for: the beginning, who comes and goes, and what is one line by
-// itself.
+// Renders the incidents that need no root-cause analysis: the first leader, membership changes and
+// minor events.
 #include "viz/timeline/elections.hpp"
 #include "viz/timeline/render.hpp"
 
@@ -17,8 +17,9 @@ MemberStates pad_states(MemberStates states, const RenderContext& ctx) {
   return states;
 }
 
-// ---- the beginning ----
+// ---- Bootstrap, first election and membership changes ----
 
+// Returns the start of a member without data that is its own only voter, or null.
 const Observation* find_bootstrap(const RawIncident& raw) {
   for (const ObservationRecord& record : raw.records) {
     const auto* started = std::get_if<Started>(&record.obs.body);
@@ -30,7 +31,8 @@ const Observation* find_bootstrap(const RawIncident& raw) {
   return nullptr;
 }
 
-// All at about the same time, or one after the other.
+// Describes the joins after the bootstrap: "joined 2 s later" if a few members joined at about the
+// same time, otherwise "joined within 2 s".
 Text render_joins(const RawIncident& raw, const Observation& bootstrap) {
   std::vector<std::string> names;
   std::vector<std::string> evidence;
@@ -61,7 +63,7 @@ Text render_joins(const RawIncident& raw, const Observation& bootstrap) {
       {subject, plain(format_duration(elapsed(bootstrap.when, last)))});
 }
 
-// Who was started again before it, if anybody.
+// Describes an election in logs that start mid-run, naming any members that restarted before it.
 Text render_later_election(const RawIncident& raw) {
   std::vector<std::string> names;
   std::vector<std::string> evidence;
@@ -126,7 +128,7 @@ void add_membership_steps(const RawIncident& raw, Incident& incident, const Rend
   }
 }
 
-// ---- one line ----
+// ---- Minor events ----
 
 template <class Body>
 std::uint64_t sum_field(const RawIncident& raw, std::uint64_t Body::*field) {
@@ -172,7 +174,7 @@ Text render_rejections(const TextSpan& subject,
   return text;
 }
 
-// Deletions still go through, so that somebody can make room.
+// The text says "new data" because deletes still succeed, so that an operator can free space.
 Text render_quota_alarm(const RawIncident& raw) {
   return raw.to ? format_text("The database was full. New data was rejected for {}.",
                               {plain(format_duration(elapsed(raw.from, *raw.to)))})
@@ -276,7 +278,7 @@ Incident render_first_leader(const RawIncident& raw, const RenderContext& ctx) {
     const auto* started = std::get_if<Started>(&record.obs.body);
     return started != nullptr && !started->had_data;
   });
-  // Logs that begin late tell of a later election as well.
+  // In logs that start mid-run, the first observed election need not be the first of the cluster.
   const bool is_later = ctx.cluster.is_inferred() && bootstrap == nullptr && !fresh;
   Incident incident = make_incident(raw,
                                     bootstrap != nullptr ? "cluster-bootstrapped"
@@ -349,7 +351,7 @@ Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx) {
     const std::int64_t until_us = raw.to ? raw.to->from_us : ctx.now_us;
     incident.no_writes_us = until_us - raw.from.from_us;
   } else if (event.level == Level::bad) {
-    incident.to.reset();  // it stays what it is
+    incident.to.reset();  // An invariant violation never ends.
   }
   return incident;
 }

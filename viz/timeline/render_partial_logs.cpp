@@ -1,4 +1,4 @@
-// What can be said of an incident when some logs are missing, or begin too late.
+// Determines what is known about an incident when some logs are missing or start too late.
 #include "viz/timeline/evidence.hpp"
 #include "viz/timeline/render.hpp"
 
@@ -11,7 +11,8 @@ namespace {
 
 using Kind = Cause::Kind;
 
-// Whoever says that it follows the old leader no more.
+// Returns the members, other than the subject, that reported having no leader or changed to a role
+// other than leader.
 std::vector<std::string> members_that_lost_leader(const IncidentAnalysis& analysis) {
   std::vector<std::string> names;
   for (const ObservationRecord& record : analysis.raw.records) {
@@ -34,7 +35,8 @@ bool is_start_unobserved(const IncidentAnalysis& analysis) {
   return find_unlogged_exit(analysis.raw) != nullptr;
 }
 
-// The only one that can tell was away itself in between.
+// With few logs, a recovery goes unobserved if the member that could report it was itself
+// unavailable.
 bool is_end_unobserved(const IncidentAnalysis& analysis) {
   const Cluster& cluster = analysis.ctx.cluster;
   const MemberInfo* subject = cluster.find(analysis.subject);
@@ -73,14 +75,14 @@ bool is_impact_known(const IncidentAnalysis& analysis) {
   const std::optional<KnownLeader>& before = analysis.raw.leader_before;
   const std::optional<KnownLeader>& after = analysis.raw.leader_after;
   if (!analysis.is_leader_incident()) {
-    // A leader that has lost its majority does not lead on in the same term.
+    // A leader that loses its quorum steps down, so an unchanged term shows that writes continued.
     return before && after && before->term == after->term;
   }
   return !analysis.cause.likely && analysis.cause.kind != Kind::unknown &&
          analysis.cause.kind != Kind::slow_disk && analysis.cause.kind != Kind::deposed;
 }
 
-// Of a leader whose own log is missing it is only known who has lost it.
+// If the leader's own log is missing, only the members that lost it can be named.
 Text render_loss_by_followers(const IncidentAnalysis& analysis) {
   const MemberInfo* leader = analysis.ctx.cluster.find(analysis.subject);
   const std::vector<std::string> names = members_that_lost_leader(analysis);

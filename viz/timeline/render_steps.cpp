@@ -1,4 +1,4 @@
-// The stations of an incident: who did what, and what everybody was from then on.
+// Renders the steps of an incident: what each member did, and the member states from then on.
 #include "viz/timeline/elections.hpp"
 #include "viz/timeline/render.hpp"
 
@@ -23,7 +23,7 @@ Step make_step_at(const TimeRange& at, Icon icon, std::string member, Text text,
           .until_next = {}};
 }
 
-// ---- who goes ----
+// ---- Failures and step-downs ----
 
 Icon icon_for(Kind kind) {
   switch (kind) {
@@ -96,15 +96,15 @@ void add_loss_step(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
   }
 }
 
-// Nobody says so but the clock.
+// Returns true if `obs` is a silence that Builder detected, rather than a member's report.
 bool is_silence(const Observation& obs) {
   return obs.member.empty() && std::holds_alternative<Connection>(obs.body);
 }
 
-// Of several that went away, each has a row of its own.
+// Adds a step for each affected member that became unavailable and has no step yet.
 void add_unavailable_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
   if (is_start_unobserved(analysis)) {
-    return;  // when each went is not known
+    return;  // The time at which each member became unavailable is unknown.
   }
   for (const std::string& name : analysis.raw.members) {
     if (!steps.empty() && name == analysis.subject) {
@@ -113,7 +113,7 @@ void add_unavailable_steps(const IncidentAnalysis& analysis, std::vector<Step>& 
     const std::size_t slot = slot_of(analysis.ctx.cluster, name);
     if (slot < analysis.raw.states_before.size() &&
         is_unavailable(analysis.raw.states_before[slot])) {
-      continue;  // that is another story
+      continue;  // An earlier incident covers this member's outage.
     }
     const auto first_unavailable =
         std::find_if(analysis.raw.records.begin(),
@@ -153,14 +153,14 @@ void add_step_down_step(const IncidentAnalysis& analysis, std::vector<Step>& ste
     const bool restarted = std::holds_alternative<Started>(obs.body) &&
                            obs.when.from_us > analysis.cause.since.from_us;
     if (obs.member == analysis.raw.leader_before->leader && (is_campaign || restarted)) {
-      return;  // it had given up before
+      return;  // The old leader had already lost its role.
     }
     if (role == nullptr || obs.member != analysis.raw.leader_before->leader ||
         role->role != Role::follower || obs.when.from_us < analysis.cause.since.from_us) {
       continue;
     }
     if (obs.when.from_us < analysis.cause.since.to_us + simultaneous_us) {
-      return;  // that is how it began
+      return;  // The step-down is the start of the incident, which has its own step.
     }
     const Text reason =
         role->reason == RoleChanged::Reason::quorum_lost ? format_text("It had lost quorum.")
@@ -179,8 +179,9 @@ void add_step_down_step(const IncidentAnalysis& analysis, std::vector<Step>& ste
   }
 }
 
-// ---- who comes ----
+// ---- Elections and recoveries ----
 
+// Adds at most two steps: the first failed election, and the second or a summary of all others.
 void add_failed_election_steps(const std::vector<Election>& failed, std::vector<Step>& steps) {
   for (std::size_t i = 0; i < std::min<std::size_t>(failed.size(), 2); ++i) {
     const Election& election = failed[i];
@@ -210,7 +211,7 @@ void add_election_steps(const IncidentAnalysis& analysis, std::vector<Step>& ste
     return;
   }
   const KnownLeader& after = *analysis.raw.leader_after;
-  // Where nothing else happened, the question has a row of its own.
+  // If little else happened, give the winning vote request a step of its own.
   if (has_few_steps && !won.votes.empty()) {
     steps.push_back(
         make_step_at(won.started, Icon::campaign, won.candidate, render_vote_request(won)));
@@ -243,7 +244,9 @@ std::string describe_recovery(const Cause& cause) {
   return "";
 }
 
-// Whom it follows. Who comes back and is elected itself was there since it began anew.
+// Returns the record to show as the recovery of `name`, and sets `leader` to the leader that the
+// member then follows. If the member was itself elected, clears `leader` and returns the member's
+// restart, if there is one.
 const ObservationRecord* resolve_recovery(const IncidentAnalysis& analysis,
                                           const std::string& name,
                                           const ObservationRecord* recovery,
@@ -266,7 +269,7 @@ const ObservationRecord* resolve_recovery(const IncidentAnalysis& analysis,
 }
 
 void add_recovery_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
-  // Who hands over, or gives way to a later term, was there all the time.
+  // A leader that transferred leadership or was deposed was never unavailable.
   if (analysis.cause.kind == Kind::transferred || analysis.cause.kind == Kind::deposed ||
       is_end_unobserved(analysis)) {
     return;
@@ -301,9 +304,9 @@ void add_recovery_steps(const IncidentAnalysis& analysis, std::vector<Step>& ste
   }
 }
 
-// ---- between them ----
+// ---- Intervals between steps ----
 
-// What takes no time is no stretch.
+// Returns true if the interval can be at least 1 ms long. Shorter ones get no label.
 bool is_measurable(const TimeRange& from, const TimeRange& to) {
   return elapsed(from, to).max_us >= 1000;
 }

@@ -1,4 +1,5 @@
-// The sentences above an incident: what happened to whom, who took over, and after how long.
+// Renders the title of an incident: what happened to which member, which member took over, and
+// after how long.
 #include "viz/timeline/render.hpp"
 
 #include <algorithm>
@@ -16,7 +17,8 @@ TextSpan elapsed_span(const TimeRange& from,
   return with_evidence(format_duration(elapsed(from, to)), evidence);
 }
 
-// Of several, "were"; of what lasts, "is".
+// Returns the form of "to be" for `count` subjects, in the present tense if the incident is
+// ongoing.
 std::string verb_to_be(const IncidentAnalysis& analysis, std::size_t count) {
   return analysis.ongoing ? (count > 1 ? "are" : "is") : (count > 1 ? "were" : "was");
 }
@@ -56,7 +58,7 @@ Text render_pause(const IncidentAnalysis& analysis) {
                            {subject, plain(format_duration(pause_duration(analysis)))});
 }
 
-// What happened to the leader.
+// Returns the first sentence of the title, which says what happened to the leader.
 Text render_leader_loss(const IncidentAnalysis& analysis) {
   const TextSpan subject = member_span(analysis, analysis.subject);
   switch (analysis.cause.kind) {
@@ -101,10 +103,11 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
   return {};
 }
 
+// Returns the second sentence of the title, which says which member took over and when.
 Text render_succession(const IncidentAnalysis& analysis) {
   const std::optional<KnownLeader>& after = analysis.raw.leader_after;
   if (!after && analysis.ongoing && analysis.cause.kind == Kind::quorum_lost) {
-    return {};  // the old leader may lead on for a moment
+    return {};  // The old leader may keep its role for a moment.
   }
   if (!after) {
     const TextSpan since =
@@ -157,7 +160,7 @@ Text render_leader_title(const IncidentAnalysis& analysis) {
   return text;
 }
 
-// "was down", "was partitioned": what it was while it was away.
+// Returns the state of an unavailable follower, such as "down" or "partitioned".
 std::string describe_outage(const IncidentAnalysis& analysis) {
   switch (analysis.cause.kind) {
     case Kind::partitioned:

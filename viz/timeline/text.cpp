@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+// Formats incidents as plain text for the terminal.
+
 namespace graftd::viz::timeline {
 
 namespace {
@@ -37,7 +39,7 @@ std::string to_text(const Incident& incident) {
       text += fmt::format("{}{}\n", indent, to_text(*line));
     }
   }
-  // What it began with is said above.
+  // Skip the first step, which repeats the title.
   for (std::size_t i = 1; i < incident.steps.size(); ++i) {
     text += format_step(incident, incident.steps[i]) + "\n";
   }

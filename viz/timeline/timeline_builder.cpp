@@ -19,16 +19,18 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-// A sign that comes later than others by so much is still taken where it belongs.
+// An observation that arrives up to this much later than newer ones is still sorted into place.
 constexpr std::int64_t reorder_window_us = 10'000'000;
 constexpr std::size_t reorder_buffer_max = 2000;
-// Nothing changes an incident that has been over for so long.
+// An incident that has been closed for this long cannot change and is rendered for the last time.
 constexpr std::int64_t finalize_after_us = 12'000'000;
 constexpr std::int64_t healthy_period_us_min = 2'000'000;
-// Nodes of graftd speak once a second. Their clocks may be off by some.
+// Warn after this long without events. Nodes emit one per second, but their clocks may be off by
+// several seconds.
 constexpr std::int64_t no_events_warning_us = 10'000'000;
 
-// Without holes: between two leaders nobody led.
+// Returns `periods` with an entry for each leaderless gap, and with the last entry ending at
+// `now_us`.
 std::vector<LeadershipPeriod> fill_leaderless_gaps(const std::deque<LeadershipPeriod>& periods,
                                                    std::int64_t now_us) {
   std::vector<LeadershipPeriod> result;
@@ -57,6 +59,7 @@ void insert_sorted(std::deque<Observation>& observations, Observation obs) {
   observations.insert(pos, std::move(obs));
 }
 
+// Returns a synthetic observation that `member` went silent or, if `active`, emits events again.
 Observation make_silence_observation(const std::string& member, std::int64_t at_us, bool active) {
   Observation obs;
   obs.when = {at_us, at_us};
@@ -91,20 +94,24 @@ struct Builder::Impl {
   Limits limits;
   ActivityTracker activity;
   WriteTracker writes;
-  IncidentDetector detector;  // of what cannot come late any more
+  // Holds the observations that have left the reorder buffer. build() continues on a copy.
+  IncidentDetector detector;
   LeaderlessDetector leaderless;
-  std::deque<Observation> reorder_buffer;              // what may still be put in order
-  std::deque<Incident> finalized;                      // the oldest first
-  std::set<std::string> servers;                       // that have told what they do
-  std::map<std::string, std::int64_t> silent_members;  // since when that is notable
+  std::deque<Observation> reorder_buffer;  // Sorted by start time.
+  std::deque<Incident> finalized;          // Oldest first.
+  std::set<std::string> servers;           // Sources that have reported Raft activity.
+  // The time at which each began to count as silent.
+  std::map<std::string, std::int64_t> silent_members;
+  // The leader and term that each member last reported, used to drop repeated reports.
   std::map<std::string, std::pair<std::string, std::uint64_t>> last_following;
-  std::map<std::string, std::int64_t> suspected;  // others have said that it is gone
+  // The members to which a peer has lost its connection, with the time of the loss.
+  std::map<std::string, std::int64_t> suspected;
   std::int64_t latest_us = 0;
   std::uint64_t version = 0;
   std::uint64_t omitted = 0;
 };
 
-// ---- taking ----
+// ---- Adding observations ----
 
 void Builder::Impl::add(const Observation& obs) {
   const std::int64_t previous_us = std::exchange(latest_us, std::max(latest_us, obs.when.from_us));
@@ -121,8 +128,8 @@ void Builder::Impl::add(const Observation& obs) {
   flush_ordered(false);
 }
 
-// Who says only that it is alive says nothing new, unless others doubt it; and nodes of graftd say
-// again and again whom they follow.
+// Returns true if the detector needs `obs`. Routine events and repeated reports of the same leader
+// are dropped, unless they prove that a suspected member is alive.
 bool Builder::Impl::is_significant(const Observation& obs) {
   if (const auto* connection = std::get_if<Connection>(&obs.body);
       connection != nullptr && !connection->up) {
@@ -164,8 +171,9 @@ void Builder::Impl::insert(Observation obs) {
   insert_sorted(reorder_buffer, std::move(obs));
 }
 
-// Who is silent while others speak is away once they have waited for it. When all fell silent, they
-// are away since the last word that anybody said.
+// Returns the time from which `member` counts as silent. If other members kept emitting events,
+// that is when the threshold expired. If all were silent from `last_event_us` to `until_us`, it is
+// the time of the cluster's last event, but no later than the threshold.
 std::int64_t Builder::Impl::silent_since(const std::string& member,
                                          std::int64_t last_event_us,
                                          std::int64_t until_us) const {
@@ -176,7 +184,8 @@ std::int64_t Builder::Impl::silent_since(const std::string& member,
              : threshold_us;
 }
 
-// Who is silent for longer than others wait is away; by the words of the others, not by a clock.
+// Inserts observations for members that went silent or resumed. Silence is measured against the
+// event times of the other members, not against a clock.
 void Builder::Impl::detect_silence(const Observation& obs, std::int64_t previous_us) {
   if (const auto previous = silent_members.extract(obs.member); !previous.empty()) {
     insert(
@@ -227,7 +236,7 @@ std::optional<Incident> Builder::Impl::finalize(const RawIncident& raw) const {
                           .steps_max = limits.steps});
 }
 
-// Who was removed long ago makes room for others.
+// If all member slots are in use, frees the first one whose member is not in the cluster.
 void Builder::Impl::evict_removed_member() {
   const std::vector<MemberInfo>& members = detector.cluster().members();
   if (members.size() < limits.members) {
@@ -253,9 +262,10 @@ void Builder::Impl::evict_removed_member() {
   detector.erase_member(slot);
 }
 
-// ---- telling ----
+// ---- Building the timeline ----
 
-// Where nobody else speaks either, the clock has to tell who should have spoken, and since when.
+// Returns the reorder buffer plus a silence for each member whose events are overdue at `now_us`.
+// This covers the case that all members are silent, which detect_silence() cannot notice.
 std::deque<Observation> Builder::Impl::with_silences(std::int64_t now_us) const {
   std::deque<Observation> observations = reorder_buffer;
   for (const std::string& name : servers) {
@@ -348,7 +358,7 @@ Text Builder::Impl::render_healthy_period(std::int64_t from_us, std::int64_t to_
   return text;
 }
 
-// What lies between the incidents, and after the last one.
+// Adds the periods between the incidents and after the last one.
 void Builder::Impl::add_healthy_periods(Timeline& timeline, std::int64_t now_us) const {
   if (timeline.incidents.empty()) {
     return;
@@ -371,7 +381,7 @@ void Builder::Impl::add_healthy_periods(Timeline& timeline, std::int64_t now_us)
   std::reverse(timeline.healthy_periods.begin(), timeline.healthy_periods.end());
 }
 
-// ---- what others see ----
+// ---- Public interface ----
 
 Builder::Builder(Limits limits) : impl_(std::make_unique<Impl>(limits)) {}
 

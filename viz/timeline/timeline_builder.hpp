@@ -13,14 +13,16 @@
 
 namespace graftd::viz::timeline {
 
+// Limits on the size of a timeline, which also bound the memory use of its Builder.
 struct Limits {
-  std::size_t members = 16;     // the next ones are left out
-  std::size_t incidents = 200;  // the newest ones are kept
-  std::size_t steps = 40;       // of one incident; what is between is told as a number
+  std::size_t members = 16;     // Further members are ignored.
+  std::size_t incidents = 200;  // The newest incidents are kept.
+  std::size_t steps = 40;       // Per incident; the middle steps are replaced by a count.
 };
 
-// Turns signs into incidents, and incidents into sentences. A function of the signs and of the time
-// that it is asked at: no clock, no I/O.
+// Builds the incident timeline of a cluster from a stream of observations. The result depends only
+// on the observations and on the time passed to build_live(); the builder uses no clock or I/O. Not
+// thread-safe. See timeline.hpp for an overview.
 class Builder {
  public:
   explicit Builder(Limits limits = {});
@@ -28,16 +30,21 @@ class Builder {
   Builder(Builder&&) noexcept;
   Builder& operator=(Builder&&) noexcept;
 
-  // In the order of their beginnings, as far as that is known. One that comes late is taken where
-  // it belongs, as long as its incident can still change.
+  // Adds an observation. Observations should arrive roughly in the order of their start times. A
+  // late one is sorted into place if it is within the reorder buffer, which holds the last 10 s and
+  // at most 2,000 observations.
   void add(const Observation& obs);
 
-  // While it goes on: in the present tense, silence counts, as seen at `now_us`.
+  // Returns the timeline of a running cluster as of `now_us` (microseconds since the Unix epoch),
+  // or as of the newest observation if that is later. Open incidents use the present tense, and a
+  // member whose events are overdue counts as unavailable.
   Timeline build_live(std::int64_t now_us) const;
-  // Of a record that has ended: in the past tense. Silence at its end means nothing.
+  // Returns the timeline of input that has ended, such as log files, in the past tense. Silence at
+  // the end of a member's log is not treated as a failure.
   Timeline build_final() const;
 
-  // Grows when a sign changed what is told. Durations also change as time goes by.
+  // Returns a counter that increases whenever an observation may have changed the incidents. A live
+  // timeline also changes as time passes, without a new version.
   std::uint64_t version() const;
 
  private:
@@ -45,8 +52,9 @@ class Builder {
   std::unique_ptr<Impl> impl_;
 };
 
-// What an event of graftd's stream says for the story; nothing when it says nothing new. `event` is
-// the whole line: its envelope and "d".
+// Converts a graftd event to an observation. `event` is the complete JSON line, with its envelope
+// and the details in "d". Other event types from a member yield Alive. Returns nullopt if the event
+// lacks a type or time, has invalid details, or is a routine event from a non-member.
 std::optional<Observation> parse_observation(const boost::json::object& event);
 
 }  // namespace graftd::viz::timeline

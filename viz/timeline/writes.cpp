@@ -26,7 +26,7 @@ void WriteTracker::observe(const Observation& obs, const ClientWrite& write) {
   if (!committed) {
     return;
   }
-  // They come nearly in order; a second that has passed takes what is late.
+  // Writes arrive almost in order. A late one is counted in the newest histogram.
   if (seconds_.empty() || seconds_.back().begin_us + second <= end_us) {
     seconds_.push_back({.begin_us = end_us - end_us % second});
   }

@@ -9,6 +9,8 @@
 #include <utility>
 #include <variant>
 
+// Tests how a backup throttles itself to limit its effect on concurrent writes.
+
 using namespace graftd::api;
 
 namespace graftd::test {
@@ -21,7 +23,8 @@ kv::StatusResponse make_status(std::uint64_t compacted, std::uint64_t history_pe
   return status;
 }
 
-// A replica with keys without end, which answers at once and counts the waits that it is asked for.
+// A fake replica with an unlimited number of keys. It responds immediately and counts the pauses
+// that the backup requests.
 struct EndlessStore {
   void submit(const kv::Request& request,
               Duration timeout,
@@ -49,15 +52,15 @@ struct EndlessStore {
 
 }  // namespace
 
-TEST_CASE("a backup hurries, and for good, before the history that it reads is forgotten") {
+TEST_CASE("a backup stops pausing permanently when its revision risks being compacted") {
   BackupThrottle throttle(make_status(100, 10));
   CHECK(throttle.should_pause(make_status(200, 34)));
-  SUBCASE("it grows") { CHECK_FALSE(throttle.should_pause(make_status(100, 35))); }
-  SUBCASE("it is compacted") { CHECK_FALSE(throttle.should_pause(make_status(201, 10))); }
+  SUBCASE("the history grows") { CHECK_FALSE(throttle.should_pause(make_status(100, 35))); }
+  SUBCASE("compaction advances") { CHECK_FALSE(throttle.should_pause(make_status(201, 10))); }
   CHECK_FALSE(throttle.should_pause(make_status(100, 10)));
 }
 
-TEST_CASE("a backup rests between its pieces only while others write") {
+TEST_CASE("a backup pauses between chunks only while there are concurrent writes") {
   EndlessStore store;
   const auto stream =
       std::make_shared<BackupStream>(std::bind_front(&EndlessStore::submit, &store), 0);
@@ -73,13 +76,13 @@ TEST_CASE("a backup rests between its pieces only while others write") {
     return std::exchange(store.pauses, 0);
   };
   CHECK(pauses_in_three_chunks(false) == 0);
-  CHECK(pauses_in_three_chunks(true) == 2);  // it learns of them by the first
+  CHECK(pauses_in_three_chunks(true) == 2);  // The first chunk only detects the writes.
   CHECK(pauses_in_three_chunks(false) == 1);
   store.history_percent = 50;
   CHECK(pauses_in_three_chunks(true) == 0);
 }
 
-TEST_CASE("the rests of a backup have an end") {
+TEST_CASE("the total pause time of a backup is limited") {
   const kv::StatusResponse idle = make_status(100, 10);
   BackupThrottle throttle(idle);
   Duration total_pause{};

@@ -7,6 +7,8 @@
 #include <chrono>
 #include <string>
 
+// Tests the /chaos HTTP API, which injects faults into the links between peers.
+
 namespace graftd::api {
 namespace {
 
@@ -27,6 +29,7 @@ struct ChaosFixture {
   Instant now = start;
 };
 
+// Returns the message with which parse_link_fault() rejects `text`, or "" if `text` is valid.
 std::string parse_error(std::string_view text) {
   const auto parsed = parse_link_fault(text);
   const auto* error = std::get_if<LinkFaultError>(&parsed);
@@ -35,7 +38,7 @@ std::string parse_error(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("a link fault is read with all its words") {
+TEST_CASE("every field of a link fault is parsed") {
   const auto parsed = parse_link_fault(
       R"({"peer":"node1","direction":"out","rpc":"append","delay_ns":100000000,"jitter_ns":1e7,
           "drop":0.1,"duplicate":0.01,"reorder":0.05,"mode":"drop","ttl_ns":30000000000,
@@ -55,7 +58,7 @@ TEST_CASE("a link fault is read with all its words") {
                          .seed = 18446744073709551615U});
 }
 
-TEST_CASE("a cut may be said in three ways") {
+TEST_CASE("a partition can be specified in three ways") {
   for (const std::string_view fields : {R"("cut":true)", R"("mode":"drop")", R"("drop":1)"}) {
     const auto parsed = parse_link_fault(R"({"peer":"*",)" + std::string(fields) + "}");
     REQUIRE(std::holds_alternative<peers::LinkFault>(parsed));
@@ -64,14 +67,14 @@ TEST_CASE("a cut may be said in three ways") {
   }
 }
 
-TEST_CASE("the same words without a seed make the same chance") {
+TEST_CASE("a fault without a seed gets a deterministic nonzero seed") {
   const auto first = parse_link_fault(R"({"peer":"a","drop":0.5})");
   const auto second = parse_link_fault(R"({"peer":"a","drop":0.5})");
   CHECK(std::get<peers::LinkFault>(first) == std::get<peers::LinkFault>(second));
   CHECK(std::get<peers::LinkFault>(first).seed != 0);
 }
 
-TEST_CASE("a link fault that makes no sense is refused with a sentence") {
+TEST_CASE("an invalid link fault is rejected with a descriptive message") {
   CHECK(parse_error("").find("JSON object") != std::string::npos);
   CHECK(parse_error("[1]").find("JSON object") != std::string::npos);
   CHECK(parse_error(R"({"drop":1})") ==
@@ -99,7 +102,7 @@ TEST_CASE("a link fault that makes no sense is refused with a sentence") {
   CHECK(parse_error(R"({"peer":"a","cut":true,"dorp":1})") == "a link fault has no field \"dorp\"");
 }
 
-TEST_CASE("faults are begun, changed, listed and ended over HTTP") {
+TEST_CASE("faults are created, replaced, listed and removed over HTTP") {
   ChaosFixture api;
   CHECK(api.call("GET", "/chaos").body == "{\"faults\":[]}\n");
   CHECK(api.call("PUT", "/chaos/links/a", R"({"peer":"n","cut":true,"ttl_ns":2e9})").status == 200);
@@ -120,7 +123,7 @@ TEST_CASE("faults are begun, changed, listed and ended over HTTP") {
   CHECK(api.faults.empty());
 }
 
-TEST_CASE("what is not in the API is refused") {
+TEST_CASE("the chaos API rejects invalid requests and faults beyond the limit") {
   ChaosFixture api;
   CHECK(api.call("PUT", "/chaos/links/a", "{").status == 400);
   CHECK(api.call("PUT", "/chaos/links/a%20b", R"({"peer":"n","cut":true})").status == 400);
@@ -135,7 +138,7 @@ TEST_CASE("what is not in the API is refused") {
   CHECK(api.call("GET", "/chaos/others").status == 404);
 }
 
-TEST_CASE("orders to fail are what is asked below /chaos") {
+TEST_CASE("is_chaos_path matches only /chaos and the paths below it") {
   CHECK(is_chaos_path("/chaos"));
   CHECK(is_chaos_path("/chaos/links/a"));
   CHECK(is_chaos_path("/chaos/others"));

@@ -7,25 +7,29 @@
 #include <string>
 #include <string_view>
 
+// Shared helpers for tests of the HTTP API that parse requests and render responses without a
+// server.
+
 namespace graftd::test {
 
-// As the server gives it to the API; `target` may have a query.
+// Returns a request as the HTTP server would pass it to the API. `target` may include a query.
 http::Request make_request(std::string method, const std::string& target, std::string body = "");
-http::Request with_header(http::Request request,
-                          std::string name,
-                          std::string value);  // one more header
+// Returns `request` with one header appended. `name` must be in lower case.
+http::Request with_header(http::Request request, std::string name, std::string value);
 
-// What read_api makes of it; the test ends here when that is a refusal.
-api::Call parse_call(
-    const http::Request& request,
-    const api::Limits& limits = {});  // The refusal; the test ends here when it is none.
+// Parses `request` with api::parse_request(). Fails the test if the request is rejected.
+api::Call parse_call(const http::Request& request, const api::Limits& limits = {});
+// Returns the response with which api::parse_request() rejects `request`. Fails the test if the
+// request is accepted.
 http::Response expect_rejection(const http::Request& request, const api::Limits& limits = {});
 
-// The answer to it in term 7, at index 42.
+// Returns the HTTP response to `request` if the replica responds with `body`, in term 7 and at
+// applied index 42.
 http::Response render_for(const http::Request& request, kv::Response body);
 
+// Returns the "error" object from the JSON body of `response`. Throws if there is none.
 boost::json::value error_json(const http::Response& response);
-// "(none)" when there is none.
+// Returns the value of the header `name`, or "(none)" if `response` has no such header.
 std::string header_value(const http::Response& response, std::string_view name);
 
 }  // namespace graftd::test

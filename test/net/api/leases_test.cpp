@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+// Tests the lease routes of the HTTP API.
+
 using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
@@ -27,7 +29,7 @@ bool is_rejected(const std::string& method, const std::string& target) {
 
 }  // namespace
 
-TEST_CASE("what is asked of leases") {
+TEST_CASE("lease requests are parsed, and invalid ones are rejected") {
   using std::chrono::seconds;
   const auto granted = parse_operations(make_request("POST", "/v1/leases?ttl=30s"));
   CHECK(std::get<kv::GrantLeaseOp>(granted.at(0)) == kv::GrantLeaseOp{{}, seconds(30)});
@@ -48,7 +50,7 @@ TEST_CASE("what is asked of leases") {
   CHECK(is_rejected("GET", "/v1/leases/x"));
 }
 
-TEST_CASE("a put ties its key to a lease, or to one that it makes") {
+TEST_CASE("a put attaches its key to an existing lease, or to a new one if it has a TTL") {
   const auto with_ttl = parse_operations(make_request("PUT", "/v1/kv/a?ttl=30s", "x"));
   REQUIRE(with_ttl.size() == 2);
   CHECK(std::get<kv::PutOp>(with_ttl[1]) == kv::PutOp{"a", "x", kv::lease_granted_in_txn});
@@ -58,7 +60,7 @@ TEST_CASE("a put ties its key to a lease, or to one that it makes") {
   CHECK(is_rejected("PUT", "/v1/kv/a?ttl=0s"));
 }
 
-TEST_CASE("what is told of leases") {
+TEST_CASE("lease responses include the lease ID, the TTL and the attached keys") {
   const http::Request get_lease = make_request("GET", "/v1/leases/7");
   const kv::LeaseStatus lease{{7}, std::chrono::seconds(30), std::chrono::seconds(12), 1, {"a"}};
   CHECK(render_for(get_lease, kv::LeasesResponse{{lease}, {}}).body ==

@@ -11,18 +11,21 @@
 #include <variant>
 #include <vector>
 
+// Tests the hints in 404 responses, which point users of other products to graftd's endpoints.
+
 using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
+// Returns true if `path` has a route. No route allows TRACE, so a known path yields 405.
 bool route_exists(const std::string& path) {
   const auto parsed = parse_request(make_request("TRACE", path), {});
   return std::get<http::Response>(parsed).status == 405;
 }
 
-// The paths that a sentence names.
+// Returns the URL paths that `message` mentions.
 std::vector<std::string> extract_paths(std::string_view message) {
   std::vector<std::string> paths;
   for (std::size_t pos = message.find(" /"); pos != std::string_view::npos;
@@ -35,7 +38,7 @@ std::vector<std::string> extract_paths(std::string_view message) {
 
 }  // namespace
 
-TEST_CASE("who asks for what others have is told how it is done here") {
+TEST_CASE("a path of another product gets a hint that names the graftd equivalent") {
   const std::array<std::pair<const char*, const char*>, 16> rows = {{
       {"/", "/v1/status for its status"},
       {"/health", "use /livez for liveness and /readyz for readiness"},
@@ -55,7 +58,7 @@ TEST_CASE("who asks for what others have is told how it is done here") {
       {"/livez/", "write it as /livez"},
   }};
   for (const auto& [requested, expected_hint] : rows) {
-    const std::string path(requested);  // clang 14 captures no structured binding
+    const std::string path(requested);  // Clang 14 cannot capture a structured binding.
     CAPTURE(path);
     const auto parsed = parse_request(make_request("GET", path), {});
     const auto* rejection = std::get_if<http::Response>(&parsed);
@@ -67,7 +70,7 @@ TEST_CASE("who asks for what others have is told how it is done here") {
   }
 }
 
-TEST_CASE("what nobody has is answered with all that there is") {
+TEST_CASE("an unknown path without a hint gets a list of the existing endpoints") {
   const std::string message = not_found_message("/colour");
   CHECK(extract_paths(message).size() > 10);
   for (const std::string& path : extract_paths(message)) {
@@ -75,7 +78,7 @@ TEST_CASE("what nobody has is answered with all that there is") {
   }
 }
 
-TEST_CASE("habits lead to paths that are there, from paths that are not") {
+TEST_CASE("hints apply only to paths without a route and suggest only paths with one") {
   for (const PathHint& hint : path_hints()) {
     CAPTURE(hint.pattern);
     std::string requested(hint.pattern);

@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+// Tests that the OpenAPI document matches the implemented routes.
+
 using namespace graftd::api;
 using namespace graftd;
 
@@ -20,7 +22,8 @@ const json::object& document() {
   return parsed.as_object();
 }
 
-// "GET /v1/kv/*", with whatever a path calls its last part.
+// Returns a key such as "GET /v1/kv/*": the method in upper case, and the path with "*" in place of
+// its first parameter and everything after it.
 std::string route_key(std::string method, std::string path) {
   for (char& c : method) {
     c = static_cast<char>(c >= 'a' && c <= 'z' ? c - ('a' - 'A') : c);
@@ -31,7 +34,7 @@ std::string route_key(std::string method, std::string path) {
 
 }  // namespace
 
-TEST_CASE("the document has each route, and no other") {
+TEST_CASE("the OpenAPI document lists exactly the implemented routes") {
   std::multiset<std::string> documented;
   for (const auto& [path, operations] : document().at("paths").as_object()) {
     for (const auto& [method, operation] : operations.as_object()) {
@@ -45,7 +48,7 @@ TEST_CASE("the document has each route, and no other") {
   CHECK(documented == implemented);
 }
 
-TEST_CASE("each operation and each parameter says what it is for") {
+TEST_CASE("each operation has a summary, and each parameter outside the path has a description") {
   std::size_t parameters = 0;
   for (const auto& [path, operations] : document().at("paths").as_object()) {
     for (const auto& [method, operation] : operations.as_object()) {

@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+// Tests how replica responses are rendered as HTTP responses.
+
 using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
@@ -35,7 +37,7 @@ http::Response render_with_node_info(const http::Request& request, kv::Response 
 
 }  // namespace
 
-TEST_CASE("a write is answered with 200, no body, and where it is in the log") {
+TEST_CASE("a write response has status 200, no body, and headers with the log index and term") {
   for (const http::Request& request :
        {make_request("POST", "/key", R"({"a":"b"})"), make_request("DELETE", "/key/a")}) {
     const http::Response response = render_with_node_info(request, kv::AppliedResponse{{40}});
@@ -47,7 +49,7 @@ TEST_CASE("a write is answered with 200, no body, and where it is in the log") {
   }
 }
 
-TEST_CASE("a read is answered as the seed did, in one line") {
+TEST_CASE("a read response is one line of JSON, as in the original Go demo") {
   const http::Response response =
       render_with_node_info(make_request("GET", "/key/user"), kv::GetResponse{"kj", {3}});
   CHECK(response.status == 200);
@@ -60,7 +62,7 @@ TEST_CASE("a read is answered as the seed did, in one line") {
   CHECK(quoted.body == R"({"\"\n":"\\"})");
 }
 
-TEST_CASE("a value that is no text is still valid JSON, and marked") {
+TEST_CASE("a value that is not UTF-8 is rendered as valid JSON and marked as lossy") {
   const http::Response response =
       render_with_node_info(make_request("GET", "/key/a"), kv::GetResponse{"x\xff\xfey", {3}});
   CHECK(response.body == "{\"a\":\"x\xef\xbf\xbd\xef\xbf\xbdy\"}");
@@ -76,7 +78,7 @@ TEST_CASE("a missing key is 404 with the headers of a read") {
   CHECK(header_value(response, "X-Graftd-Index") == "42");
 }
 
-TEST_CASE("each refusal has its status and code, and says whether to try again") {
+TEST_CASE("each error has its HTTP status, its code and its retryable flag") {
   struct Row {
     kv::ErrorCode code;
     unsigned status;
@@ -112,7 +114,7 @@ TEST_CASE("each refusal has its status and code, and says whether to try again")
   CHECK(error_json(unknown).at("retryable") == false);
 }
 
-TEST_CASE("without a leader nobody is named") {
+TEST_CASE("a response names no leader when none is known") {
   replica::ClientResponse client_response =
       make_client_response(kv::Error{kv::ErrorCode::no_quorum, "why"});
   client_response.leader.reset();
@@ -122,7 +124,7 @@ TEST_CASE("without a leader nobody is named") {
   CHECK_FALSE(error_json(response).as_object().contains("leader"));
 }
 
-TEST_CASE("status says all that there is to know") {
+TEST_CASE("the status response includes the Raft state, limits, version and settings") {
   kv::StatusResponse report{
       .cluster = {"01J"}, .id = {"node0"}, .storage_id = {255}, .role = RaftRole::pre_candidate};
   report.term = {7};
@@ -156,7 +158,7 @@ TEST_CASE("status says all that there is to know") {
   CHECK(status.at("log_hash").as_string().size() == 16);
 }
 
-TEST_CASE("members are told with role, match, lag and last contact") {
+TEST_CASE("the members response includes role, match index, lag and last contact") {
   kv::MembersResponse report;
   report.members.push_back({.id = {"node0"},
                             .member = {.role = MemberRole::voter,
@@ -188,7 +190,7 @@ TEST_CASE("members are told with role, match, lag and last contact") {
   CHECK(second.at("last_contact_us").is_null());
 }
 
-TEST_CASE("the leader is named, or 503") {
+TEST_CASE("/v1/leader returns the leader, or 503 if none is known") {
   kv::StatusResponse report;
   const http::Request request = make_request("GET", "/v1/leader");
   CHECK(render_with_node_info(request, report).status == 503);
@@ -201,7 +203,7 @@ TEST_CASE("the leader is named, or 503") {
                          "\n");
 }
 
-TEST_CASE("ready is a voter that knows a leader and is caught up") {
+TEST_CASE("/readyz succeeds only on a caught-up voter that is in contact with a leader") {
   kv::StatusResponse report;
   report.is_member = true;
   report.is_voter = true;
@@ -228,10 +230,10 @@ TEST_CASE("ready is a voter that knows a leader and is caught up") {
   changed.leader.reset();
   check_not_ready(changed);
   changed = report;
-  changed.leader_contact_ms = -1;  // the link with it broke
+  changed.leader_contact_ms = -1;  // The link to the leader is down.
   check_not_ready(changed);
   changed = report;
-  changed.role = RaftRole::pre_candidate;  // it has been silent for long
+  changed.role = RaftRole::pre_candidate;  // The leader has been silent for an election timeout.
   check_not_ready(changed);
   changed = report;
   changed.is_voter = false;
@@ -267,7 +269,7 @@ TEST_CASE("livez and version need no replica") {
         "\n");
 }
 
-TEST_CASE("a raw read is answered with the bytes themselves") {
+TEST_CASE("a raw read returns the value's bytes unchanged") {
   const std::string bytes("\0\xff\r\n", 4);
   const http::Response found =
       render_with_node_info(make_request("GET", "/v1/kv/a"), kv::GetResponse{bytes, {9}});

@@ -11,12 +11,15 @@
 #include <variant>
 #include <vector>
 
+// Tests how HTTP requests are routed, validated and converted to replica requests.
+
 using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
+// Parses `request` and returns its replica request. Fails the test unless that has type T.
 template <class T>
 T parse_as(const http::Request& request, const Limits& limits = {}) {
   const Call call = parse_call(request, limits);
@@ -25,6 +28,7 @@ T parse_as(const http::Request& request, const Limits& limits = {}) {
   return std::get<T>(*call.request);
 }
 
+// Returns the status with which `request` is rejected, or 200 on success.
 unsigned parse_status(const http::Request& request, const Limits& limits = {}) {
   const auto result = parse_request(request, limits);
   const auto* rejection = std::get_if<http::Response>(&result);
@@ -38,7 +42,7 @@ http::Request with_idempotency_key(http::Request request, const std::string& key
 
 }  // namespace
 
-TEST_CASE("each route asks for its own thing") {
+TEST_CASE("each route produces the matching replica request") {
   const auto put =
       parse_as<kv::PutRequest>(make_request("POST", "/key", R"({"user":"kj","a":"b"})"));
   CHECK(put.pairs == std::vector<kv::PutOp>{{"user", "kj"}, {"a", "b"}});
@@ -65,7 +69,7 @@ TEST_CASE("each route asks for its own thing") {
   CHECK_FALSE(parse_call(make_request("GET", "/version")).request.has_value());
 }
 
-TEST_CASE("raw bytes go in under /v1/kv") {
+TEST_CASE("PUT /v1/kv accepts arbitrary bytes and rejects unknown parameters") {
   const std::string bytes("\0\xff\r\n", 4);
   const auto put = parse_as<kv::PutRequest>(make_request("PUT", "/v1/kv/a/b%00", bytes));
   CHECK(put.pairs == std::vector<kv::PutOp>{{std::string("a/b\0", 4), bytes}});
@@ -74,7 +78,7 @@ TEST_CASE("raw bytes go in under /v1/kv") {
   CHECK(parse_status(make_request("PUT", "/v1/kv/a?flags=1", "x")) == 400);
 }
 
-TEST_CASE("a packed body is not kept as it is") {
+TEST_CASE("a compressed body is rejected with 415") {
   http::Request request = make_request("PUT", "/v1/kv/a", "\x1f\x8b");
   request.headers.emplace_back("content-encoding", "gzip");
   CHECK(std::get<http::Response>(parse_request(request, {})).status == 415);
@@ -103,7 +107,7 @@ TEST_CASE("a key is the percent-decoded rest of the path") {
   CHECK(parse_status(make_request("GET", "/key/%4")) == 400);
 }
 
-TEST_CASE("an unknown path is 404 and a wrong method 405 with what is allowed") {
+TEST_CASE("an unknown path gets 404, and a wrong method gets 405 with an Allow header") {
   for (const char* path :
        {"/", "/keys", "/v1", "/v1/", "/Key", "/livez/", "/v1/leader/transfer/x", "*", "//key"}) {
     CAPTURE(path);
@@ -131,7 +135,7 @@ TEST_CASE("an unknown path is 404 and a wrong method 405 with what is allowed") 
   }
 }
 
-TEST_CASE("OPTIONS is answered with what may be asked: haproxy takes that for a sign of life") {
+TEST_CASE("OPTIONS gets 204 with an Allow header, which HAProxy's health check relies on") {
   const std::array<std::array<const char*, 2>, 3> rows = {{
       {"/", "GET, HEAD, POST, PUT, DELETE"},
       {"*", "GET, HEAD, POST, PUT, DELETE"},
@@ -145,7 +149,7 @@ TEST_CASE("OPTIONS is answered with what may be asked: haproxy takes that for a 
   CHECK(expect_rejection(make_request("OPTIONS", "/nothing")).status == 404);
 }
 
-TEST_CASE("POST /key takes an object of strings and nothing else") {
+TEST_CASE("POST /key accepts only a JSON object of strings") {
   for (const char* body : {"",
                            " ",
                            "{}",
@@ -196,7 +200,7 @@ TEST_CASE("any JSON string may be a key or a value") {
   CHECK(put.pairs == std::vector<kv::PutOp>{{std::string("\0\"", 2), ""}, {"é", "😀"}});
 }
 
-TEST_CASE("key, value and number of pairs have limits, to the byte") {
+TEST_CASE("the limits on key size, value size and number of pairs are exact") {
   const auto post = [](std::size_t key, std::size_t value) {
     return make_request(
         "POST", "/key", "{\"" + std::string(key, 'k') + "\":\"" + std::string(value, 'v') + "\"}");
@@ -216,7 +220,7 @@ TEST_CASE("key, value and number of pairs have limits, to the byte") {
        {std::pair<std::size_t, unsigned>(1023, 200), {1024, 200}, {1025, 413}}) {
     CHECK(parse_status(make_request("GET", "/key/" + std::string(size, 'k'))) == status);
     CHECK(parse_status(make_request("DELETE", "/key/" + std::string(size, 'k'))) == status);
-    // Three characters on the wire are one byte of the key.
+    // The limit applies to the decoded key, in which "%41" is one byte.
     std::string encoded;
     for (std::size_t i = 0; i < size; ++i) {
       encoded += "%41";
@@ -234,7 +238,7 @@ TEST_CASE("key, value and number of pairs have limits, to the byte") {
   CHECK(error_json(expect_rejection(post(1025, 1))).at("code") == "too_large");
 }
 
-TEST_CASE("a read is linearizable unless it asks for less") {
+TEST_CASE("a read is linearizable unless it requests level=local") {
   CHECK(parse_as<kv::GetRequest>(make_request("GET", "/key/a")).consistency ==
         kv::ReadConsistency::linearizable);
   CHECK(parse_as<kv::GetRequest>(make_request("GET", "/key/a?level=linearizable")).consistency ==
@@ -245,7 +249,7 @@ TEST_CASE("a read is linearizable unless it asks for less") {
   CHECK(parse_status(make_request("GET", "/key/a?level=")) == 400);
 }
 
-TEST_CASE("timeout has a unit, a default and a limit") {
+TEST_CASE("the timeout parameter needs a unit and has a default and a maximum") {
   CHECK(parse_call(make_request("GET", "/key/a")).timeout == std::chrono::seconds(5));
   CHECK(parse_call(make_request("GET", "/key/a?timeout=250ms")).timeout ==
         std::chrono::milliseconds(250));
@@ -270,7 +274,7 @@ TEST_CASE("timeout has a unit, a default and a limit") {
   }
 }
 
-TEST_CASE("a parameter that a route does not know is refused, not overlooked") {
+TEST_CASE("an unknown query parameter is rejected") {
   CHECK(parse_status(make_request("GET", "/key/a?levle=local")) == 400);
   CHECK(parse_status(make_request("POST", "/key?ttl=30s", R"({"a":"b"})")) == 400);
   CHECK(parse_status(make_request("DELETE", "/key/a?level=local")) == 400);
@@ -278,7 +282,7 @@ TEST_CASE("a parameter that a route does not know is refused, not overlooked") {
   CHECK(parse_status(make_request("GET", "/key/a?")) == 200);
 }
 
-TEST_CASE("a trace is taken over when it is short and plain") {
+TEST_CASE("a trace ID is accepted only if it is short and consists of visible ASCII characters") {
   const auto with_trace = [](std::string trace) {
     http::Request request = make_request("GET", "/key/a");
     request.headers.emplace_back("x-graftd-trace", std::move(trace));
@@ -293,7 +297,7 @@ TEST_CASE("a trace is taken over when it is short and plain") {
   CHECK(parse_status(with_trace("\xff")) == 400);
 }
 
-TEST_CASE("a join that is malformed is refused") {
+TEST_CASE("a malformed join request is rejected") {
   for (const char* body : {"",
                            "{}",
                            R"({"id":"node1"})",
@@ -324,7 +328,7 @@ TEST_CASE("a join that is malformed is refused") {
   }
 }
 
-TEST_CASE("what make_join_request writes is what a join reads") {
+TEST_CASE("a request from make_join_request parses back to the same join") {
   const kv::JoinRequest join{.id = {"node1"},
                              .raft_address = "[::1]:12000",
                              .http_address = "node1:11000",
@@ -343,21 +347,21 @@ TEST_CASE("what make_join_request writes is what a join reads") {
   CHECK(bare.storage_id.value == 0);
 }
 
-TEST_CASE("the addresses of a member are kept as its peers read them") {
+TEST_CASE("the addresses in a join request are normalized to host:port") {
   const auto join = parse_as<kv::JoinRequest>(make_request(
       "POST", "/join", R"({"addr":"http://a_1:12000/","haddr":"http://[::1]:11000","id":"n"})"));
   CHECK(join.raft_address == "a_1:12000");
   CHECK(join.http_address == "[::1]:11000");
 }
 
-TEST_CASE("only what is posted without a body needs no length") {
+TEST_CASE("a route without a body has a body limit of zero, and key routes use the default") {
   CHECK(body_limit_for("/v1/leader/transfer") == 0);
   CHECK_FALSE(body_limit_for("/key"));
   CHECK_FALSE(body_limit_for("/key/a"));
   CHECK_FALSE(body_limit_for("/nothing"));
 }
 
-TEST_CASE("K1: an Idempotency-Key names the client and the write") {
+TEST_CASE("K1: an Idempotency-Key identifies the client and the write") {
   const http::Request post = make_request("POST", "/key", R"({"user":"kj"})");
   CHECK(parse_as<kv::PutRequest>(post).session == std::nullopt);
   CHECK(parse_as<kv::PutRequest>(with_idempotency_key(post, "shop:7")).session ==
@@ -374,7 +378,7 @@ TEST_CASE("K1: an Idempotency-Key names the client and the write") {
             .session.has_value());
 }
 
-TEST_CASE("a malformed Idempotency-Key is refused, and so are two") {
+TEST_CASE("a malformed or repeated Idempotency-Key is rejected") {
   const http::Request post = make_request("POST", "/key", R"({"user":"kj"})");
   for (const std::string key : {"",
                                 ":",

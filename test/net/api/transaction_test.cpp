@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+// Tests the HTTP API for transactions, conditional writes, range reads and compaction.
+
 using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
@@ -23,7 +25,7 @@ const kv::KeyValue sample_kv{"a", {"x", {7}, {{5}, 3}}};
 
 }  // namespace
 
-TEST_CASE("a transaction is read from JSON") {
+TEST_CASE("a transaction is parsed from JSON") {
   const kv::Txn txn = parse_as_txn(make_request("POST", "/v1/txn", R"({
     "if": [{"key":"a","mod_revision":7}, {"prefix":"l/","version":0},
            {"key":"b","value":"x","is":"!="}],
@@ -43,7 +45,7 @@ TEST_CASE("a transaction is read from JSON") {
                                                    kv::DeleteRangeOp{{"", std::nullopt}}});
 }
 
-TEST_CASE("what is wrong in a transaction is named, and nothing is written") {
+TEST_CASE("an invalid transaction is rejected with a message that names the problem") {
   for (const auto& row : std::vector<std::pair<std::string, std::string>>{
            {"{", "not valid JSON"},
            {"[]", "a transaction must be an object"},
@@ -66,7 +68,7 @@ TEST_CASE("what is wrong in a transaction is named, and nothing is written") {
   }
 }
 
-TEST_CASE("a write with a condition is a small transaction") {
+TEST_CASE("a conditional write becomes a transaction") {
   const kv::Txn put =
       parse_as_txn(with_header(make_request("PUT", "/v1/kv/a", "x"), "if-match", "\"7\""));
   CHECK(put.comparisons == std::vector<kv::Comparison>{{kv::single_key_range("a"),
@@ -98,7 +100,7 @@ TEST_CASE("a write with a condition is a small transaction") {
         kv::SessionKey{"c", 1});
 }
 
-TEST_CASE("a failed condition tells what there is") {
+TEST_CASE("a failed precondition gets 412 with the key's current ETag") {
   const http::Request put = with_header(make_request("PUT", "/v1/kv/a", "x"), "if-match", "\"6\"");
   const http::Response succeeded =
       render_for(put, kv::TxnResponse{{40}, {9}, {true, {kv::OperationResult{}}}});
@@ -114,10 +116,10 @@ TEST_CASE("a failed condition tells what there is") {
   CHECK(missing.status == 412);
   CHECK(header_value(missing, "ETag") == "(none)");
   CHECK(render_for(put, kv::TxnResponse{{40}, {9}, {false, {}}}).status ==
-        412);  // no member says that
+        412);  // No correct replica omits the result of the else branch.
 }
 
-TEST_CASE("keys are listed as one document or a line each") {
+TEST_CASE("keys are listed as one JSON document or as NDJSON") {
   const kv::RangeResponse range_response{{{sample_kv, {"\xff", {"\xfe", {8}, {{8}, 1}}}}, true},
                                          {9}};
   const http::Response all =
@@ -138,7 +140,7 @@ TEST_CASE("keys are listed as one document or a line each") {
   CHECK(header_value(lines, "X-Graftd-More") == "true");
 }
 
-TEST_CASE("a range is a prefix, from behind a key on, as it is or was") {
+TEST_CASE("a range request supports the parameters prefix, after, limit and revision") {
   const auto list = [](const std::string& query) {
     return std::get<kv::RangeRequest>(*parse_call(make_request("GET", "/v1/kv" + query)).request);
   };
@@ -155,7 +157,7 @@ TEST_CASE("a range is a prefix, from behind a key on, as it is or was") {
         std::vector<kv::Operation>{kv::DeleteRangeOp{kv::prefix_range("")}});
 }
 
-TEST_CASE("one key is told with all that is known of it, or as it was") {
+TEST_CASE("a key can be read with its metadata or at a past revision") {
   const kv::RangeResponse range_response{{{sample_kv}, false}, {9}};
   const http::Response json = render_for(make_request("GET", "/v1/kv/a?json"), range_response);
   CHECK(json.body ==
@@ -170,7 +172,7 @@ TEST_CASE("one key is told with all that is known of it, or as it was") {
             .status == 410);
 }
 
-TEST_CASE("a put tells what the key was, if it is asked to") {
+TEST_CASE("a put with the prev parameter returns the previous value") {
   const http::Request request = make_request("PUT", "/v1/kv/a?prev", "new");
   CHECK(
       parse_as_txn(request).then_ops ==
@@ -188,7 +190,7 @@ TEST_CASE("a put tells what the key was, if it is asked to") {
   CHECK(response_with_prev({}).body == "{\"prev_kv\":null}\n");
 }
 
-TEST_CASE("keys are counted without being told") {
+TEST_CASE("a count request returns the number of keys without the keys") {
   const http::Request request = make_request("GET", "/v1/kv?prefix=a&count");
   CHECK(std::get<kv::RangeRequest>(parse_call(request).request.value()).mode ==
         kv::RangeMode::count);
@@ -196,7 +198,7 @@ TEST_CASE("keys are counted without being told") {
         "{\"revision\":8,\"count\":12}\n");
 }
 
-TEST_CASE("the past is forgotten up to a revision, or all of it") {
+TEST_CASE("a compact request has an optional revision") {
   const auto compact_revision = [](const char* target) {
     return std::get<kv::CompactRequest>(parse_call(make_request("POST", target)).request.value())
         .revision;

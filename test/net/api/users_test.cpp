@@ -5,11 +5,13 @@
 #include <string>
 #include <utility>
 
+// Tests how requests are described in the audit log.
+
 using namespace graftd::api;
 
 namespace graftd::test {
 
-TEST_CASE("the audit tells a name whole, and of a token only its id") {
+TEST_CASE("the audit log records a name in full, but only the ID of a token") {
   const auto describe = [](std::string path) {
     return describe_for_audit({.method = "DELETE", .path = std::move(path)});
   };

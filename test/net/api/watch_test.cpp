@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+// Tests the /v1/watch route: its parameters, and its output as server-sent events or NDJSON.
+
 using namespace graftd::api;
 using namespace graftd;
 using namespace graftd::test;
@@ -24,7 +26,7 @@ std::string watch_rejection(const std::string& target) {
   return std::get<http::Response>(parsed).body;
 }
 
-// Two keys in one revision, one in the next.
+// Revision 7 changes two keys, and revision 8 changes one.
 const kv::WatchBatch sample_batch{
     {{"a", {7}, kv::VersionedValue{"x", {7}, {{3}, 2}}, kv::VersionedValue{"w", {3}, {{3}, 1}}},
      {"b", {7}, std::nullopt, std::nullopt},
@@ -33,7 +35,7 @@ const kv::WatchBatch sample_batch{
 
 }  // namespace
 
-TEST_CASE("what is watched, and from where on") {
+TEST_CASE("a watch request is parsed into a key range and a start revision") {
   const kv::WatchRequest all = parse_as_watch(make_request("GET", "/v1/watch"));
   CHECK(all.range == kv::prefix_range(""));
   CHECK(all.start_revision == Revision{});
@@ -45,7 +47,7 @@ TEST_CASE("what is watched, and from where on") {
   CHECK(parse_as_watch(by_prefix).range == kv::prefix_range("a/"));
   CHECK(parse_as_watch(by_prefix).start_revision == Revision{7});
   CHECK(parse_as_watch(by_prefix).prev_kv);
-  // A browser that comes back asks for the same again.
+  // A browser that reconnects repeats the original URL and adds a Last-Event-ID header.
   CHECK(parse_as_watch(with_header(by_prefix, "last-event-id", "12")).start_revision ==
         Revision{13});
   CHECK(watch_rejection("/v1/watch?start_revision=0").find("1 or more") != std::string::npos);
@@ -55,7 +57,7 @@ TEST_CASE("what is watched, and from where on") {
         std::string::npos);
 }
 
-TEST_CASE("the changes of a revision come together, as events or as lines") {
+TEST_CASE("the changes of a revision form one server-sent event or one NDJSON line") {
   const std::string revision7 =
       R"({"revision":7,"changes":[{"key":"a","value":"x",)"
       R"("mod_revision":7,"create_revision":3,"version":2,)"
@@ -70,10 +72,11 @@ TEST_CASE("the changes of a revision come together, as events or as lines") {
         "id: 7\ndata: " + revision7 + "\n\n" + "id: 8\ndata: " + revision8 + "\n\n");
   CHECK(render_watch_events({.ndjson = true}, {{}, {10}}, {9}) == "{\"revision\":9}\n");
   CHECK(render_watch_events({}, {{}, {10}}, {9}) == "id: 9\n\n");
-  CHECK(render_watch_events({}, {{}, {1000}}, {9}) == "id: 9\n\n");  // from a future revision
+  // A watch that starts at a future revision.
+  CHECK(render_watch_events({}, {{}, {1000}}, {9}) == "id: 9\n\n");
 }
 
-TEST_CASE("the answer says what it is, and a stream why it ends") {
+TEST_CASE("a watch response has the matching content type, and errors use the stream's format") {
   const http::Request ndjson_request =
       with_header(make_request("GET", "/v1/watch"), "accept", "application/x-ndjson");
   const replica::ClientResponse client_response{.id = {1},

@@ -9,6 +9,8 @@
 
 #include <future>
 
+// Tests authentication and authorization of requests against a real single-node replica.
+
 using namespace graftd::auth;
 using namespace graftd;
 using namespace graftd::test;
@@ -23,6 +25,8 @@ Credentials with_certificate(const std::string& name, bool is_member = false) {
 
 Credentials with_token(const std::string& token) { return {.authorization = "Bearer " + token}; }
 
+// Returns an auth state with two users: the administrator "ann", and "till", who may write shop/
+// and read config/. The token "1.secret" belongs to till and expires after one hour.
 AuthState sample_auth_state() {
   static const std::string hash = net::hash_password("secret");
   const Permissions permissions{
@@ -43,10 +47,13 @@ bool has_error(const kv::Response& response, kv::ErrorCode code) {
 
 bool is_ok(const kv::Response& response) { return !std::holds_alternative<kv::Error>(response); }
 
+// A node that requires TLS. It has committed sample_auth_state(), but its authorizer has not loaded
+// that state yet.
 struct AuthFixture : AuthNode {
   AuthFixture() : AuthNode(TlsMode::required) { commit_elsewhere(sample_auth_state()); }
 
-  // The gate is not told: as on a node that was cut off, or has just started.
+  // Commits `state` without notifying the auth service, whose cached state is then stale, as on a
+  // node that was partitioned or has just started.
   void commit_elsewhere(const AuthState& state) {
     authorizer.callbacks().submit(txn_with(kv::PutOp{"", encode_auth_state(state)}),
                                   far_deadline,
@@ -55,6 +62,7 @@ struct AuthFixture : AuthNode {
     run_pending();
   }
 
+  // Authenticates a client, stores the outcome in `auth_error`, and returns the context.
   std::shared_ptr<AuthContext> authenticate(const Credentials& credentials,
                                             RequiredPermission required) {
     auto context = std::make_shared<AuthContext>(authorizer, credentials, required, "a test");
@@ -67,6 +75,7 @@ struct AuthFixture : AuthNode {
     return context;
   }
 
+  // Authenticates a client and submits `request` for it. Returns the response or the auth error.
   kv::Response submit(const Credentials& credentials,
                       kv::Request request,
                       RequiredPermission required = RequiredPermission::keys) {
@@ -84,10 +93,11 @@ struct AuthFixture : AuthNode {
     return *response;
   }
 
+  // Returns an auth operation by the administrator ann. An error in it fails the test.
   AuthOperation admin_operation() {
     return {authenticate(with_certificate("ann"), RequiredPermission::admin),
             far_deadline,
-            [](const kv::Response&) { FAIL("not changed"); }};
+            [](const kv::Response&) { FAIL("the auth state update failed"); }};
   }
 
   const Instant far_deadline = replica::after_start(100h).mono;
@@ -97,13 +107,13 @@ struct AuthFixture : AuthNode {
 }  // namespace
 
 TEST_CASE_FIXTURE(AuthFixture,
-                  "a node that has just started does not take a closed cluster for open") {
+                  "a node that has just started does not assume that authentication is disabled") {
   CHECK(has_error(submit({}, kv::GetRequest{"a", kv::ReadConsistency::local}),
                   kv::ErrorCode::unauthenticated));
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
-                  "no restart revives a token that was revoked after the last snapshot") {
+                  "a restart does not revive a token that was revoked after the last snapshot") {
   auth_service.update_state(Revision{1}, encode_auth_state(sample_auth_state()));
   AuthState state = sample_auth_state();
   state.tokens.clear();
@@ -113,7 +123,8 @@ TEST_CASE_FIXTURE(AuthFixture,
       kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "who may write nothing takes no session from those who may") {
+TEST_CASE_FIXTURE(
+    AuthFixture, "a read-only user cannot claim the session name of a user with write permission") {
   AuthState state = sample_auth_state();
   state.roles["shop"].grants = {{kv::prefix_range("shop/"), true}};
   commit_elsewhere(state);
@@ -124,34 +135,36 @@ TEST_CASE_FIXTURE(AuthFixture, "who may write nothing takes no session from thos
   CHECK(is_ok(submit(with_certificate("till"), read_txn("shop/a"))));
   CHECK(is_ok(submit(with_certificate("ann"), read_txn("b"))));
   CHECK(has_error(submit(with_certificate("ann"), read_txn("c")),
-                  kv::ErrorCode::conflict));  // hers was opened
+                  kv::ErrorCode::conflict));  // Only ann's first request opened the session.
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "the audit tells what an administrator asks of which member") {
+TEST_CASE_FIXTURE(AuthFixture,
+                  "the audit log records an administrative action and the affected member") {
   submit(with_certificate("ann"), kv::RemoveRequest{{"n7"}}, RequiredPermission::admin);
   CHECK(audit_records.back().action == "remove n7");
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
-                  "a node that has missed a revocation writes nothing for that token") {
+                  "a node that has missed a token's revocation rejects writes with that token") {
   CHECK(is_ok(submit(with_token("1.secret"), kv::DeleteRequest{"shop/a"})));
   AuthState state = sample_auth_state();
   state.tokens = {{"2", state.tokens["1"]}};
   commit_elsewhere(state);
-  SUBCASE("a new token holds at once") {
+  SUBCASE("a new token is accepted immediately") {
     CHECK(is_ok(submit(with_token("2.secret"), kv::DeleteRequest{"shop/a"})));
   }
-  SUBCASE("the old one reads nothing either") {
+  SUBCASE("the revoked token is rejected for reads too") {
     CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
                     kv::ErrorCode::unauthenticated));
   }
-  SUBCASE("the old one ends at once") {}
+  SUBCASE("the revoked token is rejected on its first use") {}
   CHECK(has_error(submit(with_token("1.secret"), kv::DeleteRequest{"shop/a"}),
                   kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(AuthFixture,
-                  "a token holds with its secret and in its time, whatever else is shown") {
+TEST_CASE_FIXTURE(
+    AuthFixture,
+    "a token with a wrong secret or past its expiry is rejected, even with a certificate") {
   Credentials both = with_certificate("ann");
   both.authorization = "Bearer 1.wrong";
   for (const Credentials& credentials :
@@ -164,7 +177,7 @@ TEST_CASE_FIXTURE(AuthFixture,
                   kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "no part of a transaction reaches beyond the role") {
+TEST_CASE_FIXTURE(AuthFixture, "every operation of a transaction is checked against the role") {
   const kv::KeyRange wider_range = kv::prefix_range("shop");
   const std::vector<kv::Operation> forbidden_operations = {
       kv::PutOp{"config/a", "1"},
@@ -185,7 +198,7 @@ TEST_CASE_FIXTURE(AuthFixture, "no part of a transaction reaches beyond the role
       is_ok(submit(with_certificate("till"), txn_with(kv::RangeOp{kv::prefix_range("config/")}))));
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "a lease is no way to the keys of others") {
+TEST_CASE_FIXTURE(AuthFixture, "a lease does not give access to keys outside the role") {
   for (const auto& [id, key] : {std::pair(LeaseId{1}, "bank"), std::pair(LeaseId{2}, "shop/a")}) {
     REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::GrantLeaseOp{id, 1min}))));
     REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::PutOp{key, "1", id}))));
@@ -282,7 +295,8 @@ TEST_CASE_FIXTURE(AuthFixture, "only a client certificate creates the first user
   CHECK(can_create_user({.name = "ann"}));
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "not even an administrator reaches the roster as a key") {
+TEST_CASE_FIXTURE(AuthFixture,
+                  "not even an administrator can access the auth state as an ordinary key") {
   CHECK(has_error(submit(with_certificate("ann"), txn_with(kv::UpdateOp{"", "1", {}})),
                   kv::ErrorCode::bad_request));
   CHECK(has_error(submit(with_certificate("ann"), kv::GetRequest{""}), kv::ErrorCode::bad_request));
@@ -298,7 +312,7 @@ TEST_CASE_FIXTURE(AuthFixture, "not even an administrator reaches the roster as 
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
-                  "a member's certificate joins under its own name only, and has no keys") {
+                  "a member certificate can join only under its own name and cannot access keys") {
   CHECK(has_error(
       submit(with_certificate("n1", true), kv::JoinRequest{{"n2"}}, RequiredPermission::join),
       kv::ErrorCode::forbidden));
@@ -310,7 +324,7 @@ TEST_CASE_FIXTURE(AuthFixture,
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
-                  "a watch that waits is told nothing of keys that its role has lost") {
+                  "a pending watch fails when its role loses access to the watched keys") {
   const Revision now =
       std::get<kv::RangeResponse>(submit(with_certificate("ann"), kv::RangeRequest{})).revision;
   const auto watcher = authenticate(with_certificate("till"), RequiredPermission::keys);
@@ -329,7 +343,7 @@ TEST_CASE_FIXTURE(AuthFixture,
   CHECK(has_error(response, kv::ErrorCode::forbidden));
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "changes that are made at once are all kept") {
+TEST_CASE_FIXTURE(AuthFixture, "concurrent updates of the auth state are all applied") {
   const AuthOperation operation = admin_operation();
   for (const char* name : {"a", "b", "c"}) {
     update_auth_state(
@@ -339,7 +353,7 @@ TEST_CASE_FIXTURE(AuthFixture, "changes that are made at once are all kept") {
   CHECK(authorizer.current_state().state.users.size() == sample_auth_state().users.size() + 3);
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "a crowd that guesses passwords keeps no token from being tried") {
+TEST_CASE_FIXTURE(AuthFixture, "a full password hash queue does not block token verification") {
   std::promise<void> started;
   std::promise<void> release;
   auth_service.submit_hash_job(AuthService::HashPriority::password, [&] {
@@ -357,7 +371,9 @@ TEST_CASE_FIXTURE(AuthFixture, "a crowd that guesses passwords keeps no token fr
   auth_service.stop_hash_worker();
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "a flood of refusals is counted, and hides no administrative act") {
+TEST_CASE_FIXTURE(
+    AuthFixture,
+    "a flood of denials is summarized in the audit log and hides no administrative action") {
   for (std::size_t n = 0; n < AuthService::denials_per_second_max + 7; ++n) {
     authenticate({}, RequiredPermission::keys);
   }

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 
+// Tests AuthState: its encoding, range permissions, and edits of users, roles and tokens.
+
 using namespace graftd::auth;
 using namespace graftd;
 
@@ -24,7 +26,7 @@ AuthState shop_auth_state() {
 
 }  // namespace
 
-TEST_CASE("a roster is read as it was written, and a part of one lets nobody in") {
+TEST_CASE("the auth state round-trips, and a truncated encoding denies all access") {
   const std::string bytes = encode_auth_state(shop_auth_state());
   CHECK(decode_auth_state(bytes) == shop_auth_state());
   for (std::size_t size = 0; size < bytes.size(); ++size) {
@@ -32,7 +34,7 @@ TEST_CASE("a roster is read as it was written, and a part of one lets nobody in"
   }
 }
 
-TEST_CASE("a range is allowed exactly when each of its keys is") {
+TEST_CASE("a range is writable exactly when each of its keys is") {
   Random random(1);
   const auto letter = [](std::uint64_t n) { return std::string(1, static_cast<char>('a' + n)); };
   const auto random_range = [&] {
@@ -59,7 +61,7 @@ TEST_CASE("a range is allowed exactly when each of its keys is") {
   }
 }
 
-TEST_CASE("what is removed leaves nothing that a new one of its name would inherit") {
+TEST_CASE("a removed role or user leaves nothing that a new one with its name could inherit") {
   AuthState state = shop_auth_state();
   CHECK(!remove_role(state, "shop"));
   CHECK(state.users["till"].roles.empty());
@@ -71,7 +73,7 @@ TEST_CASE("what is removed leaves nothing that a new one of its name would inher
   CHECK(description.find("hash") == std::string::npos);
 }
 
-TEST_CASE("no change locks the administrators out") {
+TEST_CASE("a change that would lock out the administrators is rejected") {
   AuthState state = shop_auth_state();
   CHECK(!remove_user(state, "ann"));
   CHECK(check_lockout(shop_auth_state(), state, "ann"));
@@ -82,7 +84,7 @@ TEST_CASE("no change locks the administrators out") {
   CHECK(!check_lockout({}, first, "bob"));
 }
 
-TEST_CASE("one login too many ends the oldest") {
+TEST_CASE("a login beyond the limit evicts the oldest login token") {
   AuthState state = shop_auth_state();
   for (std::size_t n = 0; n < login_tokens_max; ++n) {
     CHECK(state.tokens.contains("2"));

@@ -13,7 +13,8 @@
 
 namespace graftd::test {
 
-// A node of one behind its gate, without a network. For its replica time stands still.
+// A single-node cluster with an Authorizer in front of its replica, without a network. Posted tasks
+// run only inside run_pending() and run_until(). The replica's clock never advances.
 class AuthNode {
  public:
   explicit AuthNode(auth::TlsMode tls_mode = auth::TlsMode::disabled)
@@ -39,7 +40,7 @@ class AuthNode {
 
   ~AuthNode() { auth_service.stop_hash_worker(); }
 
-  // Until nobody asks for anything; whether somebody did.
+  // Runs queued tasks, including those that they post, until none remain. Returns true if any ran.
   bool run_pending() {
     std::unique_lock lock(mutex_);
     const bool had_tasks = !tasks_.empty();
@@ -53,7 +54,8 @@ class AuthNode {
     return had_tasks;
   }
 
-  // Also for slow hashes.
+  // Runs tasks until `is_done` returns true. Blocks while the queue is empty, in order to wait for
+  // results from the hash worker. There is no timeout.
   void run_until(const std::function<bool()>& is_done) {
     for (run_pending(); !is_done(); run_pending()) {
       std::unique_lock lock(mutex_);
@@ -61,9 +63,9 @@ class AuthNode {
     }
   }
 
-  Duration elapsed{};  // for the gate
-  std::vector<auth::AuditRecord> audit_records;
-  std::vector<kv::Request> requests;  // that came through to the replica
+  Duration elapsed{};  // Added to the authorizer's clocks; increase to advance time.
+  std::vector<auth::AuditRecord> audit_records;  // The audit log, oldest record first.
+  std::vector<kv::Request> requests;             // The requests that reached the replica, in order.
   auth::AuthService auth_service;
   auth::Authorizer authorizer;
 

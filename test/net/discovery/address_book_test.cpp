@@ -4,6 +4,8 @@
 
 #include <string>
 
+// Tests AddressBook, which stores the last known address of each server.
+
 namespace graftd::discovery {
 namespace {
 
@@ -26,7 +28,7 @@ AddressBook round_trip(const AddressBook& book) {
 
 }  // namespace
 
-TEST_CASE("a later start of a server knows better where it is") {
+TEST_CASE("an address is replaced only by one from a later incarnation") {
   AddressBook book;
   CHECK(book.update({"n0"}, peer_address(0, "hint:1")));
   CHECK(book.update({"n0"}, peer_address(5, "new:1")));
@@ -37,14 +39,14 @@ TEST_CASE("a later start of a server knows better where it is") {
   CHECK(book.find({"n0"})->raft_address == "new:1");
 }
 
-TEST_CASE("what is no address is not learned") {
+TEST_CASE("an invalid address is not stored") {
   AddressBook book;
   CHECK_FALSE(book.update({"n0"}, peer_address(1, "")));
   CHECK_FALSE(book.update({"n0"}, peer_address(1, "no port")));
   CHECK(book.find({"n0"}) == nullptr);
 }
 
-TEST_CASE("a book is told on as far as it fits into a greeting") {
+TEST_CASE("an encoded address book is truncated to fit into a handshake") {
   AddressBook book;
   const std::string long_name(200, 'h');
   for (std::size_t i = 0; i < AddressBook::servers_max; ++i) {

@@ -2,6 +2,9 @@
 
 #include <doctest/doctest.h>
 
+// Tests which addresses are dialed for a peer, and which gossiped addresses are accepted. The IDs
+// in the test names are failure cases (docs/internals/reliability.md).
+
 namespace graftd::discovery {
 
 namespace {
@@ -10,6 +13,7 @@ const NodeId n0{"n0"};
 const NodeId n1{"n1"};
 const NodeId n2{"n2"};
 
+// Returns a peer address. Incarnation 0 marks a hint that the server has not announced itself.
 PeerAddress address_at(std::uint64_t incarnation,
                        const std::string& address,
                        std::uint64_t storage_id = 1) {
@@ -30,7 +34,7 @@ std::vector<std::string> candidates_for_n1(const AddressBook& book) {
 
 }  // namespace
 
-TEST_CASE("M17: a member is looked for where it says that it is, then where it was") {
+TEST_CASE("M17: an announced address is dialed before the configured one, and a hint after it") {
   AddressBook book;
   CHECK(candidates_for_n1(book) == std::vector<std::string>{"n1:1"});
   book.update(n1, address_at(0, "hearsay:1"));
@@ -39,7 +43,7 @@ TEST_CASE("M17: a member is looked for where it says that it is, then where it w
   CHECK(candidates_for_n1(book) == std::vector<std::string>{"new:1", "n1:1"});
 }
 
-TEST_CASE("M17: two servers that exchanged their addresses look where they were themselves") {
+TEST_CASE("M17: a server that has moved also dials its old address, in case two servers swapped") {
   AddressBook book;
   book.update(n0, address_at(5, "n0:1"));
   CHECK(candidates_for_n1(book) == std::vector<std::string>{"n1:1"});
@@ -47,7 +51,7 @@ TEST_CASE("M17: two servers that exchanged their addresses look where they were 
   CHECK(candidates_for_n1(book) == std::vector<std::string>{"n1:1", "n0:1"});
 }
 
-TEST_CASE("M16: where another server of the same name is, is no news") {
+TEST_CASE("M16: the address of a server with the same ID but another storage ID is ignored") {
   const Configuration configuration = members();
   const LocalView view{n0, configuration, [](const NodeId&) { return false; }};
   AddressBook gossip;
@@ -58,7 +62,7 @@ TEST_CASE("M16: where another server of the same name is, is no news") {
   CHECK(candidates_for_n1(book) == std::vector<std::string>{"n1:1"});
 }
 
-TEST_CASE("M17: where a link is up, only the peer itself knows better") {
+TEST_CASE("M17: the address of a connected peer is accepted only from that peer") {
   const Configuration configuration = members();
   const LocalView view{n0, configuration, [](const NodeId& peer) { return peer == n1; }};
   AddressBook gossip;

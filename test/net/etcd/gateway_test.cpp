@@ -15,19 +15,22 @@
 #include <string>
 #include <vector>
 
+// Tests the etcd v3 API through its JSON gateway, against a single-node replica.
+
 using namespace graftd::etcd;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// Without the header, which has numbers of this cluster.
+// Returns the JSON body without its "header" field, whose IDs and revision depend on the cluster.
 std::string body_without_header(const http::Response& response) {
   boost::json::value body = boost::json::parse(response.body);
   body.as_object().erase("header");
   return boost::json::serialize(body);
 }
 
+// Returns the HTTP status and the error message as "STATUS message".
 std::string error_text(const http::Response& response) {
   const boost::json::value body = boost::json::parse(response.body);
   return std::to_string(response.status) + " " + std::string(body.at("error").as_string());
@@ -35,7 +38,7 @@ std::string error_text(const http::Response& response) {
 
 }  // namespace
 
-TEST_CASE("a key is written and read in etcd's words") {
+TEST_CASE("a key is written, read and deleted through the etcd API") {
   EtcdNode node;
   CHECK(body_without_header(node.call("/kv/put", R"({"key":"YQ==","value":"MQ=="})")) == "{}");
   const http::Response read = node.call("/kv/range", R"({"key":"YQ=="})");
@@ -60,7 +63,7 @@ TEST_CASE("a put is a transaction only if it has options") {
         std::string::npos);
 }
 
-TEST_CASE("keys are sorted and sifted before they are cut") {
+TEST_CASE("a range is sorted before its limit is applied") {
   EtcdNode node;
   for (const char* pair : {R"({"key":"YQ==","value":"Mw=="})",
                            R"({"key":"Yg==","value":"MQ=="})",
@@ -77,7 +80,7 @@ TEST_CASE("keys are sorted and sifted before they are cut") {
   CHECK(first_by(R"("sort_order":"DESCEND")") == "Yw==");
 }
 
-TEST_CASE("what cannot be done is refused with the words that clients know") {
+TEST_CASE("invalid requests are rejected with etcd's error messages") {
   EtcdNode node;
   const std::vector<std::array<std::string, 3>> rows = {
       {"/kv/put", "{}", "400 etcdserver: key is not provided"},
@@ -109,7 +112,7 @@ TEST_CASE("what cannot be done is refused with the words that clients know") {
   CHECK(node.call("/kv/nothing", "{}").status == 404);
 }
 
-TEST_CASE("a transaction that reads more than can be told says so, also from within another") {
+TEST_CASE("a transaction whose reads exceed the response limit fails, even when nested") {
   EtcdNode node;
   for (int key = 0; key < 300; ++key) {
     node.call("/kv/put",
@@ -132,7 +135,7 @@ TEST_CASE("a transaction that reads more than can be told says so, also from wit
   }
 }
 
-TEST_CASE("a watch begins with what it is told it has missed, and goes on") {
+TEST_CASE("a watch replays the events from its start revision and then waits") {
   EtcdNode node;
   const http::Response put = node.call("/kv/put", R"({"key":"YQ==","value":"MQ=="})");
   const std::string revision(boost::json::parse(put.body).at("header").at("revision").as_string());
@@ -146,7 +149,7 @@ TEST_CASE("a watch begins with what it is told it has missed, and goes on") {
   CHECK(node.next_chunk(watch).empty());
 }
 
-TEST_CASE("requests of one watch are answered in their order") {
+TEST_CASE("the requests of one watch stream get their responses in order") {
   EtcdNode node;
   const http::Response watch =
       node.call("/watch",
@@ -159,7 +162,7 @@ TEST_CASE("requests of one watch are answered in their order") {
   CHECK(node.next_chunk(watch).find(R"("watch_id":"7","canceled":true)") != std::string::npos);
 }
 
-TEST_CASE("each sign of life has an answer, and then the answer ends") {
+TEST_CASE("each keep-alive gets a response, without a TTL if the lease is unknown") {
   EtcdNode node;
   node.call("/lease/grant", R"({"ID":"7","TTL":"60"})");
   const http::Response alive = node.call("/lease/keepalive", R"({"ID":"7"}{"ID":"8"})");
@@ -169,13 +172,13 @@ TEST_CASE("each sign of life has an answer, and then the answer ends") {
   CHECK(not_found.find("TTL") == std::string::npos);
 }
 
-TEST_CASE("a lock goes to the one who waits for it, and to no other") {
+TEST_CASE("a lock passes to the waiting client only when its holder unlocks it") {
   EtcdNode node;
   for (const char* lease : {R"({"ID":"7","TTL":"60"})", R"({"ID":"8","TTL":"60"})"}) {
     node.call("/lease/grant", lease);
   }
   const http::Response first = node.call("/lock/lock", R"({"name":"bA==","lease":"7"})");
-  CHECK(body_without_header(first) == R"({"key":"bC83"})");  // l/7
+  CHECK(body_without_header(first) == R"({"key":"bC83"})");  // The key is "l/7" in base64.
   http::Response second;
   node.start_call("/lock/lock", R"({"name":"bA==","lease":"8"})", second);
   CHECK(second.status == 0);
@@ -183,7 +186,7 @@ TEST_CASE("a lock goes to the one who waits for it, and to no other") {
   CHECK(body_without_header(second) == R"({"key":"bC84"})");
 }
 
-TEST_CASE("who leaves while it waits for a lock makes room for the next") {
+TEST_CASE("a client that disconnects while waiting for a lock is removed from the queue") {
   EtcdNode node;
   for (const char* lease : {R"({"ID":"7","TTL":"60"})", R"({"ID":"8","TTL":"60"})"}) {
     node.call("/lease/grant", lease);
@@ -197,7 +200,7 @@ TEST_CASE("who leaves while it waits for a lock makes room for the next") {
   CHECK(second.status == 0);
 }
 
-TEST_CASE("an election has one leader, who alone speaks for it") {
+TEST_CASE("only the current leader of an election can proclaim") {
   EtcdNode node;
   CHECK(error_text(node.call("/election/leader", R"({"name":"ZQ=="})")) ==
         "500 election: no leader");
@@ -212,7 +215,7 @@ TEST_CASE("an election has one leader, who alone speaks for it") {
   CHECK(error_text(node.call("/election/proclaim", as_leader)) == "500 election: not leader");
 }
 
-TEST_CASE("a snapshot is a backup of a size that etcd's clients take") {
+TEST_CASE("a snapshot is a backup padded to a size that etcd clients accept") {
   EtcdNode node;
   node.call("/kv/put", R"({"key":"YQ==","value":"MQ=="})");
   const http::Response saved = node.call("/maintenance/snapshot", "{}");
@@ -269,7 +272,7 @@ TEST_CASE("a body is split into JSON objects, and the first invalid one is repor
   CHECK(node.call("/kv/range", valid + "{broken").status == 200);
 }
 
-TEST_CASE("no two methods have one name or one path") {
+TEST_CASE("no two methods share a name or a path") {
   std::set<std::string_view> names;
   for (const Method& method : all_methods()) {
     CHECK(names.insert(method.name).second);

@@ -12,20 +12,23 @@
 
 namespace graftd::test {
 
-// A node of one, asked as etcd's clients do, in JSON and without a network. Time stands still.
+// A single-node cluster that tests call through the etcd JSON gateway, without a network. The
+// replica's clock never advances, and values are limited to 100 bytes.
 class EtcdNode : public AuthNode {
  public:
   const std::shared_ptr<etcd::ServiceContext>& context() const { return context_; }
 
-  // The answer to `path` behind /v3; one that goes on has its beginning alone.
+  // Posts `body` to "/v3" + `path` and returns the response. For a streaming response, this is only
+  // the first part; read the rest with next_chunk(). Use start_call() for a call that may block.
   http::Response call(std::string_view path, std::string body) {
     http::Response result;
     start_call(path, std::move(body), result);
     return result;
   }
 
-  // The same into `told`, which has to stay: it may come with the answer to a later request. Until
-  // then its status is 0.
+  // Posts `body` to "/v3" + `path` and stores the response in `result`, whose status is 0 until
+  // then. `result` must outlive the call, because a blocking call such as a lock may complete only
+  // during a later request.
   void start_call(std::string_view path, std::string body, http::Response& result) {
     http::Request request;
     request.method = "POST";
@@ -44,13 +47,16 @@ class EtcdNode : public AuthNode {
     run_pending();
   }
 
-  // Whoever asked last for what takes long, and waits for it.
+  // Simulates a disconnect of the client that made the latest call with a deferred response, such
+  // as a lock. Requires: there has been such a call.
   void disconnect() {
     clients_.pop_back();
     run_pending();
   }
 
-  // The next piece of an answer that goes on; empty: there is none yet.
+  // Returns the next chunk of a streaming response, or an empty string if none is available yet. In
+  // that case a callback that refers to a local variable stays registered, so the test must not
+  // cause further output on the stream.
   std::string next_chunk(const http::Response& response) {
     std::string bytes;
     response.next_chunk([&bytes](const http::Chunk& chunk) { bytes = chunk.bytes; });
@@ -61,6 +67,7 @@ class EtcdNode : public AuthNode {
  private:
   std::shared_ptr<etcd::ServiceContext> context_ = std::make_shared<etcd::ServiceContext>(
       authorizer, etcd::Options{.node_id = {"n0"}, .value_bytes_max = 100});
+  // One entry per deferred response. Destroying an entry simulates a disconnect of its client.
   std::vector<std::function<void(const http::Responder&)>> clients_;
 };
 

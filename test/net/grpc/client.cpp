@@ -69,7 +69,8 @@ std::int32_t GrpcClient::call(const std::string& path, std::string body, bool en
   const std::array fields = {http2_field(":method", "POST"),
                              http2_field(":scheme", "http"),
                              http2_field(":path", path),
-                             http2_field(":authority", "http://localhost:1"),  // as Go has it
+                             // As the Go client sends it.
+                             http2_field(":authority", "http://localhost:1"),
                              http2_field("content-type", "application/grpc"),
                              http2_field("te", "trailers")};
   const std::int32_t stream_id =

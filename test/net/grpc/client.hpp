@@ -10,14 +10,15 @@
 
 namespace graftd::test {
 
-// What came of one call.
+// The part of the response to one gRPC call that has been received so far.
 struct GrpcResult {
-  std::string headers;  // "name: value" lines, the trailers too
-  std::string body;
-  bool closed = false;
+  std::string headers;  // Headers and trailers, one "name: value" line each.
+  std::string body;     // The response messages, with their gRPC framing.
+  bool closed = false;  // True once the HTTP/2 stream has closed.
 };
 
-// Speaks HTTP/2 as gRPC's clients do, by nghttp2's other half.
+// A blocking gRPC client for tests, built on an nghttp2 client session. It connects to a loopback
+// port without TLS. Outgoing frames are queued until send() or await() is called.
 class GrpcClient {
  public:
   explicit GrpcClient(std::uint16_t port);
@@ -25,25 +26,31 @@ class GrpcClient {
   GrpcClient(const GrpcClient&) = delete;
   GrpcClient& operator=(const GrpcClient&) = delete;
 
-  // Begins a call with these messages, framed; its number.
+  // Queues a call to the method `path` and returns its stream ID. `body` holds the request
+  // messages, already framed. If `end_stream` is false, the request stream stays open after `body`.
   std::int32_t call(const std::string& path, std::string body, bool end_stream = true);
-  // Sends what is waiting; false: the server does not take it.
+  // Sends the queued frames. Returns false if writing to the socket fails or times out.
   bool send();
-  // Reads until the call has ended, or so many bytes of its answer are here; false: the connection
-  // ended first.
+  // Sends and receives until the stream closes or its response body has at least `min_bytes` bytes.
+  // Returns false if the connection fails or times out first.
   bool await(std::int32_t stream_id, std::size_t min_bytes = ~std::size_t{0});
 
+  // Queues an RST_STREAM frame that cancels the call.
   void cancel(std::int32_t stream_id) {
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream_id, NGHTTP2_CANCEL);
   }
 
+  // Queues an HTTP/2 PING frame.
   void ping() { nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr); }
 
+  // Returns the number of PING frames received, all of which are assumed to be acknowledgments.
   int ping_acks() const { return ping_acks_; }
 
-  // Reads what comes next; false: the connection has ended.
+  // Waits for bytes from the server and processes them. Returns false if the connection has closed,
+  // the read timed out, or nghttp2 reported a fatal error.
   bool receive();
 
+  // Returns the response received so far on the stream, which is empty if nothing has arrived.
   GrpcResult& result(std::int32_t stream_id) { return results_[stream_id]; }
 
   RawClient& raw() { return raw_; }
@@ -52,7 +59,7 @@ class GrpcClient {
   RawClient raw_;
   nghttp2_session* session_ = nullptr;
   std::map<std::int32_t, GrpcResult> results_;
-  std::map<std::int32_t, std::string> bodies_;
+  std::map<std::int32_t, std::string> bodies_;  // Unsent request bytes, by stream ID.
   int ping_acks_ = 0;
 };
 

@@ -10,13 +10,16 @@
 #include <string>
 #include <utility>
 
+// Tests the gRPC server over real HTTP/2 connections: calls, pings, errors and backpressure.
+
 using namespace graftd::grpc;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// Answers what it hears: "/echo" once, "/echoes" again and again, "/large" with a million bytes.
+// A call that responds to each request message. "/echo" echoes one message and finishes, "/echoes"
+// keeps echoing, and "/large" responds with a million bytes. `live_calls` counts the instances.
 class EchoCall : public Call {
  public:
   EchoCall(std::string method, std::atomic<int>& live_calls)
@@ -58,6 +61,7 @@ class EchoCall : public Call {
   OutputCallback on_output_;
 };
 
+// A server that accepts every method as an EchoCall, except "/none", which is unimplemented.
 class GrpcServer {
  public:
   explicit GrpcServer(Limits limits = {}) {
@@ -80,13 +84,13 @@ class GrpcServer {
   std::uint16_t port() const { return http.port(); }
 
   std::atomic<int> live_calls = 0;
-  std::string last_log;  // of the loop's thread
+  std::string last_log;  // Access only on the loop thread.
   ServerThread http;
 };
 
 }  // namespace
 
-TEST_CASE("calls on one connection are answered, beside those in HTTP/1.1 on the same port") {
+TEST_CASE("concurrent gRPC calls and HTTP/1.1 requests are served on the same port") {
   GrpcServer server;
   GrpcClient client(server.port());
   const std::int32_t first = client.call("/echo", frame_message("one"));
@@ -102,7 +106,7 @@ TEST_CASE("calls on one connection are answered, beside those in HTTP/1.1 on the
   CHECK(server.http.eventually([&] { return server.live_calls == 0; }));
 }
 
-TEST_CASE("a call goes on for as long as both want") {
+TEST_CASE("a streaming call stays open until the client disconnects") {
   GrpcServer server;
   GrpcClient client(server.port());
   const std::int32_t call = client.call("/echoes", frame_message("a"), false);
@@ -114,7 +118,7 @@ TEST_CASE("a call goes on for as long as both want") {
   CHECK(server.http.eventually([&] { return server.live_calls == 0; }));
 }
 
-TEST_CASE("a ping right after an echo waits for another one, or until much is sent") {
+TEST_CASE("a ping right after an ack is not acknowledged until another ping or a large response") {
   GrpcServer server({.ping_ack_delay = std::chrono::hours(1)});
   GrpcClient client(server.port());
   const auto acks_after_ping_and_call = [&](std::size_t bytes) {
@@ -128,7 +132,7 @@ TEST_CASE("a ping right after an echo waits for another one, or until much is se
   CHECK(acks_after_ping_and_call(40'000) == 4);
 }
 
-TEST_CASE("each ping is echoed, also when nothing else happens") {
+TEST_CASE("every ping is acknowledged, even on an idle connection") {
   GrpcServer server;
   GrpcClient client(server.port());
   client.ping();
@@ -138,7 +142,7 @@ TEST_CASE("each ping is echoed, also when nothing else happens") {
   CHECK(client.ping_acks() == 2);
 }
 
-TEST_CASE("who calls what there is not, or sends no message, is told in the header alone") {
+TEST_CASE("an unknown method and a missing or compressed message get an error status and no body") {
   GrpcServer server;
   GrpcClient client(server.port());
   const std::int32_t unknown = client.call("/none", frame_message("x"));
@@ -154,7 +158,7 @@ TEST_CASE("who calls what there is not, or sends no message, is told in the head
   CHECK(contains(client.result(compressed).headers, "grpc-status: 12"));
 }
 
-TEST_CASE("what is no HTTP/2 ends its connection, and no other") {
+TEST_CASE("invalid HTTP/2 closes its own connection and no other") {
   GrpcServer server;
   GrpcClient other(server.port());
   const std::int32_t call = other.call("/echoes", frame_message("a"), false);
@@ -171,7 +175,7 @@ TEST_CASE("what is no HTTP/2 ends its connection, and no other") {
   CHECK(server.live_calls == 1);
 }
 
-TEST_CASE("a call that is cancelled while it waits leaves the queue, and the next is begun") {
+TEST_CASE("a queued call that is canceled leaves the queue, and the next call starts") {
   GrpcServer server({.active_calls_max = 1});
   GrpcClient client(server.port());
   client.call("/large", frame_message("x"));
@@ -186,7 +190,7 @@ TEST_CASE("a call that is cancelled while it waits leaves the queue, and the nex
   CHECK(client.result(next).body == frame_message("next"));
 }
 
-TEST_CASE("who takes no answers has few of them made, and is cut off in the end") {
+TEST_CASE("a client that does not read responses gets backpressure and is finally disconnected") {
   Limits limits;
   limits.active_calls_max = 4;
   limits.unsent_bytes_high_water = 3'000'000;
@@ -199,7 +203,8 @@ TEST_CASE("who takes no answers has few of them made, and is cut off in the end"
     client.call("/large", frame_message("x"));
   }
   REQUIRE(client.send());
-  // Of two thousand, as many as fit: the others wait until somebody reads.
+  // Only as many of the 2,000 calls start as the limits allow. The others stay queued until the
+  // client reads.
   CHECK(lenient.http.eventually([&] { return lenient.live_calls == 2000; }));
   CHECK(client.await(first));
   limits.active_calls_max = 100;

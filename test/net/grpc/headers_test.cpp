@@ -6,10 +6,12 @@
 
 #include <string>
 
+// Tests gRPC header values (grpc-timeout and grpc-message) and message framing.
+
 using namespace graftd::grpc;
 using namespace graftd;
 
-TEST_CASE("a timeout has eight digits at most, and one of six units") {
+TEST_CASE("a grpc-timeout has at most eight digits and one of six units") {
   CHECK(parse_timeout("2951261u") == std::chrono::microseconds(2951261));
   CHECK(parse_timeout("5S") == std::chrono::seconds(5));
   CHECK(parse_timeout("2H") == std::chrono::hours(2));
@@ -20,11 +22,11 @@ TEST_CASE("a timeout has eight digits at most, and one of six units") {
   }
 }
 
-TEST_CASE("a status can say anything in a header") {
+TEST_CASE("a status message is percent-encoded for the grpc-message header") {
   CHECK(encode_status_message("100 % \n\xc3\xa4") == "100 %25 %0A%C3%A4");
 }
 
-TEST_CASE("messages are put together from whatever pieces they come in") {
+TEST_CASE("messages that arrive byte by byte are reassembled") {
   const std::string frames = frame_message("one") + frame_message("");
   MessageDecoder decoder;
   std::string decoded;
@@ -40,7 +42,7 @@ TEST_CASE("messages are put together from whatever pieces they come in") {
   CHECK(decoder.size() == 0);
 }
 
-TEST_CASE("a message that is too large, or compressed, is refused by its first bytes") {
+TEST_CASE("an oversized or compressed message is rejected from its length prefix") {
   MessageDecoder large;
   large.feed(frame_message("eleven chars").substr(0, 5));
   CHECK(std::get<Status>(large.next(10)).code == StatusCode::resource_exhausted);

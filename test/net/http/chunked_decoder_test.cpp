@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+// Tests the decoder for HTTP/1.1 chunked request bodies.
+
 using namespace graftd::http;
 using namespace graftd;
 using DecodeStatus = ChunkedDecoder::Status;
@@ -20,6 +22,7 @@ struct DecodeOutcome {
   std::string remaining;
 };
 
+// Feeds `text` to a decoder `slice_bytes` at a time, until the decoder finishes or fails.
 DecodeOutcome decode_in_slices(const std::string& text, std::size_t slice_bytes) {
   ChunkedDecoder decoder(body_bytes_max);
   DecodeOutcome outcome;
@@ -39,14 +42,15 @@ DecodeStatus decode_status(const std::string& text) {
   return decode_in_slices(text, text.size()).status;
 }
 
+// Returns a one-byte chunked body whose overhead, as the decoder counts it, is `bytes`.
 std::string with_overhead(std::size_t bytes) {
-  constexpr std::size_t framing_bytes = 3;  // two ends of lines, and the last length
+  constexpr std::size_t framing_bytes = 3;  // Two line endings and the size of the last chunk.
   return "1;" + std::string(bytes - framing_bytes, 'e') + "\r\na\r\n0\r\n\r\n";
 }
 
 }  // namespace
 
-TEST_CASE("a body in chunks is put together however it is cut into pieces") {
+TEST_CASE("a chunked body is decoded however its input is split") {
   const std::string text =
       "3\r\nabc\r\n00A;name=\"value\"\r\n0123\r\n6789\r\n0\r\nTrailer: 1\r\nB: 2\r\n\r\nGET /";
   for (std::size_t slice_bytes = 1; slice_bytes <= text.size(); ++slice_bytes) {
@@ -58,7 +62,7 @@ TEST_CASE("a body in chunks is put together however it is cut into pieces") {
   }
 }
 
-TEST_CASE("what a proxy could read otherwise is no chunk") {
+TEST_CASE("chunk framing that a proxy could parse differently is malformed") {
   const std::vector<std::string> texts = {"\r\n",
                                           ";a\r\n",
                                           " 1\r\na\r\n",
@@ -82,7 +86,7 @@ TEST_CASE("what a proxy could read otherwise is no chunk") {
   }
 }
 
-TEST_CASE("a body in chunks may have its limit and not a byte more") {
+TEST_CASE("a chunked body may reach the size limit but not exceed it") {
   CHECK(decode_status("14\r\n" + std::string(20, 'a') + "\r\n0\r\n\r\n") == DecodeStatus::complete);
   CHECK(decode_status("15\r\n") == DecodeStatus::too_large);
   CHECK(decode_status("13\r\n" + std::string(19, 'a') + "\r\n2\r\n") == DecodeStatus::too_large);
@@ -90,7 +94,7 @@ TEST_CASE("a body in chunks may have its limit and not a byte more") {
   CHECK(decode_status("10000000000000001\r\na") == DecodeStatus::too_large);
 }
 
-TEST_CASE("extensions, trailers and leading zeros have a limit in common") {
+TEST_CASE("chunk extensions, trailers and leading zeros share one size limit") {
   CHECK(decode_status(with_overhead(ChunkedDecoder::overhead_bytes_max)) == DecodeStatus::complete);
   CHECK(decode_status(with_overhead(ChunkedDecoder::overhead_bytes_max + 1)) ==
         DecodeStatus::malformed);

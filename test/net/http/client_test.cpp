@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+// Tests the blocking HTTP client against a real server and against canned responses.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
@@ -31,8 +33,8 @@ Request plain_request(std::string method, std::string target, std::string body =
   return request;
 }
 
-// Listens, and gives each connection the next of the canned answers, after the first bytes of a
-// request; then closes, or when told so keeps the connection open.
+// A TCP server that sends the next of `responses` on each new connection, after the first bytes of
+// a request arrive. It then closes the connection unless `keep_open` is true.
 class CannedServer {
  public:
   explicit CannedServer(std::vector<std::string> responses, bool keep_open = false)
@@ -89,11 +91,13 @@ class CannedServer {
   std::thread thread_;
 };
 
+// Returns a loopback port that has just been released, so that connecting to it is refused.
 std::uint16_t closed_port() {
   const CannedServer server({});
   return server.port();
 }
 
+// Sends one request to a CannedServer that replies with `response`. The timeout is 200 ms.
 boost::system::result<Response, ClientError> call_canned(const std::string& response,
                                                          ClientLimits limits = {},
                                                          bool keep_open = false,
@@ -105,7 +109,7 @@ boost::system::result<Response, ClientError> call_canned(const std::string& resp
 
 }  // namespace
 
-TEST_CASE("calls of one connection reach the server over one connection") {
+TEST_CASE("successive calls of a client reuse one connection") {
   ServerThread server;
   Client connection({"127.0.0.1", server.port()}, seconds(5));
   for (int i = 0; i < 3; ++i) {
@@ -124,7 +128,7 @@ TEST_CASE("calls of one connection reach the server over one connection") {
   CHECK(empty->status == 200);
 }
 
-TEST_CASE("an error status is an answer like any other") {
+TEST_CASE("an HTTP error status is returned as an ordinary response") {
   ServerThread server(
       {}, [](Request, Responder respond) { respond(json_error(503, "no_quorum", "no leader")); });
   Client connection({"localhost", server.port()}, seconds(5));
@@ -134,7 +138,7 @@ TEST_CASE("an error status is an answer like any other") {
   REQUIRE(result->header("Content-Type") != nullptr);
 }
 
-TEST_CASE("what could not be connected was surely not sent") {
+TEST_CASE("a request that fails to connect is reported as certainly not handled") {
   Client refused({"127.0.0.1", closed_port()}, seconds(5));
   const auto result = refused.call(plain_request("GET", "/"), seconds(5));
   REQUIRE_FALSE(result.has_value());
@@ -149,7 +153,7 @@ TEST_CASE("what could not be connected was surely not sent") {
   CHECK_THROWS_AS(unresolved.value(), std::runtime_error);
 }
 
-TEST_CASE("a request that would hold another one is not sent") {
+TEST_CASE("a request with a line break in its method, target or a header is not sent") {
   Client connection({"127.0.0.1", closed_port()}, seconds(5));
   Request request = plain_request("GET", "/");
   request.headers.emplace_back("X", "1\r\nY: 2");
@@ -162,7 +166,7 @@ TEST_CASE("a request that would hold another one is not sent") {
   }
 }
 
-TEST_CASE("what was sent and not answered may have been handled") {
+TEST_CASE("a request that was sent but got no valid response is reported as maybe handled") {
   struct Row {
     std::string response;
     bool keep_open;
@@ -189,7 +193,7 @@ TEST_CASE("what was sent and not answered may have been handled") {
   }
 }
 
-TEST_CASE("answers in all framings are understood") {
+TEST_CASE("responses are parsed with every kind of body framing") {
   const std::string head = "HTTP/1.1 200 OK\r\n";
 
   struct Row {
@@ -214,7 +218,7 @@ TEST_CASE("answers in all framings are understood") {
   }
 }
 
-TEST_CASE("answers larger than the limits are refused") {
+TEST_CASE("responses that exceed the size limits are rejected") {
   const ClientLimits limits{.header_bytes_max = 100, .body_bytes_max = 10};
   const auto with_body = [](std::size_t size) {
     return "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(size) + "\r\n\r\n" +
@@ -232,7 +236,7 @@ TEST_CASE("answers larger than the limits are refused") {
   }
 }
 
-TEST_CASE("a connection that the server closed in between is opened again") {
+TEST_CASE("the client reconnects if the server closed the idle connection") {
   ServerOptions options;
   options.idle_timeout = milliseconds(20);
   ServerThread server(options);
@@ -242,14 +246,14 @@ TEST_CASE("a connection that the server closed in between is opened again") {
   CHECK(connection.call(plain_request("POST", "/", "b"), seconds(5)).has_value());
 }
 
-TEST_CASE("after a failure the next call begins anew") {
+TEST_CASE("after a failure the next call uses a new connection") {
   CannedServer server({"garbage\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"}, true);
   Client connection({"127.0.0.1", server.port()}, seconds(5));
   CHECK_FALSE(connection.call(plain_request("GET", "/"), seconds(5)).has_value());
   CHECK(connection.call(plain_request("GET", "/"), seconds(5)).has_value());
 }
 
-TEST_CASE("a body that the server refuses early still has its answer") {
+TEST_CASE("the client receives the response when the server rejects a body early") {
   ServerOptions options;
   options.body_bytes_max = 10;
   ServerThread server(options);

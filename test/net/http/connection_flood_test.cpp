@@ -10,6 +10,8 @@
 #include <thread>
 #include <vector>
 
+// Tests that the HTTP server bounds its resources and serves health checks under overload.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
@@ -19,6 +21,7 @@ namespace {
 const std::string health_check = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
 const std::string ordinary_get = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n";
 
+// Returns the number of heap bytes that this process has allocated.
 std::size_t bytes_in_use() {
   const auto info = ::mallinfo2();
   return info.uordblks + info.hblkhd;
@@ -36,7 +39,7 @@ std::string send_and_receive(ServerThread& server, const std::string& bytes) {
   return client.read_response();
 }
 
-// Clients that connect and say no more than `bytes`.
+// Opens `count` connections, each of which sends `bytes` and then stays silent.
 std::vector<RawClient> connect_clients(ServerThread& server,
                                        std::size_t count,
                                        const std::string& bytes) {
@@ -50,7 +53,7 @@ std::vector<RawClient> connect_clients(ServerThread& server,
 
 }  // namespace
 
-TEST_CASE("health checks are answered while uploads that stall hold all the memory") {
+TEST_CASE("health checks are served while stalled uploads use the whole memory budget") {
   ServerOptions options = options_with_health();
   options.in_flight_bytes_max = 60 * 65536;
   ServerThread server(options);
@@ -63,7 +66,7 @@ TEST_CASE("health checks are answered while uploads that stall hold all the memo
             server, "POST /join HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody")) == 200);
 }
 
-TEST_CASE("an upload that stalls is cut off long before its whole time is over") {
+TEST_CASE("a stalled upload times out long before the request timeout") {
   ServerOptions options;
   options.body_idle_timeout = std::chrono::milliseconds(60);
   ServerThread server(options);
@@ -72,7 +75,7 @@ TEST_CASE("an upload that stalls is cut off long before its whole time is over")
   CHECK(status_of(response) == 408);
 }
 
-TEST_CASE("health checks are answered while others have all connections") {
+TEST_CASE("health checks use reserved connections when the connection limit is reached") {
   ServerOptions options = options_with_health();
   options.connections_max = 3;
   options.connections_reserved = 2;
@@ -87,7 +90,7 @@ TEST_CASE("health checks are answered while others have all connections") {
   CHECK(contains(healthy, "\r\nConnection: close\r\n"));
 }
 
-TEST_CASE("who has asked nothing for a while gives way to who comes") {
+TEST_CASE("at the connection limit, an idle connection is evicted for a new client") {
   ServerOptions options;
   options.connections_max = 3;
   options.idle_eviction_after = std::chrono::milliseconds(20);
@@ -105,8 +108,8 @@ TEST_CASE("who has asked nothing for a while gives way to who comes") {
   CHECK(clients.front().at_eof());
 }
 
-TEST_CASE("answers that nobody takes fill no more memory than there is for them") {
-  constexpr std::size_t response_bytes = 8 << 20;  // more than the kernel takes
+TEST_CASE("the memory of responses that clients do not read is bounded") {
+  constexpr std::size_t response_bytes = 8 << 20;  // More than the kernel's socket buffers hold.
   ServerOptions options;
   options.unsent_bytes_max = 3 * response_bytes;
   ServerThread server(options, [](const Request&, const Responder& respond) {
@@ -122,7 +125,7 @@ TEST_CASE("answers that nobody takes fill no more memory than there is for them"
   CHECK(body_of(send_and_receive(server, ordinary_get)).size() == response_bytes);
 }
 
-TEST_CASE("who took its answer and stays holds no memory of it") {
+TEST_CASE("an idle connection does not retain the memory of its last response") {
   constexpr std::size_t response_bytes = 1 << 20;
   ServerThread server({}, [](const Request&, const Responder& respond) {
     respond({.body = std::string(response_bytes, 'x')});
@@ -137,7 +140,7 @@ TEST_CASE("who took its answer and stays holds no memory of it") {
   CHECK(bytes_in_use() < before + 8 * response_bytes);
 }
 
-TEST_CASE("who has a reserved connection and asks nothing makes room") {
+TEST_CASE("a reserved connection without a complete request is evicted for a health check") {
   ServerOptions options = options_with_health();
   options.connections_max = 1;
   options.connections_reserved = 2;
@@ -150,7 +153,7 @@ TEST_CASE("who has a reserved connection and asks nothing makes room") {
   }
 }
 
-TEST_CASE("refusals are told at once, and then once a minute with their number") {
+TEST_CASE("rejections are logged immediately, and then once a minute with a count") {
   std::vector<std::string> logged;
   const auto logger = [&](const std::string& message) { logged.push_back(message); };
   const RejectionLog::Clock::time_point start{};
@@ -164,7 +167,7 @@ TEST_CASE("refusals are told at once, and then once a minute with their number")
   CHECK(logged.back() == "an HTTP client was refused: full; 59 more since the last report");
 }
 
-TEST_CASE("HTTP leaves files to peers and the disk, however few there are") {
+TEST_CASE("the connection limit leaves file descriptors for peers and storage") {
   const auto connections_for = [](std::size_t fd_limit) {
     ServerOptions options;
     const bool reduced = fit_to_fd_limit(options, fd_limit);

@@ -6,14 +6,17 @@
 #include <string>
 #include <vector>
 
+// Table-driven tests of how the HTTP server parses request lines, headers and body framing.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// What a server that is told these bytes must answer. Every row that is not 200 also ends the
-// connection: after a request that nobody understands, nobody knows where the next one begins.
+// A raw request and the status that the server must respond with. For any status other than 200 the
+// server must also close the connection, because after an invalid request it cannot determine where
+// the next one begins.
 struct Row {
   std::string name;
   std::string bytes;
@@ -186,6 +189,8 @@ const std::vector<Row> body_rows = {
     {"request line that never ends", "GET /x", 408},
 };
 
+// Sends each row on a new connection and checks the status. For an error, also checks the JSON body
+// and that the server closes the connection.
 void check_rows(const std::vector<Row>& rows) {
   ServerOptions options;
   options.header_timeout = std::chrono::milliseconds(150);
@@ -212,23 +217,19 @@ void check_rows(const std::vector<Row>& rows) {
 
 }  // namespace
 
-TEST_CASE("a request line that breaks the rules is refused with a status of its own") {
+TEST_CASE("an invalid request line is rejected with the matching status") {
   check_rows(request_line_rows);
 }
 
-TEST_CASE("headers that break the rules are refused with a status of their own") {
-  check_rows(header_rows);
-}
+TEST_CASE("invalid headers are rejected with the matching status") { check_rows(header_rows); }
 
-TEST_CASE("a body whose length is not plain is refused before it is read") {
-  check_rows(body_rows);
-}
+TEST_CASE("a body with invalid or ambiguous framing is rejected") { check_rows(body_rows); }
 
-TEST_CASE("the table of malformed requests only grows") {
+TEST_CASE("the tables of parser test cases do not shrink") {
   CHECK(request_line_rows.size() + header_rows.size() + body_rows.size() >= 120);
 }
 
-TEST_CASE("bytes behind a refused request are never taken for another one") {
+TEST_CASE("bytes after a rejected request are never parsed as another request") {
   ServerThread server;
   RawClient client(server.port());
   client.send(post("Transfer-Encoding: gzip\r\nContent-Length: 0\r\n") +

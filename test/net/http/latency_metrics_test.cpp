@@ -5,12 +5,14 @@
 #include <chrono>
 #include <thread>
 
+// Tests the request latency histograms of the HTTP server.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
-// The client sends while the server's thread does something else.
-TEST_CASE("what a request waited for a busy server belongs to its time") {
+// The client sends each request while the server's thread is blocked.
+TEST_CASE("request latency includes the time spent waiting for a busy server") {
   constexpr int requests = 40;
   constexpr std::chrono::milliseconds busy(4);
   ServerThread server;
@@ -31,6 +33,7 @@ TEST_CASE("what a request waited for a busy server belongs to its time") {
     }
   });
   CHECK(count == requests);
-  // Which one is asked for how long it had waited, the clients cannot choose.
+  // The server samples the queueing delay only on some reads, so the requests before the first
+  // sample may be recorded without it.
   CHECK(total_latency >= (requests - 16) * busy);
 }

@@ -7,6 +7,8 @@
 
 #include <string>
 
+// Tests the HTTP message helpers: percent encoding, queries, headers, errors and host syntax.
+
 using namespace graftd::http;
 using namespace graftd;
 
@@ -19,7 +21,7 @@ TEST_CASE("percent decoding undoes percent encoding for every byte") {
   CHECK(percent_encode("a/b c~") == "a%2Fb%20c~");
 }
 
-TEST_CASE("percent decoding refuses what is not two hex digits") {
+TEST_CASE("percent decoding rejects a percent sign without two hex digits") {
   for (const char* text : {"%", "%4", "a%", "a%4", "%zz", "%4g", "%%41", "%+1"}) {
     CAPTURE(text);
     CHECK_FALSE(percent_decode(text));
@@ -42,7 +44,7 @@ TEST_CASE("a query is split into decoded pairs in order") {
   CHECK_FALSE(request.query_value("y"));
 }
 
-TEST_CASE("headers are found by name, in a response without regard to case") {
+TEST_CASE("headers are looked up by name, case-insensitively in a response") {
   Request request;
   request.headers = {{"host", "a"}, {"x", "1"}, {"x", "2"}};
   REQUIRE(request.header("x") != nullptr);
@@ -54,7 +56,7 @@ TEST_CASE("headers are found by name, in a response without regard to case") {
   CHECK(response.header("retry") == nullptr);
 }
 
-TEST_CASE("an error says code, message, leader and whether to try again") {
+TEST_CASE("a JSON error contains the code, the message, the leader and the retryable flag") {
   const Response response =
       json_error(503, "no_quorum", "no \"leader\"", {.leader = "node1", .retryable = true});
   CHECK(response.status == 503);
@@ -67,7 +69,7 @@ TEST_CASE("an error says code, message, leader and whether to try again") {
         "\n");
 }
 
-TEST_CASE("no header value can begin another header") {
+TEST_CASE("a line break in a header value cannot inject another header") {
   Response response;
   response.headers.emplace_back("X-A", "1\r\nX-Evil: 2");
   std::string out;

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+// Tests the Host and Origin checks that protect against cross-site requests and DNS rebinding.
+
 using namespace graftd::http;
 using namespace graftd;
 
@@ -13,7 +15,7 @@ namespace {
 
 const OriginCheckOptions options = {.hosts = {"own.example"}, .ui_path_prefix = "/api/"};
 
-// 200, or what the request is refused with.
+// Returns the status with which check_origin() rejects the request, or 200 on success.
 unsigned origin_status(const std::string& method, const std::string& path, Headers headers) {
   Request request;
   request.method = method;
@@ -38,9 +40,9 @@ struct OriginRow {
   unsigned status;
 };
 
-// For GET and for POST alike.
+// Each row applies to both GET and POST.
 const std::vector<OriginRow> rows = {
-    // Programs that are no browsers: by any name.
+    // Clients that are not browsers may use any host name.
     {"curl, an address", {{"host", "10.0.0.1:11000"}}, 200},
     {"curl, a container's name", {{"host", "node0:11000"}}, 200},
     {"curl, a name with dots", {{"host", "node0.prod.example:11000"}}, 200},
@@ -50,7 +52,7 @@ const std::vector<OriginRow> rows = {
 
     {"a balancer with HTTP/1.0", {}, 200},
 
-    // Pages of the server itself.
+    // Same-origin requests from the server's own pages.
     {"own page", {{"host", "localhost:8090"}, {"origin", "http://localhost:8090"}}, 200},
     {"own page, upper case", {{"host", "A:80"}, {"origin", "http://a:80"}}, 200},
     {"own page, another port outside",
@@ -69,7 +71,7 @@ const std::vector<OriginRow> rows = {
     {"typed address", {{"host", "127.0.0.1:8090"}, {"sec-fetch-site", "none"}}, 200},
     {"own page that reads over plain HTTP", {{"host", "vizor"}, {"accept-language", "en"}}, 200},
 
-    // Names that were given with -host.
+    // Host names allowed with -host.
     {"given name", {{"host", "Own.Example:1"}, {"origin", "http://own.example:1"}}, 200},
     {"given name, only read", {{"host", "own.example"}, {"accept-language", "en"}}, 200},
     {"given name, a proxy drops the port",
@@ -79,7 +81,7 @@ const std::vector<OriginRow> rows = {
      {{"host", "localhost"}, {"origin", "http://own.example"}, {"sec-fetch-site", "cross-site"}},
      200},
 
-    // Pages of other sites.
+    // Cross-origin requests.
     {"another site", {{"host", "a"}, {"origin", "http://evil"}}, 403},
     {"another site with our name in its own",
      {{"host", "a:80"}, {"origin", "http://a:80.evil"}},
@@ -110,7 +112,8 @@ const std::vector<OriginRow> rows = {
       {"sec-fetch-dest", "iframe"}},
      403},
 
-    // Sites that made their name lead here: the browser takes their pages for ours.
+    // DNS rebinding: another site's name resolves to this server, so the browser considers the
+    // request same-origin.
     {"rebound name",
      {{"host", "rebound.example:8090"}, {"origin", "http://rebound.example:8090"}},
      421},
@@ -129,7 +132,7 @@ const std::vector<OriginRow> rows = {
 
 }  // namespace
 
-TEST_CASE("browsers are answered for the server's own pages, other programs always") {
+TEST_CASE("browsers are served only for allowed origins and hosts, other clients always") {
   for (const OriginRow& row : rows) {
     CAPTURE(row.name);
     CHECK(origin_status("GET", "/key/a", row.headers) == row.status);
@@ -137,7 +140,7 @@ TEST_CASE("browsers are answered for the server's own pages, other programs alwa
   }
 }
 
-TEST_CASE("only a request with a header that tells of a page needs the guard") {
+TEST_CASE("only requests with a browser header need the origin check") {
   for (const OriginRow& row : rows) {
     CAPTURE(row.name);
     const bool from_browser =
@@ -148,7 +151,7 @@ TEST_CASE("only a request with a header that tells of a page needs the guard") {
   }
 }
 
-TEST_CASE("a link on another site may lead here, a form may not") {
+TEST_CASE("a cross-site link is allowed, but a cross-site form post is not") {
   const Headers headers = {{"host", "localhost:8090"},
                            {"sec-fetch-site", "cross-site"},
                            {"sec-fetch-mode", "navigate"},
@@ -157,7 +160,7 @@ TEST_CASE("a link on another site may lead here, a form may not") {
   CHECK(origin_status("POST", "/log", headers) == 403);
 }
 
-TEST_CASE("where only pages ask, the name counts whoever asks") {
+TEST_CASE("on web UI paths the Host header is checked for every client") {
   for (const char* host :
        {"localhost:8090", "127.0.0.1", "[::1]:8090", "vizor:8090", "Own.Example:1"}) {
     CAPTURE(host);
@@ -171,7 +174,7 @@ TEST_CASE("where only pages ask, the name counts whoever asks") {
   }
 }
 
-TEST_CASE("a refusal says which flag would allow the request") {
+TEST_CASE("a rejection names the flag that would allow the request") {
   CHECK(rejection_body({{"host", "a"}, {"origin", "http://b.example:3000"}}) ==
         R"({"error":{"code":"forbidden","message":"cross-origin requests from the site b.example )"
         R"(are not allowed; to allow them, start this server with -host b.example",)"
@@ -190,7 +193,7 @@ TEST_CASE("a refusal says which flag would allow the request") {
         "\n");
 }
 
-TEST_CASE("this machine is localhost, 127.x.y.z, [::1], and the names that were given") {
+TEST_CASE("is_local_host accepts only localhost, 127.x.y.z, [::1] and the configured names") {
   const std::vector<std::string> hosts = {"vizor.example"};
   for (const char* host :
        {"LocalHost:8090", "127.0.0.1", "127.9.9.9:1", "[::1]:8090", "vizor.example:8090"}) {

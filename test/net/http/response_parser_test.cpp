@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+// Tests the incremental parser for HTTP responses.
+
 namespace graftd::http {
 
 TEST_CASE("a response that arrives byte by byte is parsed") {

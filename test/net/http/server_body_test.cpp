@@ -4,11 +4,13 @@
 
 #include <string>
 
+// Tests how the HTTP server reads request bodies: Expect, chunked encoding, and rejected uploads.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
-TEST_CASE("a client that asks before it sends its body is told to go on") {
+TEST_CASE("Expect: 100-continue gets an interim response only if the body is still needed") {
   ServerOptions options;
   options.body_bytes_max = 10;
   ServerThread server(options);
@@ -18,7 +20,7 @@ TEST_CASE("a client that asks before it sends its body is told to go on") {
   CHECK(client.read_response() == "HTTP/1.1 100 Continue\r\n\r\n");
   client.send("abc");
   CHECK(body_of(client.read_response()) == "POST /? abc");
-  // Not asked for when the body is already there, nor when it will be refused.
+  // The server sends no 100 Continue if the body has already arrived or will be rejected.
   client.send(headers + "Content-Length: 3\r\n\r\nabc");
   CHECK(status_of(client.read_response()) == 200);
   client.send(headers + "Content-Length: 11\r\n\r\n");
@@ -26,7 +28,7 @@ TEST_CASE("a client that asks before it sends its body is told to go on") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("a body may come in chunks, with other requests around it") {
+TEST_CASE("a chunked body can be followed by a pipelined request") {
   ServerThread server;
   RawClient client(server.port());
   const std::string headers = "PUT /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n";
@@ -44,7 +46,7 @@ TEST_CASE("a body may come in chunks, with other requests around it") {
   CHECK(server.eventually([&] { return server.server().in_flight_bytes() == 0; }));
 }
 
-TEST_CASE("a refused client that sends all before it reads gets its answer") {
+TEST_CASE("a client that sends a whole oversized body before reading still receives the 413") {
   constexpr std::size_t sent_bytes = 50'000'000;
   ServerOptions options;
   options.body_bytes_max = 10;
@@ -61,7 +63,7 @@ TEST_CASE("a refused client that sends all before it reads gets its answer") {
   }
 }
 
-TEST_CASE("a refused client is not listened to for ever") {
+TEST_CASE("the server discards only a limited amount of a rejected body") {
   ServerOptions options;
   options.discard_bytes_max = 1 << 20;
   ServerThread server(options);

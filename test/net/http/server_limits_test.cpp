@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+// Tests the size limits, concurrency limits and timeouts of the HTTP server.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
@@ -17,7 +19,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Keeps what the handler was given, for answers at a time that the test chooses.
+// Stores the responder of each request, so that the test decides when to respond.
 class PendingResponders {
  public:
   Handler handler() {
@@ -26,7 +28,7 @@ class PendingResponders {
 
   std::size_t size() const { return responders_.size(); }
 
-  // Only on the loop.
+  // Responds to request number `index`, counted from 0. Call only on the loop thread.
   void respond_to(std::size_t index, std::string body) {
     Response response;
     response.body = std::move(body);
@@ -71,7 +73,7 @@ std::string get_with_headers(std::size_t count) {
 
 }  // namespace
 
-TEST_CASE("a header may have 8 KiB and not a byte more") {
+TEST_CASE("the header section is limited to 8 KiB") {
   ServerThread server;
   CHECK(status_for(server, get_with_header_bytes(8191)) == 200);
   CHECK(status_for(server, get_with_header_bytes(8192)) == 200);
@@ -79,7 +81,7 @@ TEST_CASE("a header may have 8 KiB and not a byte more") {
   CHECK(status_for(server, get_with_header_bytes(100'000)) == 431);
 }
 
-TEST_CASE("a target may have 4 KiB and not a byte more") {
+TEST_CASE("the request target is limited to 4 KiB") {
   ServerThread server;
   CHECK(status_for(server, get_with_target_bytes(4095)) == 200);
   CHECK(status_for(server, get_with_target_bytes(4096)) == 200);
@@ -87,14 +89,14 @@ TEST_CASE("a target may have 4 KiB and not a byte more") {
   CHECK(status_for(server, get_with_target_bytes(9000)) == 414);
 }
 
-TEST_CASE("a request may have 100 header fields and not one more") {
+TEST_CASE("a request is limited to 100 header fields") {
   ServerThread server;
   CHECK(status_for(server, get_with_headers(99)) == 200);
   CHECK(status_for(server, get_with_headers(100)) == 200);
   CHECK(status_for(server, get_with_headers(101)) == 431);
 }
 
-TEST_CASE("a body may have as much as its path allows and not a byte more") {
+TEST_CASE("a body is limited to the size that its path allows") {
   ServerOptions options;
   options.body_bytes_max = 100'000;
   options.body_limit_for_path = [](const std::string& path) {
@@ -121,7 +123,7 @@ TEST_CASE("the default limit of a body is 8 MiB") {
   CHECK(status_for(server, make_post("/x", (8 << 20) + 1)) == 413);
 }
 
-TEST_CASE("one connection too many is told to come back") {
+TEST_CASE("a connection beyond the limit gets 429 with Retry-After") {
   ServerOptions options;
   options.connections_max = 3;
   ServerThread server(options);
@@ -143,7 +145,7 @@ TEST_CASE("one connection too many is told to come back") {
   CHECK(status_for(server, plain_get) == 200);
 }
 
-TEST_CASE("one request in flight too many is told to come back and keeps its connection") {
+TEST_CASE("a request beyond the in-flight limit gets 429 and keeps its connection") {
   ServerOptions options;
   options.in_flight_requests_max = 2;
   PendingResponders pending;
@@ -170,12 +172,12 @@ TEST_CASE("one request in flight too many is told to come back and keeps its con
   server.run_on_loop([&] { pending.drop_all(); });
 }
 
-TEST_CASE("bodies in flight hold no more bytes than allowed, however much they announce") {
+TEST_CASE("in-flight bodies stay within the byte limit, whatever Content-Length they declare") {
   ServerOptions options;
   options.in_flight_bytes_max = 300'000;
   PendingResponders pending;
   ServerThread server(options, pending.handler());
-  // A big announcement alone costs one step of 64 KiB.
+  // A large Content-Length by itself reserves only the first 64 KiB.
   RawClient oversized(server.port());
   oversized.send("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
   REQUIRE(server.eventually([&] { return server.server().in_flight_bytes() == 65536; }));
@@ -189,7 +191,7 @@ TEST_CASE("bodies in flight hold no more bytes than allowed, however much they a
   CHECK(server.eventually([&] { return server.server().in_flight_bytes() == 0; }));
 }
 
-TEST_CASE("bytes in flight are refused at n + 1 and not at n") {
+TEST_CASE("the in-flight byte limit is exact") {
   ServerOptions options;
   options.in_flight_bytes_max = 50'000;
   ServerThread server(options);
@@ -198,7 +200,7 @@ TEST_CASE("bytes in flight are refused at n + 1 and not at n") {
   CHECK(status_for(server, make_post("/x", 50'001)) == 429);
 }
 
-TEST_CASE("chunks in flight hold no more bytes than allowed") {
+TEST_CASE("chunked bodies count toward the in-flight byte limit") {
   ServerOptions options;
   options.in_flight_bytes_max = 50'000;
   ServerThread server(options);
@@ -209,7 +211,7 @@ TEST_CASE("chunks in flight hold no more bytes than allowed") {
         429);
 }
 
-TEST_CASE("a busy server takes no chunk for a request") {
+TEST_CASE("a busy server does not parse the chunked body of a rejected request as a request") {
   ServerOptions options;
   options.in_flight_requests_max = 0;
   ServerThread server(options);
@@ -219,7 +221,7 @@ TEST_CASE("a busy server takes no chunk for a request") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("a client that sends its header too slowly is cut off") {
+TEST_CASE("a client that sends its headers too slowly is disconnected") {
   ServerOptions options;
   options.header_timeout = milliseconds(60);
   ServerThread server(options);
@@ -231,7 +233,7 @@ TEST_CASE("a client that sends its header too slowly is cut off") {
   CHECK(silent.at_eof());
 }
 
-TEST_CASE("a byte now and then does not prolong a request") {
+TEST_CASE("sending one byte at a time does not extend the header timeout") {
   ServerOptions options;
   options.header_timeout = milliseconds(80);
   ServerThread server(options);
@@ -245,7 +247,7 @@ TEST_CASE("a byte now and then does not prolong a request") {
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }
 
-TEST_CASE("a body that drips in too slowly is cut off") {
+TEST_CASE("a body that arrives too slowly gets 408 and closes the connection") {
   ServerOptions options;
   options.request_timeout = milliseconds(60);
   ServerThread server(options);
@@ -255,7 +257,7 @@ TEST_CASE("a body that drips in too slowly is cut off") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("an idle connection is closed without a word") {
+TEST_CASE("an idle connection is closed without a response") {
   ServerOptions options;
   options.idle_timeout = milliseconds(60);
   ServerThread server(options);
@@ -265,7 +267,7 @@ TEST_CASE("an idle connection is closed without a word") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("a client that does not take its answer is cut off and holds nothing") {
+TEST_CASE("a client that does not read its response is disconnected and the memory is freed") {
   ServerOptions options;
   options.write_timeout = milliseconds(100);
   ServerThread server(options, [](Request, Responder respond) {
@@ -280,7 +282,7 @@ TEST_CASE("a client that does not take its answer is cut off and holds nothing")
   CHECK(server.server().in_flight_bytes() == 0);
 }
 
-TEST_CASE("without descriptors the server waits and then serves again") {
+TEST_CASE("when file descriptors run out, the server backs off and then accepts again") {
   ServerOptions options;
   options.accept_backoff = milliseconds(20);
   ServerThread server(options);
@@ -289,7 +291,7 @@ TEST_CASE("without descriptors the server waits and then serves again") {
   const int next_fd = ::dup(0);
   REQUIRE(next_fd >= 0);
   rlimit tight = original;
-  // Room for the client's socket and none for the server's.
+  // Allow one more descriptor: enough for the client's socket, but not for the accepted one.
   tight.rlim_cur = static_cast<rlim_t>(next_fd) + 1;
   ::close(next_fd);
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &tight) == 0);

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+// Tests the HTTP server: dispatch, responses, keep-alive, pipelining, listening and shutdown.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
@@ -20,7 +22,7 @@ std::string get(const std::string& path, const std::string& headers = "") {
   return "GET " + path + " HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n";
 }
 
-// Keeps the ways to answer, by path.
+// Stores the path and the responder of each request, so that the test decides when to respond.
 struct Pending {
   std::vector<std::pair<std::string, Responder>> responders;
 
@@ -71,7 +73,7 @@ TEST_CASE("an absolute target is reduced to its path") {
   CHECK(body_of(client.read_response()) == "GET /?y ");
 }
 
-TEST_CASE("an answer is status, headers and body, and nothing else") {
+TEST_CASE("a response has the status line, the headers and the body, and nothing else") {
   ServerThread server({}, [](Request, Responder respond) {
     Response response;
     response.status = 404;
@@ -94,7 +96,7 @@ TEST_CASE("HEAD gets the length of the body and not the body") {
   CHECK(body_of(client.read_response()) == "GET /y? ");
 }
 
-TEST_CASE("a refusal of HEAD has no body either") {
+TEST_CASE("an error response to HEAD has no body") {
   ServerThread server;
   RawClient client(server.port());
   client.send("HEAD /x HTTP/1.1\r\n\r\n");
@@ -118,7 +120,7 @@ TEST_CASE("204 and 304 have no body and no length") {
   }
 }
 
-TEST_CASE("a connection is kept or closed as the client wishes") {
+TEST_CASE("keep-alive follows the HTTP version and the Connection header") {
   struct Row {
     std::string request;
     bool keep_alive;
@@ -182,20 +184,21 @@ TEST_CASE("a thousand pipelined requests with bodies are answered in order") {
   CHECK(correct == 1000);
 }
 
-TEST_CASE("a request is understood however it is cut into pieces") {
+TEST_CASE("a request is parsed wherever it is split between two writes") {
   ServerThread server;
   const std::string request = "\r\nPOST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\nabc";
   for (std::size_t split = 1; split < request.size(); ++split) {
     RawClient client(server.port());
     client.send(request.substr(0, split));
-    // The first piece has arrived when the loop has seen the connection and come around again.
+    // Wait until the loop has accepted the connection and iterated again, so that the first part
+    // has arrived by itself.
     REQUIRE(server.eventually([&] { return server.server().connections() > 0; }));
     client.send(request.substr(split));
     CHECK(body_of(client.read_response()) == "POST /x? abc");
   }
 }
 
-TEST_CASE("an answer given twice or after the connection ended does nothing") {
+TEST_CASE("responding twice or after the connection has closed has no effect") {
   Pending pending;
   ServerThread server({}, pending.handler());
   {
@@ -217,7 +220,7 @@ TEST_CASE("an answer given twice or after the connection ended does nothing") {
   server.run_on_loop([&] { pending.responders[1].second(text_response("nobody is there")); });
 }
 
-TEST_CASE("a connection that drops while its answer is pending frees all it held") {
+TEST_CASE("a connection that closes while its response is pending frees its resources") {
   Pending pending;
   ServerThread server({}, pending.handler());
   {
@@ -232,7 +235,7 @@ TEST_CASE("a connection that drops while its answer is pending frees all it held
   }));
 }
 
-TEST_CASE("a request that the handler forgets or fails on is answered with 500") {
+TEST_CASE("a handler that drops its responder or throws produces a 500") {
   ServerThread server({}, [](Request request, Responder) {
     if (request.path == "/throw") {
       throw std::runtime_error("something broke");
@@ -246,7 +249,7 @@ TEST_CASE("a request that the handler forgets or fails on is answered with 500")
   CHECK(contains(response, "something broke"));
 }
 
-TEST_CASE("where the Host counts, only the server's own names are served") {
+TEST_CASE("on web UI paths only the server's own host names are served") {
   ServerOptions options;
   options.origin_check = {.hosts = {"own.example"}, .ui_path_prefix = "/"};
   ServerThread server(options);
@@ -263,7 +266,7 @@ TEST_CASE("where the Host counts, only the server's own names are served") {
   CHECK(status_for("localhost.evil.example") == 421);
 }
 
-TEST_CASE("answers are counted and timed by route and class of status") {
+TEST_CASE("responses are counted and timed by route and status class") {
   constexpr std::size_t routes = 2;
   constexpr auto pause = std::chrono::milliseconds(20);
   ServerThread server({.routes = routes}, [&](const Request& request, Responder respond) {
@@ -279,7 +282,8 @@ TEST_CASE("answers are counted and timed by route and class of status") {
   }
   client.send("nonsense\r\n\r\n");
   client.read_response();
-  // The last is counted when it is written, which its reader may see first.
+  // The server records a response after writing it, so the client may see the last response before
+  // it is counted.
   const auto latencies = [&] { return server.server().latencies().snapshot(); };
   const auto count = [&](std::size_t route, std::size_t status) {
     return latencies().at(LatencyMetrics::index_of(route, status)).count();
@@ -294,7 +298,7 @@ TEST_CASE("answers are counted and timed by route and class of status") {
   CHECK(slow.sum_us < 10 * Duration(pause).count());
 }
 
-TEST_CASE("a port in use is refused with a sentence that says what to do") {
+TEST_CASE("listening on a port in use fails with a message that suggests a fix") {
   ServerThread server;
   boost::asio::io_context loop;
   Server second(loop, {}, [](Request, Responder) {});
@@ -309,7 +313,7 @@ TEST_CASE("a port in use is refused with a sentence that says what to do") {
             ": address in use; stop the program that is using the port, or choose another one");
 }
 
-TEST_CASE("an address that is not ours or no address is refused") {
+TEST_CASE("listening on a non-local or invalid address fails") {
   boost::asio::io_context loop;
   Server server(loop, {}, [](Request, Responder) {});
   CHECK_THROWS_WITH(server.listen("192.0.2.1", 1234),
@@ -320,7 +324,7 @@ TEST_CASE("an address that is not ours or no address is refused") {
   CHECK(server.port() != 0);
 }
 
-TEST_CASE("a port can be taken again at once after its server has ended") {
+TEST_CASE("a port can be reused immediately after its server is destroyed") {
   std::uint16_t port = 0;
   {
     ServerThread server;
@@ -334,7 +338,7 @@ TEST_CASE("a port can be taken again at once after its server has ended") {
   CHECK_NOTHROW(second.listen("127.0.0.1", port));
 }
 
-TEST_CASE("stop ends idle connections, lets requests finish and then says so") {
+TEST_CASE("stop closes idle connections, lets requests finish, and then runs its callback") {
   Pending pending;
   bool done = false;
   ServerThread server({}, pending.handler());
@@ -358,7 +362,7 @@ TEST_CASE("stop ends idle connections, lets requests finish and then says so") {
   CHECK(server.eventually([&] { return done; }));
 }
 
-TEST_CASE("stop does not wait longer than it was told") {
+TEST_CASE("stop closes the remaining connections when its timeout expires") {
   Pending pending;
   bool done = false;
   ServerThread server({}, pending.handler());
@@ -378,7 +382,7 @@ TEST_CASE("a server without connections stops at once") {
   CHECK(server.eventually([&] { return done; }));
 }
 
-TEST_CASE("a server may go while requests are under way") {
+TEST_CASE("a server can be destroyed while requests are in flight") {
   Pending pending;
   {
     ServerThread server({}, pending.handler());

@@ -7,13 +7,16 @@
 #include <string>
 #include <utility>
 
+// Tests streaming (chunked) and deferred HTTP responses.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// An answer without a known end: the test says what comes next. Of the loop's thread.
+// Provides a handler whose streaming response begins with "one". The test supplies each further
+// chunk through `writer`. Access the fields only on the loop thread.
 struct ChunkSource {
   ChunkWriter writer;
   int chunks_requested = 0;
@@ -45,7 +48,7 @@ std::string read_headers(RawClient& client) {
 
 }  // namespace
 
-TEST_CASE("a body goes on in pieces, each when the one before is taken, and has an end") {
+TEST_CASE("a streaming body requests each chunk after the previous one is sent, until the last") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());
@@ -56,7 +59,7 @@ TEST_CASE("a body goes on in pieces, each when the one before is taken, and has 
   CHECK(client.receive(8) == "3\r\none\r\n");
   REQUIRE(server.eventually([&] { return source.chunks_requested == 1; }));
   server.run_on_loop([&] {
-    CHECK(server.server().in_flight_requests() == 0);  // it may last for days
+    CHECK(server.server().in_flight_requests() == 0);  // A stream may last for days.
     const ChunkWriter once = source.writer;
     once({.bytes = std::string(17, 'x')});
     once({.bytes = "a second time"});
@@ -69,7 +72,7 @@ TEST_CASE("a body goes on in pieces, each when the one before is taken, and has 
   CHECK(client.at_eof());
 }
 
-TEST_CASE("who takes long for an answer hears that the client has left") {
+TEST_CASE("a deferred response is delivered later, or destroyed if the client disconnects") {
   Responder responder;
   std::weak_ptr<int> weak_token;
   ServerThread server({}, [&](const Request&, const Responder& respond) {
@@ -96,7 +99,8 @@ TEST_CASE("who takes long for an answer hears that the client has left") {
   server.run_on_loop([&] { std::exchange(responder, nullptr)({.body = "too late"}); });
 }
 
-TEST_CASE("who ends a body at once is there until it has returned") {
+TEST_CASE(
+    "a next_chunk callback that finishes the body synchronously stays alive until it returns") {
   bool was_alive = false;
   ServerThread server({}, [&](const Request&, const Responder& respond) {
     Response response;
@@ -114,7 +118,7 @@ TEST_CASE("who ends a body at once is there until it has returned") {
   server.run_on_loop([&] { CHECK(was_alive); });
 }
 
-TEST_CASE("who gets no next piece sees a body that is cut off") {
+TEST_CASE("dropping the ChunkWriter closes the connection without the final chunk") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());
@@ -127,7 +131,7 @@ TEST_CASE("who gets no next piece sees a body that is cut off") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("a client that has gone is forgotten at once, and what it says meanwhile is not heard") {
+TEST_CASE("during a stream, further requests are ignored and a disconnect is detected") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());
@@ -141,7 +145,7 @@ TEST_CASE("a client that has gone is forgotten at once, and what it says meanwhi
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }
 
-TEST_CASE("a server that stops ends such a body in good order") {
+TEST_CASE("stopping the server terminates a streaming body with the final chunk") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());
@@ -153,7 +157,7 @@ TEST_CASE("a server that stops ends such a body in good order") {
   CHECK(client.receive(100) == "0\r\n\r\n");
 }
 
-TEST_CASE("for HTTP/1.0 the end of the connection is the end of the body") {
+TEST_CASE("an HTTP/1.0 streaming body is not chunked and ends when the connection closes") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());

@@ -21,6 +21,8 @@
 #include <utility>
 #include <vector>
 
+// Tests the multi-threaded ServerPool, and its helpers Mailbox and OperationMemory.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
@@ -32,7 +34,8 @@ namespace asio = boost::asio;
 const std::string simple_get = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n";
 constexpr std::chrono::seconds wait_timeout{20};
 
-// A port with so many threads, beside a loop that runs.
+// A ServerPool with `threads` threads on a free loopback port, and the running event loop that owns
+// it.
 class PoolFixture {
  public:
   PoolFixture(std::size_t threads, const ServerOptions& options, ServerPool::HandlerFactory factory)
@@ -68,7 +71,8 @@ ServerPool::HandlerFactory echo_factory() {
   };
 }
 
-// Requests that wait for a test to answer them, each on the thread that has it.
+// Holds requests until the test calls respond_to_all(), which responds to each one on the thread
+// that received it. Thread-safe.
 class ParkedRequests {
  public:
   ServerPool::HandlerFactory factory() {
@@ -107,7 +111,7 @@ class ParkedRequests {
 
 }  // namespace
 
-TEST_CASE("a thread that is busy leaves new connections to the others") {
+TEST_CASE("a busy thread leaves new connections to the other threads") {
   std::promise<std::thread::id> first;
   std::promise<std::thread::id> second;
   const std::shared_future<std::thread::id> second_thread = second.get_future().share();
@@ -138,7 +142,7 @@ TEST_CASE("a thread that is busy leaves new connections to the others") {
   CHECK(first_thread.get() != second_thread.get());
 }
 
-TEST_CASE("all threads together keep the limits") {
+TEST_CASE("the limits apply to all threads together") {
   ServerOptions options;
   options.connections_max = 3;
   options.in_flight_requests_max = 2;
@@ -164,7 +168,7 @@ TEST_CASE("all threads together keep the limits") {
   CHECK(status_of(second.read_response()) == 200);
 }
 
-TEST_CASE("a request under way is answered before it stops, and that is said on the loop") {
+TEST_CASE("stop waits for in-flight requests and runs its callback on the owner's loop") {
   ParkedRequests parked;
   PoolFixture fixture(3, {}, parked.factory());
   std::thread::id loop_id;
@@ -191,7 +195,7 @@ TEST_CASE("a request under way is answered before it stops, and that is said on 
   CHECK(stop_thread.get() == loop_id);
 }
 
-TEST_CASE("without threads of its own a port is served by the loop") {
+TEST_CASE("a pool without threads serves requests on the owner's loop") {
   std::thread::id handler_id;
   const auto factory = [&](asio::io_context&) -> Handler {
     return [&](const Request& request, const Responder& respond) {
@@ -210,7 +214,7 @@ TEST_CASE("without threads of its own a port is served by the loop") {
   CHECK(handler_id == loop_id);
 }
 
-TEST_CASE("many clients get each its own answers") {
+TEST_CASE("concurrent clients each receive their own responses") {
   PoolFixture fixture(3, {}, echo_factory());
   std::vector<std::thread> clients;
   std::atomic<int> mismatches = 0;
@@ -230,7 +234,7 @@ TEST_CASE("many clients get each its own answers") {
   CHECK(mismatches == 0);
 }
 
-TEST_CASE("a port that another program has is refused, whatever the threads") {
+TEST_CASE("a pool with several threads cannot listen on a port in use") {
   PoolFixture fixture(2, {}, echo_factory());
   LoopThread loop;
   ServerPool second_pool(loop.loop(), {}, 2, echo_factory());
@@ -240,7 +244,7 @@ TEST_CASE("a port that another program has is refused, whatever the threads") {
                        std::runtime_error);
 }
 
-TEST_CASE("what several threads leave is done by the owner, each one's in its order") {
+TEST_CASE("a mailbox runs tasks from several threads on its owner's thread, in order per sender") {
   constexpr std::size_t writers = 4;
   constexpr std::size_t tasks_per_writer = 5000;
   LoopThread owner;
@@ -268,14 +272,14 @@ TEST_CASE("what several threads leave is done by the owner, each one's in its or
     thread.join();
   }
 
-  // Behind the wake-up of the last one.
+  // This task is queued after the mailbox's last wake-up, so it waits for all posted tasks.
   owner.run_on_loop([] {});
   CHECK(done == std::vector<std::size_t>(writers, tasks_per_writer));
   CHECK(out_of_order == 0);
   CHECK(on_wrong_thread == 0);
 }
 
-TEST_CASE("work that is put by work is done as well") {
+TEST_CASE("a mailbox runs tasks that its own tasks post") {
   LoopThread owner;
   Mailbox mailbox(owner.loop());
   int steps = 0;
@@ -289,7 +293,7 @@ TEST_CASE("work that is put by work is done as well") {
   CHECK(steps == 1);
 }
 
-TEST_CASE("one operation at a time has the memory, and others that of the heap") {
+TEST_CASE("OperationMemory serves one small allocation at a time and otherwise uses the heap") {
   OperationMemory memory;
   OperationMemory::Allocator<long> allocator(memory.allocator());
   long* const first = allocator.allocate(4);

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+// Tests WebSocket connections (RFC 6455) with a client that builds its frames by hand.
+
 using namespace graftd::http;
 using namespace graftd;
 using namespace graftd::test;
@@ -35,7 +37,7 @@ void append_big_endian(std::string& out, std::size_t value, int bytes) {
   }
 }
 
-// A masked frame, as a client has to send it (RFC 6455 §5.2), with a mask of zeros.
+// Returns a masked frame, as a client must send it (RFC 6455 §5.2). The masking key is zero.
 std::string masked_frame(std::uint8_t opcode, const std::string& payload) {
   std::string out;
   out.push_back(static_cast<char>(0x80 | opcode));
@@ -62,6 +64,7 @@ std::size_t parse_big_endian(const std::string& bytes) {
   return value;
 }
 
+// Reads one frame from the server. Returns an empty Frame if the connection closes first.
 Frame receive_frame(RawClient& client) {
   const std::string header = client.receive(2);
   if (header.size() < 2) {
@@ -76,7 +79,7 @@ Frame receive_frame(RawClient& client) {
   return {static_cast<std::uint8_t>(header[0] & 0x0f), client.receive(size)};
 }
 
-// A text that Beast has cut into several frames.
+// Reads a text message of `size` bytes, which Beast may have split into several frames.
 std::string receive_text(RawClient& client, std::size_t size) {
   std::string text;
   while (text.size() < size) {
@@ -89,7 +92,8 @@ std::string receive_text(RawClient& client, std::size_t size) {
   return text;
 }
 
-// A server that echoes, and keeps its WebSockets; touched only on the loop.
+// A server that echoes text messages on the WebSocket path /ws and owns the accepted sockets.
+// Access `sockets` and `closed` only on the loop thread.
 struct EchoServer {
   explicit EchoServer(ServerOptions options = {}) : server(std::move(options)) {
     server.run_on_loop([this] {
@@ -133,7 +137,7 @@ unsigned status_of_upgrade(EchoServer& echo, const std::string& request) {
 
 }  // namespace
 
-TEST_CASE("a text comes back, with the handshake of RFC 6455") {
+TEST_CASE("the handshake follows RFC 6455, and text messages and pings are echoed") {
   EchoServer echo;
   RawClient client(echo.server.port());
   client.send(upgrade_request("Origin: http://A:80\r\n"));
@@ -151,7 +155,7 @@ TEST_CASE("a text comes back, with the handshake of RFC 6455") {
   echo.server.run_on_loop([&] { CHECK(echo.sockets[0]->remote().starts_with("127.0.0.1:")); });
 }
 
-TEST_CASE("a text of up to 64 KiB is one frame, a longer one several") {
+TEST_CASE("a message of up to 64 KiB is sent as one frame, and a longer one is fragmented") {
   EchoServer echo;
   RawClient client = echo.connect();
   const auto send = [&](std::size_t size) {
@@ -168,7 +172,7 @@ TEST_CASE("a text of up to 64 KiB is one frame, a longer one several") {
   CHECK(rest.payload == "t");
 }
 
-TEST_CASE("only the same origin, or none, may open a WebSocket") {
+TEST_CASE("only a same-origin request or one without an Origin may open a WebSocket") {
   EchoServer echo;
   CHECK(status_of_upgrade(echo, upgrade_request()) == 101);
   CHECK(status_of_upgrade(echo, upgrade_request("Origin: http://a:80\r\n")) == 101);
@@ -178,7 +182,7 @@ TEST_CASE("only the same origin, or none, may open a WebSocket") {
   CHECK(status_of_upgrade(echo, upgrade_request("Origin: http://a:80.evil\r\n")) == 403);
 }
 
-TEST_CASE("what is no handshake is refused") {
+TEST_CASE("an invalid WebSocket handshake is rejected") {
   EchoServer echo;
   CHECK(status_of_upgrade(echo, "GET /ws HTTP/1.1\r\nHost: a\r\n\r\n") == 426);
   CHECK(status_of_upgrade(echo,
@@ -191,7 +195,7 @@ TEST_CASE("what is no handshake is refused") {
   CHECK(echo.server.eventually([&] { return echo.server.server().connections() == 0; }));
 }
 
-TEST_CASE("a message may have as many bytes as allowed and not one more") {
+TEST_CASE("a message beyond the size limit closes the connection with code 1009") {
   ServerOptions options;
   options.websocket.message_bytes_max = 1000;
   EchoServer echo(options);
@@ -208,7 +212,7 @@ TEST_CASE("a message may have as many bytes as allowed and not one more") {
   CHECK(echo.server.eventually([&] { return echo.closed == 1; }));
 }
 
-TEST_CASE("a binary message ends the connection with code 1003") {
+TEST_CASE("a binary message closes the connection with code 1003") {
   EchoServer echo;
   RawClient client = echo.connect();
   client.send(masked_frame(binary_frame, "b"));
@@ -217,7 +221,7 @@ TEST_CASE("a binary message ends the connection with code 1003") {
   CHECK(parse_big_endian(last.payload.substr(0, 2)) == 1003);
 }
 
-TEST_CASE("text that is not UTF-8 ends the connection") {
+TEST_CASE("a text message that is not UTF-8 closes the connection") {
   EchoServer echo;
   RawClient client = echo.connect();
   client.send(masked_frame(text_frame, "\xff"));
@@ -226,7 +230,7 @@ TEST_CASE("text that is not UTF-8 ends the connection") {
   CHECK(echo.server.eventually([&] { return echo.closed == 1; }));
 }
 
-TEST_CASE("a slow reader holds back the sender at the limit, and loses nothing") {
+TEST_CASE("with a slow reader, send_text fails at the buffer limit and no queued message is lost") {
   ServerOptions options;
   options.websocket.buffered_bytes_max = 5 << 20;
   EchoServer echo(options);
@@ -247,7 +251,7 @@ TEST_CASE("a slow reader holds back the sender at the limit, and loses nothing")
   CHECK(receive_frame(client).payload == "x");
 }
 
-TEST_CASE("a text larger than the buffer is sent when nothing else waits") {
+TEST_CASE("a message larger than the buffer limit is sent if the buffer is empty") {
   ServerOptions options;
   options.websocket.buffered_bytes_max = 10;
   EchoServer echo(options);
@@ -256,7 +260,7 @@ TEST_CASE("a text larger than the buffer is sent when nothing else waits") {
   CHECK(receive_text(client, 11).size() == 11);
 }
 
-TEST_CASE("texts that could not leave are reported when the connection ends") {
+TEST_CASE("unsent messages are reported when the connection closes") {
   EchoServer echo;
   RawClient client = echo.connect(4096);
   int unsent = 0;
@@ -275,7 +279,7 @@ TEST_CASE("texts that could not leave are reported when the connection ends") {
   });
 }
 
-TEST_CASE("a silent client is pinged, and closed when it does not answer") {
+TEST_CASE("an idle client is pinged, and disconnected if it does not respond") {
   ServerOptions options;
   options.websocket.idle_timeout = std::chrono::milliseconds(100);
   EchoServer echo(options);
@@ -285,7 +289,7 @@ TEST_CASE("a silent client is pinged, and closed when it does not answer") {
   CHECK(echo.server.server().connections() == 0);
 }
 
-TEST_CASE("destroying a WebSocket says goodbye and calls nothing more") {
+TEST_CASE("destroying a WebSocket sends a close frame and runs no further callback") {
   EchoServer echo;
   RawClient client = echo.connect();
   echo.server.run_on_loop([&] { echo.sockets.clear(); });
@@ -299,7 +303,7 @@ TEST_CASE("destroying a WebSocket says goodbye and calls nothing more") {
   CHECK(echo.closed == 0);
 }
 
-TEST_CASE("stopping the server says goodbye to WebSockets") {
+TEST_CASE("stopping the server sends a close frame on each WebSocket") {
   EchoServer echo;
   bool done = false;
   RawClient client = echo.connect();
@@ -312,7 +316,7 @@ TEST_CASE("stopping the server says goodbye to WebSockets") {
   CHECK(echo.server.eventually([&] { return done && echo.closed == 1; }));
 }
 
-TEST_CASE("a WebSocket takes the place of a connection") {
+TEST_CASE("a WebSocket counts toward the connection limit") {
   ServerOptions options;
   options.connections_max = 1;
   EchoServer echo(options);

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+// Tests the Prometheus text format, histograms, and the process metrics.
+
 using namespace graftd::metrics;
 
 namespace graftd::test {
@@ -18,7 +20,8 @@ namespace {
 
 std::string render_text(TextWriter&& metrics) { return std::move(metrics).to_response().body; }
 
-// The value of a metric that has one sample.
+// Returns the value of the unlabeled metric `name` in `text`. Fails the test if the metric is
+// missing.
 double metric_value(const std::string& text, const std::string& name) {
   const std::size_t pos = text.find("\n" + name + " ");
   REQUIRE(pos != std::string::npos);
@@ -27,7 +30,7 @@ double metric_value(const std::string& text, const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("a metric is its meaning, its kind and its samples") {
+TEST_CASE("a metric is rendered as a HELP line, a TYPE line and its samples") {
   TextWriter metrics;
   metrics.counter("seen_total", "So many.", std::uint64_t{3});
   metrics.gauge("heat", "By place.");
@@ -41,7 +44,7 @@ TEST_CASE("a metric is its meaning, its kind and its samples") {
         "heat{place=\"a\\\\b\\n\\\"c\\\"\",side=\"in\"} 0.5\n");
 }
 
-TEST_CASE("a histogram counts each time in the first bucket that holds it, and in all above") {
+TEST_CASE("a histogram counts each duration in one bucket and is rendered cumulatively") {
   net::Histogram histogram;
   for (const std::int64_t us : {-1, 0, 50, 51, 10'000'000, 10'000'001}) {
     histogram.observe(Duration(us));
@@ -66,7 +69,7 @@ TEST_CASE("a histogram counts each time in the first bucket that holds it, and i
   CHECK(has("\nwait_seconds_count{of=\"x\"} 6\n"));
 }
 
-TEST_CASE("readings add up") {
+TEST_CASE("histogram snapshots can be added") {
   net::Histogram histogram;
   histogram.observe(std::chrono::milliseconds(3));
   net::Histogram::Snapshot sum = histogram.snapshot();
@@ -75,7 +78,7 @@ TEST_CASE("readings add up") {
   CHECK(sum.sum_us == 6000);
 }
 
-TEST_CASE("a process tells when it started, its memory and its open files") {
+TEST_CASE("process metrics report the start time, memory, CPU time and open files") {
   const ProcessMetrics process;
   const auto scrape = [&process] {
     TextWriter metrics;

@@ -14,6 +14,9 @@
 #include <string>
 #include <vector>
 
+// Shared fixtures for the tests of the peer network. They use real loopback sockets, and the test
+// thread drives the event loop with run_until().
+
 namespace graftd::peer_test {
 
 using namespace std::chrono_literals;
@@ -24,6 +27,7 @@ inline const boost::asio::ip::address loopback = boost::asio::ip::address_v4::lo
 
 inline NodeId node_id(int number) { return {"node" + std::to_string(number)}; }
 
+// Returns the identity of "node<number>" in cluster A, with the storage ID 10 + `number`.
 inline raft::Identity peer_identity(int number, std::uint64_t incarnation = 1) {
   return {.cluster = {"A"},
           .node = node_id(number),
@@ -31,6 +35,7 @@ inline raft::Identity peer_identity(int number, std::uint64_t incarnation = 1) {
           .incarnation = {incarnation}};
 }
 
+// Runs `loop` until `done` returns true. Returns false if `timeout` expires first.
 inline bool run_until(boost::asio::io_context& loop,
                       const std::function<bool()>& done,
                       Duration timeout = 8s) {
@@ -45,7 +50,7 @@ inline bool run_until(boost::asio::io_context& loop,
   return true;
 }
 
-// One server's peer network, and what it has told.
+// One server's peers::Network, listening on loopback, with a record of all of its callbacks.
 struct TestPeer {
   TestPeer(boost::asio::io_context& loop,
            const raft::Identity& identity,
@@ -76,6 +81,7 @@ struct TestPeer {
     network.listen("127.0.0.1", port);
   }
 
+  // Sends a message in term 7. `number` becomes the number in its message ID.
   void send(const NodeId& to,
             std::uint64_t number,
             raft::MessageBody body = raft::AppendRequest{}) {
@@ -87,10 +93,12 @@ struct TestPeer {
                   .body = std::move(body)});
   }
 
+  // Returns true if any entry of `link_events` contains `substring`.
   bool saw_link_event(const std::string& substring) const {
     return count_link_events(substring) > 0;
   }
 
+  // Returns the number of entries of `link_events` that contain `substring`.
   std::uint64_t count_link_events(const std::string& substring) const {
     return static_cast<std::uint64_t>(
         std::count_if(link_events.begin(), link_events.end(), [&](const std::string& line) {
@@ -98,6 +106,7 @@ struct TestPeer {
         }));
   }
 
+  // Returns the numbers of the received messages, in order of arrival.
   std::vector<std::uint64_t> received_numbers() const {
     std::vector<std::uint64_t> result;
     for (const raft::Message& message : received) {
@@ -113,13 +122,15 @@ struct TestPeer {
 
   raft::Identity self;
   std::vector<raft::Message> received;
-  std::vector<std::string> link_events;
-  std::vector<std::pair<std::uint64_t, std::string>> dropped;
-  std::vector<event::Body> fault_events;
+  std::vector<std::string> link_events;  // Each is "PEER STATE" or "PEER STATE: REASON".
+  std::vector<std::pair<std::uint64_t, std::string>> dropped;  // Message number and drop reason.
+  std::vector<event::Body> fault_events;  // The FaultBegin and FaultEnd events.
+  // Optional; runs for each received message.
   std::function<void(const raft::Message&)> on_message;
   peers::Network network;
 };
 
+// Adds a voter whose Raft address is `port` on loopback.
 inline void add_member(Configuration& configuration,
                        const NodeId& id,
                        std::uint16_t port,
@@ -130,6 +141,7 @@ inline void add_member(Configuration& configuration,
                                .storage_id = storage_id};
 }
 
+// Returns a configuration in which each of `servers` is a voter.
 inline Configuration make_configuration(const std::vector<TestPeer*>& servers) {
   Configuration configuration;
   for (const TestPeer* server : servers) {
@@ -138,6 +150,7 @@ inline Configuration make_configuration(const std::vector<TestPeer*>& servers) {
   return configuration;
 }
 
+// Gives each of `servers` a configuration with all of them. They connect once the loop runs.
 inline void connect_all(const std::vector<TestPeer*>& servers) {
   const Configuration configuration = make_configuration(servers);
   for (TestPeer* server : servers) {
@@ -145,6 +158,7 @@ inline void connect_all(const std::vector<TestPeer*>& servers) {
   }
 }
 
+// Returns the numbers `from` through `to`, inclusive.
 inline std::vector<std::uint64_t> sequence(std::uint64_t from, std::uint64_t to) {
   std::vector<std::uint64_t> numbers;
   for (; from <= to; ++from) {
@@ -153,6 +167,7 @@ inline std::vector<std::uint64_t> sequence(std::uint64_t from, std::uint64_t to)
   return numbers;
 }
 
+// Returns limits with a short handshake timeout and redial delay, to keep tests fast.
 inline peers::Limits fast_limits() {
   peers::Limits limits;
   limits.handshake_timeout = 200ms;
@@ -161,6 +176,7 @@ inline peers::Limits fast_limits() {
   return limits;
 }
 
+// Returns an AppendRequest with one entry whose payload has `bytes` bytes.
 inline raft::AppendRequest make_append(std::size_t bytes) {
   raft::AppendRequest append;
   append.entries.push_back(
@@ -168,7 +184,8 @@ inline raft::AppendRequest make_append(std::size_t bytes) {
   return append;
 }
 
-// A socket that speaks to a server's peer port, byte by byte.
+// A non-blocking TCP connection to a server's peer port, for sending arbitrary bytes. Write errors
+// are ignored.
 struct RawPeer {
   RawPeer(boost::asio::io_context& loop, std::uint16_t port) : socket(loop) {
     socket.connect(tcp::endpoint(loopback, port));
@@ -188,7 +205,8 @@ struct RawPeer {
     write(frame);
   }
 
-  // True once the other side has closed; what it sent before is in `got`.
+  // Appends up to 4 KiB of available input to `received`, without blocking. Returns true once the
+  // server has closed the connection.
   bool closed() {
     char buffer[4096];
     boost::system::error_code error;

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+// Tests the checksummed framing of the peer protocol.
+
 namespace graftd::peers {
 namespace {
 
@@ -50,12 +52,12 @@ std::vector<std::string> decode_frames(std::string_view stream,
 
 }  // namespace
 
-TEST_CASE("the checksum is the CRC-32 that everybody else computes") {
+TEST_CASE("the checksum is the standard CRC-32") {
   CHECK(compute_crc32("123456789") == 0xcbf43926U);
   CHECK(compute_crc32("") == 0);
 }
 
-TEST_CASE("frames come out of any chunking as they went in") {
+TEST_CASE("frames are decoded unchanged however the stream is split") {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     Random random(seed);
     std::vector<std::string> payloads;
@@ -80,7 +82,7 @@ TEST_CASE("frames come out of any chunking as they went in") {
   }
 }
 
-TEST_CASE("every flipped bit is noticed") {
+TEST_CASE("every single-bit error is detected") {
   std::string stream;
   append_frame("first", stream);
   append_frame("second", stream);
@@ -95,7 +97,7 @@ TEST_CASE("every flipped bit is noticed") {
   }
 }
 
-TEST_CASE("a truncated stream gives the whole frames before the cut and nothing else") {
+TEST_CASE("a truncated stream yields only its complete frames") {
   std::string stream;
   append_frame("first", stream);
   const std::size_t boundary = stream.size();
@@ -109,7 +111,7 @@ TEST_CASE("a truncated stream gives the whole frames before the cut and nothing 
   }
 }
 
-TEST_CASE("a payload may be as long as the limit and no longer") {
+TEST_CASE("a payload may reach the size limit but not exceed it") {
   std::string at_limit;
   append_frame(std::string(100, 'x'), at_limit);
   CHECK(decode_frames(at_limit, 100).size() == 1);
@@ -119,7 +121,7 @@ TEST_CASE("a payload may be as long as the limit and no longer") {
   CHECK(decoder.error() == "a frame of 100 bytes is longer than the limit of 99");
 }
 
-TEST_CASE("memory grows with what came, not with what was claimed") {
+TEST_CASE("the decoder's buffer grows with the received bytes, not with the declared length") {
   std::string stream;
   append_frame(std::string(8 << 20, 'x'), stream);
   FrameDecoder decoder;
@@ -131,7 +133,7 @@ TEST_CASE("memory grows with what came, not with what was claimed") {
   CHECK(decoder.input_buffer().size() <= 128 << 10);
 }
 
-TEST_CASE("random bytes never make a frame") {
+TEST_CASE("random bytes are not decoded as a frame") {
   Random random(7);
   for (int i = 0; i < 1000; ++i) {
     FrameDecoder decoder;
@@ -140,7 +142,7 @@ TEST_CASE("random bytes never make a frame") {
   }
 }
 
-TEST_CASE("a broken stream stays broken") {
+TEST_CASE("after an error the decoder yields no further frames") {
   FrameDecoder decoder;
   feed(decoder, std::string(frame_header_bytes, 'x'));
   CHECK_FALSE(decoder.next());

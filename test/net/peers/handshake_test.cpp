@@ -5,6 +5,9 @@
 
 #include <doctest/doctest.h>
 
+// Tests the encoding and validation of the peer handshake. The IDs in the test names are failure
+// cases (docs/internals/reliability.md).
+
 namespace graftd::peers {
 namespace {
 
@@ -20,7 +23,8 @@ Configuration two_members() {
   return configuration;
 }
 
-// What node0 says to node1's greeting.
+// Returns the reason for which node0 rejects a hello from `from` that is addressed to `to`, or
+// "accepted".
 std::string hello_result(const raft::Identity& from, const NodeId& to) {
   const std::optional<HandshakeError> error = validate_hello(make_hello(from, to), node0);
   return error ? error->reason : "accepted";
@@ -28,7 +32,7 @@ std::string hello_result(const raft::Identity& from, const NodeId& to) {
 
 }  // namespace
 
-TEST_CASE("M21: of two processes with one directory an old copy never pushes the other out") {
+TEST_CASE("M21: a process with a stale copy of a data directory never displaces the current one") {
   using Incarnations = std::vector<Incarnation>;
   const auto duplicate_status =
       [](const Incarnations& linked, const Incarnations& newcomer, Incarnation remembered) {
@@ -50,14 +54,14 @@ TEST_CASE("M21: of two processes with one directory an old copy never pushes the
   CHECK(duplicate_status(restarted, moved, {4}) == HelloStatus::superseded);
   CHECK(duplicate_status(moved, stale_copy, {2}) == HelloStatus::rejected);
   CHECK(duplicate_status(moved, stale_copy, {1}) == HelloStatus::rejected);
-  // The copy came first, or in the gap of a restart.
+  // The stale copy connected first, or while the real member was restarting.
   CHECK(duplicate_status(stale_copy, moved, {2}) == HelloStatus::accepted);
   CHECK(duplicate_status(stale_copy, restarted, {2}) == HelloStatus::accepted);
-  // It has been taken back as a learner since.
+  // The former stale copy has since been readmitted as a learner, so it is the known member.
   CHECK(duplicate_status(stale_copy, restarted, {3}) == HelloStatus::rejected);
 }
 
-TEST_CASE("a greeting survives its encoding") {
+TEST_CASE("a hello round-trips through its encoding") {
   Hello hello = make_hello(node1, {"node0"});
   hello.incarnations = {{7}, {3}};
   hello.your_last_incarnation = Incarnation{5};
@@ -74,7 +78,7 @@ TEST_CASE("a greeting survives its encoding") {
   CHECK(std::holds_alternative<HandshakeError>(decode_hello(bytes + "x")));
 }
 
-TEST_CASE("an answer survives its encoding") {
+TEST_CASE("a hello response round-trips through its encoding") {
   for (const std::string_view reason : {"", "go away"}) {
     std::string bytes;
     const HelloStatus status = reason.empty() ? HelloStatus::accepted : HelloStatus::superseded;
@@ -96,7 +100,7 @@ TEST_CASE("an answer survives its encoding") {
   CHECK_FALSE(decode_hello_response("HTTP/1.1 400 Bad Request"));
 }
 
-TEST_CASE("who speaks a later version is understood as far as that goes") {
+TEST_CASE("extra fields in a handshake from a newer version are ignored") {
   Hello newer = make_hello(node1, {"node0"});
   newer.max_version = raft::wire_version + 1;
   std::string bytes;
@@ -113,7 +117,7 @@ TEST_CASE("who speaks a later version is understood as far as that goes") {
   CHECK(response->max_version == raft::wire_version + 1);
 }
 
-TEST_CASE("who speaks too old a version is refused with both versions") {
+TEST_CASE("a hello with too old a version is rejected with a message that names both versions") {
   std::string bytes;
   encode_hello(make_hello(node1, {"node0"}), bytes);
   bytes[12] = 2;
@@ -123,7 +127,7 @@ TEST_CASE("who speaks too old a version is refused with both versions") {
         std::string::npos);
 }
 
-TEST_CASE("ids that would spoil a log line are malformed") {
+TEST_CASE("a node ID that is empty, too long or contains a line break is malformed") {
   for (const std::string& id : {std::string(), std::string("a\nb"), std::string(300, 'x')}) {
     std::string bytes;
     raft::Identity malformed = node1;
@@ -133,14 +137,14 @@ TEST_CASE("ids that would spoil a log line are malformed") {
   }
 }
 
-TEST_CASE("a greeting is accepted from a member, and from a server not known yet") {
+TEST_CASE("a hello is accepted from a member and from a server that is not yet known") {
   CHECK(hello_result(node1, {"node0"}) == "accepted");
   raft::Identity joiner = node1;
   joiner.node = {"node7"};
   CHECK(hello_result(joiner, {"node0"}) == "accepted");
 }
 
-TEST_CASE("M16: only what is counted has to come from the directory that is a member") {
+TEST_CASE("M16: only votes and acknowledgments must come from the member's storage ID") {
   const auto is_counted =
       [](const raft::MessageBody& body, const NodeId& from, StorageId storage_id) {
         return !is_ack_from_replaced_member(body, from, storage_id, two_members());
@@ -161,7 +165,7 @@ TEST_CASE("M16: only what is counted has to come from the directory that is a me
   }
 }
 
-TEST_CASE("M15: a greeting is refused with a sentence that names both sides") {
+TEST_CASE("M15: the reason for rejecting a hello names both sides") {
   raft::Identity other_cluster = node1;
   other_cluster.cluster = {"B"};
   CHECK(hello_result(other_cluster, {"node0"}) ==

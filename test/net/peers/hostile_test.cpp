@@ -9,11 +9,14 @@
 #include <string>
 #include <vector>
 
+// Tests the peer network against invalid input, silent connections and peers that do not read. The
+// IDs in the test names are failure cases (docs/internals/reliability.md).
+
 namespace graftd::peers {
 
 using namespace peer_test;
 
-TEST_CASE("random bytes close the connection and disturb nobody") {
+TEST_CASE("random bytes close their connection without affecting other peers") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -36,7 +39,7 @@ TEST_CASE("random bytes close the connection and disturb nobody") {
   CHECK(b.network.stats().rejected_connections == 0);
 }
 
-TEST_CASE("a frame that is no greeting is answered with a sentence, then closed") {
+TEST_CASE("a first frame that is not a hello gets an error message, and the connection is closed") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   RawPeer raw(loop, a.network.port());
@@ -47,7 +50,7 @@ TEST_CASE("a frame that is no greeting is answered with a sentence, then closed"
   CHECK(raw.received.find("the data received is not a peer handshake") != std::string::npos);
 }
 
-TEST_CASE("garbage after the greeting closes the link and is told") {
+TEST_CASE("an invalid message after the handshake closes the link and is reported") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   RawPeer raw(loop, a.network.port());
@@ -61,7 +64,7 @@ TEST_CASE("garbage after the greeting closes the link and is told") {
   CHECK(a.received.empty());
 }
 
-TEST_CASE("who does not greet in time is closed") {
+TEST_CASE("a connection that does not complete the handshake in time is closed") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   RawPeer raw(loop, a.network.port());
@@ -72,7 +75,7 @@ TEST_CASE("who does not greet in time is closed") {
   CHECK(a.link_events.empty());
 }
 
-TEST_CASE("silent connections are bounded and do not keep peers out") {
+TEST_CASE("connections from non-members are limited and do not lock out members") {
   boost::asio::io_context loop;
   Limits limits;
   limits.non_member_links_max = 4;
@@ -99,7 +102,7 @@ TEST_CASE("silent connections are bounded and do not keep peers out") {
   CHECK(run_until(loop, [&] { return a.received.size() == 1; }));
 }
 
-TEST_CASE("G7: a peer that does not read costs no more than its queue") {
+TEST_CASE("G7: messages to a peer that does not read are dropped once its queue is full") {
   boost::asio::io_context loop;
   tcp::acceptor acceptor(loop, tcp::endpoint(loopback, 0));
   acceptor.non_blocking(true);
@@ -129,7 +132,8 @@ TEST_CASE("G7: a peer that does not read costs no more than its queue") {
   CHECK(a.count_drops("queue-full") == a.dropped.size());
 }
 
-TEST_CASE("G7: a queue is bounded in messages and bytes, but takes one message of any size") {
+TEST_CASE(
+    "G7: a send queue is bounded in messages and bytes, but accepts one message of any size") {
   raft::Message message{
       .from = node_id(0), .to = node_id(1), .id = {}, .hlc = {}, .term = {}, .body = {}};
   SendQueue queue(3, 2000);
@@ -150,7 +154,7 @@ TEST_CASE("G7: a queue is bounded in messages and bytes, but takes one message o
   CHECK(frames.size() > 5000);
 }
 
-TEST_CASE("G7: keys and values of transactions, listings and leases count in a queue, too") {
+TEST_CASE("G7: keys and values in forwarded requests and responses count toward the queue size") {
   const std::string value(5000, 'v');
   kv::Txn put;
   put.then_ops = {kv::PutOp{"k", value}};
@@ -186,7 +190,7 @@ TEST_CASE("G7: keys and values of transactions, listings and leases count in a q
   }
 }
 
-TEST_CASE("messages wait for a first connection, and are dropped when it fails") {
+TEST_CASE("messages are queued for the first connection attempt and dropped if it fails") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   std::uint16_t port = 0;
@@ -203,7 +207,7 @@ TEST_CASE("messages wait for a first connection, and are dropped when it fails")
   REQUIRE(run_until(loop, [&] { return a.count_drops("down") == 1; }));
 }
 
-TEST_CASE("nothing is told after close") {
+TEST_CASE("after close, no link events are reported and messages are dropped") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -218,7 +222,7 @@ TEST_CASE("nothing is told after close") {
   CHECK(a.count_drops("closed") == 1);
 }
 
-TEST_CASE("what a stranger says of a peer's address breaks no link") {
+TEST_CASE("a non-member cannot change the address of a connected peer") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   TestPeer b(loop, peer_identity(1), fast_limits());
@@ -235,7 +239,7 @@ TEST_CASE("what a stranger says of a peer's address breaks no link") {
   a.send(node_id(1), 1);
   REQUIRE(run_until(loop, [&] { return b.received.size() == 1; }));
   CHECK(other_address.link_events.empty());
-  // The peer itself knows better.
+  // A new address is accepted from the peer itself.
   hello = make_hello(peer_identity(1, 2), node_id(0));
   hello.addresses.update(
       node_id(1), {{11}, {2}, "127.0.0.1:" + std::to_string(other_address.network.port()), ""});

@@ -9,6 +9,9 @@
 #include <string>
 #include <vector>
 
+// Tests fault injection on peer links: first LinkFaults and DelayedMessages in isolation, then over
+// real connections.
+
 namespace graftd::peers {
 
 namespace {
@@ -34,7 +37,7 @@ std::vector<std::uint64_t> message_numbers(const std::vector<DelayedMessage>& me
 
 }  // namespace
 
-TEST_CASE("a cut stops everything on its link, in its direction") {
+TEST_CASE("a partition drops all messages on its link in its direction") {
   LinkFaults faults;
   faults.put("c", {.peer = peer, .direction = LinkDirection::out, .partition = true}, start);
   CHECK(faults.evaluate(LinkDirection::out, peer, heartbeat).drop_reason == "partition");
@@ -44,7 +47,7 @@ TEST_CASE("a cut stops everything on its link, in its direction") {
   CHECK(faults.evaluate(LinkDirection::in, {"node2"}, heartbeat).drop_reason == "partition");
 }
 
-TEST_CASE("a filter lets the other messages pass") {
+TEST_CASE("a fault with an RPC filter does not affect other message types") {
   LinkFaults faults;
   faults.put("v", {.peer = peer, .rpc = RpcFilter::vote, .partition = true}, start);
   CHECK(faults.evaluate(LinkDirection::out, peer, heartbeat).drop_reason == "");
@@ -56,7 +59,7 @@ TEST_CASE("a filter lets the other messages pass") {
   CHECK(faults.evaluate(LinkDirection::out, peer, raft::ForwardRequest{}).drop_reason == "");
 }
 
-TEST_CASE("the same seed gives every message the same fate") {
+TEST_CASE("the same seed yields the same decision for every message") {
   const LinkFault fault{.peer = peer,
                         .drop = 0.3,
                         .duplicate = 0.2,
@@ -90,7 +93,7 @@ TEST_CASE("the same seed gives every message the same fate") {
   CHECK(counts.dropped == static_cast<std::uint64_t>(dropped));
 }
 
-TEST_CASE("faults on one link add up") {
+TEST_CASE("the effects of several faults on one link are combined") {
   LinkFaults faults;
   faults.put("a", {.peer = peer, .delay = 10ms}, start);
   faults.put("b", {.peer = {"*"}, .duplicate = 1, .delay = 20ms}, start);
@@ -99,7 +102,7 @@ TEST_CASE("faults on one link add up") {
   CHECK(decision.duplicate);
 }
 
-TEST_CASE("a fault ends by itself when its time is over") {
+TEST_CASE("a fault expires after its TTL") {
   LinkFaults faults;
   faults.put("a", {.peer = peer, .partition = true, .ttl = 2s}, start);
   faults.put("b", {.peer = peer, .delay = 1ms, .ttl = 1s}, start);
@@ -113,7 +116,7 @@ TEST_CASE("a fault ends by itself when its time is over") {
   CHECK_FALSE(faults.next_deadline());
 }
 
-TEST_CASE("each beginning and end is told, a change in place as both") {
+TEST_CASE("the beginning and end of a fault emit events, and replacing a fault emits both") {
   LinkFaults faults;
   std::vector<std::string> events;
   faults.set_listeners({
@@ -143,7 +146,7 @@ TEST_CASE("each beginning and end is told, a change in place as both") {
                                            "end a partition"});
 }
 
-TEST_CASE("there are never more faults than the limit, but the old ones can change") {
+TEST_CASE("the number of faults is limited, but existing faults can still be replaced") {
   LinkFaults faults;
   for (std::size_t i = 0; i < LinkFaults::faults_max; ++i) {
     REQUIRE(faults.put(std::to_string(i), {.peer = peer, .partition = true}, start));
@@ -153,7 +156,7 @@ TEST_CASE("there are never more faults than the limit, but the old ones can chan
   CHECK(faults.clear() == LinkFaults::faults_max);
 }
 
-TEST_CASE("delayed messages keep their order on a link, however the delays fall") {
+TEST_CASE("delayed messages on one link keep their order regardless of their delays") {
   DelayedMessages delayed;
   const Duration delays[] = {30ms, 10ms, 20ms, 5ms, 40ms};
   std::uint64_t number = 0;
@@ -171,7 +174,7 @@ TEST_CASE("delayed messages keep their order on a link, however the delays fall"
   CHECK_FALSE(delayed.has_pending(LinkDirection::out, peer));
 }
 
-TEST_CASE("links do not wait for each other") {
+TEST_CASE("a delay on one link does not block another link") {
   DelayedMessages delayed;
   raft::Message slow = numbered_message(1);
   raft::Message fast = numbered_message(2);
@@ -204,7 +207,7 @@ TEST_CASE("delayed messages are bounded in number and bytes") {
 
 using namespace peer_test;
 
-TEST_CASE("a cut in one direction leaves the other alone, and heals") {
+TEST_CASE("a one-way partition does not affect the other direction and heals when removed") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -224,7 +227,7 @@ TEST_CASE("a cut in one direction leaves the other alone, and heals") {
   CHECK(std::get<event::FaultEnd>(a.fault_events[1]).id == "c");
 }
 
-TEST_CASE("loss drops about its share, and every loss is told") {
+TEST_CASE("a loss fault drops about the configured fraction and reports each drop") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -238,7 +241,7 @@ TEST_CASE("loss drops about its share, and every loss is told") {
   CHECK(a.count_drops("loss") < 300);
 }
 
-TEST_CASE("a delayed stream arrives late, whole and in order") {
+TEST_CASE("delayed messages all arrive, late and in order") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -253,7 +256,7 @@ TEST_CASE("a delayed stream arrives late, whole and in order") {
   CHECK(b.received_numbers() == sequence(1, 200));
 }
 
-TEST_CASE("an ended delay lets go of what it held, before anything newer") {
+TEST_CASE("removing a delay fault releases the delayed messages before newer ones") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -267,7 +270,7 @@ TEST_CASE("an ended delay lets go of what it held, before anything newer") {
   CHECK(b.received_numbers() == sequence(1, 3));
 }
 
-TEST_CASE("a fault ends by itself, and what it held leaves") {
+TEST_CASE("an expiring delay fault releases the delayed messages") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -281,7 +284,7 @@ TEST_CASE("a fault ends by itself, and what it held leaves") {
   REQUIRE(a.fault_events.size() == 2);
 }
 
-TEST_CASE("duplicates follow their original, and reordered messages overtake") {
+TEST_CASE("a duplicate follows its original, and reordered messages overtake others") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));

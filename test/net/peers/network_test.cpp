@@ -9,6 +9,9 @@
 #include <string>
 #include <vector>
 
+// Tests the peer network over real connections: delivery, reconnection, membership changes and
+// address changes. The IDs in the test names are failure cases (docs/internals/reliability.md).
+
 namespace graftd::peers {
 
 using namespace peer_test;
@@ -33,7 +36,7 @@ TEST_CASE("two servers exchange messages in order, both ways") {
   CHECK(b.link_events == std::vector<std::string>{"node0 up"});
 }
 
-TEST_CASE("three servers hear each other, and nobody hears itself") {
+TEST_CASE("three servers receive each other's messages, and a message to self is dropped") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -52,7 +55,8 @@ TEST_CASE("three servers hear each other, and nobody hears itself") {
   }
 }
 
-TEST_CASE("the largest message passes, a larger one is dropped where it is sent") {
+TEST_CASE(
+    "a message within the size limit is delivered, and a larger one is dropped by the sender") {
   boost::asio::io_context loop;
   Limits limits;
   limits.message_bytes_max = 3 << 20;
@@ -67,7 +71,7 @@ TEST_CASE("the largest message passes, a larger one is dropped where it is sent"
   CHECK(a.count_drops("too-long") == 1);
 }
 
-TEST_CASE("the death of a peer is told at once, and it is redialled when it comes back") {
+TEST_CASE("a peer's exit is reported immediately, and the peer is redialed when it returns") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   auto b = std::make_unique<TestPeer>(loop, peer_identity(1), fast_limits());
@@ -94,7 +98,7 @@ TEST_CASE("the death of a peer is told at once, and it is redialled when it come
   CHECK(a.link_events == std::vector<std::string>{"node1 up"});
 }
 
-TEST_CASE("a link that only this side has lost is dialled again without a word of death") {
+TEST_CASE("a new connection replaces the old one and reports down only if the peer has restarted") {
   boost::asio::io_context loop;
   TestPeer b(loop, peer_identity(1));
   RawPeer first(loop, b.network.port());
@@ -125,7 +129,7 @@ TEST_CASE("a link that only this side has lost is dialled again without a word o
   CHECK(b.link_events.back() == "node0 up");
 }
 
-TEST_CASE("M15: both sides are told why a greeting was refused, once") {
+TEST_CASE("M15: both sides report once why a handshake was rejected") {
   boost::asio::io_context loop;
   raft::Identity other_cluster = peer_identity(1);
   other_cluster.cluster = {"B"};
@@ -151,7 +155,8 @@ TEST_CASE("M15: both sides are told why a greeting was refused, once") {
   CHECK(b.link_events.size() == events_before);
 }
 
-TEST_CASE("M17: a member that is not at its address is away, and nobody is to blame") {
+TEST_CASE(
+    "M17: a member whose address another node uses is unreachable, and that node reports nothing") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   TestPeer b(loop, peer_identity(1), fast_limits());
@@ -165,7 +170,8 @@ TEST_CASE("M17: a member that is not at its address is away, and nobody is to bl
   CHECK(a.link_events.empty());
 }
 
-TEST_CASE("M16: a wiped server is heard, but its votes and acknowledgements do not count") {
+TEST_CASE(
+    "M16: a wiped server's requests are delivered, but its votes and acknowledgments are dropped") {
   boost::asio::io_context loop;
   raft::Identity wiped = peer_identity(1);
   wiped.storage_id = {99};
@@ -184,7 +190,7 @@ TEST_CASE("M16: a wiped server is heard, but its votes and acknowledgements do n
   CHECK(member.saw_link_event("the data directory of node1 was replaced"));
 }
 
-TEST_CASE("a joiner without a configuration hears the leader and answers it") {
+TEST_CASE("a joining server without a configuration receives from the leader and can reply") {
   boost::asio::io_context loop;
   TestPeer leader(loop, peer_identity(0));
   TestPeer joiner(loop, peer_identity(1));
@@ -198,7 +204,7 @@ TEST_CASE("a joiner without a configuration hears the leader and answers it") {
   CHECK(leader.received_numbers() == std::vector<std::uint64_t>{5});
 }
 
-TEST_CASE("a configuration may change from within a message") {
+TEST_CASE("the configuration may be changed from within the message callback") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -213,7 +219,7 @@ TEST_CASE("a configuration may change from within a message") {
   REQUIRE(run_until(loop, [&] { return b.saw_link_event("node0 down: no longer a member"); }));
 }
 
-TEST_CASE("a removed member is sent what was queued, then let go") {
+TEST_CASE("a removed member receives its queued messages before it is disconnected") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -231,7 +237,7 @@ TEST_CASE("a removed member is sent what was queued, then let go") {
   CHECK(run_until(loop, [&] { return c.received.size() == 1; }));
 }
 
-TEST_CASE("M17: a member that has moved is dialled at its new address") {
+TEST_CASE("M17: a member that has moved is dialed at its new address") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   auto b = std::make_unique<TestPeer>(loop, peer_identity(1), fast_limits());
@@ -244,11 +250,11 @@ TEST_CASE("M17: a member that has moved is dialled at its new address") {
   CHECK(run_until(loop, [&] { return moved->received.size() == 1; }));
 }
 
-// As after a restart of all machines with new addresses, two of them exchanged: there is no leader,
-// and one server that the others know.
-TEST_CASE("M17: members that have all moved find each other through one that they know") {
+// This simulates a restart of all machines with new addresses, two of which are swapped. There is
+// no leader, and the other servers know the new address of only one server.
+TEST_CASE("M17: members that have all moved find each other through one known address") {
   boost::asio::io_context loop;
-  // Ports first, then who listens there.
+  // Find free ports first, because each server's identity includes its address.
   std::vector<std::uint16_t> ports;
   for (int i = 0; i < 3; ++i) {
     ports.push_back(TestPeer(loop, peer_identity(i)).network.port());
@@ -260,7 +266,8 @@ TEST_CASE("M17: members that have all moved find each other through one that the
     identity.raft_address = "127.0.0.1:" + std::to_string(ports[static_cast<std::size_t>(i)]);
     servers.push_back(std::make_unique<TestPeer>(
         loop, identity, fast_limits(), ports[static_cast<std::size_t>(i)]));
-    // node1 and node2 have each other's address, and node0's is nobody's any more.
+    // In the old configuration, node1 and node2 have each other's address, and no server listens on
+    // the address of node0.
     const std::size_t old = i == 0 ? 9 : static_cast<std::size_t>(3 - i);
     add_member(before, node_id(i), old == 9 ? std::uint16_t{1} : ports[old], identity.storage_id);
   }
@@ -289,7 +296,7 @@ TEST_CASE("M17: members that have all moved find each other through one that the
   }));
 }
 
-TEST_CASE("M17: a member that has moved is answered on the stream that it opened itself") {
+TEST_CASE("M17: a member that has moved is reached over the connection that it opened") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   auto b = std::make_unique<TestPeer>(loop, peer_identity(1), fast_limits());
@@ -302,14 +309,15 @@ TEST_CASE("M17: a member that has moved is answered on the stream that it opened
       loop, [&] { return a.saw_link_event("node1 unreachable") && a.link_events.size() >= 3; }));
   a.send(node_id(1), 1);
   REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
-  // Once it can be dialled, it is.
+  // Once the configuration has the new address, node0 dials node1.
   connect_all({&a, moved.get()});
   REQUIRE(run_until(loop, [&] { return moved->saw_link_event("node0 up"); }));
   a.send(node_id(1), 2);
   REQUIRE(run_until(loop, [&] { return moved->received.size() == 2; }));
 }
 
-TEST_CASE("M17: a break of the only stream that a peer sends on tells of its death, once") {
+TEST_CASE(
+    "M17: when the only connection that a peer sends on breaks, the peer is reported down once") {
   boost::asio::io_context loop;
   auto a = std::make_unique<TestPeer>(loop, peer_identity(0), fast_limits());
   auto b = std::make_unique<TestPeer>(loop, peer_identity(1), fast_limits());
@@ -323,33 +331,34 @@ TEST_CASE("M17: a break of the only stream that a peer sends on tells of its dea
     return a->count_link_events("node1 up") == 2 && a->saw_link_event("node1 unreachable");
   }));
   std::uint64_t expected_downs = 1;
-  SUBCASE("it has sent on the stream that was dialled to it") {
+  SUBCASE("the peer has sent on a connection that it accepted") {
     a->send(node_id(1), 1);
     REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
     CHECK_FALSE(moved->saw_link_event("node0 up"));
   }
-  SUBCASE("it has dialled since") {
+  SUBCASE("the peer has since opened its own connection") {
     a->send(node_id(1), 1);
     REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
     connect_all({a.get(), moved.get()});
     REQUIRE(run_until(loop, [&] { return moved->saw_link_event("node0 up"); }));
   }
-  SUBCASE("it has sent on it, and is a member no longer") {
+  SUBCASE("the peer has sent on an accepted connection and was then removed") {
     a->send(node_id(1), 1);
     REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
     moved->network.set_configuration(make_configuration({moved.get()}));
     CHECK(moved->saw_link_event("node0 down: no longer a member"));
   }
-  SUBCASE("it was never heard of") { expected_downs = 0; }
+  SUBCASE("the peer has never sent a message") { expected_downs = 0; }
   a.reset();
   run_until(
       loop, [&] { return moved->saw_link_event("node0 unreachable"); }, 200ms);
   CHECK(moved->count_link_events("node0 down") == expected_downs);
 }
 
-// On that stream it learns at once that this server died: fail-over must not wait for a timeout
-// because the last attempts to reach it, while it was down, were in vain.
-TEST_CASE("a peer that is back is dialled at once") {
+// The returning peer needs the new connection to detect immediately when this server exits.
+// Failover must not wait for a timeout just because this server is still backing off from the dials
+// that failed while the peer was down.
+TEST_CASE("a peer that reconnects is dialed immediately, regardless of the redial backoff") {
   boost::asio::io_context loop;
   Limits slow_redial = fast_limits();
   slow_redial.redial_min = 1min;
@@ -370,7 +379,7 @@ TEST_CASE("a peer that is back is dialled at once") {
       run_until(loop, [&] { return b->saw_link_event("node0 down: the peer closed the stream"); }));
 }
 
-TEST_CASE("names are resolved, and what is no address is told") {
+TEST_CASE("host names are resolved, and an invalid address is reported") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   TestPeer b(loop, peer_identity(1), fast_limits());
@@ -383,13 +392,13 @@ TEST_CASE("names are resolved, and what is no address is told") {
   CHECK(a.saw_link_event("node2 unreachable: nowhere: the address is not host:port"));
 }
 
-TEST_CASE("an address in use, or none at all, cannot be listened on") {
+TEST_CASE("listening fails on an address that is in use or not local") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   Network second(loop, peer_identity(1), {}, {});
   try {
     second.listen("127.0.0.1", a.network.port());
-    FAIL("listened twice");
+    FAIL("listening on a port in use succeeded");
   } catch (const std::runtime_error& error) {
     CHECK(std::string(error.what()).find("Address already in use") != std::string::npos);
     CHECK(std::string(error.what()).find("-raddr") != std::string::npos);

@@ -2,11 +2,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests the traffic counters of the peer network.
+
 using namespace graftd::peers;
 
 namespace graftd::peer_test {
 
-TEST_CASE("what one server has sent another, that one has received") {
+TEST_CASE("the bytes counted as sent by one server equal those counted as received by the other") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));

@@ -15,7 +15,7 @@ namespace graftd::stream_test {
 
 namespace {
 
-// Waits for bytes or an end; false when the server stops first.
+// Waits until `descriptor` is readable or closed. Returns false if `stopped` is set first.
 bool wait_readable(int descriptor, const std::atomic<bool>& stopped) {
   while (!stopped) {
     pollfd poll_fd{.fd = descriptor, .events = POLLIN, .revents = 0};
@@ -26,7 +26,8 @@ bool wait_readable(int descriptor, const std::atomic<bool>& stopped) {
   return false;
 }
 
-// One request off the front of `buffer`: its body.
+// Removes the first HTTP request from `buffer` and stores its body in `body`. Returns false if the
+// request is incomplete.
 bool extract_request(std::string& buffer, std::string& body) {
   const std::size_t headers_end = buffer.find("\r\n\r\n");
   if (headers_end == std::string::npos) {

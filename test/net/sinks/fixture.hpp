@@ -12,15 +12,19 @@
 #include <thread>
 #include <vector>
 
+// Shared fixtures for the tests of the event sinks.
+
 namespace graftd::stream_test {
 
-// What an ingesting server does with a request: a status, or nothing and hang up.
+// The pseudo status that makes FakeVizor close the connection instead of responding.
 constexpr unsigned hang_up = 0;
 
-// A stand-in for vizor on a free loopback port. Until it appears, connections are refused.
+// A fake of vizor's ingest endpoint on a free loopback port. It refuses connections until start()
+// is called, and then serves them one at a time on its own thread.
 class FakeVizor {
  public:
-  // `answer` is asked for each request, counted from 1. Lines are taken when it says 200 or
+  // `choose_status` runs on the server thread with the number of each request, starting at 1, and
+  // returns the HTTP status to send. The request's lines are recorded if the status is 200 or
   // hang_up.
   explicit FakeVizor(std::function<unsigned(std::uint64_t request)> choose_status);
   ~FakeVizor();
@@ -30,12 +34,13 @@ class FakeVizor {
   void start();
   std::string url() const;
 
+  // Returns the number of requests received so far, including rejected ones.
   std::uint64_t requests() const { return requests_; }
 
-  // The seq of each line that was new, as it came.
+  // Returns the sequence numbers of the recorded lines in order of arrival, without duplicates.
   std::vector<std::uint64_t> seqs() const;
 
-  // Lines that came again.
+  // Returns the number of accepted lines whose sequence number had already been recorded.
   std::uint64_t duplicates() const { return duplicates_; }
 
  private:
@@ -55,9 +60,10 @@ class FakeVizor {
   std::thread thread_;
 };
 
-// The gaps that were told, from any thread.
+// Collects the gaps (ranges of lost events) that an EventStream reports. Thread-safe.
 class GapRecorder {
  public:
+  // Returns the gap callback to pass to an EventStream. This object must outlive the stream.
   std::function<void(event::TraceGap)> listener();
   std::vector<event::TraceGap> all() const;
 
@@ -66,7 +72,7 @@ class GapRecorder {
   std::vector<event::TraceGap> gaps_;
 };
 
-// A pipe as a process's stdout, and what its reader has read.
+// A pipe that stands in for a process's stdout. The code under test writes to write_end().
 class Pipe {
  public:
   Pipe();
@@ -76,21 +82,27 @@ class Pipe {
 
   int write_end() const { return fds_[1]; }
 
-  // All there is by now.
+  // Returns the bytes that are currently in the pipe, without blocking.
   std::string read();
+  // Closes the read end, so that writes fail with EPIPE.
   void close_reader();
 
  private:
   int fds_[2] = {-1, -1};
 };
 
-// "{"seq":7,"x":"..."}" with `padding` bytes of x.
+// Returns an encoder that writes an event as {"seq":7,"x":"xxx"}, with `padding` x characters in
+// the value.
 std::function<void(const event::Event&, std::string&)> encode_seq(std::size_t padding = 0);
+// Returns the sequence number of each line written by encode_seq(), or 0 for a malformed line.
 std::vector<std::uint64_t> parse_seqs(std::string_view lines);
+// Returns events with the sequence numbers `first` through `last`.
 std::vector<event::Event> make_events(std::uint64_t first, std::uint64_t last);
+// Polls until `done` returns true. Returns false if that takes more than 8 seconds.
 bool eventually(const std::function<bool()>& done);
 
-// The received and the told-to-be-lost make 1..last, each once, the received in order.
+// Returns true if `received` is sorted and each sequence number from 1 through `last` occurs
+// exactly once, either in `received` or in one of the `gaps`.
 bool is_accounted_for(const std::vector<std::uint64_t>& received,
                       const std::vector<event::TraceGap>& gaps,
                       std::uint64_t last);

@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+// Tests EventStream, which delivers events to stdout, a file and vizor and reports the lost ones.
+
 namespace graftd::sinks {
 
 using namespace stream_test;
@@ -91,7 +93,7 @@ TEST_CASE("every sink gets every line, in order") {
   CHECK(stream.stats().queued == 0);
 }
 
-TEST_CASE("what the encoder does not tell is no line, and a line may bring its own end") {
+TEST_CASE("an event with an empty encoding writes no line, and a trailing newline is not doubled") {
   TemporaryFile file;
   Options options = fast_options();
   options.file = file.path();
@@ -119,7 +121,7 @@ TEST_CASE("a file is appended to, never truncated") {
   CHECK(parse_seqs(file.content()) == std::vector<std::uint64_t>{1, 2, 3, 1, 2, 3});
 }
 
-TEST_CASE("a sink that cannot be opened stops the start with a sentence") {
+TEST_CASE("a sink that cannot be opened fails the constructor with a descriptive error") {
   Options no_directory;
   no_directory.file = "/nonexistent/events";
   CHECK_THROWS_WITH(EventStream(no_directory, encode_seq(), {}),
@@ -130,7 +132,7 @@ TEST_CASE("a sink that cannot be opened stops the start with a sentence") {
                     doctest::Contains("cannot send events to ftp://x"));
 }
 
-TEST_CASE("a vizor that comes late misses nothing that the buffer could hold") {
+TEST_CASE("a vizor that starts late receives every event that fit into the buffer") {
   FakeVizor vizor(accept_all);
   GapRecorder gaps;
   Options options = fast_options();
@@ -147,7 +149,7 @@ TEST_CASE("a vizor that comes late misses nothing that the buffer could hold") {
   CHECK(gaps.all().empty());
 }
 
-TEST_CASE("a vizor that is away too long misses the oldest, and each loss is told once" *
+TEST_CASE("a vizor that is down too long misses the oldest events, reported as one gap" *
           doctest::test_suite("slow")) {
   FakeVizor vizor(accept_all);
   GapRecorder gaps;
@@ -171,7 +173,7 @@ TEST_CASE("a vizor that is away too long misses the oldest, and each loss is tol
   CHECK(stream.stats().dropped == gaps.all()[0].to - gaps.all()[0].from + 1);
 }
 
-TEST_CASE("a vizor that is busy gets the same lines again, and each once") {
+TEST_CASE("lines that vizor rejects with 429 are retried and delivered exactly once") {
   FakeVizor vizor([](std::uint64_t request) { return request % 3 == 0 ? 200U : 429U; });
   vizor.start();
   GapRecorder gaps;
@@ -185,7 +187,7 @@ TEST_CASE("a vizor that is busy gets the same lines again, and each once") {
   CHECK(gaps.all().empty());
 }
 
-TEST_CASE("a vizor that dies before it answers gets the lines again, in order") {
+TEST_CASE("lines are resent in order if vizor closes the connection without responding") {
   FakeVizor vizor([](std::uint64_t request) { return request % 2 == 0 ? 200U : hang_up; });
   vizor.start();
   GapRecorder gaps;
@@ -199,7 +201,7 @@ TEST_CASE("a vizor that dies before it answers gets the lines again, in order") 
   CHECK(gaps.all().empty());
 }
 
-TEST_CASE("lines that vizor cannot read are told lost and do not hold up the others") {
+TEST_CASE("lines that vizor rejects with 400 are reported as lost and do not block later ones") {
   FakeVizor vizor([](std::uint64_t request) { return request == 2 ? 400U : 200U; });
   vizor.start();
   GapRecorder gaps;
@@ -218,7 +220,7 @@ TEST_CASE("lines that vizor cannot read are told lost and do not hold up the oth
   CHECK(gaps.all()[0].reason == "vizor: HTTP status 400");
 }
 
-TEST_CASE("a slow vizor gets everything in few requests") {
+TEST_CASE("a slow vizor receives all events in a few large requests") {
   FakeVizor vizor([](std::uint64_t) {
     std::this_thread::sleep_for(20ms);
     return 200U;
@@ -234,7 +236,7 @@ TEST_CASE("a slow vizor gets everything in few requests") {
 }
 
 TEST_CASE(
-    "a stdout that nobody reads stops neither the loop nor the file, and tells its loss once") {
+    "a blocked stdout stalls neither the caller nor the file, and its loss is reported once") {
   TemporaryFile file;
   Pipe pipe;
   GapRecorder gaps;
@@ -259,7 +261,7 @@ TEST_CASE(
   CHECK(gaps.all().size() == 1);
 }
 
-TEST_CASE("a stdout whose reader is gone is told once and ends nothing else") {
+TEST_CASE("a broken stdout pipe is reported once and does not affect the other sinks") {
   TemporaryFile file;
   Pipe pipe;
   pipe.close_reader();
@@ -278,7 +280,7 @@ TEST_CASE("a stdout whose reader is gone is told once and ends nothing else") {
   CHECK(stream.stats().dropped == 20);
 }
 
-TEST_CASE("events that come faster than they can be encoded are lost oldest first, and told") {
+TEST_CASE("when the encoder falls behind, the oldest events are dropped and reported") {
   TemporaryFile file;
   GapRecorder gaps;
   Options options = fast_options();
@@ -329,7 +331,7 @@ TEST_CASE("the queue is bounded in bytes too") {
   release = true;
 }
 
-TEST_CASE("stopping keeps to its deadline, and tells what it leaves behind") {
+TEST_CASE("flush_and_stop respects its deadline and reports the undelivered events") {
   FakeVizor absent(accept_all);
   Pipe unread;
   GapRecorder gaps;
@@ -345,7 +347,7 @@ TEST_CASE("stopping keeps to its deadline, and tells what it leaves behind") {
   CHECK(is_accounted_for({}, gaps.all(), 500));
 }
 
-TEST_CASE("a stream that goes away with a blocked stdout does not hang") {
+TEST_CASE("destroying a stream with a blocked stdout does not hang") {
   Pipe unread;
   Options options = fast_options();
   options.descriptor = unread.write_end();

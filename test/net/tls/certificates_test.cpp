@@ -4,6 +4,8 @@
 
 #include <vector>
 
+// Tests the loading, validation and reloading of a certificate directory.
+
 using namespace graftd::tls;
 
 namespace graftd::test {
@@ -11,7 +13,7 @@ namespace {
 
 using doctest::Contains;
 
-TEST_CASE("a node does not start with a folder that the others would refuse") {
+TEST_CASE("a node does not start with certificates that its peers would reject") {
   const KeyPair ca = create_ca(100);
   const KeyPair good = issue_certificate(member_subject("node0"), ca, 50);
   const auto start = [&](const KeyPair& key_pair) {
@@ -31,7 +33,7 @@ TEST_CASE("a node does not start with a folder that the others would refuse") {
   CHECK_THROWS_WITH(TempCertDirectory().open(), Contains("no ca.crt"));
 }
 
-TEST_CASE("a folder that is half written changes nothing, and is told once") {
+TEST_CASE("reloading a partly written directory keeps the old certificates and warns once") {
   const KeyPair ca = create_ca(100);
   const KeyPair next = issue_certificate(member_subject("node0"), ca, 60);
   const TempCertDirectory directory(ca, issue_certificate(member_subject("node0"), ca, 50));
@@ -43,12 +45,14 @@ TEST_CASE("a folder that is half written changes nothing, and is told once") {
     return certificates->context().get();
   };
   const auto before = certificates->context();
-  SUBCASE("the key is ahead") { directory.write_file("tls.key", next.key); }
+  SUBCASE("the key was replaced before the certificate") {
+    directory.write_file("tls.key", next.key);
+  }
   SUBCASE("the certificate is empty") { directory.write_file("tls.crt", ""); }
-  SUBCASE("a second authority is cut") {
+  SUBCASE("a second CA certificate is truncated") {
     directory.write_file("ca.crt", ca.certificate + ca.certificate.substr(0, 200));
   }
-  SUBCASE("certificate and key are gone") {
+  SUBCASE("the certificate and the key are missing") {
     std::filesystem::remove(directory.path + "/tls.crt");
     std::filesystem::remove(directory.path + "/tls.key");
   }
@@ -61,7 +65,7 @@ TEST_CASE("a folder that is half written changes nothing, and is told once") {
   CHECK(warnings.size() == 1);
 }
 
-TEST_CASE("the end is told 30 days before") {
+TEST_CASE("a warning is logged 30 days before a certificate expires") {
   const KeyPair ca = create_ca(100);
   std::string warnings;
   const CertificatesOptions options{
@@ -72,7 +76,7 @@ TEST_CASE("the end is told 30 days before") {
   CHECK(warnings.find("tls.crt expires in 30 days") != std::string::npos);
 }
 
-TEST_CASE("no certificate outlasts its authority") {
+TEST_CASE("an issued certificate does not outlive its CA") {
   const KeyPair ca = create_ca(10);
   const auto both =
       parse_certificates(ca.certificate + issue_certificate({"a"}, ca, 99).certificate, "");

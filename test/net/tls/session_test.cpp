@@ -8,11 +8,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+// Tests TLS sessions over a socket pair: certificate verification and data transfer.
+
 using namespace graftd::tls;
 
 namespace graftd::test {
 namespace {
 
+// One side of a TLS connection, which the test drives step by step.
 struct TestEndpoint {
   ~TestEndpoint() { close(socket); }
 
@@ -23,6 +26,7 @@ struct TestEndpoint {
     return size > 0;
   }
 
+  // Advances the handshake with the available input, unless the handshake has finished.
   void step() {
     if (!handshake_result) {
       receive();
@@ -31,7 +35,8 @@ struct TestEndpoint {
     }
   }
 
-  // All that has come, in pieces that fit no record.
+  // Returns all plaintext that has arrived. The odd buffer size makes reads end in the middle of
+  // TLS records.
   std::string read() {
     std::string text;
     std::array<char, 1001> buffer{};
@@ -53,6 +58,8 @@ struct TestEndpoint {
   std::optional<HandshakeResult> handshake_result{};
 };
 
+// A client and a server whose handshake has finished, successfully or not. `role` is the role of
+// the server, and `host` is the name that the client expects in the server's certificate.
 struct ConnectedPair {
   ConnectedPair(const TempCertDirectory& client_certs,
                 const TempCertDirectory& server_certs,
@@ -75,6 +82,7 @@ struct ConnectedPair {
   TestEndpoint server;
 };
 
+// A CA and three certificate directories: for a member, for a client, and with only the CA.
 struct TlsFixture {
   KeyPair ca = create_ca(100);
   TempCertDirectory node0{ca, issue_certificate(member_subject("node0"), ca, 50)};
@@ -82,7 +90,9 @@ struct TlsFixture {
   TempCertDirectory anonymous{ca};
 };
 
-TEST_CASE_FIXTURE(TlsFixture, "a server learns who showed a certificate, and needs none") {
+TEST_CASE_FIXTURE(
+    TlsFixture,
+    "the server identifies a client by its certificate, and requires one only for mutual TLS") {
   const ConnectedPair authenticated(admin, node0);
   CHECK(authenticated.server.handshake_result->peer_identity->name == "admin");
   CHECK_FALSE(authenticated.server.handshake_result->peer_identity->is_member);
@@ -93,7 +103,8 @@ TEST_CASE_FIXTURE(TlsFixture, "a server learns who showed a certificate, and nee
   CHECK(ConnectedPair(anonymous, node0, Role::mutual_server).server.rejected_with("certificate"));
 }
 
-TEST_CASE_FIXTURE(TlsFixture, "a wrong certificate is worse than none, and its holder is told") {
+TEST_CASE_FIXTURE(TlsFixture,
+                  "an invalid client certificate is rejected, and the client receives the reason") {
   CHECK(ConnectedPair({ca, issue_certificate({"admin"}, create_ca(9), 5)}, node0)
             .server.rejected_with("issued by a CA that is not in ca.crt"));
   ConnectedPair expired({ca, issue_certificate({"admin"}, ca, -1)}, node0);
@@ -102,14 +113,15 @@ TEST_CASE_FIXTURE(TlsFixture, "a wrong certificate is worse than none, and its h
   CHECK(expired.client.session.late_rejection().find("expired") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(TlsFixture, "who has a certificate cannot make others with it") {
+TEST_CASE_FIXTURE(TlsFixture, "a certificate signed by a client certificate is rejected") {
   const KeyPair client_pair = issue_certificate({"admin"}, ca, 50);
   KeyPair forged = issue_certificate(member_subject("node1"), client_pair, 5);
   forged.certificate += client_pair.certificate;
   CHECK(ConnectedPair({ca, forged}, node0).server.rejected_with("certificate"));
 }
 
-TEST_CASE_FIXTURE(TlsFixture, "a client takes only the server that it has called") {
+TEST_CASE_FIXTURE(TlsFixture,
+                  "a client accepts only a trusted certificate for the host that it dialed") {
   CHECK(ConnectedPair(admin, node0, Role::server, "10.0.0.1")
             .client.rejected_with("not valid for 10.0.0.1"));
   CHECK(ConnectedPair(admin, node0, Role::server, "node0")
@@ -118,7 +130,7 @@ TEST_CASE_FIXTURE(TlsFixture, "a client takes only the server that it has called
             .client.rejected_with("issued by a CA that is not in ca.crt"));
 }
 
-TEST_CASE_FIXTURE(TlsFixture, "members take only members, in both directions") {
+TEST_CASE_FIXTURE(TlsFixture, "a peer connection requires a member certificate on both sides") {
   const TempCertDirectory vizor(
       ca, issue_certificate({"node1", Subject::Kind::server, {"127.0.0.1"}}, ca, 50));
   CHECK(ConnectedPair(node0, node0, Role::peer_server)
@@ -130,7 +142,8 @@ TEST_CASE_FIXTURE(TlsFixture, "members take only members, in both directions") {
             .client.rejected_with("not a member certificate"));
 }
 
-TEST_CASE_FIXTURE(TlsFixture, "more than a socket takes arrives whole and once") {
+TEST_CASE_FIXTURE(TlsFixture,
+                  "data larger than the socket buffer arrives complete and exactly once") {
   ConnectedPair connection(admin, node0);
   std::string sent;
   while (sent.size() < 3'000'000) {
@@ -147,7 +160,7 @@ TEST_CASE_FIXTURE(TlsFixture, "more than a socket takes arrives whole and once")
   CHECK((received == sent));
 }
 
-TEST_CASE_FIXTURE(TlsFixture, "bytes that somebody slips in end the connection") {
+TEST_CASE_FIXTURE(TlsFixture, "an injected TLS record causes a protocol error") {
   ConnectedPair connection(admin, node0);
   const std::string record = std::string("\x17\x03\x03\x00\x20", 5) + std::string(32, 'x');
   REQUIRE(send(connection.client.socket, record.data(), record.size(), 0) > 0);

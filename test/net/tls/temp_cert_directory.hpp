@@ -10,11 +10,13 @@
 
 namespace graftd::test {
 
+// Returns the subject of a certificate for the member `id`, valid for 127.0.0.1.
 inline tls::Subject member_subject(const std::string& id) {
   return {id, tls::Subject::Kind::member, {"127.0.0.1"}};
 }
 
-// One for -certs, which goes with this object.
+// A temporary certificate directory, as passed to -certs, which the destructor removes. Depending
+// on the constructor, it is empty, has only ca.crt, or has ca.crt, tls.crt and tls.key.
 struct TempCertDirectory {
   TempCertDirectory() {
     if (mkdtemp(path.data()) == nullptr) {
@@ -40,6 +42,8 @@ struct TempCertDirectory {
     std::ofstream(path + "/" + name) << text;
   }
 
+  // Loads the directory with `options`, whose `directory` is overwritten. Throws if the
+  // certificates are missing or invalid.
   std::shared_ptr<tls::Certificates> open(tls::CertificatesOptions options = {}) const {
     options.directory = path;
     return std::make_shared<tls::Certificates>(options);
