@@ -13,11 +13,12 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// What both ends say of one connection is no further apart, also on a busy machine.
+// The two ends of a connection log the same event at most this far apart, even on a busy machine.
 constexpr std::int64_t simultaneous_us = 300'000;
 constexpr std::int64_t quarter_hour_us = 900 * logformat::us_per_s;
 
-// Clocks are off by a little, or by their zone. Logs of different days are neither.
+// Returns true if `skew_us` can be explained by drift (less than 10 minutes) or by a time zone
+// (close to a multiple of 15 minutes). This rules out matches between logs of different days.
 bool is_plausible_skew(std::int64_t skew_us) {
   constexpr std::int64_t drift_max_us = 600 * logformat::us_per_s;
   constexpr std::int64_t zone_offset_max_us = 26 * 3600 * logformat::us_per_s;
@@ -27,7 +28,7 @@ bool is_plausible_skew(std::int64_t skew_us) {
          (std::abs(skew_us) < zone_offset_max_us && distance_us < 2 * logformat::us_per_s);
 }
 
-// How many lie from the one at `from` on within the span.
+// Returns the number of values in [from_us, from_us + simultaneous_us].
 std::ptrdiff_t count_in_window(const std::vector<std::int64_t>& sorted, std::int64_t from_us) {
   return std::upper_bound(sorted.begin(), sorted.end(), from_us + simultaneous_us) -
          std::lower_bound(sorted.begin(), sorted.end(), from_us);
@@ -48,7 +49,7 @@ void ClockSkewEstimator::observe(const LogRecord& record) {
     return record_connection_time(record, connections_.lost);
   }
   if (record.kind == RecordKind::clock_ahead) {
-    // Measured over a round trip, and told only beyond a second.
+    // etcd measures the drift over a round trip and logs it only if it exceeds one second.
     constexpr std::int64_t slack_us = logformat::us_per_s;
     const auto ahead_us = static_cast<std::int64_t>(record.arg1);
     reported_[{record.source, record.peer}] = {-ahead_us - slack_us, -ahead_us + slack_us};
@@ -56,7 +57,8 @@ void ClockSkewEstimator::observe(const LogRecord& record) {
   }
   const bool is_request = record.kind == RecordKind::vote_requested;
   const bool is_reply_received = record.kind == RecordKind::vote_reply_received;
-  // Who hears a leader gives no answer, and tells its own term and not that of the question.
+  // A member that has a live leader ignores the request without replying, and logs its own term
+  // instead of the term of the request.
   const bool is_reply_sent =
       record.kind == RecordKind::vote &&
       record.subtype != static_cast<std::uint8_t>(timeline::VoteCast::RejectReason::leader_alive);
@@ -74,6 +76,8 @@ void ClockSkewEstimator::observe(const LogRecord& record) {
   }
 }
 
+// Narrows the stored bounds of a pair of members by `bounds`. Pairs are stored with the smaller key
+// first.
 void ClockSkewEstimator::intersect(BoundsByPair& bounds_by_pair,
                                    MemberKey first,
                                    MemberKey second,
@@ -85,11 +89,13 @@ void ClockSkewEstimator::intersect(BoundsByPair& bounds_by_pair,
   const auto [existing, inserted] = bounds_by_pair.try_emplace({first, second}, bounds);
   const SkewBounds intersection{std::max(existing->second.low_us, bounds.low_us),
                                 std::min(existing->second.high_us, bounds.high_us)};
-  // Nothing in common: a clock was set in between. The last one counts.
+  // Disjoint bounds mean that a clock was adjusted in the meantime, so the new bounds replace the
+  // old.
   existing->second = intersection.low_us <= intersection.high_us ? intersection : bounds;
 }
 
-// 0 when it is possible; else a whole number of quarters of an hour, as between zones, if that is.
+// Returns the most likely skew within `bounds`: 0 if the bounds allow it, otherwise a multiple of
+// 15 minutes (a time zone offset) if they allow that, otherwise their midpoint.
 std::int64_t ClockSkewEstimator::estimate_skew_us(const SkewBounds& bounds) {
   if (bounds.low_us <= 0 && bounds.high_us >= 0) {
     return 0;
@@ -134,6 +140,7 @@ void ClockSkewEstimator::finalize(const MemberNames& names) {
     remaining.insert(pair.second);
   }
   const std::set<MemberKey> compared = remaining;
+  // Align each group of mutually comparable members with the most common clock in that group.
   while (!remaining.empty()) {
     const Offsets offsets = offsets_from(bounds_by_pair, *remaining.begin());
     const std::int64_t baseline_us = most_common_offset(offsets);
@@ -147,7 +154,8 @@ void ClockSkewEstimator::finalize(const MemberNames& names) {
   compare_connections(connections, names, compared);
 }
 
-// The clocks of all that are connected with `first`, compared with its own.
+// Returns the clock offset, relative to `reference`, of every member that `bounds_by_pair` links to
+// `reference` directly or indirectly.
 ClockSkewEstimator::Offsets ClockSkewEstimator::offsets_from(const BoundsByPair& bounds_by_pair,
                                                              MemberKey reference) {
   Offsets offsets = {{reference, 0}};
@@ -166,7 +174,7 @@ ClockSkewEstimator::Offsets ClockSkewEstimator::offsets_from(const BoundsByPair&
   return offsets;
 }
 
-// The time that most clocks show.
+// Returns the offset that the most members share. Requires: `offsets` is not empty.
 std::int64_t ClockSkewEstimator::most_common_offset(const Offsets& offsets) {
   const auto count_agreeing = [&](std::int64_t offset_us) {
     return std::count_if(offsets.begin(), offsets.end(), [&](const auto& entry) {
@@ -179,7 +187,7 @@ std::int64_t ClockSkewEstimator::most_common_offset(const Offsets& offsets) {
   return most_common->second;
 }
 
-// As well as an election can tell it.
+// Returns true if the offsets are equal within the precision that an election provides.
 bool ClockSkewEstimator::is_same_offset(std::int64_t first_us, std::int64_t second_us) {
   constexpr std::int64_t precision_us = 20'000;
   return std::abs(first_us - second_us) < precision_us;
@@ -203,6 +211,7 @@ void ClockSkewEstimator::record_connection_time(const LogRecord& record,
   }
 }
 
+// Returns `times_by_pair` with resolved keys, which merges the entries of each member's aliases.
 ClockSkewEstimator::TimesByPair ClockSkewEstimator::group_by_member(
     const TimesByPair& times_by_pair, const MemberNames& names) {
   TimesByPair grouped;
@@ -213,8 +222,9 @@ ClockSkewEstimator::TimesByPair ClockSkewEstimator::group_by_member(
   return grouped;
 }
 
-// The clock of `other` minus that of `one`, if what both say was of the same moment: that they are
-// connected with each other, or that a third one came or went.
+// Returns candidate values for the clock of `second` minus the clock of `first`. Each value is the
+// difference between two lines that might describe the same event: the two members connecting to
+// each other, or a third member connecting or disconnecting.
 std::vector<std::int64_t> ClockSkewEstimator::connection_skews(const ConnectionTimes& connections,
                                                                MemberKey first,
                                                                MemberKey second) {
@@ -242,7 +252,9 @@ std::vector<std::int64_t> ClockSkewEstimator::connection_skews(const ConnectionT
   return skews_us;
 }
 
-// An election of which only whole seconds are told says that a clock is off, and not by how much.
+// Narrows `bounds` to the first of `skews_us` that lies within them, unless they already indicate
+// no skew or a time zone offset. An election that is logged in whole seconds shows that a clock is
+// off, but not precisely by how much.
 void ClockSkewEstimator::refine(SkewBounds& bounds, const std::vector<std::int64_t>& skews_us) {
   if (estimate_skew_us(bounds) % quarter_hour_us == 0) {
     return;
@@ -255,8 +267,9 @@ void ClockSkewEstimator::refine(SkewBounds& bounds, const std::vector<std::int64
   }
 }
 
-// The candidate may have heard no answer. Two that took the same time came at once, since who stood
-// still answers all at the same moment.
+// Adds bounds for pairs of members whose vote replies the candidate did not log. One such exchange
+// gives only an upper bound, because the reply may have been delayed. Two exchanges with the same
+// delay were answered promptly, since a paused voter would answer all waiting requests at once.
 void ClockSkewEstimator::compare_one_way_votes(const MemberNames& names,
                                                BoundsByPair& bounds_by_pair) const {
   constexpr std::int64_t tolerance_us = 20'000;
@@ -280,7 +293,9 @@ void ClockSkewEstimator::compare_one_way_votes(const MemberNames& names,
   }
 }
 
-// What is to be added to the times of a member, by those whose clocks are known.
+// Returns the microseconds to add to the timestamps of `member`, based on the connection events
+// that it shares with the already aligned members in `compared`. Returns nullopt if the evidence is
+// missing or ambiguous.
 std::optional<std::int64_t> ClockSkewEstimator::shift_from_connections(
     const ConnectionTimes& connections,
     MemberKey member,
@@ -295,9 +310,9 @@ std::optional<std::int64_t> ClockSkewEstimator::shift_from_connections(
   }
   std::sort(skews_us.begin(), skews_us.end());
   const std::ptrdiff_t zero_skew_count = count_in_window(skews_us, -simultaneous_us / 2);
-  std::ptrdiff_t best_count = 1;  // a single one may be chance
+  std::ptrdiff_t best_count = 1;  // A single match may be a coincidence.
   std::int64_t best_skew_us = 0;
-  bool is_ambiguous = false;  // another time fits as well
+  bool is_ambiguous = false;  // True if a different skew has as many matches as the best one.
   for (const std::int64_t us : skews_us) {
     const std::ptrdiff_t count = count_in_window(skews_us, us);
     if (count > std::max(best_count, zero_skew_count) && is_plausible_skew(us)) {
@@ -319,7 +334,8 @@ std::optional<std::int64_t> ClockSkewEstimator::shift_from_connections(
                                                                                     : -best_skew_us;
 }
 
-// The first one that another can be compared with.
+// Returns the first member of uncompared_ with which another can be compared, or the first member
+// if there is none. Requires: uncompared_ is not empty.
 MemberKey ClockSkewEstimator::choose_reference(const ConnectionTimes& connections) const {
   constexpr std::size_t members_max = 64;
   for (const MemberKey candidate : uncompared_) {
@@ -335,6 +351,8 @@ MemberKey ClockSkewEstimator::choose_reference(const ConnectionTimes& connection
   return *uncompared_.begin();
 }
 
+// Aligns the members that are not in `compared` by their connection events, and leaves those that
+// cannot be aligned in uncompared_.
 void ClockSkewEstimator::compare_connections(const ConnectionTimes& connections,
                                              const MemberNames& names,
                                              std::set<MemberKey> compared) {
@@ -364,7 +382,7 @@ void ClockSkewEstimator::compare_connections(const ConnectionTimes& connections,
       progressed = true;
     }
   }
-  // The clock that most members have is the right one.
+  // Rebase the shifts on the clock that most members share, which is taken to be correct.
   Offsets shifts;
   for (const MemberKey member : compared) {
     const auto shift = shifts_.find(member);

@@ -14,39 +14,57 @@
 
 namespace graftd::viz::explain {
 
-// How far the clocks of members are apart. An election bounds it: the voter answered after it was
-// asked, and before its answer was there. So the voter's clock minus the candidate's lies between
-// `answered - heard` and `answered - asked`.
+// Estimates the offsets between the clocks of the members from their logs, so that the logs can be
+// merged on one time axis.
+//
+// The main evidence is elections. A voter sends its reply after the candidate has sent the request
+// and before the candidate receives the reply, so the voter's clock minus the candidate's lies
+// between `reply_sent - reply_received` and `reply_sent - request_sent`. etcd's own clock drift
+// warnings give further bounds. Members that neither source covers are compared by the times at
+// which they log the same connection events. The clock that most members share is taken to be
+// correct.
+//
+// Pass every record to observe(), call finalize(), and then read the results. Not thread-safe.
 class ClockSkewEstimator {
  public:
-  // Answers that wait for their other half; the oldest go.
+  // Maximum number of vote exchanges (a request and its reply) that are stored. Beyond this limit,
+  // the exchanges with the lowest terms are dropped.
   static constexpr std::size_t exchanges_max = 1 << 14;
-  // Connections that are compared: of so many pairs, the newest of each.
+  // Maximum number of (member, peer) pairs for which connection times are stored. Further pairs are
+  // ignored.
   static constexpr std::size_t pairs_max = 4096;
+  // Maximum number of connection times stored per (member, peer) pair. The newest are kept.
   static constexpr std::size_t times_per_pair_max = 32;
 
-  // Call it for each fact with its own times, in whatever order the files come.
+  // Collects the evidence about clocks in `record`: votes, connection events and drift warnings.
+  // The record must carry its uncorrected times. Files may be processed in any order.
   void observe(const LogRecord& record);
-  // Call it when names are settled.
+  // Computes shifts(), has_single_source() and uncompared() from the observed records. Call it
+  // once, after the last observe() and after MemberNames::finalize().
   void finalize(const MemberNames& names);
 
-  // Members whose clocks are off: what is to be added to their times, so that all are by one clock.
+  // Returns, for each member whose clock is off, the microseconds to add to its timestamps to align
+  // them with the other members. The keys are results of MemberNames::resolve(). Valid after
+  // finalize().
   const std::map<MemberKey, std::int64_t>& shifts() const { return shifts_; }
 
-  // Only one member speaks: nothing is compared with its times.
+  // Returns true if fewer than two members wrote the observed records, so that there are no logs to
+  // align with each other. Valid after finalize().
   bool has_single_source() const { return single_source_; }
 
-  // Members that nothing compares with the others.
+  // Returns the members whose clocks could not be compared with the others because the logs have no
+  // suitable evidence. The keys are results of MemberNames::resolve(). Valid after finalize().
   const std::set<MemberKey>& uncompared() const { return uncompared_; }
 
  private:
+  // The logged times of one vote request and its reply. Each is nullopt until its line is seen.
   struct VoteExchange {
-    std::optional<timeline::TimeRange> request_sent;
-    std::optional<timeline::TimeRange> reply_sent;
-    std::optional<timeline::TimeRange> reply_received;
+    std::optional<timeline::TimeRange> request_sent;    // By the candidate's clock.
+    std::optional<timeline::TimeRange> reply_sent;      // By the voter's clock.
+    std::optional<timeline::TimeRange> reply_received;  // By the candidate's clock.
   };
 
-  // The second clock minus the first.
+  // Inclusive bounds on the second member's clock minus the first member's.
   struct SkewBounds {
     std::int64_t low_us = 0;
     std::int64_t high_us = 0;
@@ -59,12 +77,13 @@ class ClockSkewEstimator {
     auto operator<=>(const ExchangeKey&) const = default;
   };
 
+  // A clock offset or a shift for each member, in microseconds.
   using Offsets = std::map<MemberKey, std::int64_t>;
   using BoundsByPair = std::map<std::pair<MemberKey, MemberKey>, SkewBounds>;
-  // By who says it, and of whom.
+  // Log times in microseconds, keyed by the logging member and the peer that the line is about.
   using TimesByPair = std::map<std::pair<MemberKey, MemberKey>, std::deque<std::int64_t>>;
 
-  // When members say that they are connected with others, and that others have ended.
+  // The times at which members logged that a connection to a peer was established or reset.
   struct ConnectionTimes {
     TimesByPair established;
     TimesByPair lost;
@@ -95,11 +114,11 @@ class ClockSkewEstimator {
                                                      const std::set<MemberKey>& compared) const;
 
   std::map<ExchangeKey, VoteExchange> exchanges_;
-  std::map<std::pair<MemberKey, MemberKey>, SkewBounds>
-      reported_;                              // by the members' own measurements
-  std::map<MemberKey, std::int64_t> shifts_;  // by member
+  // Bounds from the clock drift warnings that the members logged themselves.
+  std::map<std::pair<MemberKey, MemberKey>, SkewBounds> reported_;
+  std::map<MemberKey, std::int64_t> shifts_;
   ConnectionTimes connections_;
-  std::set<MemberKey> sources_;
+  std::set<MemberKey> sources_;  // The unresolved keys of all members that wrote records.
   std::set<MemberKey> uncompared_;
   bool single_source_ = false;
 };

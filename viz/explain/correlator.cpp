@@ -15,13 +15,15 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// Lines of one start that are no further apart belong together.
+// Startup lines within this time of the first one belong to the same start.
 constexpr std::int64_t start_window_us = 5 * logformat::us_per_s;
-// Who ends, or hears nobody, has said all about it after so long.
+// A member that shuts down or loses contact with its peers logs all related lines within this time.
 constexpr std::int64_t defer_window_us = 2 * logformat::us_per_s;
-// Who wakes up tells for so long whom it had not heard, and reaches them again meanwhile.
+// A member that resumes after a pause logs its timeouts and reconnects to its peers within this
+// time.
 constexpr std::int64_t resume_window_us = 300'000;
 
+// Returns true if `record` reports a timeout, or a lost stream that may belong to a timeout.
 bool is_silence(const LogRecord& record) {
   return record.kind == RecordKind::stream_lost ||
          (record.kind == RecordKind::connection_lost &&
@@ -29,10 +31,12 @@ bool is_silence(const LogRecord& record) {
               timeline::Connection::Loss::timeout);
 }
 
-// etcd gives a stream up after 5 s without a byte, and an idle one has a byte every 1.7 s. So who
-// is heard last by somebody may have been heard by another a little later.
+// etcd closes a stream after 5 s without data, and sends a keep-alive on an idle stream every 1.7
+// s. The times at which different peers last had contact with a member can therefore differ by this
+// much.
 constexpr std::int64_t stream_keepalive_us = 1'700'000;
-// A member that began so shortly ago has not met the others yet.
+// Failed probes are ignored for this long after a member's first line, because the member may not
+// have connected to its peers yet.
 constexpr std::int64_t connect_grace_us = 5 * logformat::us_per_s;
 
 }  // namespace
@@ -144,7 +148,7 @@ void Correlator::finish() {
   sorter_.finish();
 }
 
-// Several lines tell of one start, each with a little more.
+// Collects the lines of one process start, each of which adds details, in member.start.
 void Correlator::on_start(const LogRecord& record, Member& member) {
   emit_shutdown(member);
   resolve_deferred(member);
@@ -183,6 +187,7 @@ void Correlator::on_start(const LogRecord& record, Member& member) {
   }
 }
 
+// Emits the member's pending start, if there is one.
 void Correlator::emit_start(Member& member) {
   if (!member.start) {
     return;
@@ -197,6 +202,7 @@ void Correlator::emit_start(Member& member) {
   sorter_.add(std::move(start.observation), logged_us_);
 }
 
+// Stores the reason for the member's next role change.
 void Correlator::on_role_reason(const LogRecord& record, Member& member) {
   if (record.kind == RecordKind::higher_term && record.arg2 == 1 && member.start) {
     emit_join(record, member);
@@ -217,7 +223,7 @@ void Correlator::on_role_change(const LogRecord& record, Member& member) {
     member.is_replaying = false;
     emit_start(member);
   } else if (member.is_replaying && member.reason == timeline::RoleChanged::Reason::unknown) {
-    return;  // each start says so
+    return;  // Every member becomes a follower at startup.
   }
   timeline::RoleChanged change{
       .role = role, .reason = std::exchange(member.reason, timeline::RoleChanged::Reason::unknown)};
@@ -268,7 +274,7 @@ void Correlator::on_vote(const LogRecord& record, Member& member) {
     return learn_voters({record.source, record.peer}, record, member);
   }
   std::string candidate = names_->name_of(record.peer);
-  // It has won without this answer; that it was a no means nothing any more.
+  // A rejection is irrelevant if the candidate has already won the election.
   const bool is_late = member.leader == candidate;
   if (is_late && !granted) {
     return;
@@ -294,8 +300,8 @@ void Correlator::on_transfer(const LogRecord& record, Member& member) {
   emit(record, timeline::LeadershipTransfer{.to = names_->name_of(record.peer), .phase = phase});
 }
 
-// Who is told to end still has things to say: it hands over, and takes leave. The end is its last
-// word.
+// Emits a failure immediately, but defers a requested shutdown: the process keeps logging while it
+// transfers leadership and closes connections, and exits only after its last line.
 void Correlator::on_exit(const LogRecord& record, Member& member) {
   if (std::exchange(member.exited, true)) {
     return;
@@ -311,6 +317,7 @@ void Correlator::on_exit(const LogRecord& record, Member& member) {
   }
 }
 
+// Emits the member's pending shutdown, if there is one, timed just after the member's last line.
 void Correlator::emit_shutdown(Member& member) {
   if (member.pending_shutdown) {
     LogRecord record = *std::exchange(member.pending_shutdown, std::nullopt);
@@ -320,6 +327,8 @@ void Correlator::emit_shutdown(Member& member) {
   }
 }
 
+// Resolves the deferred silences and shutdowns of all members whose waiting time has passed.
+// `record` is the record that is about to be processed.
 void Correlator::flush_expired(const LogRecord& record) {
   for (auto& [key, member] : members_) {
     const bool is_expired = !member.silences.empty() &&
@@ -330,7 +339,7 @@ void Correlator::flush_expired(const LogRecord& record) {
     if (is_expired || has_reconnected) {
       resolve_deferred(member);
     }
-    // Who begins anew has said its last word before.
+    // If the member restarts, its previous process has written its last line.
     const bool is_restart =
         record.kind == RecordKind::started && names_->resolve(record.source) == key;
     if (member.pending_shutdown &&
@@ -348,7 +357,7 @@ void Correlator::emit_violation(const LogRecord& record,
       timeline::InvariantViolated{.invariant = std::string(invariant), .message = std::move(text)});
 }
 
-// An event of graftd says itself what it means.
+// Converts a graftd event, which needs no context, directly into an observation.
 void Correlator::on_native(const LogRecord& record) {
   boost::json::monotonic_resource storage;
   const auto value = parse_json(record.text, &storage);
@@ -400,7 +409,8 @@ void Correlator::on_other(const LogRecord& record, Member& member) {
 
 // ---- Connections between members ----
 
-// The same is said of each of the streams between two members, and again and again by probes.
+// Tracks the state of a connection and emits only its changes. A loss is logged once for each
+// stream between two members, and repeatedly by health probes.
 void Correlator::on_connection(const LogRecord& record, Member& member) {
   using Loss = timeline::Connection::Loss;
   if (member.exited || member.is_removed || record.peer == 0) {
@@ -408,7 +418,7 @@ void Correlator::on_connection(const LogRecord& record, Member& member) {
   }
   PeerConnection& connection = member.connections[names_->resolve(record.peer)];
   if (record.kind == RecordKind::connected) {
-    // It was called before it was back.
+    // Discard recent dial timeouts for this peer: those attempts began before the peer was back.
     deferred_count_ -= std::erase_if(member.silences, [&](const LogRecord& silence) {
       return silence.arg2 == 0 && record.logged_us - silence.logged_us < logformat::us_per_s &&
              names_->resolve(silence.peer) == names_->resolve(record.peer);
@@ -422,6 +432,8 @@ void Correlator::on_connection(const LogRecord& record, Member& member) {
   }
   const Loss loss = static_cast<Loss>(record.subtype);
   if (record.kind == RecordKind::stream_lost) {
+    // The line gives no reason. If another stream to this peer has just timed out, assume that this
+    // stream did too, and backdate the record by the same amount.
     const auto earlier =
         std::find_if(member.silences.begin(), member.silences.end(), [&](const LogRecord& silence) {
           return names_->resolve(silence.peer) == names_->resolve(record.peer);
@@ -461,10 +473,11 @@ void Correlator::mark_disconnected(const LogRecord& record,
   PeerConnection& connection = member.connections[names_->resolve(record.peer)];
   if (connection.state == LinkState::down && loss == Loss::timeout &&
       (connection.loss == Loss::refused || connection.loss == Loss::reset)) {
-    return;  // its process is gone, so nobody hears it
+    return;  // The peer's process is known to be down, so a timeout adds nothing.
   }
   if (connection.state != LinkState::down || (loss != connection.loss && loss != Loss::other)) {
-    // Who closes its connections in good order is gone from then on, and not when others call it.
+    // A peer that closed its connections gracefully has been down since then, not since the first
+    // failed attempt to reconnect.
     const bool was_closed = connection.state == LinkState::down && connection.loss == Loss::closed;
     connection = {LinkState::down, loss, was_closed ? connection.since : record.when};
     LogRecord first = record;
@@ -477,7 +490,8 @@ void Correlator::mark_disconnected(const LogRecord& record,
   }
 }
 
-// Who wakes up believes that all others were silent, so this is judged a little later.
+// Defers a timeout until it can be classified. A member that resumes after a pause logs timeouts
+// for all its peers, although the peers were healthy.
 void Correlator::defer_silence(const LogRecord& record, Member& member) {
   std::int64_t& last_contact_us = last_contact_us_[names_->resolve(record.peer)];
   last_contact_us = std::max(last_contact_us, record.when.from_us);
@@ -488,11 +502,12 @@ void Correlator::defer_silence(const LogRecord& record, Member& member) {
   ++deferred_count_;
 }
 
-// Whoever hears no leader stands for election, and a leader that hears too few gives up. One that
-// wrote nothing of that did not run; nor did a leader that sent nothing while it heard nothing.
+// Returns true if the member logged nothing during `silences` although a running member would have:
+// a follower without a leader starts an election, and a leader without a quorum steps down. A
+// leader that logged nothing and also sent no heartbeats in that period was paused too.
 bool Correlator::was_paused(const Member& member,
                             const std::map<MemberKey, LogRecord>& silences) const {
-  constexpr std::size_t default_voters = 3;  // where nobody says how many there are
+  constexpr std::size_t default_voters = 3;  // Assumed if the log does not list the voters.
   const std::size_t voters =
       std::max(member.voters.empty() ? default_voters : member.voters.size(), silences.size() + 1);
   const bool lost_quorum = voters - silences.size() <= voters / 2;
@@ -509,8 +524,7 @@ bool Correlator::was_paused(const Member& member,
          });
 }
 
-// Who wakes up hears others again at once. Who does not was awake, and patient: with an election
-// timeout of 5 s, as many set it, silence is told before anybody asks for votes.
+// Classifies the member's deferred silences and then emits its deferred reconnects.
 void Correlator::resolve_deferred(Member& member) {
   const std::vector<LogRecord> reconnects = std::exchange(member.reconnects, {});
   deferred_count_ -= reconnects.size();
@@ -521,11 +535,15 @@ void Correlator::resolve_deferred(Member& member) {
   }
 }
 
+// Emits the member's silences either as lost connections or as one pause of the member itself. A
+// pause requires a reconnect, because a resumed member reaches its peers again at once. Without one
+// the member was running: with the common election timeout of 5 s, connection timeouts are logged
+// before any election starts.
 void Correlator::classify_silences(Member& member, const std::vector<LogRecord>& reconnects) {
   if (member.silences.empty()) {
     return;
   }
-  std::map<MemberKey, LogRecord> silences;  // of each peer the last one: it was still heard then
+  std::map<MemberKey, LogRecord> silences;  // The silence with the latest start for each peer.
   for (LogRecord& record : std::exchange(member.silences, {})) {
     --deferred_count_;
     LogRecord& last = silences.try_emplace(names_->resolve(record.peer), record).first->second;
@@ -544,10 +562,11 @@ void Correlator::classify_silences(Member& member, const std::vector<LogRecord>&
       }
       mark_disconnected(record, member, timeline::Connection::Loss::timeout);
     }
-  } else if (member.active_before_silence_us !=
-             0) {  // else its log begins here, and it is not known
+  } else if (member.active_before_silence_us != 0) {
+    // The member was paused. If its log begins with the silences, the pause cannot be confirmed and
+    // nothing is emitted.
     LogRecord first = silences.begin()->second;
-    // The others may have missed it earlier.
+    // The peers may have lost contact with the member earlier than its own log shows.
     const auto last_contact = last_contact_us_.find(names_->resolve(first.source));
     if (last_contact != last_contact_us_.end() &&
         last_contact->second >= member.active_before_silence_us) {

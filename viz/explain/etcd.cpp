@@ -9,10 +9,11 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// A stream is given up after so long without a byte.
+// etcd closes a peer stream after this long without data.
 constexpr std::int64_t stream_timeout_us = 5 * logformat::us_per_s;
 
-// A journal leaves the level out. These words are of a process that ends, and of nothing else.
+// Returns true for messages that etcd logs only when it exits with an error. This identifies fatal
+// lines in the systemd journal, which omits the level.
 bool is_fatal_message(std::string_view message) {
   constexpr std::array<std::string_view, 6> prefixes = {"tocommit(",
                                                         "raft save ",
@@ -27,7 +28,8 @@ bool is_fatal_message(std::string_view message) {
          });
 }
 
-// What etcd's text logs write last: capnslog's critical, and raft's own.
+// Returns true if etcd exits after this text line: capnslog's level C (critical), the Raft
+// library's PANIC and FATAL, or a known fatal message without a level.
 bool is_fatal_line(const logformat::Line& line) {
   return (line.format == logformat::Format::etcd_text && line.level == "C") ||
          (line.format == logformat::Format::raft_text &&
@@ -35,8 +37,8 @@ bool is_fatal_line(const logformat::Line& line) {
          (line.format == logformat::Format::bare && is_fatal_message(line.message));
 }
 
-// It says that the other one takes nothing, and not that it says nothing: whoever reads from it
-// tells that.
+// Returns true if `error` is a write timeout. A write timeout shows that the peer is not reading,
+// not that the peer has stopped sending; the stream's reader logs that separately.
 bool is_write_timeout(std::string_view error) {
   return error.find("write tcp ") != std::string_view::npos &&
          error.find("i/o timeout") != std::string_view::npos;
@@ -50,7 +52,8 @@ void add_connection_loss(std::string_view peer,
                          ParsedLine& parsed) {
   const auto loss = classify_connection_error(error);
   const MemberKey peer_key = names.intern(MemberNames::Kind::id, peer);
-  // A member that has just started does not know its peers yet; one that was removed is refused.
+  // Ignore errors that do not indicate a failed peer: a member that has just started does not know
+  // its peers yet, and a removed member is rejected by them.
   if (!loss || peer_key == 0 || is_write_timeout(error) ||
       error.find("permanently removed") != std::string_view::npos) {
     return;
@@ -73,8 +76,8 @@ void add_probe_failure(std::string_view peer,
   }
 }
 
-// "tocommit(8) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or lost?":
-// without the question.
+// An example with a final question: "tocommit(8) is out of range [lastIndex(3)]. Was the raft log
+// corrupted, truncated, or lost?"
 void add_fatal_error(std::string_view message, ParsedLine& parsed) {
   const std::size_t end = message.ends_with('?') ? message.rfind(". ") : std::string_view::npos;
   LogRecord& record = parsed.add(RecordKind::exited);

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <unordered_map>
 
+// Parses the etcd server's JSON (zap) log lines, which are identified by their "msg" field.
+
 namespace graftd::viz::explain {
 
 namespace {
@@ -16,7 +18,8 @@ std::int64_t duration_us_or_zero(std::string_view text) {
   return logformat::parse_duration_us(text).value_or(0);
 }
 
-// "node0=http://127.0.0.1:2380,node1=http://..." also names members whose log is missing.
+// Learns member names from a list such as "node0=http://127.0.0.1:2380,node1=http://...", which
+// also names the members whose logs are missing.
 void parse_initial_cluster(std::string_view list, MemberNames& names) {
   while (!list.empty()) {
     const std::string_view item = list.substr(0, list.find(','));
@@ -80,7 +83,8 @@ void parse_slow_fsync(logformat::Fields& fields, MemberNames&, ParsedLine& parse
   add_duration_record(RecordKind::slow_disk, 0, took_us, took_us, parsed);
 }
 
-// It was allowed two intervals, and exceeded them by so much.
+// etcd allows two heartbeat intervals between heartbeats, and logs by how much that limit was
+// exceeded.
 void parse_late_heartbeat(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   const std::int64_t late_us = duration_us_or_zero(fields["exceeded-duration"]);
   const std::int64_t interval_us = duration_us_or_zero(fields["heartbeat-interval"]);
@@ -143,6 +147,7 @@ void parse_server_error(logformat::Fields& fields, MemberNames&, ParsedLine& par
 
 using FieldParser = void (*)(logformat::Fields&, MemberNames&, ParsedLine&);
 
+// Returns the parser for each known "msg" value.
 const std::unordered_map<std::string_view, FieldParser>& json_parsers() {
   static const std::unordered_map<std::string_view, FieldParser> parsers = {
       {"starting an etcd server", parse_start},
@@ -201,7 +206,7 @@ const std::unordered_map<std::string_view, FieldParser>& json_parsers() {
   return parsers;
 }
 
-// zap ends the process after these.
+// Returns true for the levels after which zap terminates the process.
 bool is_fatal_level(std::string_view level) { return level == "fatal" || level == "panic"; }
 
 }  // namespace

@@ -6,13 +6,17 @@
 #include <utility>
 #include <vector>
 
+// Parses the log messages of the etcd-io/raft library. In the examples, X is the hexadecimal ID of
+// the logging member and Y the ID of a peer.
+
 namespace graftd::viz::explain {
 
 namespace {
 
 using RejectReason = timeline::VoteCast::RejectReason;
 
-// "raft.node: X elected leader Y at term N"
+// Parses the rest of "raft.node: X elected leader Y at term N" and of its variants "changed leader
+// from" and "lost leader".
 bool parse_leader_seen(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::string_view self = scanner.consume_hex();
   std::string_view leader;
@@ -36,7 +40,8 @@ bool parse_leader_seen(Scanner scanner, MemberNames& names, ParsedLine& parsed) 
   return true;
 }
 
-// "newRaft X [peers: [], term: 2, commit: 70, applied: 0, lastindex: 71, lastterm: 2]"
+// Parses the rest of "newRaft X [peers: [], term: 2, commit: 70, applied: 0, lastindex: 71,
+// lastterm: 2]".
 bool parse_new_raft(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   parsed.self = intern_id(names, scanner.consume_hex());
   LogRecord& record =
@@ -45,6 +50,7 @@ bool parse_new_raft(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   return true;
 }
 
+// Parses the rest of "X became follower at term N" and of its variants for the other roles.
 bool parse_role_change(Scanner scanner, ParsedLine& parsed) {
   constexpr std::array<std::pair<std::string_view, timeline::Role>, 4> roles = {
       {{"follower at term ", timeline::Role::follower},
@@ -61,6 +67,9 @@ bool parse_role_change(Scanner scanner, ParsedLine& parsed) {
   return false;
 }
 
+// Returns the reason for which the voter would reject the candidate, which etcd does not log, by
+// comparing their "logterm: T, index: I" texts. If the candidate's log is behind, sets
+// `missing_entries` to the number of entries that it lacks, or to 0 if the last terms differ.
 RejectReason infer_reject_reason(std::string_view voter,
                                  std::string_view candidate,
                                  std::uint64_t& missing_entries) {
@@ -76,8 +85,9 @@ RejectReason infer_reject_reason(std::string_view voter,
   return RejectReason::log_behind;
 }
 
-// "cast MsgVote for Y [logterm: 2, index: 70] at term 6", "rejected", "ignored ... lease is not
-// expired"; before etcd 3.1 "voted for". `state` is what the voter had.
+// Parses "cast MsgVote for Y [logterm: 2, index: 70] at term 6" and its variants "rejected",
+// "ignored ... lease is not expired" and, before etcd 3.1, "voted for". `state` is the voter's log
+// position from the start of the message.
 bool parse_vote(Scanner scanner, std::string_view state, MemberNames& names, ParsedLine& parsed) {
   const bool granted = scanner.consume("cast ") || scanner.consume("voted ");
   const bool rejected = !granted && scanner.consume("rejected ");
@@ -101,13 +111,14 @@ bool parse_vote(Scanner scanner, std::string_view state, MemberNames& names, Par
                               : rejected ? log_reason
                                          : RejectReason::leader_alive);
   if (!rejected) {
-    // That it voted for a log that is behind must never be: `a` says so to the check of it.
+    // A vote for a candidate whose log is behind violates Raft. arg1 flags it for InvariantChecker.
     record.arg1 = granted && log_reason == RejectReason::log_behind ? 1 : 0;
   }
   return true;
 }
 
-// Behind "X [logterm: a, index: b, vote: v] " or "X [term: a] ".
+// Parses a message that begins with "X [logterm: a, index: b, vote: v] " or "X [term: a] ".
+// `scanner` is positioned after the opening bracket.
 bool parse_bracketed_message(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::string_view state = scanner.consume_until("] ");
   if (parse_vote(scanner, state, names, parsed)) {
@@ -144,7 +155,8 @@ bool parse_bracketed_message(Scanner scanner, MemberNames& names, ParsedLine& pa
   return false;
 }
 
-// "received MsgVoteResp from Y at term N"; "rejection from" is no vote, but an answer.
+// Parses "received MsgVoteResp from Y at term N" and "received MsgVoteResp rejection from Y at term
+// N".
 bool parse_vote_reply(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   if (!scanner.consume("received MsgVoteResp ")) {
     return false;
@@ -160,7 +172,8 @@ bool parse_vote_reply(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   return true;
 }
 
-// "voters=(1 2 3) learners=(4)": ids in decimal here, and nowhere else.
+// Parses "voters=(1 2 3) learners=(4)". This is the only message with decimal IDs, so they are
+// converted to hexadecimal.
 bool parse_voters(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   if (!scanner.consume("voters=(")) {
     return false;
@@ -176,7 +189,8 @@ bool parse_voters(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   return true;
 }
 
-// "found conflict at index I [existing term: a, conflicting term: b]" names no member.
+// Parses "found conflict at index I [existing term: a, conflicting term: b]", which does not name
+// the logging member.
 bool parse_log_conflict(Scanner scanner, ParsedLine& parsed) {
   if (!scanner.consume("found conflict at index ")) {
     return false;

@@ -6,6 +6,9 @@
 #include <string>
 #include <string_view>
 
+// Parses the etcd server's text (capnslog) log messages, which are identified by a prefix. Each
+// parser in text_parsers receives the text after its prefix, and the examples show that text.
+
 namespace graftd::viz::explain {
 
 namespace {
@@ -24,7 +27,7 @@ void parse_name(Scanner scanner, MemberNames&, ParsedLine& parsed) {
   parsed.self_name = scanner.remaining();
 }
 
-// "8364ea7a5a9e6c77 in cluster c41579c44a7c4275"
+// Example: "8364ea7a5a9e6c77 in cluster c41579c44a7c4275".
 void parse_first_start(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   parsed.self = intern_id(names, scanner.consume_hex());
   parsed.add(RecordKind::started).subtype = to_subtype(PriorData::none);
@@ -46,8 +49,8 @@ void parse_signal(Scanner scanner, MemberNames&, ParsedLine& parsed) {
   }
 }
 
-// "8364ea7a5a9e6c77 (stream Message reader)": the first one is followed by the reason, and for the
-// others it is the same.
+// Example: "8364ea7a5a9e6c77 (stream Message reader)". Only the first lost stream is followed by a
+// line with the reason, which also applies to the other streams.
 void parse_lost_stream(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::string_view peer = scanner.consume_hex();
   if (scanner.remaining().ends_with(" reader)")) {
@@ -55,7 +58,7 @@ void parse_lost_stream(Scanner scanner, MemberNames& names, ParsedLine& parsed) 
   }
 }
 
-// "8364ea7a5a9e6c77 on stream Message (unexpected EOF)"
+// Example: "8364ea7a5a9e6c77 on stream Message (unexpected EOF)".
 void parse_failed_stream(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::string_view peer = scanner.consume_hex();
   add_connection_loss(peer, scanner.remaining(), names, parsed);
@@ -73,13 +76,13 @@ void parse_probe_failure(Scanner scanner, MemberNames& names, ParsedLine& parsed
   add_probe_failure(peer, scanner.remaining(), names, parsed);
 }
 
-// "http://10.0.0.1:2380) of member 8364ea7a5a9e6c77 (Get ...: connection refused)"
+// Example: "http://10.0.0.1:2380) of member 8364ea7a5a9e6c77 (Get ...: connection refused)".
 void parse_unreachable_peer(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   scanner.consume_until(") of member ");
   parse_probe_failure(scanner, names, parsed);
 }
 
-// "8364ea7a5a9e6c77 is too high [4.2s > 1s]"
+// Example: "8364ea7a5a9e6c77 is too high [4.2s > 1s]".
 void parse_clock_drift(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const MemberKey peer = intern_id(names, scanner.consume_hex());
   const auto ahead = logformat::parse_duration_us(text_between(scanner.remaining(), "[", " > "));
@@ -91,7 +94,7 @@ void parse_slow_fsync(Scanner scanner, MemberNames&, ParsedLine& parsed) {
   add_duration_record(RecordKind::slow_disk, 0, took_us, took_us, parsed);
 }
 
-// "100ms timeout for 1.4s, to 8364ea7a5a9e6c77)"; before etcd 3.4 without whom.
+// Example: "100ms timeout for 1.4s, to 8364ea7a5a9e6c77)". Versions before 3.4 omit the peer.
 void parse_late_heartbeat(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::int64_t interval_us =
       logformat::parse_duration_us(scanner.consume_until(" timeout for ")).value_or(0);
@@ -103,8 +106,8 @@ void parse_late_heartbeat(Scanner scanner, MemberNames& names, ParsedLine& parse
       RecordKind::late_heartbeat, intern_id(names, to), late_us, late_us + 2 * interval_us, parsed);
 }
 
-// "8364ea7a5a9e6c77 [http://127.0.0.11:26480] to cluster c41579c44a7c4275"; one "from store" is
-// what a start finds.
+// Example: "8364ea7a5a9e6c77 [http://127.0.0.11:26480] to cluster c41579c44a7c4275". A line with
+// "from store" lists an existing member at startup and is not a change.
 void parse_member_added(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const MemberKey member = intern_id(names, scanner.consume_hex());
   names.merge(
@@ -123,19 +126,19 @@ void parse_self_removed(Scanner, MemberNames&, ParsedLine& parsed) {
   add_fatal_error("the member has been permanently removed from the cluster", parsed);
 }
 
-// "8364ea7a5a9e6c77"
+// Example: "8364ea7a5a9e6c77".
 void parse_alarm(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   parsed.add(RecordKind::quota_alarm, intern_id(names, scanner.consume_hex())).arg1 = 1;
 }
 
-// "action:DEACTIVATE memberID:9469... alarm:NOSPACE "
+// Example: "action:DEACTIVATE memberID:9469... alarm:NOSPACE ".
 void parse_alarm_disarmed(Scanner scanner, MemberNames&, ParsedLine& parsed) {
   if (scanner.remaining().find("NOSPACE") != std::string_view::npos) {
     parsed.add(RecordKind::quota_alarm);
   }
 }
 
-// "[index: 20180, from: 873f87b14fc8619c, ... took: 572ms]"
+// Example: "[index: 20180, from: 873f87b14fc8619c, ... took: 572ms]".
 void parse_snapshot(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::string_view from =
       Scanner(text_between(scanner.remaining(), "from: ", "]")).consume_hex();
@@ -178,7 +181,8 @@ constexpr std::array text_parsers = {
     TextParser{"received and saved database snapshot ", parse_snapshot},
 };
 
-// "X starts leadership transfer from X to Y"
+// Parses a whole message such as "X starts leadership transfer from X to Y", which has no constant
+// prefix. Returns false for other messages.
 bool parse_transfer(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   const std::string_view self = scanner.consume_hex();
   const bool started = scanner.consume(" starts leadership transfer from ");
@@ -196,7 +200,8 @@ bool parse_transfer(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
   return true;
 }
 
-// "starting member X in cluster C", "added member X [...] to cluster C"
+// Returns the cluster ID C in messages such as "starting member X in cluster C" and "added member X
+// [...] to cluster C", or an empty string if there is none.
 std::string_view find_cluster_id(std::string_view message) {
   constexpr std::string_view label = " cluster ";
   const std::size_t pos = message.find(label);

@@ -15,6 +15,7 @@ namespace graftd::viz::explain {
 
 namespace {
 
+// Separates the parts of an encoded line (the ASCII unit separator).
 constexpr char separator = '\x1f';
 constexpr std::size_t message_bytes_max = 300;
 
@@ -25,6 +26,7 @@ std::string_view consume_field(std::string_view& text) {
   return field;
 }
 
+// Maps a program's own level name or letter to trace, debug, info, warn, error or unknown.
 std::string normalize_level(std::string_view level) {
   if (level.empty()) {
     return "unknown";
@@ -48,7 +50,8 @@ std::string normalize_level(std::string_view level) {
   }
 }
 
-// The type by which graftd's own nodes tell the same.
+// Returns the event type that a graftd node uses for the same occurrence, or "log" if there is
+// none.
 std::string_view event_type_for(RecordKind kind) {
   switch (kind) {
     case RecordKind::started:

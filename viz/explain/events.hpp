@@ -12,16 +12,24 @@
 
 namespace graftd::viz::explain {
 
-// Log lines as events for the page, with what was read out of them marked as such.
+// Converts log lines into events for the web UI's event views. Each line becomes one
+// ingest::StoredEvent. If the line's records imply a change of the member's state, such as a new
+// role, the event carries that change and is marked as inferred.
 class EventBuilder {
  public:
+  // Creates a builder that passes each finished event to `on_event`. `names` must be finalized and
+  // must outlive this object.
   EventBuilder(const MemberNames& names, std::function<void(ingest::StoredEvent)> on_event)
       : names_(&names), on_event_(std::move(on_event)) {}
 
-  // What::line begins an event, and the facts of the line follow it. `place`: "node0.log:17".
+  // Processes the next record. A `line` record emits the open event and begins a new one, whose ID
+  // is `location` (such as "node0.log:17"). A `native` record emits the open event and then its own
+  // event. Any other record adds details to the open event, and is ignored if there is none.
   void add(const LogRecord& record, const std::string& location);
-  // The line is left out, and its facts.
+  // Call this instead of add() to omit a line. Emits the open event, so that the omitted line's
+  // remaining records are ignored instead of being added to that event.
   void skip();
+  // Emits the open event, if there is one. Call it after the last record.
   void finish();
 
  private:
@@ -30,11 +38,13 @@ class EventBuilder {
 
   const MemberNames* names_;
   std::function<void(ingest::StoredEvent)> on_event_;
-  std::optional<ingest::StoredEvent> event_;
-  std::string location_;
+  std::optional<ingest::StoredEvent> event_;  // The event that is being built, if any.
+  std::string location_;                      // The file name and line number of event_.
 };
 
-// What is kept of a line for it: level, package, place in the source, message.
+// Encodes the level, module, source location and message of `line` as the text of a
+// RecordKind::line record, for EventBuilder to decode. The message is truncated to 300 bytes and
+// the other parts to 64 bytes.
 std::string encode_line(const logformat::Line& line);
 
 }  // namespace graftd::viz::explain

@@ -30,7 +30,9 @@ std::vector<MemberKey> parse_node_list(std::string_view list, MemberNames& names
   return nodes;
 }
 
-// Records that there is no leader. `before` is the leader of the previous term, or 0 if unknown.
+// Records that the node had no leader before `term`. `previous_leader` is the leader of the
+// previous term, or 0 if unknown. `duration` is the logged length of the period without a leader,
+// or empty.
 void add_leader_lost(MemberKey previous_leader,
                      std::uint64_t term,
                      std::string_view duration,
@@ -43,7 +45,7 @@ void add_leader_lost(MemberKey previous_leader,
       to_subtype(duration.empty() ? LeaderStatus::start_unknown : LeaderStatus::changed);
 }
 
-// Reads "elected leader" and "following leader".
+// Parses "elected leader" and "following leader".
 void parse_leader(MemberKey leader,
                   logformat::Fields& fields,
                   MemberNames& names,
@@ -69,7 +71,7 @@ void parse_leader(MemberKey leader,
   parsed.add(RecordKind::following, leader, term);
 }
 
-// Reads "stepped down as leader".
+// Parses "stepped down as leader".
 void parse_step_down(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   constexpr std::array<std::pair<std::string_view, RoleReason>, 4> reasons = {{
       {"quorum-lost", RoleReason::quorum_lost},
@@ -103,7 +105,8 @@ timeline::Connection::Loss classify_graftd_connection_error(std::string_view err
                                                   : Loss::other;
 }
 
-// A loss is logged after it has lasted for a second, which a node checks once a second.
+// Adds a backdated connection loss. A node checks its peers once a second and logs a loss after it
+// has lasted for a second, so the loss began one to two seconds before the line.
 void add_peer_lost(MemberKey peer, timeline::Connection::Loss loss, ParsedLine& parsed) {
   LogRecord& record = parsed.add(RecordKind::connection_lost, peer);
   record.subtype = to_subtype(loss);
@@ -111,7 +114,7 @@ void add_peer_lost(MemberKey peer, timeline::Connection::Loss loss, ParsedLine& 
   record.when = {-2 * logformat::us_per_s, -logformat::us_per_s};
 }
 
-// Reads "member added", "member promoted" and "member removed".
+// Parses "member added", "member promoted" and "member removed".
 void parse_member_change(RecordKind kind,
                          logformat::Fields& fields,
                          MemberNames& names,
@@ -124,7 +127,8 @@ void parse_member_change(RecordKind kind,
   }
 }
 
-// A start has two lines when there is no data yet.
+// Adds the start of a node that has no data yet. Such a node logs two start lines, and this is the
+// first; "started graftd" follows.
 void add_first_start(bool bootstraps, ParsedLine& parsed) {
   parsed.is_process_start = true;
   LogRecord& record = parsed.add(RecordKind::started);

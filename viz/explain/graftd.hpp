@@ -5,8 +5,9 @@
 
 namespace graftd::viz::explain {
 
-// Adds the facts in one line of a node's log to `told`. Lines are recognized by their constant
-// message (docs/reference/log-messages.md); other lines add nothing.
+// Parses one line of a graftd node's operator log. Adds the line's records and the node's key to
+// `parsed`, and registers the nodes that the line mentions in `names`. Lines are recognized by
+// their constant message (docs/reference/log-messages.md); other lines add no records.
 void parse_graftd_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed);
 
 }  // namespace graftd::viz::explain

@@ -27,8 +27,8 @@ std::string_view field_or_fallback(logformat::Fields& fields,
   return value.empty() ? fields[fallback] : value;
 }
 
-// "[::]:8201" is what a server listens at, and "x.x.x.x:4647" what people make of an address before
-// they show it: all servers may be called so.
+// Returns true for an address that does not identify one server: a listen address such as
+// "[::]:8201", or a redacted address such as "x.x.x.x:4647".
 bool is_wildcard_address(std::string_view server) {
   const std::size_t port = server.rfind(':');
   return port != std::string_view::npos &&
@@ -39,13 +39,15 @@ MemberKey intern_server(MemberNames::Kind kind, std::string_view server, MemberN
   return is_wildcard_address(server) ? 0 : names.intern(kind, server);
 }
 
-// "Node at 10.0.0.1:8300 [Leader]" is the speaker itself.
+// Sets parsed.self from a value such as "Node at 10.0.0.1:8300 [Leader]", which describes the
+// logging server.
 void parse_self_address(std::string_view node, MemberNames& names, ParsedLine& parsed) {
   parsed.self =
       intern_server(MemberNames::Kind::address, text_between(node, "Node at ", " ["), names);
 }
 
-// Consul and Nomad call their servers by name, and raft by id and address.
+// Returns the key for a server's node name. Consul and Nomad refer to servers by name, whereas the
+// Raft library uses IDs and addresses.
 MemberKey intern_name(std::string_view name, MemberNames& names) {
   const MemberKey key = names.intern(MemberNames::Kind::log_segment, name);
   names.add_name(key, MemberNames::NameRank::member_name, name);
@@ -83,7 +85,8 @@ void parse_initial_configuration(logformat::Fields& fields,
   parsed.is_process_start = true;
   LogRecord& record = parsed.add(RecordKind::started);
   record.arg1 = 1;
-  // A cluster is founded by entry 1, before this line; who is started again may have no later one.
+  // Entry 1 bootstraps the cluster and is written before this line. A restarted server may have no
+  // later configuration either, so index 1 does not show whether the server had data.
   const std::uint64_t index = number_or_zero(fields["index"]);
   record.subtype = to_subtype(index > 1    ? PriorData::present
                               : index == 1 ? PriorData::unknown
@@ -95,7 +98,7 @@ void parse_entering_follower(logformat::Fields& fields, MemberNames& names, Pars
   parse_self_address(fields["follower"], names, parsed);
   parsed.add(RecordKind::role_changed).subtype = to_subtype(Role::follower);
   if (!fields.has("leader") && !fields.has("leader-address")) {
-    return;  // until 2016 it does not say whether there is one
+    return;  // Until 2016 the line did not say whether there is a leader.
   }
   const std::string_view by_id = field_or_fallback(fields, "leader-id", "leader-address");
   const std::string_view leader = by_id.empty() ? fields["leader"] : by_id;
@@ -126,12 +129,12 @@ void parse_heartbeat_timeout(logformat::Fields& fields, MemberNames& names, Pars
   parsed.records.back().arg1 = parse_server(leader.empty() ? fields["last-leader"] : leader, names);
 }
 
-// A new leader names all others.
+// A new leader logs this line for every other server, which reveals the cluster's members.
 void parse_replication_started(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   parsed.peers.push_back(parse_server(fields["peer"], names));
 }
 
-// A candidate's first vote is its own.
+// A candidate's first vote is its own, so a tally of 1 identifies the logging server.
 void parse_vote_granted(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   const MemberKey from = parse_server(fields["from"], names);
   if (from == 0) {
@@ -144,7 +147,8 @@ void parse_vote_granted(logformat::Fields& fields, MemberNames& names, ParsedLin
   }
 }
 
-// "507.8ms"; as JSON it is a number of nanoseconds.
+// Parses a duration such as "507.8ms", or a number of nanoseconds as in JSON logs. Returns 0 if the
+// text is invalid.
 std::int64_t parse_hclog_duration_us(std::string_view text) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string_view::npos;
   return is_number ? static_cast<std::int64_t>(number_or_zero(text) / 1000)
@@ -156,7 +160,7 @@ void parse_contact_failed(logformat::Fields& fields, MemberNames& names, ParsedL
       parsed.add(RecordKind::connection_lost, parse_server(fields["server-id"], names));
   record.subtype = to_subtype(timeline::Connection::Loss::timeout);
   record.when.from_us = -std::max<std::int64_t>(parse_hclog_duration_us(fields["time"]), 0);
-  record.arg1 = 1;  // only a leader says so
+  record.arg1 = 1;  // Only a leader logs this line.
   record.source_was_running = true;
 }
 
@@ -165,7 +169,8 @@ void parse_rpc_failure(logformat::Fields& fields, MemberNames& names, ParsedLine
   const MemberKey peer = parse_server(field_or_fallback(fields, "peer", "target"), names);
   if (loss && peer != 0) {
     LogRecord& record = parsed.add(RecordKind::connection_lost, peer);
-    // A candidate may have been cut off itself, and its old connections were given up meanwhile.
+    // A reset during RequestVote does not prove that the peer exited: the candidate may have been
+    // partitioned, and the peer may have dropped the old connection in the meantime.
     const bool is_stale = fields.has("target") && *loss == timeline::Connection::Loss::reset;
     record.subtype = to_subtype(is_stale ? timeline::Connection::Loss::other : *loss);
     record.arg2 = fields["error"].find("dial ") == std::string_view::npos ? 1 : 0;
@@ -201,7 +206,8 @@ void parse_rejected_has_leader(logformat::Fields& fields, MemberNames& names, Pa
   }
 }
 
-// Before 2020: "(own, candidate's".
+// Before 2020 the message ended with "(VOTER_INDEX, CANDIDATE_INDEX)", which becomes the field
+// "indexes".
 void parse_rejected_last_index(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   Scanner indexes(fields["indexes"]);
   std::uint64_t voter_index = number_or_zero(fields["last-index"]);
@@ -221,7 +227,8 @@ void parse_rejected_last_term(logformat::Fields& fields, MemberNames& names, Par
   add_vote_rejection(parse_server(fields["candidate"], names), RejectReason::log_behind, 0, parsed);
 }
 
-// `command` is a word or its number; before 2020: "AddStaging (ID, ADDRESS)".
+// The field "command" is a name or its numeric value. Before 2020 the message contained "AddStaging
+// (ID, ADDRESS)" instead, which becomes the field "change".
 void parse_configuration_change(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {
   const std::string_view change = fields["change"];
   const std::string_view command = change.empty() ? fields["command"] : change;
@@ -254,7 +261,8 @@ void parse_new_leader(logformat::Fields& fields, MemberNames& names, ParsedLine&
   add_following(intern_name(fields["payload"], names), LeaderStatus::announced, parsed);
 }
 
-// "consul-2 (Addr: tcp/10.0.0.2:8300) (DC: dc1)"
+// Links a server's name to its address, from a value such as "consul-2 (Addr: tcp/10.0.0.2:8300)
+// (DC: dc1)".
 void parse_adding_server(logformat::Fields& fields, MemberNames& names, ParsedLine&) {
   const std::string_view server = fields["server"];
   std::string_view address = text_between(server, " (Addr: ", ")");
@@ -263,7 +271,8 @@ void parse_adding_server(logformat::Fields& fields, MemberNames& names, ParsedLi
               intern_name(server.substr(0, server.find(" (")), names));
 }
 
-// A hang-up makes them read their settings anew. Before 2020 blanks stand in front.
+// Only terminating signals count; SIGHUP makes these programs reload their configuration. Before
+// 2020 the signal name had leading spaces.
 void parse_signal(logformat::Fields& fields, MemberNames&, ParsedLine& parsed) {
   const std::string_view signal = fields["signal"];
   if (signal.ends_with("terminated") || signal.ends_with("interrupt") || signal.ends_with("quit")) {
@@ -277,7 +286,7 @@ void parse_shutdown(logformat::Fields&, MemberNames&, ParsedLine& parsed) {
 
 using FieldParser = void (*)(logformat::Fields&, MemberNames&, ParsedLine&);
 
-// Returns the function that extracts the facts of `message`, or null if the message has none.
+// Returns the function that extracts the records of `message`, or null if the message has none.
 FieldParser parser_for(Message message) {
   switch (message) {
     case Message::initial_configuration:
@@ -337,6 +346,8 @@ FieldParser parser_for(Message message) {
   }
 }
 
+// Returns the product that logs under the logger name `module`, or an empty string if it is
+// unknown.
 std::string_view program_for_module(std::string_view module) {
   if (module.starts_with("agent.server") || module.starts_with("consul")) {
     return "Consul";
@@ -347,10 +358,12 @@ std::string_view program_for_module(std::string_view module) {
   return module == "storage.raft" || module == "core" ? "Vault" : "";
 }
 
-// "Failed to contact A in 630ms": what stands between the words becomes fields, in their order.
+// The pattern of a message from before 2020, such as "Failed to contact A in 630ms". The text
+// between `prefix` and `separator` becomes `first_field`, and the text after `separator` becomes
+// `second_field`.
 struct LegacyPattern {
   std::string_view prefix;
-  std::string_view separator;  // ends the first field; empty: it goes on to the end
+  std::string_view separator;  // If empty, the first field extends to the end of the message.
   Message message;
   std::string_view first_field;
   std::string_view second_field;
@@ -414,7 +427,8 @@ constexpr std::array<LegacyPattern, 27> legacy_patterns = {{
     {"Updating configuration with ", " to ", Message::updating_configuration, "change", "servers"},
 }};
 
-// "Node at A [Follower] entering Follower state (Leader: "B")"
+// Rewrites a message such as `Node at A [Follower] entering Follower state (Leader: "B")` to the
+// current message and fields. Returns false for other messages.
 bool convert_legacy_role_message(logformat::Line& line) {
   constexpr std::string_view in_term = " in term ";
   constexpr std::string_view leader = "(Leader: \"";
@@ -476,8 +490,8 @@ void convert_legacy_message(logformat::Line& line) {
 }  // namespace
 
 void parse_hashicorp_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed) {
-  constexpr std::string_view library_prefix =
-      "raft: ";  // Nomad in 2019: "nomad: raft: Election won"
+  // In 2019 Nomad repeated the library's name in the message: "nomad: raft: Election won".
+  constexpr std::string_view library_prefix = "raft: ";
   if (line.message.starts_with(library_prefix)) {
     line.message.remove_prefix(library_prefix.size());
   }

@@ -5,7 +5,10 @@
 
 namespace graftd::viz::explain {
 
-// What a line of hashicorp/raft, or of Consul, Nomad or Vault around it, says.
+// Parses one log line of the hashicorp/raft library or of Consul, Nomad or Vault, which embed it.
+// Adds the line's records to `parsed`, marked as needs_inference, and registers the servers that
+// the line mentions in `names`. Irrelevant lines add no records. A message in the wording used
+// before 2020 is first rewritten in `line` to the current message and fields.
 void parse_hashicorp_line(logformat::Line& line, MemberNames& names, ParsedLine& parsed);
 
 }  // namespace graftd::viz::explain

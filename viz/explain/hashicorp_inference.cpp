@@ -7,9 +7,9 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// Lines that a server writes one after the other.
+// Lines that a server writes in immediate succession are less than this far apart.
 constexpr std::int64_t consecutive_lines_us = 100'000;
-// A leader hears of its successor at once, unless it does not run, or nothing reaches it.
+// A leader learns of its successor within this time, unless it is paused or partitioned.
 constexpr std::int64_t stale_leader_us = 1'000'000;
 
 bool is_silence_loss(const LogRecord& record) {
@@ -35,7 +35,8 @@ void HashicorpInference::add(const LogRecord& record) {
   server.last_logged_us = record.logged_us;
 }
 
-// Where a log begins in the middle, the first word of a leader may be that it is lost.
+// Emits a record that needs no inference. In a partial log, the first mention of a leader may be
+// its loss; a `following` record for that leader is then emitted first.
 void HashicorpInference::pass_through(const LogRecord& record) {
   if (record.kind == RecordKind::following && record.peer == 0 && record.arg1 != 0 &&
       known_leader_.leader == 0) {
@@ -78,7 +79,7 @@ void HashicorpInference::dispatch(const LogRecord& record, MemberKey source, Ser
   emit_(record);
 }
 
-// ---- roles ----
+// ---- Roles ----
 
 void HashicorpInference::on_role_change(const LogRecord& record, MemberKey source, Server& server) {
   const auto role = static_cast<Role>(record.subtype);
@@ -87,7 +88,7 @@ void HashicorpInference::on_role_change(const LogRecord& record, MemberKey sourc
     if (server.pending_timeout) {
       resolve_timeout(server, record.term - 1);
     } else if (server.role == Role::follower && logs_timeouts_) {
-      // There is one other way to stand for election: the leader says so.
+      // Without a heartbeat timeout, a follower campaigns only because of a leadership transfer.
       adjusted.kind = RecordKind::transfer_requested;
       adjusted.peer = server.leader;
       emit_(std::exchange(adjusted, record));
@@ -106,18 +107,21 @@ void HashicorpInference::on_role_change(const LogRecord& record, MemberKey sourc
   emit_(adjusted);
 }
 
-// It has told just now whom it does not reach.
+// Returns true if the server logged a failure to reach a follower immediately before `record`.
 bool HashicorpInference::just_lost_contact(const LogRecord& record, const Server& server) const {
   return server.last_contact_us != 0 &&
          record.logged_us - server.contact_logged_us < consecutive_lines_us;
 }
 
-// Why a leader gives up.
+// Handles a `quorum_lost` or `higher_term` record, and infers a pause if the leader stepped down
+// late.
 void HashicorpInference::on_step_down_reason(const LogRecord& record,
                                              MemberKey source,
                                              Server& server) {
   infer_leadership(record, source, server);
-  // It looks more often than that whether a majority is there; so it did not run.
+  // A running leader logs its failed contacts just before it loses the quorum, and learns of a
+  // successor at once. A leader that does neither, and has logged nothing since its followers timed
+  // out, was paused.
   const bool is_late = record.kind == RecordKind::quorum_lost
                            ? !just_lost_contact(record, server)
                            : known_leader_.leader != source && known_leader_.term > server.term &&
@@ -133,7 +137,8 @@ void HashicorpInference::on_step_down_reason(const LogRecord& record,
   emit_(record);
 }
 
-// Only a leader says this. Where its log begins in the middle, nothing else does.
+// Marks the server as leader if its role is unknown. Call it for lines that only a leader writes,
+// which are the only evidence of the role in a partial log.
 void HashicorpInference::infer_leadership(const LogRecord& record,
                                           MemberKey source,
                                           Server& server) {
@@ -149,15 +154,16 @@ void HashicorpInference::infer_leadership(const LogRecord& record,
   }
 }
 
-// ---- who follows whom ----
+// ---- Which leader each server follows ----
 
-// A server with a log of its own leads when it says so.
+// Returns false if the server's own log shows that it is not the leader.
 bool HashicorpInference::may_lead(MemberKey server) const {
   const auto found = servers_.find(server);
   return found == servers_.end() || !found->second.has_log || !found->second.role ||
          found->second.role == Role::leader;
 }
 
+// Emits a copy of `record` as a `following` record for `leader` in `term`, and updates `server`.
 void HashicorpInference::emit_following(LogRecord record,
                                         MemberKey leader,
                                         std::uint64_t term,
@@ -198,7 +204,7 @@ void HashicorpInference::on_following(const LogRecord& record, MemberKey source,
     on_leader_announced(record, leader, server);
   }
   if (is_known || is_unknown_server || !may_lead(leader) || term == 0) {
-    return;  // it says so when it misses that leader
+    return;  // If necessary, resolve_timeout() infers the leader when the server loses it.
   }
   LogRecord adjusted = record;
   if (status == LeaderStatus::unchanged && server.since_us != 0) {
@@ -207,7 +213,8 @@ void HashicorpInference::on_following(const LogRecord& record, MemberKey source,
   emit_following(adjusted, leader, term, server);
 }
 
-// Where neither log is there, all that is known is that another one leads, or the same one anew.
+// Emits `leader_changed` for an announced leader whose log is missing. The announcement shows only
+// that an election took place; the same server may have won again.
 void HashicorpInference::on_leader_announced(const LogRecord& record,
                                              MemberKey leader,
                                              Server& server) {
@@ -222,7 +229,9 @@ void HashicorpInference::on_leader_announced(const LogRecord& record,
   }
 }
 
-// It followed until now whom it misses, in the term before the one that it stands in. 0: not known.
+// Emits the server's pending heartbeat timeout, backdated to when the leader fell silent. If the
+// server was not known to follow that leader, first emits a `following` record for it. `term` is
+// the term before the server's campaign, or 0 if unknown.
 void HashicorpInference::resolve_timeout(Server& server, std::uint64_t term) {
   LogRecord record = *std::exchange(server.pending_timeout, std::nullopt);
   const MemberKey leader = names_->resolve(static_cast<MemberKey>(record.arg1));
@@ -247,13 +256,16 @@ void HashicorpInference::resolve_timeout(Server& server, std::uint64_t term) {
   emit_(record);
 }
 
-// ---- connections ----
+// ---- Connections ----
 
-// That a candidate reaches nobody says nothing of the others, but why it is not elected.
+// Handles a connection timeout. A timeout on a server that is not the leader becomes
+// `vote_request_failed`: it explains why a candidate was not elected, but does not show that the
+// peer is down.
 void HashicorpInference::on_silence(LogRecord record, MemberKey source, Server& server) {
   if (record.arg1 == 1) {
     infer_leadership(record, source, server);
-    // Who was not heard since the election may have been away before.
+    // If the leader has had no contact with the peer since the election, the peer may have been
+    // down before.
     record.arg2 = record.when.from_us - server.elected_us > consecutive_lines_us ? 1 : 0;
   }
   if (server.role != Role::leader) {
@@ -267,7 +279,7 @@ void HashicorpInference::on_silence(LogRecord record, MemberKey source, Server& 
   emit_(record);
 }
 
-// Who takes entries from a leader follows it.
+// Infers that a peer to which a leader replicates entries follows that leader.
 void HashicorpInference::on_connected(const LogRecord& record, MemberKey source, Server& server) {
   infer_leadership(record, source, server);
   emit_(record);

@@ -10,41 +10,52 @@
 
 namespace graftd::viz::explain {
 
-// Servers of hashicorp/raft do not say whom they follow, nor in which term, nor that a process
-// stood still. It follows from what leaders and candidates say, and is added here, so that the rest
-// needs to know one kind of cluster only. Facts of programs that say it themselves pass as they
-// are.
+// Adds the records that hashicorp/raft's logs lack. Its servers do not log which leader they
+// follow, in which term, or that their process was paused. This filter infers those facts from the
+// lines of leaders and candidates, so that the Correlator can treat all products alike. It also
+// adjusts the time or kind of some records.
+//
+// Records without needs_inference, such as those of etcd and graftd, pass through unchanged. Not
+// thread-safe.
 class HashicorpInference {
  public:
+  // Receives each output record, original or inferred. The reference is valid only during the call.
   using RecordCallback = std::function<void(const LogRecord&)>;
 
-  // Nobody configures less: the library's own value. So a leader that is missed has been silent for
-  // so long at least.
+  // The library's default heartbeat timeout, which deployments are assumed not to lower. When a
+  // follower logs a heartbeat timeout, its leader has been silent for at least this long.
   static constexpr std::int64_t heartbeat_timeout_min_us = 1'000'000;
 
+  // Creates a filter that passes its output records to `emit`. `names` must be finalized and must
+  // outlive this object.
   HashicorpInference(const MemberNames& names, RecordCallback emit)
       : names_(&names), emit_(std::move(emit)) {}
 
-  // In the order of `told_us`.
+  // Processes the next record and passes zero or more records to the callback. A heartbeat timeout
+  // is held back until the same server's next record. Requires: records are added in the order of
+  // `logged_us`.
   void add(const LogRecord& record);
-  // Nothing more will come.
+  // Emits the heartbeat timeouts that are still held back. Call it after the last add().
   void finish();
 
  private:
+  // The known state of one server. Times are 0 if unknown.
   struct Server {
-    bool has_log = false;                // its own log is there
-    std::optional<timeline::Role> role;  // by its own words
+    bool has_log = false;  // True once a record from the server's own log has been seen.
+    std::optional<timeline::Role> role;  // nullopt until a line reveals the role.
     std::uint64_t term = 0;
-    MemberKey leader = 0;
-    MemberKey announced_leader = 0;  // the leader, as people call it
-    std::int64_t elected_us = 0;     // its election; 0: not known
-    std::int64_t since_us = 0;       // it has led, or followed, or begun; 0: not known
+    MemberKey leader = 0;            // The leader that the server follows, or 0.
+    MemberKey announced_leader = 0;  // The leader in the latest "New leader elected" line.
+    std::int64_t elected_us = 0;     // When the server became leader.
+    std::int64_t since_us = 0;       // When the server started, or its leader last changed.
     std::int64_t last_logged_us = 0;
-    std::optional<LogRecord> pending_timeout;  // a leader: the next line says in which term
-    std::int64_t silent_since_us = 0;          // somebody has not heard it since then
-    // Of the others that it does not reach as a leader: when it heard the last one, and said so.
+    // A heartbeat timeout that waits for the server's next line, which reveals the term.
+    std::optional<LogRecord> pending_timeout;
+    // Since when a follower has had no heartbeat from this server.
+    std::int64_t silent_since_us = 0;
+    // For a leader that cannot reach some followers: its latest contact with any of them.
     std::int64_t last_contact_us = 0;
-    std::int64_t contact_logged_us = 0;
+    std::int64_t contact_logged_us = 0;  // When the leader last logged such a failure.
   };
 
   struct KnownLeader {
@@ -70,8 +81,8 @@ class HashicorpInference {
   const MemberNames* names_;
   RecordCallback emit_;
   std::map<MemberKey, Server> servers_;
-  KnownLeader known_leader_;    // the last one that is known
-  bool logs_timeouts_ = false;  // these logs say when a leader is missed
+  KnownLeader known_leader_;    // The most recent leader that is known.
+  bool logs_timeouts_ = false;  // True once a heartbeat timeout has appeared in these logs.
 };
 
 }  // namespace graftd::viz::explain

@@ -6,14 +6,18 @@
 #include <algorithm>
 #include <utility>
 
+// Implements InitialStates, and the parts of Correlator that deal with partial logs and with
+// membership changes.
+
 namespace graftd::viz::explain {
 
 namespace {
 
-// What is told so soon after the first line may have begun before it.
+// A record within this time of a log's first record may describe an event that began before the
+// log.
 constexpr std::int64_t lookback_window_us = 10 * logformat::us_per_s;
-// A member that did not begin in this log has run for so long before it says something new about
-// the others.
+// Membership changes within this time of a log's first record may be replayed by a startup whose
+// first lines are missing, so they count only if another member logs them too.
 constexpr std::int64_t startup_window_us = 2 * logformat::us_per_s;
 
 }  // namespace
@@ -45,6 +49,8 @@ void InitialStates::observe(std::uint32_t run, const LogRecord& record) {
   }
 }
 
+// Updates the initial term and leader from `record`. A process start or the first `following`
+// record completes the state.
 void InitialStates::update_start(const LogRecord& record, LogStart& start) {
   std::uint64_t& term = start.state.term;
   if (record.kind == RecordKind::started || record.kind == RecordKind::state_loaded) {
@@ -67,7 +73,7 @@ void InitialStates::update_start(const LogRecord& record, LogStart& start) {
   }
 }
 
-// The first one that asks asks all who belonged to the cluster when these logs began.
+// Tracks the earliest round of vote requests, which names all voters at the beginning of the logs.
 void InitialStates::observe_vote_request(const LogRecord& record) {
   const bool is_same_round = !first_round_.voters.empty() &&
                              first_round_.voters.front() == record.source &&
@@ -83,7 +89,8 @@ void InitialStates::observe_vote_request(const LogRecord& record) {
   }
 }
 
-// Lines that name their speaker and those that do not were noted apart.
+// A member can have several entries in log_starts_, because lines that name their writer and lines
+// that do not have different keys. This merges them and keeps the state that was determined first.
 void InitialStates::finalize(const MemberNames& names) {
   std::map<MemberKey, LogStart> earliest;
   for (const auto& [log_key, start] : log_starts_) {
@@ -115,8 +122,10 @@ const InitialStates::InitialState* InitialStates::find(MemberKey member) const {
   return found == members_.end() ? nullptr : &found->second;
 }
 
-// ---- what that means ----
+// ---- Correlator: partial logs ----
 
+// Emits the leader that the member followed before `first`, its first record, if that leader is
+// known.
 void Correlator::emit_initial_state(const LogRecord& first, Member& member) {
   const InitialStates::InitialState* initial = initial_states_->find(names_->resolve(first.source));
   if (initial == nullptr) {
@@ -133,15 +142,15 @@ void Correlator::emit_initial_state(const LogRecord& first, Member& member) {
   emit(record, timeline::Following{.leader = *member.leader}, initial->term);
 }
 
-// A process that begins anew has ended before, also when nobody saw it. Members that begin together
-// were gone together, the leader first.
+// Emits the exit of a member that restarts without having logged one. Members that restart together
+// are assumed to have been down together, and the leader to have exited first.
 void Correlator::emit_unlogged_exit(const LogRecord& start_record, const Member& member) {
   constexpr std::int64_t group_start_window_us = 5 * logformat::us_per_s;
   if (start_record.logged_us - last_start_us_ > group_start_window_us) {
     group_start_us_ = start_record.when.from_us;
   }
   last_start_us_ = start_record.logged_us;
-  // Where a file ends and the next one begins, whole seconds may be out of order.
+  // Timestamps in whole seconds can be out of order where one file ends and the next begins.
   if (member.exited || start_record.logged_us - *member.first_line_us < logformat::us_per_s) {
     return;
   }
@@ -153,7 +162,8 @@ void Correlator::emit_unlogged_exit(const LogRecord& start_record, const Member&
   emit(exit_record, timeline::Exited{.reason = timeline::Exited::Reason::unlogged, .error = {}});
 }
 
-// A log that begins within a start tells of members that are not new. Then no other tells the same.
+// Returns true if a different member logged a change of the same peer within the last second. A log
+// that begins during a startup replays old changes, which no other member logs at that time.
 bool Correlator::is_corroborated(const LogRecord& change) {
   const MemberKey source = names_->resolve(change.source);
   const auto [existing, inserted] =
@@ -164,9 +174,10 @@ bool Correlator::is_corroborated(const LogRecord& change) {
   return existing->second.first != source;
 }
 
-// ---- who belongs to the cluster, as its members say when that changes ----
+// ---- Correlator: membership changes ----
 
-// A log that begins in the middle does not say who belongs to the cluster, but whom it asks.
+// Adds `voters` to the known members, and emits the voter list if any of them is new. A partial log
+// does not list the members, but its vote requests reveal them.
 void Correlator::learn_voters(const std::vector<MemberKey>& voters,
                               const LogRecord& record,
                               Member& member) {
@@ -184,7 +195,8 @@ void Correlator::learn_voters(const std::vector<MemberKey>& voters,
   }
 }
 
-// All members tell each change.
+// Returns true if `change` has already been reported, and updates voters_. Every member logs each
+// change.
 bool Correlator::is_duplicate_change(const LogRecord& change) {
   const MemberKey peer = names_->resolve(change.peer);
   const auto existing = is_member_.find(peer);
@@ -198,7 +210,8 @@ bool Correlator::is_duplicate_change(const LogRecord& change) {
   if (change.arg1 == 0) {
     voters_.insert(peer);
   }
-  // A log that begins with a change has told all members, and then who is new.
+  // A log that begins with a change first lists all voters, including the new one, and then names
+  // the added member. That addition is not a duplicate.
   constexpr std::size_t members_min = 2;
   constexpr std::int64_t same_change_us = 100'000;
   const bool is_explained =
@@ -207,7 +220,8 @@ bool Correlator::is_duplicate_change(const LogRecord& change) {
   return existing != is_member_.end() && existing->second && !is_explained;
 }
 
-// Who has no term yet, and hears of one, comes to a cluster that was there before.
+// Emits the addition of the logging member unless it is a known member. A starting member without a
+// term that receives a higher term is joining an existing cluster.
 void Correlator::emit_join(const LogRecord& record, const Member& member) {
   if (!std::exchange(is_member_[names_->resolve(record.source)], true)) {
     emit(record,

@@ -12,50 +12,65 @@
 
 namespace graftd::viz::explain {
 
-// What logs that begin in the middle tell of the time before. A member names the leader that it
-// loses, so it followed that one; and a candidate asks all others, so they belong to the cluster.
+// Reconstructs the state of the cluster at the beginning of partial logs, which do not begin with a
+// process start. A member that logs the loss of a leader must have followed that leader before, and
+// the peers that a candidate asks for votes must be voters.
+//
+// Pass every record to observe(), call finalize(), and then read the results. Not thread-safe.
 class InitialStates {
  public:
-  // Further logs are taken as if nothing was known of the time before.
+  // Maximum number of logs whose beginnings are tracked. Further logs get no initial state.
   static constexpr std::size_t logs_max = 4096;
+  // Maximum number of terms for which a logged election win is remembered. Further wins are
+  // ignored.
   static constexpr std::size_t terms_max = 4096;
 
+  // The leader that a member followed, and the member's term, when the member's log began.
   struct InitialState {
     MemberKey leader = 0;
     std::uint64_t term = 0;
-    std::int64_t lookback_us = 0;  // its first lines tell of what began so long before them
+    // How long before the member's first record the earliest event in its first records began.
+    std::int64_t lookback_us = 0;
   };
 
-  // Each fact, in the order of its log.
+  // Collects the evidence about the initial state in `record`. `run` identifies the record's log
+  // (see RecordSpool::begin_run()). Requires: the records of each run are passed in log order.
   void observe(std::uint32_t run, const LogRecord& record);
-  // Call it when names are settled.
+  // Computes the initial state of each member for find(). Call it after the last observe() and
+  // after MemberNames::finalize().
   void finalize(const MemberNames& names);
 
-  // Null when the log begins with a start, or does not say it.
+  // Returns the initial state of `member`, a result of MemberNames::resolve(). Returns null if the
+  // member's log begins with a process start or does not reveal an earlier leader, or if the logs
+  // contain that leader's election. Valid after finalize().
   const InitialState* find(MemberKey member) const;
 
+  // Returns the candidate of the earliest logged election, followed by the peers from which it
+  // requested votes. These are taken to be the initial voters. Empty if no vote request was logged.
   const std::vector<MemberKey>& voters() const { return first_round_.voters; }
 
  private:
+  // The evidence from the beginning of one log.
   struct LogStart {
-    std::int64_t first_us = 0;
-    std::int64_t known_us = 0;  // since when the rest is known
-    bool stepped_down = false;  // it led, and keeps its term
+    std::int64_t first_us = 0;  // The time of the first record.
+    std::int64_t known_us = 0;  // The time of the record that determined `state`; 0 until then.
+    bool stepped_down = false;  // True if the member stepped down as leader, keeping its term.
     InitialState state;
   };
 
+  // The vote requests of one candidate in one term.
   struct VoteRound {
     std::int64_t logged_us = 0;
     std::uint64_t term = 0;
-    std::vector<MemberKey> voters;  // who asks comes first
+    std::vector<MemberKey> voters;  // The candidate comes first.
   };
 
   static void update_start(const LogRecord& record, LogStart& start);
   void observe_vote_request(const LogRecord& record);
 
-  std::map<std::pair<std::uint32_t, MemberKey>, LogStart> log_starts_;
-  std::set<std::uint64_t> won_terms_;  // terms whose election is in these logs
-  VoteRound first_round_;              // the first of all
+  std::map<std::pair<std::uint32_t, MemberKey>, LogStart> log_starts_;  // By run and source.
+  std::set<std::uint64_t> won_terms_;  // The terms whose election win is in the logs.
+  VoteRound first_round_;              // The earliest round in all logs.
   std::map<MemberKey, InitialState> members_;
 };
 

@@ -34,6 +34,7 @@ std::string_view name_of(Invariant invariant) {
   return "";
 }
 
+// Counts one check of `invariant`, and reports a violation if `condition` is false.
 void InvariantChecker::check(Invariant invariant,
                              bool condition,
                              const LogRecord& record,
@@ -49,7 +50,7 @@ void InvariantChecker::observe(const LogRecord& record) {
   Member& member = members_[source];
   const auto role = static_cast<timeline::Role>(record.subtype);
   if (record.kind == RecordKind::state_loaded && record.term == 0) {
-    member = {};  // an empty directory: another server, whatever it is called
+    member = {};  // An empty data directory makes this a new server, even if its name is the same.
   }
   if ((record.kind == RecordKind::role_changed || record.kind == RecordKind::state_loaded) &&
       record.term != 0) {
@@ -95,7 +96,8 @@ void InvariantChecker::check_vote(const LogRecord& record, MemberKey voter, Memb
   });
 }
 
-// hashicorp/raft does not say the term again when it is won.
+// Checks election safety and the election quorum. hashicorp/raft does not log the term when it wins
+// an election, so the term of the campaign is used.
 void InvariantChecker::check_leader(const LogRecord& record, MemberKey leader) {
   Member& member = members_[leader];
   const std::uint64_t term = record.term == 0 ? member.campaign_term : record.term;
@@ -110,7 +112,7 @@ void InvariantChecker::check_leader(const LogRecord& record, MemberKey leader) {
                        names_->name_of(leader),
                        in_term(term));
   });
-  // Where the log has the whole election, it has all votes that counted.
+  // A log that contains the whole election also contains every vote that counted.
   if (member.campaign_term == term && member.voter_count > 0 && !member.votes.empty()) {
     member.votes.push_back(leader);
     std::sort(member.votes.begin(), member.votes.end());

@@ -43,6 +43,7 @@ void LogAttribution::add(LogInfo info) {
   }
 }
 
+// Returns the servers that could have written the log `info`, according to `strategy`.
 std::vector<MemberKey> LogAttribution::candidates(const LogInfo& info,
                                                   const MemberNames& names,
                                                   Strategy strategy) const {
@@ -62,11 +63,12 @@ std::vector<MemberKey> LogAttribution::candidates(const LogInfo& info,
   return {matches.begin(), matches.end()};
 }
 
+// Attributes the log to a server if exactly one qualifies. Returns true if this call attributed it.
 bool LogAttribution::try_attribute(LogInfo& info, MemberNames& names, Strategy strategy) {
   if (info.is_attributed) {
     return false;
   }
-  // "a.log" and "a.log.1" are of one server.
+  // Rotated files such as "a.log" and "a.log.1" have the same title and the same writer.
   const auto same_title = std::find_if(logs_.begin(), logs_.end(), [&](const LogInfo& candidate) {
     return candidate.is_attributed && candidate.title == info.title &&
            candidate.file_index != info.file_index;
@@ -83,7 +85,8 @@ bool LogAttribution::try_attribute(LogInfo& info, MemberNames& names, Strategy s
   return true;
 }
 
-// Where all name one leader, and one log is of a leader, it is that one's.
+// If all logs name the same leader and exactly one log was written by a leader, attributes that log
+// to that leader.
 void LogAttribution::attribute_leader_log(MemberNames& names) {
   std::set<MemberKey> leaders;
   std::vector<LogInfo*> leader_logs;

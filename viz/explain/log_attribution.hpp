@@ -12,36 +12,48 @@
 
 namespace graftd::viz::explain {
 
-// Whose a log is when no line says so: as JSON, hashicorp/raft leaves its own address out. It is of
-// the server that it never speaks of as another one, and that no other log is of.
+// Determines which server wrote a hashicorp/raft log when no line identifies the writer, as in JSON
+// logs, which omit the server's own address. The writer is the one server of the cluster that the
+// log never mentions as a peer. If several servers qualify, the name of the log and the writers of
+// the other logs narrow the choice. Not thread-safe.
 class LogAttribution {
  public:
-  // The next ones stay without an owner.
+  // Maximum number of log segments that are considered. Further segments are not attributed to a
+  // server by this class.
   static constexpr std::size_t logs_max = 256;
 
-  // What one log says of servers.
+  // The evidence about the writer of one log segment, collected line by line with observe().
   struct LogInfo {
-    std::uint32_t file_index = 0;
-    std::string title;      // what it is called
-    MemberKey segment = 0;  // stands for who writes it
-    bool needs_inference = false;
-    bool is_attributed = false;
-    bool is_leader = false;
-    bool lists_all_peers = false;    // who led has named all others
-    std::vector<MemberKey> servers;  // of the cluster
-    std::set<MemberKey> self_keys;
-    std::set<MemberKey> peers;
-    std::set<MemberKey> leaders;  // that it has followed
-    bool acts_as_leader = false;  // it says what only a leader does
+    std::uint32_t file_index = 0;    // The index in LogAnalyzer::files().
+    std::string title;               // The name of the file (without extensions), pod or host.
+    MemberKey segment = 0;           // The placeholder key for the segment's writer.
+    bool needs_inference = false;    // True if the segment has hashicorp/raft lines.
+    bool is_attributed = false;      // True once the writer is identified.
+    bool is_leader = false;          // True if the writer's latest logged role is leader.
+    bool lists_all_peers = false;    // True if the writer was leader and so named all its peers.
+    std::vector<MemberKey> servers;  // The voters in the latest logged configuration.
+    std::set<MemberKey> self_keys;   // Keys that the writer logged as leader while it was leader.
+    std::set<MemberKey> peers;       // Servers mentioned as peers, which cannot be the writer.
+    std::set<MemberKey> leaders;     // The leaders that the writer followed.
+    bool acts_as_leader = false;     // True if the segment has a line that only a leader writes.
 
+    // Updates these fields from the segment's next line. Ignores lines that are not from a
+    // hashicorp/raft program.
     void observe(const ParsedLine& parsed);
   };
 
+  // Stores the evidence of a finished log segment for finalize(). Ignores segments without
+  // hashicorp/raft lines, and segments beyond logs_max.
   void add(LogInfo info);
-  // Call it when all logs are read, before names are settled.
+  // Identifies the writer of each stored segment where possible, and merges the segment's
+  // placeholder key with that server in `names`. Call it after all logs have been read and before
+  // MemberNames::finalize().
   void finalize(MemberNames& names);
 
  private:
+  // The ways to identify a writer, in the order in which they are tried. All consider only servers
+  // that the log never mentions as peers. by_elimination also excludes the writers of other logs,
+  // and by_title further requires the log's title to occur in one of the server's names.
   enum class Strategy : std::uint8_t { by_content, by_title, by_elimination };
 
   std::vector<MemberKey> candidates(const LogInfo& info,
@@ -51,25 +63,35 @@ class LogAttribution {
   void attribute_leader_log(MemberNames& names);
 
   std::vector<LogInfo> logs_;
-  std::vector<MemberKey> servers_;  // of the log that knows most of them
-  std::set<MemberKey> attributed_;  // members whose log is known
+  std::vector<MemberKey> servers_;  // The longest server list that any log provides.
+  std::set<MemberKey> attributed_;  // The members whose logs have been identified.
 };
 
-// Logs of several clusters in one heap: each has its own terms and leaders, so only one is told.
+// Selects one cluster when the input mixes the logs of several. Each cluster has its own terms and
+// leaders, so only one can be analyzed. Not thread-safe.
 class ClusterSelector {
  public:
-  // Further ones are taken as if their lines did not say it.
+  // Maximum number of cluster IDs that are tracked. Lines with further IDs are treated as if they
+  // had no cluster ID.
   static constexpr std::size_t clusters_max = 64;
 
+  // Records that `member` logged a line with `cluster_id` at `at_us` (microseconds since the Unix
+  // epoch).
   void observe(const std::string& cluster_id, MemberKey member, std::int64_t at_us);
-  // Call it when names are settled. Told is the one with the most members; of equals the newest.
+  // Selects the cluster with the most logging members or, in a tie, the one that was logged most
+  // recently. Call it after the last observe() and after MemberNames::finalize().
   void finalize(const MemberNames& names);
 
+  // Returns true if `member`, a result of MemberNames::resolve(), belongs only to clusters that
+  // were not selected. Valid after finalize().
   bool is_excluded(MemberKey member) const { return excluded_.contains(member); }
 
-  // Members of the others.
+  // Returns the resolved keys of the members that belong only to clusters that were not selected.
+  // Valid after finalize().
   const std::set<MemberKey>& excluded() const { return excluded_; }
 
+  // Returns the ID of the selected cluster, or an empty string if no line had a cluster ID. Valid
+  // after finalize().
   const std::string& selected() const { return selected_; }
 
  private:

@@ -49,12 +49,12 @@ LogRecord& ParsedLine::add(RecordKind kind, MemberKey peer, std::uint64_t term) 
 
 std::optional<timeline::Connection::Loss> classify_connection_error(std::string_view error) {
   using Loss = timeline::Connection::Loss;
-  // The first that is found counts.
+  // The first matching pattern wins.
   constexpr std::array<std::pair<std::string_view, Loss>, 17> patterns = {{
       {"connection refused", Loss::refused},
       {"unexpected EOF", Loss::reset},
-      // What was written went to a connection that the other end had given up, as after a
-      // partition.
+      // A reset on write means that the peer had already dropped the connection, for example after
+      // a partition, not that the peer has just exited.
       {"write: connection reset by peer", Loss::other},
       {"connection reset by peer", Loss::reset},
       {"EOF", Loss::closed},
@@ -67,7 +67,7 @@ std::optional<timeline::Connection::Loss> classify_connection_error(std::string_
       {"connection timed out", Loss::timeout},
       {"broken pipe", Loss::other},
       {"no such host", Loss::other},
-      // As Windows has it.
+      // The Windows wording of these errors.
       {"actively refused", Loss::refused},
       {"forcibly closed", Loss::reset},
       {"did not properly respond", Loss::timeout},

@@ -9,114 +9,275 @@
 #include <string_view>
 #include <vector>
 
+// LogRecord, the product-independent form of the facts in a log line, and ParsedLine, the output of
+// the parsers for etcd, hashicorp/raft and graftd.
+
 namespace graftd::viz::explain {
 
-// What one log line says of the member that wrote it. Some of these only mean something with the
-// lines around them; viz/explain/correlator.hpp puts them together.
+// The kind of fact that a LogRecord states about the logging member, the member that wrote the
+// line. Some kinds have a meaning only in the context of other lines; Correlator
+// (viz/explain/correlator.hpp) combines them.
+//
+// The kind determines the meaning of the record's `peer`, `term`, `subtype`, `arg1`, `arg2` and
+// `text`. Each enumerator lists the fields that it uses. The other fields have no meaning for that
+// kind, and an inferred record may have leftover values in them. Unless stated otherwise, a member,
+// term, index, size or duration is 0 if the line does not include it.
 enum class RecordKind : std::uint8_t {
-  line,          // the line itself, before what it says; choice: Form; text: see text_of_line()
-  native,        // text: an event of graftd, as it stood there
-  started,       // a process; choice: Past; a: 1 for its very first line, 2 when such another
-                 // one follows
-  state_loaded,  // what it had on its disk: term, a: the last entry
-  serving,       // a write of its own went through: its start is over
-  exited,        // choice: story::Ended::Why; text: the error
-  role_changed,  // choice: story::Role
-  higher_term,   // other: who is in it; a: the own term until then; b: 1 when there was none
-  quorum_lost,   // it leads, and heard too few; choice: story::RoleTaken::Why, if it is another
-  transfer_requested,   // other: by whom
-  vote_reply_received,  // other: from whom
-  vote_requested,       // other: whom; b: the own last entry
-  following,       // other; 0: nobody; a: whom until now, if that is told, in this term; b: whom
-                   // until then, if the line says so; choice: Following
-  leader_changed,  // other: who leads now, as this member was told; a: who did until then
-  vote,            // other: the candidate; choice: story::VoteAnswered::Refusal; a: entries that it
-         // lacks, or 1 when it got the vote though its log was behind; b: the own last one
-  pre_vote,         // the same, when it was only asked whether it could win
-  connection_lost,  // other; choice: story::Connection::Loss; b: 1 when there was one
-  stream_lost,      // other: another connection with it, for the reason that was told before; b: 1
-  connected,        // other
-  vote_request_failed,  // other: a candidate did not reach it, which says nothing of that one
-  probe_failed,         // other, seen by a probe: what was measured some time ago
-  transfer,             // other; choice: story::Transfer::Phase
-  voters,               // text: their keys; b: 1 when that is new, and not read again
-  member_added,         // other; a: 1 when it may not vote yet
-  member_promoted,      // other
-  member_removed,       // other
-  log_truncated,        // a: from this entry on; b: how many; 0: not told
-  slow_disk,            // a: µs
-  late_heartbeat,       // other; a: µs
-  snapshot_installed,   // other: from whom; a: bytes, b: µs
-  request_rejected,     // text: why
-  quota_alarm,          // other: whose database; a: 1 when it begins
-  invariant_violated,   // text
-  clock_ahead,          // other: of whom; a: µs
-  paused,               // a: µs at least
+  // The log line itself, which precedes the records parsed from it. Created only with
+  // Options::keep_lines.
+  //   subtype: the line's logformat::Format
+  //   arg1:    1 if other records were parsed from the line, otherwise 0
+  //   text:    the result of encode_line() (viz/explain/events.hpp)
+  line,
+  // A structured graftd event, which is passed on without interpretation.
+  //   text: the event's JSON, as it appeared in the file
+  native,
+  // The logging member's process is starting. One start can produce several of these records.
+  //   subtype: a PriorData
+  //   arg1:    1 for the first line of a new process; 0 for a later line of the same start; 2 for a
+  //            first line whose next `started` record is part of the same start despite arg1 == 1
+  started,
+  // The logging member has loaded its Raft state from disk at startup.
+  //   term: the stored term; 0 for an empty data directory
+  //   arg1: the last index of the stored Raft log
+  state_loaded,
+  // The logging member has finished starting: etcd has published the member through Raft, or a
+  // graftd node knows a leader. Uses no further fields.
+  serving,
+  // The logging member's process has failed or has begun to shut down.
+  //   subtype: a timeline::Exited::Reason (`requested` or `failed`)
+  //   text:    the error message of a failure
+  exited,
+  // The logging member has taken a new Raft role.
+  //   term:    the member's term in the new role
+  //   subtype: the new timeline::Role
+  role_changed,
+  // The logging member has received a message with a higher term, which explains its next role
+  // change.
+  //   peer: the sender
+  //   term: the higher term
+  //   arg1: the logging member's term until then
+  //   arg2: 1 if the line shows that the logging member had no term yet, otherwise 0
+  higher_term,
+  // The logging member is stepping down as leader, by default because it has lost its quorum.
+  //   subtype: 0 for a lost quorum, or the timeline::RoleChanged::Reason that the line gives
+  quorum_lost,
+  // The logging member has received a request to campaign (TimeoutNow), as part of a leadership
+  // transfer.
+  //   peer: the leader that transfers its leadership
+  transfer_requested,
+  // The logging member, a candidate, has received a reply to its vote request.
+  //   peer:    the voter
+  //   term:    the term of the election
+  //   subtype: 0 if the vote was granted, 1 if it was rejected
+  vote_reply_received,
+  // The logging member, a candidate, has sent a vote request.
+  //   peer: the voter
+  //   term: the term of the election
+  //   arg2: the last index of the candidate's Raft log
+  vote_requested,
+  // The logging member follows a leader, or has lost its leader.
+  //   peer:    the leader, or 0 if there is none
+  //   term:    the logging member's term
+  //   subtype: a LeaderStatus
+  //   arg1:    if `peer` is 0, the MemberKey of the lost leader, which the member followed in
+  //            `term` (graftd and hashicorp/raft)
+  //   arg2:    the MemberKey of the leader that the member followed before this line (etcd)
+  following,
+  // An election has taken place in an unknown term, according to a "New leader elected" line of
+  // Consul. Created by HashicorpInference.
+  //   peer: the new leader
+  //   arg1: the MemberKey of the previously announced leader, which may be the same member
+  leader_changed,
+  // The logging member has granted, rejected or ignored a vote request.
+  //   peer:    the candidate
+  //   term:    the term of the election; the voter's own term if it ignored the request
+  //   subtype: a timeline::VoteCast::RejectReason; `none` (0) means that the vote was granted
+  //   arg1:    for the reason `log_behind`, the number of entries that the candidate lacks (0 if
+  //            unknown); for a granted vote, 1 if the candidate's log was behind (a Raft violation)
+  //   arg2:    the last index of the voter's Raft log
+  vote,
+  // The logging member has granted, rejected or ignored a pre-vote request (thesis §9.6).
+  //   peer:    the pre-candidate
+  //   term:    the term in the line
+  //   subtype: a timeline::VoteCast::RejectReason; `none` (0) means that the pre-vote was granted
+  //   arg1:    for the reason `log_behind`, the number of entries that the pre-candidate lacks
+  //            (0 if unknown); for a granted pre-vote, 1 if the pre-candidate's log was behind
+  //   arg2:    the last index of the voter's Raft log
+  pre_vote,
+  // The logging member has lost its connection to a peer, or has failed to connect.
+  //   peer:    the unreachable peer
+  //   subtype: the cause, a timeline::Connection::Loss
+  //   arg1:    1 for hashicorp/raft's "failed to contact", which only a leader logs; otherwise 0
+  //   arg2:    1 if the connection is known to have been up until then, otherwise 0
+  connection_lost,
+  // The logging etcd member has lost one of its streams to a peer. The line gives no cause, so the
+  // cause of the preceding `connection_lost` record for that peer applies.
+  //   peer: the unreachable peer
+  //   arg2: always 1, meaning that the connection was up until then
+  stream_lost,
+  // The logging member has established or regained a connection to a peer.
+  //   peer: the connected peer
+  connected,
+  // A request of the logging member, which is not the leader, has timed out. This explains a failed
+  // election but does not show that the peer is down. Created by HashicorpInference.
+  //   peer: the voter that was not reached
+  vote_request_failed,
+  // A health probe of the logging etcd member found its connection refused. The result may be
+  // outdated by the time it is logged.
+  //   peer: the probed peer
+  probe_failed,
+  // The logging member has started, completed or failed a transfer of its leadership.
+  //   peer:    the intended new leader
+  //   term:    the logging member's term
+  //   subtype: a timeline::LeadershipTransfer::Phase
+  transfer,
+  // The voters in the logging member's current configuration.
+  //   arg2: 1 if the list results from a change that was just made; 0 if it may be an old
+  //         configuration that is loaded or replayed
+  //   text: the voters' keys, encoded with encode_keys()
+  voters,
+  // A member has been added to the cluster.
+  //   peer: the added member
+  //   arg1: 1 if it was added as a learner (non-voter), otherwise 0
+  member_added,
+  // A learner has been promoted to voter.
+  //   peer: the promoted member
+  member_promoted,
+  // A member has been removed from the cluster.
+  //   peer: the removed member
+  member_removed,
+  // The logging member has truncated conflicting entries from its Raft log.
+  //   arg1: the index of the first removed entry
+  //   arg2: the number of removed entries
+  log_truncated,
+  // An fsync of the logging member was slow.
+  //   arg1: the duration in microseconds
+  slow_disk,
+  // The logging member, a leader, has sent a heartbeat late.
+  //   peer: the recipient
+  //   arg1: the delay in microseconds, beyond the two heartbeat intervals that etcd allows
+  late_heartbeat,
+  // The logging member has received a snapshot from the leader.
+  //   peer: the sender
+  //   arg1: the size in bytes
+  //   arg2: the duration of the transfer in microseconds
+  snapshot_installed,
+  // The logging member has rejected a client request.
+  //   term: the logging member's term
+  //   text: the reason, such as "no leader"
+  request_rejected,
+  // etcd's NOSPACE alarm has been raised or disarmed.
+  //   peer: the member whose database exceeded the quota
+  //   arg1: 1 if the alarm was raised, 0 if it was disarmed
+  quota_alarm,
+  // The logging program itself has detected that the data of two members differ.
+  //   text: a description for users
+  invariant_violated,
+  // The logging member has measured that its clock is ahead of a peer's clock.
+  //   peer: the peer whose clock is behind
+  //   arg1: the difference in microseconds
+  clock_ahead,
+  // The logging member's process was paused. Created by HashicorpInference.
+  //   arg1: a lower bound on the duration, in microseconds
+  paused,
 };
 
-// For Fact::choice.
+// Converts an enumerator, such as a timeline::Role, to the integer stored in LogRecord::subtype.
 std::uint8_t to_subtype(auto value) { return static_cast<std::uint8_t>(value); }
 
-// What a line says of the leader that a member follows.
+// The subtype of a RecordKind::following record: how the line relates to the logging member's
+// leader.
 enum class LeaderStatus : std::uint8_t {
-  changed,        // from now on
-  unchanged,      // it has been so for some time
-  announced,      // the leader, as people call it; the line is of another part of the program
-  timed_out,      // it has not heard the leader for too long; a: which one, if that is told
-  start_unknown,  // nobody, for some time; it does not say since when
+  changed,    // The member follows `peer` (or no leader, if 0) from this moment on.
+  unchanged,  // The member has already been following `peer` for some time.
+  // The application, not the Raft library, has announced `peer` as leader by its node name ("New
+  // leader elected").
+  announced,
+  // The member's heartbeat timeout has expired, so it has no leader. `arg1` is the lost leader's
+  // key, or 0 if the line does not name it.
+  timed_out,
+  start_unknown,  // The member has no leader, and the line does not say since when.
 };
 
+// Whether a starting process found existing Raft state in its data directory; `unknown` if the line
+// does not say. This is the subtype of a RecordKind::started record.
 enum class PriorData : std::uint8_t { unknown, none, present };
 
-// All but the text, so that it can be kept as it is.
+// The fixed-size fields of a LogRecord. The struct is trivially copyable, so that RecordSpool can
+// store it as raw bytes. Times are in microseconds since the Unix epoch.
 struct RecordHeader {
   RecordKind kind = RecordKind::native;
+  // An enumerator or flag whose meaning depends on `kind`; see RecordKind.
   std::uint8_t subtype = 0;
-  bool has_exact_time = true;       // false: the line tells whole seconds
-  bool source_was_running = false;  // the speaker surely ran while it did not hear the other
-  bool needs_inference =
-      false;  // its program leaves much unsaid, which viz/explain/hashicorp_inference.hpp adds
-  MemberKey source = 0;
-  MemberKey peer = 0;
-  std::uint32_t file_index = 0;
-  std::uint32_t line_number = 0;
-  std::int64_t logged_us = 0;  // when the line was written; never falls within a run of lines
-  timeline::TimeRange when;    // when it began
-  std::uint64_t term = 0;
-  std::uint64_t arg1 = 0;
-  std::uint64_t arg2 = 0;
+  bool has_exact_time = true;  // False if the line's timestamp has only whole seconds.
+  // For a connection timeout: true if the logging member is known to have been running, so that the
+  // timeout cannot result from a pause of that member.
+  bool source_was_running = false;
+  // True if the record comes from hashicorp/raft, whose logs lack facts that HashicorpInference
+  // must add.
+  bool needs_inference = false;
+  MemberKey source = 0;          // The member that wrote the line.
+  MemberKey peer = 0;            // The other member that the record is about, or 0; see RecordKind.
+  std::uint32_t file_index = 0;  // The index in LogAnalyzer::files().
+  std::uint32_t line_number = 0;  // Starts at 1.
+  // When the line was written, raised if necessary so that it never decreases within a RecordSpool
+  // run.
+  std::int64_t logged_us = 0;
+  // The earliest and latest time at which the event began, which can be long before the line was
+  // written.
+  timeline::TimeRange when;
+  std::uint64_t term = 0;  // The Raft term, or 0 if the line has none; see RecordKind.
+  std::uint64_t arg1 = 0;  // A value whose meaning depends on `kind`; see RecordKind.
+  std::uint64_t arg2 = 0;  // A second value whose meaning depends on `kind`; see RecordKind.
 };
 
+// One fact parsed from a log line, such as a role change or a lost connection, in a form that is
+// the same for all products. A line can produce any number of records. RecordKind documents the
+// fields that each kind uses.
 struct LogRecord : RecordHeader {
-  std::string text;
+  std::string text;  // Variable-length data whose meaning depends on `kind`; see RecordKind.
 };
 
-// Keys as the text of a fact, and back.
+// Packs `keys` into a binary string (in native byte order) for the text of a RecordKind::voters
+// record.
 std::string encode_keys(const std::vector<MemberKey>& keys);
+// Unpacks the member keys from a result of encode_keys(), such as the text of a RecordKind::voters
+// record.
 std::vector<MemberKey> decode_keys(std::string_view text);
 
-// Everything that one line says. Facts lack what the stream knows: speaker, place and time; `when`
-// holds how long before the line it began, in `from_us`, as a negative number.
+// The result of parsing one log line: its records, and any details about the member that wrote it.
+// Strings are empty if the line does not include them.
+//
+// The records are incomplete until MemberLog::add() fills in their source, location and time. Until
+// then a record's `when` holds offsets from the line's timestamp: `from_us` (0 or negative) is the
+// earliest start of the event, and `to_us` is the latest start, or 0 to use `from_us`.
 struct ParsedLine {
   std::vector<LogRecord> records;
-  MemberKey self = 0;  // who speaks, when the line names it
-  bool is_process_start =
-      false;  // a process begins here: what was known of the speaker may be over
-  bool needs_inference =
-      false;  // as the facts are (viz/explain/log_record.hpp); it may never say who speaks
-  std::vector<MemberKey> peers;  // others of the cluster
-  std::string self_name;         // of the speaker
-  std::string cluster_id;        // by its id
-  std::string program;           // "etcd"
-  std::string version;
+  MemberKey self = 0;  // The member that wrote the line, or 0 if the line does not name it.
+  // True if the line begins a new process, which may belong to a different member than the earlier
+  // lines.
+  bool is_process_start = false;
+  // True if the line comes from a hashicorp/raft program, whose log may never name its writer (see
+  // LogAttribution).
+  bool needs_inference = false;
+  std::vector<MemberKey> peers;  // Other members that the line names without producing a record.
+  std::string self_name;         // The configured name of the member that wrote the line.
+  std::string cluster_id;        // The ID of that member's cluster.
+  std::string program;           // The product name, such as "etcd" or "Consul".
+  std::string version;           // The product version.
 
+  // Returns true if the line produced no records and named neither its writer nor any peers.
   bool is_empty() const;
   void clear();
+  // Appends a record with the given kind, peer and term, and returns it so that the caller can set
+  // further fields. The reference is valid until `records` is modified again.
   LogRecord& add(RecordKind kind, MemberKey peer = 0, std::uint64_t term = 0);
 };
 
-// Why a connection ended, by the words of Go's network library; nothing when they say that the
-// speaker itself ended it, or that nothing is wrong.
+// Returns the cause of a lost connection from the text of a Go network error, such as "connection
+// refused" or "i/o timeout". Returns nullopt for unrecognized errors, which include those of a
+// connection that the logging member closed itself.
 std::optional<timeline::Connection::Loss> classify_connection_error(std::string_view error);
 
 }  // namespace graftd::viz::explain

@@ -25,7 +25,8 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// "logs/node0.log.1.gz" is of "node0".
+// Returns a file's name without its directory, extensions and rotation number:
+// "logs/node0.log.1.gz" yields "node0". Standard input ("-") yields "log".
 std::string title_from_file_name(std::string_view name) {
   constexpr std::array<std::string_view, 7> extensions = {
       ".gz", ".log", ".txt", ".json", ".jsonl", ".ndjson", ".out"};
@@ -39,7 +40,7 @@ std::string title_from_file_name(std::string_view name) {
         stripped = true;
       }
     }
-    const std::size_t dot = name.rfind('.');  // "node0.log.1"
+    const std::size_t dot = name.rfind('.');  // A rotation number, as in "node0.log.1".
     if (dot != std::string_view::npos && dot > 0 &&
         name.find_first_not_of("0123456789", dot + 1) == std::string_view::npos) {
       name = name.substr(0, dot);
@@ -101,7 +102,8 @@ void LogAnalyzer::finish() {
   context_.clusters.finalize(context_.names);
 }
 
-// Two lines may have run together, when a program was stopped between a line and its end.
+// Parses one physical line. It can contain several log lines if a program was stopped before it
+// wrote a newline.
 void LogAnalyzer::on_line(std::string_view text) {
   constexpr int joined_max = 8;
   ++file_.lines;
@@ -117,6 +119,8 @@ void LogAnalyzer::on_line(std::string_view text) {
   }
 }
 
+// Parses one log line and stores its records. Sets `rest` to any text that follows a JSON object.
+// Returns false if the line is in no recognized format.
 bool LogAnalyzer::parse_text(std::string_view text, std::string& rest) {
   std::string_view remainder;
   const logformat::LineParser::Outcome outcome = parser_.parse(text, line_, remainder);
@@ -127,6 +131,8 @@ bool LogAnalyzer::parse_text(std::string_view text, std::string& rest) {
   return outcome != logformat::LineParser::Outcome::unrecognized;
 }
 
+// Runs the parser for the format of line_, updates the statistics, and passes the records to the
+// MemberLog of the line's source.
 void LogAnalyzer::extract_records() {
   parsed_.clear();
   if (line_.format == logformat::Format::native) {
@@ -169,8 +175,8 @@ void LogAnalyzer::extract_records() {
   }
 }
 
-// In syslog the servers of HashiCorp leave out time and level. What is left looks like a line of
-// etcd, which says nothing.
+// Parses line_ as a hashicorp/raft line. In syslog, HashiCorp's servers omit the time and level, so
+// their lines look like bare etcd lines from which the etcd parser extracts nothing.
 void LogAnalyzer::parse_bare_hashicorp_line() {
   logformat::parse_hclog_format(line_.text, line_);
   parse_hashicorp_line(line_, context_.names, parsed_);
@@ -179,7 +185,8 @@ void LogAnalyzer::parse_bare_hashicorp_line() {
   }
 }
 
-// False when it came before.
+// Adds a record for the graftd event in line_ if the event is needed later. Returns false if the
+// line is not a JSON object or repeats an earlier event.
 bool LogAnalyzer::parse_native_line() {
   boost::json::monotonic_resource storage;
   const auto value = parse_json(line_.text, &storage);
@@ -198,6 +205,7 @@ bool LogAnalyzer::parse_native_line() {
   return true;
 }
 
+// Returns the current file's MemberLog for `source`, and creates it if necessary.
 MemberLog& LogAnalyzer::member_log_for(std::string_view source) {
   const auto found = file_.member_logs.find(source);
   if (found != file_.member_logs.end()) {
@@ -224,6 +232,7 @@ void LogAnalyzer::count_program(std::string_view program) {
   }
 }
 
+// Returns the clock correction to add to the timestamps of `source`.
 std::int64_t LogAnalyzer::shift_us(MemberKey source) const {
   if (context_.clock_skew.has_single_source()) {
     return 0;
@@ -278,7 +287,7 @@ void LogAnalyzer::for_each_observation(
   HashicorpInference inference(names, [&](const LogRecord& record) { correlator.add(record); });
   const auto on_record = [&](const LogRecord& record) {
     if (record.kind == RecordKind::line) {
-      return;  // kept for the page; it says no more than its facts
+      return;  // Only for_each_event() uses these records.
     }
     inference.add(record);
     if (record.kind != RecordKind::native) {
@@ -324,7 +333,8 @@ std::uint64_t LogAnalyzer::total_violations() const {
 }
 
 std::map<std::string, std::int64_t> LogAnalyzer::clock_shifts() const {
-  // What a member says of the clocks of others is right to a second.
+  // With a single log, the shifts come from that member's drift warnings, which are accurate only
+  // to a second.
   const std::int64_t shift_min_us =
       context_.clock_skew.has_single_source() ? logformat::us_per_s : 0;
   std::map<std::string, std::int64_t> shifts;

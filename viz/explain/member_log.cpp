@@ -9,8 +9,8 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// Lines of one process may stand in the wrong order by a little. By more, another log begins: files
-// are joined with cat, and kubectl writes one pod's after the other's.
+// The lines of one process can be slightly out of order. A larger step backward begins another log:
+// files are concatenated with cat, and kubectl prints one pod's log after another.
 constexpr std::int64_t reorder_tolerance_us = 2 * logformat::us_per_s;
 
 }  // namespace
@@ -46,6 +46,7 @@ void MemberLog::begin_segment() {
   has_mixed_sources_ = false;
 }
 
+// Merges the segment's placeholder key with its writer, or marks the segment as ambiguous.
 void MemberLog::finish_segment() {
   if (has_mixed_sources_) {
     context_->ambiguous_segments.insert(segment_);
@@ -56,6 +57,7 @@ void MemberLog::finish_segment() {
   context_->attribution.add(std::exchange(log_info_, {}));
 }
 
+// Assigns name_ to the current process's member, if that member is known and unambiguous.
 void MemberLog::commit_name() {
   if (!has_mixed_sources_ && self_ != 0 && !name_.empty()) {
     context_->names.add_name(self_, MemberNames::NameRank::member_name, name_);
@@ -92,7 +94,8 @@ void MemberLog::add(const logformat::LogTime& time, ParsedLine& parsed, std::uin
   }
 }
 
-// `from_us` says how long before the line it began, and `to_us` at the latest, unless it is 0.
+// Sets the record's times from the line's timestamp. On entry, `record.when` holds offsets from
+// that timestamp, as described at ParsedLine.
 void MemberLog::assign_time(const logformat::LogTime& time, LogRecord& record) const {
   record.logged_us = last_us_;
   record.has_exact_time = !time.is_coarse();
@@ -103,6 +106,7 @@ void MemberLog::assign_time(const logformat::LogTime& time, LogRecord& record) c
   record.when = {from_us + offset_us, std::max(from_us, to_us) + latest_us};
 }
 
+// Updates the known writer from a line, and detects whether several members share this log.
 void MemberLog::learn_self(ParsedLine& parsed) {
   MemberNames& names = context_->names;
   if (parsed.is_process_start) {
@@ -123,7 +127,7 @@ void MemberLog::learn_self(ParsedLine& parsed) {
       record.source = record.source == 0 ? segment_ : record.source;
     }
   } else if (parsed.self != 0 && names.resolve(parsed.self) != names.resolve(self_)) {
-    // A server of hashicorp/raft is called by its address here and by its id there.
+    // hashicorp/raft refers to one server by its address in some lines and by its ID in others.
     if (names.has_id(parsed.self) != names.has_id(self_)) {
       names.merge(parsed.self, self_);
     } else {
@@ -145,7 +149,8 @@ void MemberLog::learn_name(ParsedLine& parsed) {
   name_ = parsed.self_name;
 }
 
-// An exact time follows: what came before it in the file happened before it.
+// Caps the time ranges of the buffered whole-second records at `until_us`, the precise timestamp of
+// a later line in the file.
 void MemberLog::narrow_times(std::int64_t until_us) {
   for (; narrowed_count_ < pending_.size(); ++narrowed_count_) {
     LogRecord& record = pending_[narrowed_count_];

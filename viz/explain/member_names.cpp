@@ -87,9 +87,9 @@ const std::string& MemberNames::name_of(MemberKey key) const {
   return member.names[member.rank];
 }
 
-// A file or a pod that is called like a server is that server's, when its lines do not say whose
-// they are: "node0.log" and the id "node0". A server that others only call by its name, too, as
-// Consul's do: "New leader elected: consul-1" and "consul-1.log".
+// Merges a log that has no ID with the server that its file or pod is named after, such as
+// "node0.log" with the ID "node0". Also merges a server that is known only by its name with the log
+// of that name, such as Consul's "New leader elected: consul-1" with "consul-1.log".
 void MemberNames::merge_segments_by_name() {
   std::map<std::string, MemberKey> servers;
   for (MemberKey key = 1; key < members_.size(); ++key) {
@@ -124,7 +124,7 @@ void MemberNames::merge_segments_by_name() {
   }
 }
 
-// Gives it the next name that is less good; false when there is none.
+// Switches the member to its next less preferred name. Returns false if there is none.
 bool MemberNames::use_next_name(MemberKey key) {
   Member& member = members_[key];
   for (std::size_t rank = member.rank; rank > 0; --rank) {
@@ -149,7 +149,8 @@ void MemberNames::finalize() {
       }
     }
   }
-  // A server that replaced another one at its address is called the same, as people do.
+  // A server that replaced another under the same name and address keeps that name, because
+  // operators regard the two as one member.
   const auto name_and_address = [&](MemberKey key) {
     const Member& member = members_[key];
     const bool by_name = member.rank == static_cast<std::size_t>(NameRank::member_name);

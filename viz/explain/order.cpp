@@ -8,7 +8,8 @@ namespace graftd::viz::explain {
 
 namespace {
 
-// Somebody asks for votes, others answer, it leads, others follow it.
+// Returns the observation's position in the causal order of an election: 0 for a campaign, 1 for
+// votes and unrelated observations, 2 for becoming leader, and 3 for following the leader.
 int election_step(const timeline::Observation& observation) {
   if (const auto* role = std::get_if<timeline::RoleChanged>(&observation.body)) {
     return role->role == timeline::Role::leader     ? 2
@@ -58,6 +59,8 @@ void ObservationSorter::add(timeline::Observation observation, std::int64_t logg
   }
 }
 
+// Emits the earliest observation. If its time range includes the start of its term, moves it
+// forward to that time and requeues it instead.
 void ObservationSorter::emit_earliest() {
   std::pop_heap(pending_.begin(), pending_.end(), is_later);
   Pending first = std::move(pending_.back());

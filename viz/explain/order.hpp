@@ -12,25 +12,38 @@
 
 namespace graftd::viz::explain {
 
-// Puts signs into the order in which things began. A line may come long after that: a slow sync is
-// written down when it is over. And whoever writes whole seconds leaves the order between members
-// open; then nothing comes before what led to it.
+// Reorders observations from the order in which they were logged into the order in which their
+// events began. The two can differ widely: a slow fsync, for example, is logged only when it ends.
+// Where timestamps in whole seconds leave the order open, the steps of an election are put in
+// causal order: campaign, votes, new leader, followers. Not thread-safe.
 class ObservationSorter {
  public:
-  // A sign waits for so long for those that began before it, and for so many of them.
+  // An observation is held back until the log time is this far past its start, in case a later line
+  // reports an event that began earlier.
   static constexpr std::int64_t reorder_window_us = 30'000'000;
+  // Maximum number of observations held back. Beyond this limit, the earliest is emitted at once.
   static constexpr std::size_t pending_max = 1 << 16;
 
+  // Receives each observation in sorted order. The reference is valid only during the call.
   using ObservationCallback = std::function<void(const timeline::Observation&)>;
 
+  // Creates a sorter that passes the sorted observations to `emit`, from add() and finish().
   explicit ObservationSorter(ObservationCallback emit) : emit_(std::move(emit)) {}
 
-  // `told_us`: when the line was written. It does not fall.
+  // Buffers `observation`, and emits the buffered observations that began more than
+  // reorder_window_us before `logged_us`. `logged_us` is the time at which the current line was
+  // written, in microseconds since the Unix epoch, and must not decrease between calls.
   void add(timeline::Observation observation, std::int64_t logged_us);
+  // Emits all buffered observations in order. Call it after the last add().
   void finish();
 
-  // Nothing of this term happened before somebody asked for votes in it, or was told to.
+  // Records that a candidate began to campaign for `term` at `from_us`. Nothing in a term precedes
+  // its first campaign, so an observation of `term` whose time range includes that moment is moved
+  // forward to it.
   void record_campaign(std::uint64_t term, std::int64_t from_us);
+  // Records that the leadership transfer that leads to `term` began at `from_us`. Nothing in that
+  // term precedes the transfer, so an observation of `term` whose time range includes that moment
+  // is moved forward to it.
   void record_transfer(std::uint64_t term, std::int64_t from_us);
 
  private:
@@ -38,13 +51,13 @@ class ObservationSorter {
 
   struct Pending {
     timeline::Observation observation;
-    int step = 0;  // within an election
-    std::uint64_t seq = 0;
+    int step = 0;           // The position within an election; see election_step().
+    std::uint64_t seq = 0;  // The order of arrival, which breaks ties.
   };
 
   struct TermStart {
-    std::optional<std::int64_t> campaign_us;  // the first of those who do
-    std::int64_t transfer_us = 0;
+    std::optional<std::int64_t> campaign_us;  // The earliest campaign for the term.
+    std::int64_t transfer_us = 0;  // The start of the transfer that led to the term, or 0.
   };
 
   TermStart& term_start(std::uint64_t term);
@@ -52,7 +65,7 @@ class ObservationSorter {
   void emit_earliest();
 
   ObservationCallback emit_;
-  std::vector<Pending> pending_;  // a heap
+  std::vector<Pending> pending_;  // A heap with the earliest observation at the front.
   std::uint64_t last_seq_ = 0;
   std::map<std::uint64_t, TermStart> terms_;
 };

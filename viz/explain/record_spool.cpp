@@ -48,7 +48,7 @@ void append_record(std::string& bytes, const LogRecord& record) {
 
 }  // namespace
 
-// Stands at one fact of a run.
+// Reads the records of one run in order. Call next() before the first record().
 class RecordSpool::Cursor {
  public:
   Cursor(const RecordSpool& spool, const Run& run) : spool_(&spool), run_(&run) {}
@@ -116,7 +116,7 @@ void RecordSpool::add(std::uint32_t run, const LogRecord& record) {
   block.size = block.bytes.size();
 }
 
-// All blocks that are full go to the file.
+// Moves all full blocks to the temporary file.
 void RecordSpool::spill() {
   if (fd_ < 0) {
     fd_ = open_temp_file();
@@ -157,7 +157,7 @@ void RecordSpool::for_each(const std::function<std::int64_t(MemberKey source)>& 
   for (const Run& run : runs_) {
     cursors.emplace_back(*this, run);
   }
-  // By time, and at one time in the order of the runs.
+  // A min-heap of (logged_us, run), so that equal times are ordered by run.
   std::vector<std::pair<std::int64_t, std::size_t>> heap;
   const auto advance = [&](std::size_t run) {
     if (cursors[run].next()) {

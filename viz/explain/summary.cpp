@@ -31,7 +31,7 @@ std::string format_count(std::uint64_t count, std::string_view singular, std::st
   return fmt::format("{} {}", count, count == 1 ? singular : plural);
 }
 
-// "7 h", "12 s", "0.4 s": how far a clock was off.
+// Formats the magnitude of a clock offset, such as "7 h", "12 s" or "0.4 s".
 std::string format_clock_offset(std::int64_t us) {
   constexpr std::int64_t quarter_us = 900 * logformat::us_per_s;
   const double seconds = static_cast<double>(std::abs(us)) / logformat::us_per_s;
@@ -44,6 +44,7 @@ std::string format_clock_offset(std::int64_t us) {
   return text.data();
 }
 
+// Indexed by Invariant.
 constexpr std::array<std::string_view, invariant_count> invariant_titles = {
     "one leader per term",
     "one vote per term",
@@ -54,7 +55,7 @@ constexpr std::array<std::string_view, invariant_count> invariant_titles = {
 }  // namespace
 
 timeline::Timeline build_timeline(LogAnalyzer& analyzer) {
-  constexpr std::size_t incidents_max = 2000;  // of more, the newest are told
+  constexpr std::size_t incidents_max = 2000;  // Beyond this limit, the newest are kept.
   timeline::Builder builder({.incidents = incidents_max});
   analyzer.for_each_observation(
       [&](const timeline::Observation& observation) { builder.add(observation); });

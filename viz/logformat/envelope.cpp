@@ -16,13 +16,14 @@ namespace graftd::viz::logformat {
 
 namespace {
 
-// Blanks at the end may belong to a piece of a line.
+// Removes leading whitespace and trailing line breaks. Trailing spaces stay, because they may be
+// part of a fragment of a split line.
 std::string_view trim_line(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
   return text.substr(0, text.find_last_not_of("\r\n") + 1);
 }
 
-// Without ESC [ ... m, which stands anywhere in a line.
+// Removes ANSI escape sequences (ESC [ ... m), which can occur anywhere in a line.
 std::string strip_ansi_colors(std::string_view text) {
   std::string out;
   for (std::size_t pos = 0; pos < text.size(); ++pos) {
@@ -38,8 +39,9 @@ std::string strip_ansi_colors(std::string_view text) {
   return out;
 }
 
-// "-- Boot 5f... --" is the journal's own, "| " the next line of a value, and etcd 3.4 begins with
-// a warning about a flag.
+// Returns true for text that is not a log line: an empty line, a journald marker such as "-- Boot
+// 5f... --", the continuation of a multi-line value ("| "), or the warning about a deprecated flag
+// that etcd 3.4 prints at startup.
 bool is_ignorable(std::string_view text) {
   return text.empty() || text.starts_with("-- ") || text.starts_with("| ") ||
          text.starts_with("[WARNING] Deprecated ");
@@ -59,7 +61,7 @@ bool is_name(std::string_view word) {
   });
 }
 
-// "etcd[1234]:" or "etcd:", as syslog names the program.
+// Returns true for a syslog program tag, such as "etcd[1234]:" or "etcd:".
 bool is_syslog_tag(std::string_view word) {
   if (!word.ends_with(':')) {
     return false;
@@ -72,7 +74,9 @@ bool is_syslog_tag(std::string_view word) {
   return is_name(word);
 }
 
-// Behind the time of a journal or a syslog file: HOST PROGRAM[PID]: TEXT
+// Parses "HOST PROGRAM[PID]: TEXT", which follows the timestamp in journalctl's output and in
+// syslog files. Returns false, and leaves `host` and `remainder` unchanged, if the text does not
+// match.
 bool parse_syslog_header(std::string_view text,
                          std::string_view& host,
                          std::string_view& remainder) {
@@ -86,7 +90,8 @@ bool parse_syslog_header(std::string_view text,
   return true;
 }
 
-// "[pod/etcd-0/etcd]", "etcd-0 etcd", "etcd1  |", "logs/node0.log:17:": who is meant.
+// Returns the pod, service or file name in a prefix such as "[pod/etcd-0/etcd]", "etcd-0 etcd",
+// "etcd1  |" or "logs/node0.log:17:", or an empty string if there is none.
 std::string_view parse_source_name(std::string_view prefix) {
   constexpr std::string_view separators = " []|:\t>";
   while (!prefix.empty()) {
@@ -111,7 +116,8 @@ std::string_view parse_source_name(std::string_view prefix) {
   return {};
 }
 
-// journalctl writes what is no plain text as [123,34,...].
+// Decodes a byte array such as [123,34,...], which journalctl writes for messages that are not
+// plain text.
 std::string decode_byte_array(std::string_view list) {
   std::string out;
   int value = -1;
@@ -128,11 +134,13 @@ std::string decode_byte_array(std::string_view list) {
 
 }  // namespace
 
+// Keeps `text` alive until the next parse(), and returns a view of it.
 std::string_view LineParser::store(std::string text) {
   return storage_.emplace_back(std::move(text));
 }
 
-// What docker's engine and journalctl make of a line. False: it is the program's own.
+// Removes the JSON envelope of Docker's json-file driver or of `journalctl -o json`, whose fields
+// are in `line`. Returns false if the object is not such an envelope.
 bool LineParser::unwrap_json(Envelope& envelope, Line& line) {
   Fields& fields = line.fields;
   if (fields.has("log") && (fields.has("time") || fields.has("stream"))) {
@@ -157,7 +165,8 @@ bool LineParser::unwrap_json(Envelope& envelope, Line& line) {
   return true;
 }
 
-// What Filebeat, Logstash, Vector or Fluent Bit made of a line.
+// Removes the JSON envelope of Filebeat, Logstash, Vector or Fluent Bit. Returns false if the text
+// is not such a document.
 bool LineParser::unwrap_collector_document(Envelope& envelope) {
   boost::json::monotonic_resource storage;
   const auto value = parse_json(envelope.text, &storage);
@@ -175,7 +184,9 @@ bool LineParser::unwrap_collector_document(Envelope& envelope) {
   return true;
 }
 
-// False when no time stands in front, or the time is the line's own.
+// Removes an envelope that begins with a timestamp: syslog, journalctl, the CRI log format, or a
+// plain timestamp prefix. Returns false if there is no such envelope. If the timestamp belongs to
+// the program's own text format, also parses the text into `line`.
 bool LineParser::unwrap_timestamp(Envelope& envelope, Line& line) {
   std::string_view text = envelope.text;
   const std::optional<LogTime> yearless = consume_yearless_time(text, now_us_);
@@ -206,7 +217,8 @@ bool LineParser::unwrap_timestamp(Envelope& envelope, Line& line) {
   return true;
 }
 
-// Of kubectl logs --prefix, stern, docker compose, grep: a few words before a form that is known.
+// Removes the few words that `kubectl logs --prefix`, stern, `docker compose` or grep put before a
+// known format. Returns false if there is no such prefix.
 bool LineParser::unwrap_prefix(Envelope& envelope) const {
   const std::size_t pos = find_format_start(envelope.text);
   const std::string_view prefix = envelope.text.substr(0, std::min(pos, envelope.text.size()));
@@ -220,7 +232,8 @@ bool LineParser::unwrap_prefix(Envelope& envelope) const {
   return true;
 }
 
-// False while the end of a line is still to come.
+// Joins the fragments of a line that a container runtime has split. Returns false if the text was
+// buffered because the end of the line has not arrived yet.
 bool LineParser::reassemble(Envelope& envelope) {
   if (!envelope.splits_lines) {
     return true;
@@ -274,7 +287,7 @@ LineParser::Outcome LineParser::parse(std::string_view text, Line& line, std::st
       line.text = envelope.text.substr(0, envelope.text.size() - remainder.size());
       rest = remainder;
       if (complete && line.fields.has("arrived_us")) {
-        return Outcome::skipped;  // vizor's own, in the files that it keeps
+        return Outcome::skipped;  // An arrival marker in vizor's own event log files.
       }
       if (!complete || !parse_json_format(line)) {
         if (complete && unwrap_collector_document(envelope)) {

@@ -20,7 +20,8 @@ void skip_blanks(std::string_view text, std::size_t& pos) {
   }
 }
 
-// Where the string that begins at `at`, behind its quote, ends.
+// Returns the position of the closing quote of the string whose content begins at `pos`, or npos if
+// the string is unterminated.
 std::size_t find_string_end(std::string_view text, std::size_t pos) {
   for (std::size_t end = text.find('"', pos); end != npos; end = text.find('"', end + 1)) {
     std::size_t backslashes = 0;
@@ -34,7 +35,8 @@ std::size_t find_string_end(std::string_view text, std::size_t pos) {
   return npos;
 }
 
-// Behind the object or list that begins at `at`.
+// Returns the position after the object or array that begins at `pos`, or npos if it is
+// unterminated.
 std::size_t find_bracket_end(std::string_view text, std::size_t pos) {
   std::size_t depth = 0;
   for (; pos < text.size(); ++pos) {
@@ -53,7 +55,8 @@ std::size_t find_bracket_end(std::string_view text, std::size_t pos) {
   return npos;
 }
 
-// Takes a value; `at` stands behind it then.
+// Adds the JSON value at `pos` to `fields` under `name`, and advances `pos` past it. Returns false
+// if the value is missing or truncated.
 bool consume_json_value(std::string_view text,
                         std::size_t& pos,
                         std::string_view name,
@@ -93,7 +96,8 @@ bool is_key(std::string_view text) {
   });
 }
 
-// Behind another pair a name may have two words: "peer=10.0.0.3:8300 backoff time=10ms".
+// Returns true if `text` is a valid field name. Except in the first pair, a name may have two
+// words, as in "peer=10.0.0.3:8300 backoff time=10ms".
 bool is_field_name(std::string_view text, bool is_first) {
   const std::size_t blank = is_first ? npos : text.find(' ');
   return is_key(text.substr(0, blank)) && (blank == npos || is_key(text.substr(blank + 1)));

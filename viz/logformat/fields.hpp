@@ -8,24 +8,30 @@
 
 namespace graftd::viz::logformat {
 
-// What a log line says with names: the fields of a JSON object, one level deep, or key=value. No
-// tree is built, since few lines matter and few of their fields. Points into the line.
+// The named fields of one log line: the top-level members of a JSON object, or key=value pairs.
+// Names and values are views into the line, which must outlive them. Nested objects and arrays stay
+// unparsed text, and strings are unescaped only on access, because few lines and few of their
+// fields are ever used.
 class Fields {
  public:
-  // The next ones are left out.
+  // Maximum number of fields. add() ignores further ones.
   static constexpr std::size_t fields_max = 96;
 
   void clear();
-  // `is_json_text`: between the quotes of a JSON string, so it may hold escapes.
+  // Appends a field without copying its name or value; does nothing if there are already fields_max
+  // fields. Set `is_escaped` if `value` is the raw content of a JSON string, so that operator[]
+  // unescapes it.
   void add(std::string_view name, std::string_view value, bool is_escaped = false);
 
-  // Empty when there is none. Valid until clear().
+  // Returns the unescaped value of the first field called `name`, or an empty view if there is
+  // none. The view is valid until clear(). Not const, because the unescaped value is cached.
   std::string_view operator[](std::string_view name);
+  // Returns true if there is a field called `name`, even if its value is empty.
   bool has(std::string_view name) const;
 
   std::size_t size() const { return size_; }
 
-  // Forgets all but the first so many.
+  // Removes all fields after the first `size`. Requires: `size` <= size().
   void truncate(std::size_t size) { size_ = size; }
 
  private:
@@ -37,14 +43,16 @@ class Fields {
 
   std::array<Field, fields_max> fields_;
   std::size_t size_ = 0;
-  std::deque<std::string> unescaped_;
+  std::deque<std::string> unescaped_;  // Owns the values that operator[] has unescaped.
 };
 
-// Takes the object that `text` begins with from its front. False when it does not end: what came
-// before the end is there, and `text` is empty.
+// Parses the JSON object at the start of `text`, appends its top-level members to `fields`, and
+// advances `text` past the object. Returns false if the object is truncated or malformed; `fields`
+// then keeps the members before the error, and `text` is empty. Requires: `text` begins with '{'.
 bool consume_json_object(std::string_view& text, Fields& fields);
 
-// `key=value key="quoted value" key=[a, b]` and nothing else, up to the end; else nothing is added.
+// Parses all of `text` as space-separated pairs, such as `a=value b="quoted value" c=[x, y]`, and
+// appends them to `fields`. Returns false, and appends nothing, if `text` contains anything else.
 bool parse_key_values(std::string_view text, Fields& fields);
 
 }  // namespace graftd::viz::logformat

@@ -11,14 +11,16 @@ namespace graftd::viz::logformat {
 namespace {
 
 constexpr std::string_view raft_prefix = "raft";
-// No clock is right beyond it, and twice as much is still a time.
+// Limits an event's timestamp to 62 bits. No valid time is larger, and the sum of two such times
+// does not overflow.
 constexpr std::uint64_t time_mask = (std::uint64_t{1} << 62) - 1;
 
 void skip_blanks(std::string_view& text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
 }
 
-// "etcdserver/membership: added member ...": the package goes to `module`.
+// Splits text such as "etcdserver/membership: added member ..." into the module (the Go package, if
+// there is one) and the message.
 void split_package(std::string_view text, Line& line) {
   constexpr std::size_t package_bytes_max = 40;
   const std::size_t colon = text.substr(0, package_bytes_max).find(": ");
@@ -31,7 +33,7 @@ void split_package(std::string_view text, Line& line) {
   line.message = is_package ? text.substr(colon + 2) : text;
 }
 
-// "raft/raft.go:214: nomad.raft: "
+// Consumes the optional caller and module of an hclog line, as in "raft/raft.go:214: nomad.raft: ".
 void consume_module(std::string_view& text, Line& line) {
   for (int part = 0; part < 2; ++part) {
     const std::size_t colon = text.find(": ");
@@ -48,7 +50,8 @@ void consume_module(std::string_view& text, Line& line) {
   }
 }
 
-// Messages have colons, too: fields begin where nothing but fields follows.
+// Splits an hclog line into its message and fields. A message can contain colons too, so the fields
+// begin at the first ": " that is followed only by key=value pairs.
 void split_fields(std::string_view text, Line& line) {
   for (std::size_t pos = text.find(": "); pos != npos; pos = text.find(": ", pos + 1)) {
     if (parse_key_values(text.substr(pos + 2), line.fields)) {
@@ -59,7 +62,8 @@ void split_fields(std::string_view text, Line& line) {
   line.message = text.ends_with(':') ? text.substr(0, text.size() - 1) : text;
 }
 
-// "node0 warning: lost connection to peer peer=node1 error=..."
+// Parses a graftd line after its timestamp, such as "node0 warning: lost connection to peer
+// peer=node1 error=...". Returns false for other text.
 bool parse_graftd_text(std::string_view text, Line& line) {
   constexpr std::array<std::string_view, 5> levels = {
       "trace: ", "debug: ", "info: ", "warning: ", "error: "};
@@ -86,6 +90,8 @@ bool parse_graftd_text(std::string_view text, Line& line) {
   return true;
 }
 
+// Returns true if a date such as "2026-12-18" or "2026/12/18", followed by a space or 'T', begins
+// at `pos`.
 bool is_date(std::string_view text, std::size_t pos) {
   constexpr std::array<std::size_t, 8> digits = {0, 1, 2, 3, 5, 6, 8, 9};
   constexpr std::size_t size = 11;
@@ -129,7 +135,8 @@ bool parse_json_format(Line& line) {
   } else if (fields.has("seq") && fields.has("type") && fields.has("node")) {
     line.format = Format::native;
     line.source = fields["node"];
-    Scanner clock(fields.has("hlc") ? fields["hlc"] : fields["wall"]);  // [µs, count], or µs
+    // "hlc" is [microseconds, counter], and "wall" is microseconds.
+    Scanner clock(fields.has("hlc") ? fields["hlc"] : fields["wall"]);
     clock.consume("[");
     const auto us = clock.consume_number();
     line.time =
@@ -138,7 +145,8 @@ bool parse_json_format(Line& line) {
     return false;
   }
   if (line.time) {
-    line.time->resolution_us = 1;  // zeros at its end are left out: it is no less exact
+    // Trailing zeros may be omitted, so few digits do not imply a coarse time.
+    line.time->resolution_us = 1;
   }
   return true;
 }
@@ -181,7 +189,7 @@ bool parse_raft_format(std::string_view text, Line& line) {
     return false;
   }
   text.remove_prefix(raft_prefix.size());
-  text.remove_prefix(text.starts_with(' ') ? 1 : 0);  // since etcd 3.4.30
+  text.remove_prefix(text.starts_with(' ') ? 1 : 0);  // etcd 3.4.30 and later add a space.
   line.time = consume_time(text);
   const std::size_t colon = text.find(": ");
   if (!line.time || colon == npos || colon == 0) {

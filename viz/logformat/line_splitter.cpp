@@ -59,7 +59,8 @@ void LineSplitter::end_line(std::string_view tail) {
   }
   is_utf16_ = is_utf16_ || line.starts_with(utf16_bom);
   if (is_utf16_) {
-    // Log lines are plain ASCII but for a few letters, which do not matter here.
+    // Dropping the zero bytes converts ASCII. Log lines have few other characters, and the analysis
+    // does not depend on them.
     std::string narrow(line.substr(line.starts_with(utf16_bom) ? 2 : 0));
     std::erase(narrow, '\0');
     on_line_(narrow);

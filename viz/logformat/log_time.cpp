@@ -72,8 +72,8 @@ std::optional<LogTime> consume_yearless_time(std::string_view& text, std::int64_
   const int day = (tens - '0') * 10 + (text[5] - '0');
   const std::chrono::sys_days today{std::chrono::days(now_us / us_per_day)};
   const int year = static_cast<int>(std::chrono::year_month_day(today).year());
-  for (const int candidate_year :
-       {year, year - 1, year - 2, year - 3, year - 4}) {  // for a 29 February
+  // Going back four years finds a leap year for February 29.
+  for (const int candidate_year : {year, year - 1, year - 2, year - 3, year - 4}) {
     const auto date = std::chrono::year(candidate_year) / (static_cast<int>(month / 3) + 1) / day;
     const auto log_time = to_log_time({.date = date, .time = *time, .utc_offset = std::nullopt});
     if (log_time && log_time->us <= now_us + us_per_day) {
@@ -89,7 +89,7 @@ std::optional<LogTime> parse_epoch_time(std::string_view text) {
     return LogTime{.us = *ns / 1000, .has_zone = true};
   }
   const auto seconds = consume_number(text);
-  constexpr double seconds_max = 7'258'118'400;  // in the year 2200
+  constexpr double seconds_max = 7'258'118'400;  // The beginning of the year 2200.
   if (!seconds || !text.empty() || *seconds < 0 || *seconds > seconds_max) {
     return std::nullopt;
   }
@@ -131,7 +131,8 @@ std::optional<LogTime> reconcile_times(const std::optional<LogTime>& inner,
     return inner ? inner : outer;
   }
   constexpr std::int64_t quarter_hour_us = 900 * us_per_s;
-  constexpr std::int64_t delay_max_us = 30 * us_per_s;  // from the program to who wrapped it
+  // Between the program and the envelope's writer.
+  constexpr std::int64_t delay_max_us = 30 * us_per_s;
   LogTime log_time = *inner;
   const std::int64_t difference_us = outer->us - inner->us;
   const std::int64_t zone_offset_us =

@@ -4,33 +4,48 @@
 #include <optional>
 #include <string_view>
 
-// Times as log lines tell them: with any number of digits, and with or without a zone and a year.
+// Parses the timestamps and durations in log lines. A timestamp may have any number of fractional
+// digits, and may lack a time zone or a year.
 
 namespace graftd::viz::logformat {
 
+// Microseconds per second.
 inline constexpr std::int64_t us_per_s = 1'000'000;
 
+// The timestamp of a log line, with its precision.
 struct LogTime {
-  std::int64_t us = 0;             // since 1970; without a zone: as if it were UTC
-  std::int64_t resolution_us = 1;  // it stands for all from `us` on, up to here
-  bool has_zone = false;
+  std::int64_t us = 0;  // Microseconds since the Unix epoch. A time without a zone is read as UTC.
+  std::int64_t resolution_us = 1;  // The true time is in [us, us + resolution_us).
+  bool has_zone = false;           // True if the time zone is known, so that `us` is really UTC.
 
+  // Returns true if the timestamp has only whole seconds.
   bool is_coarse() const { return resolution_us >= us_per_s; }
 };
 
-// "2026-12-18T21:18:06.912Z", "2026/12/18 21:18:09" and what lies between them, from the front of
-// `text`. That stays as it is when there is none.
+// Parses a date and time at the start of `text` and advances `text` past it. Accepts RFC 3339 and
+// its variants in logs, such as "2026-12-18T21:18:06.912Z" and "2026/12/18 21:18:09". Returns
+// nullopt, and leaves `text` unchanged, if there is no valid time in the years 1970 to 2200.
 std::optional<LogTime> consume_time(std::string_view& text);
-// "Dec 18 21:18:06": of the last year in which that was before `now_us`.
+// Parses a syslog timestamp such as "Dec 18 21:18:06" at the start of `text` and advances `text`
+// past it. Chooses the latest year in which the time is at most one day after `now_us`
+// (microseconds since the Unix epoch). Returns nullopt, and leaves `text` unchanged, if there is no
+// such timestamp.
 std::optional<LogTime> consume_yearless_time(std::string_view& text, std::int64_t now_us);
-// Since 1970: "1526587299.0737681" in seconds; digits only in whatever unit fits.
+// Parses all of `text` as a time since the Unix epoch. An integer with 13, 16 or 19 digits is in
+// milliseconds, microseconds or nanoseconds, respectively; any other number, such as
+// "1526587299.0737681", is in seconds. Returns nullopt if the text is invalid or out of range.
 std::optional<LogTime> parse_epoch_time(std::string_view text);
 
-// "1.6s", "1m2.5s", "350.2ms", "12µs", in µs; a plain number is of seconds.
+// Parses all of `text` as a Go duration, such as "1.6s", "1m2.5s", "350.2ms" or "12µs", and returns
+// it in microseconds. A number without a unit is in seconds. Returns nullopt if the text is empty,
+// invalid or out of range.
 std::optional<std::int64_t> parse_duration_us(std::string_view text);
 
-// What a line's own time and that of its wrapping say together. The own one is when it happened,
-// but for the zone: some programs write local time and do not say so.
+// Combines a line's own timestamp, `inner`, with the timestamp of its envelope (such as Docker's or
+// journald's), `outer`. If either is nullopt, returns the other. Otherwise returns `inner`, which
+// is closer to the event, with one correction for programs that log local time without a zone: if
+// `outer` differs from such a time by about a multiple of 15 minutes, that offset is added. The
+// more precise `outer` then replaces a whole-second time if it lies within the same second.
 std::optional<LogTime> reconcile_times(const std::optional<LogTime>& inner,
                                        const std::optional<LogTime>& outer);
 
