@@ -23,7 +23,8 @@ void raise_if_set(std::uint64_t& field, const std::optional<std::uint64_t>& valu
   field = std::max(field, value.value_or(0));
 }
 
-// Numbers order the events of one incarnation; log lines have only their time.
+// Returns true if `event` is older than the latest event applied to `node`. graftd events are
+// compared by incarnation and sequence number; log lines have only a timestamp.
 bool is_stale(const ingest::StoredEvent& event, const NodeState& node) {
   if (event.seq == 0) {
     return event.time_ns < node.time_ns;
@@ -31,7 +32,8 @@ bool is_stale(const ingest::StoredEvent& event, const NodeState& node) {
   return std::tie(event.incarnation, event.seq) < std::tie(node.incarnation, node.seq);
 }
 
-// Not where it is only the beginning of a longer one, as 10.0.0.1:110 is of 10.0.0.1:11000.
+// Replaces every occurrence of `address` in `text`, except where it is a prefix of a longer
+// address, as 10.0.0.1:110 is of 10.0.0.1:11000.
 void replace_address(std::string& text,
                      const std::string& address,
                      const std::string& replacement) {
@@ -142,7 +144,7 @@ void ClusterView::apply_to_node(const ingest::StoredEvent& event) {
   evict_removed_nodes(event.arrived_us);
 }
 
-// As Ingest does.
+// This is the same eviction policy as in ingest::Ingester, so both keep the same nodes.
 bool ClusterView::evict_silent_node(std::int64_t now_us) {
   const auto stalest = std::ranges::min_element(
       nodes_, {}, [](const auto& node) { return node.second.last_seen_us; });
@@ -153,7 +155,7 @@ bool ClusterView::evict_silent_node(std::int64_t now_us) {
   return true;
 }
 
-// Who joins reads old entries: they change nothing.
+// A joining node replays old configuration entries. Their index is lower, so they are ignored.
 void ClusterView::update_members(const ingest::MemberList& members) {
   if (members.index < members_.index) {
     return;
@@ -169,8 +171,8 @@ void ClusterView::update_members(const ingest::MemberList& members) {
   members_ = members;
 }
 
-// A server that was removed, or has not come over from an earlier life of the cluster, belongs to
-// the past as soon as it tells no more.
+// Drops nodes that were removed from the cluster or still have an earlier cluster ID, as soon as
+// they are silent or stopped.
 void ClusterView::evict_removed_nodes(std::int64_t now_us) {
   std::erase_if(nodes_, [&](const auto& node) {
     const std::string& cluster_id = node.second.cluster_id;
@@ -180,7 +182,8 @@ void ClusterView::evict_removed_nodes(std::int64_t now_us) {
   });
 }
 
-// A new life of the cluster: nodes of the old one that report no more, and its terms, do not count.
+// Handles a new cluster ID. Discards the old cluster's terms, its membership, and those of its
+// nodes that are no longer up.
 void ClusterView::switch_cluster(const std::string& cluster_id, std::int64_t now_us) {
   std::erase_if(nodes_, [&](const auto& node) {
     return !node.second.cluster_id.empty() && liveness_of(node.second, now_us) != Liveness::up;
@@ -222,7 +225,7 @@ void ClusterView::record_leader(const ingest::StoredEvent& event) {
     leader_by_term_.clear();
   }
   const NodeState& node = nodes_[event.node];
-  // Term 0 has no leader: log lines did not tell the term.
+  // Term 0 cannot have a leader; here it means that the log lines did not state the term.
   if (event.change.role != "leader" || node.term == 0) {
     return;
   }
@@ -248,7 +251,7 @@ void ClusterView::add_violation(const std::string& invariant, const std::string&
   }
 }
 
-// Addresses become the names of the nodes that have them.
+// Returns `fault` with the addresses of known nodes replaced by their names.
 ingest::FaultChange ClusterView::resolve_addresses(ingest::FaultChange fault) const {
   for (const auto& [name, node] : nodes_) {
     for (const std::string& address : {node.http_address, node.raft_address}) {

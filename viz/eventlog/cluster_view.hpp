@@ -13,86 +13,116 @@
 
 namespace graftd::viz::eventlog {
 
+// Whether a node is running, as far as vizor can determine from the node's events.
 enum class Liveness : std::uint8_t {
   up,
-  silent,   // no event for a while: nobody knows
-  stopped,  // it said so
+  silent,   // No event for ClusterView::silence_timeout_us; the node may be down or unreachable.
+  stopped,  // The node's latest event reported that the node has stopped.
 };
 
+// The latest known state of one Raft node, accumulated from the node's events.
 struct NodeState {
-  std::string cluster_id;
+  std::string cluster_id;  // Empty until an event of the node carries a cluster ID.
+  // "follower", "pre-candidate", "candidate", "leader", "learner" or "unknown".
   std::string role = "unknown";
-  std::string leader;
-  std::string vote;
-  std::string http_address;  // where it takes requests; empty when its start was not seen
-  std::string raft_address;  // where it hears the others; the same
+  std::string leader;        // The leader that the node knows in `term`; empty if none.
+  std::string vote;          // The candidate that the node voted for in `term`; empty if none.
+  std::string http_address;  // Client "host:port"; empty if the start event was missed.
+  std::string raft_address;  // Peer "host:port"; empty if the start event was missed.
   std::uint64_t term = 0;
   std::uint64_t commit_index = 0;
   std::uint64_t applied_index = 0;
   std::uint64_t last_index = 0;
+  // Identifies one start of the node and increases with every restart. 0 if unknown.
   std::uint64_t incarnation = 0;
-  bool stopped = false;
+  bool stopped = false;  // The latest event reported that the node has stopped.
+  // True if this state was inferred from human-readable log lines and may therefore be wrong.
   bool inferred = false;
+  // When the node's latest event arrived, by vizor's clock, in microseconds since the epoch.
   std::int64_t last_seen_us = 0;
-  // The place of the last event that was taken: an older one does not change the state.
+  // The sequence number, within `incarnation`, of the latest applied event. Events with a lower
+  // number do not change this state.
   std::uint64_t seq = 0;
+  // The timestamp of the latest applied event, by the node's clock. Log lines have no sequence
+  // number, so this field is used to recognize stale ones.
   std::int64_t time_ns = 0;
 };
 
+// A violation of a Raft safety property that was found in the event stream.
 struct Violation {
-  std::string invariant;
-  std::string message;
-  std::uint64_t event_number = 0;  // of the event that shows it
+  std::string invariant;           // The name of the property, such as "election safety".
+  std::string message;             // A human-readable description of the violation.
+  std::uint64_t event_number = 0;  // Journal number of the event that revealed the violation.
 };
 
+// Totals of the input that vizor has processed, for the status endpoint and the metrics.
 struct Counters {
-  std::uint64_t events = 0;
-  std::uint64_t duplicates = 0;
-  std::uint64_t malformed = 0;
-  std::uint64_t gaps = 0;
-  std::uint64_t late = 0;
-  std::uint64_t rejected = 0;
+  std::uint64_t events = 0;      // Events applied to the view.
+  std::uint64_t duplicates = 0;  // Input documents dropped because they had been received before.
+  std::uint64_t malformed = 0;   // Input documents that could not be parsed.
+  std::uint64_t gaps = 0;        // Ranges of lost events, reported by a node or detected by vizor.
+  std::uint64_t late = 0;        // Events that arrived too late to be put in order.
+  std::uint64_t rejected = 0;    // Input documents dropped because of the limit on nodes.
 };
 
-// The state of the cluster after a prefix of the stream: a function of the events and nothing else.
-// Only who is silent depends on the time it is looked at.
+// The state of the observed Raft cluster, computed by applying the ordered events one by one: the
+// role, term and indexes of each node, the voters, the active injected faults and the safety
+// violations. The view reads no clock, so the same events always produce the same state. Liveness
+// depends on the current time and is computed separately by liveness_of(). Not thread-safe.
 class ClusterView {
  public:
-  // A healthy node reports at least once a second. Log lines come when there is something to say: a
-  // healthy Consul may write none for hours, so of a node that has nothing else silence says
-  // nothing.
+  // A node counts as silent after this long without an event; a healthy graftd node sends at least
+  // one per second. The timeout does not apply to nodes that are known only from log lines, because
+  // a healthy Consul server, for example, may log nothing for hours.
   static constexpr std::int64_t silence_timeout_us = 1'500'000;
-  // The next ones are counted and left out.
+  // The maximum number of nodes in the view. A further node replaces one that has been silent for
+  // ingest::Ingester::evict_after_us; if there is no such node, its events change no node state.
   static constexpr std::size_t nodes_max = 16;
+  // The maximum number of violations that are kept. Later ones are discarded.
   static constexpr std::size_t violations_max = 16;
-  // Terms whose leader is remembered: the highest ones.
+  // The number of terms whose leader is remembered in order to detect two leaders in one term. The
+  // lowest terms are evicted first.
   static constexpr std::size_t terms_max = 1024;
 
+  // Updates the node states, faults, violations and counters with `event`. Call it once for every
+  // event, in journal order.
   void apply(const ingest::StoredEvent& event);
+  // Overwrites the three fields of counters() that apply() cannot maintain, because they count
+  // input that never became an event. The arguments are totals, not increments.
   void set_ingest_counters(std::uint64_t duplicates,
                            std::uint64_t malformed,
                            std::uint64_t rejected);
 
+  // Returns the state of each known node, keyed by node name.
   const std::map<std::string, NodeState>& nodes() const { return nodes_; }
 
+  // Returns the injected faults that are currently active, oldest first.
   std::vector<ingest::FaultChange> faults() const { return faults_.active(); }
 
+  // Returns the first violations_max distinct safety violations, oldest first. They are the safety
+  // checker's findings plus the view's own check for two leaders in one term.
   const std::vector<Violation>& violations() const { return violations_; }
 
   const Counters& counters() const { return counters_; }
 
-  // Who votes; all nodes that reported when no configuration was seen.
+  // Returns the names of the voters in the most recently reported Raft configuration, or the names
+  // of all known nodes if no configuration has been reported.
   std::vector<std::string> voters() const;
 
-  // How far the nodes' clocks are ahead of vizor's: that of the node in the middle, since one that
-  // is wrong must not make all others look silent. What an event took to come counts too.
+  // Returns how far the nodes' clocks are ahead of vizor's clock (negative if they are behind), or
+  // 0 if no node is known. The result is the median over the nodes, so that one wrong clock does
+  // not make all other nodes appear silent. The delivery delay of events is not compensated and
+  // lowers the result.
   std::int64_t median_clock_offset_us() const;
 
  private:
   void apply_to_node(const ingest::StoredEvent& event);
+  // Removes the node that has been silent longest. Returns false, and removes nothing, if that node
+  // was seen within ingest::Ingester::evict_after_us.
   bool evict_silent_node(std::int64_t now_us);
   void switch_cluster(const std::string& cluster_id, std::int64_t now_us);
   void apply_change(NodeState& node, const ingest::StoredEvent& event);
+  // Remembers the leader of a term, and adds a violation if the term already has another leader.
   void record_leader(const ingest::StoredEvent& event);
   void update_members(const ingest::MemberList& members);
   void evict_removed_nodes(std::int64_t now_us);
@@ -101,17 +131,20 @@ class ClusterView {
 
   std::map<std::string, NodeState> nodes_;
   std::vector<std::string> voters_;
-  ingest::MemberList members_;     // by the latest entry that was told of
-  std::set<std::string> removed_;  // were members, and are no more
+  ingest::MemberList members_;     // From the configuration entry with the highest index.
+  std::set<std::string> removed_;  // Former members.
   FaultTracker faults_;
-  std::map<std::uint64_t, std::string> leader_by_term_;  // of a term
+  std::map<std::uint64_t, std::string> leader_by_term_;
   std::vector<Violation> violations_;
   Counters counters_;
   std::string cluster_id_;
 };
 
+// Returns whether `node` is up, silent or stopped at `now_us` (vizor's clock). A node whose state
+// was inferred from log lines is never silent, because such nodes send no periodic events.
 Liveness liveness_of(const NodeState& node, std::int64_t now_us);
-// Over all nodes; 0 when there is none.
+// Returns the largest value of `field`, such as &NodeState::term, among the nodes of `view`, or 0
+// if there are no nodes.
 std::uint64_t max_over_nodes(const ClusterView& view, std::uint64_t NodeState::*field);
 
 }  // namespace graftd::viz::eventlog

@@ -82,8 +82,8 @@ void EventLog::add_ingest_counts(std::uint64_t duplicates,
   view_.set_ingest_counters(duplicates_, malformed_, rejected_);
 }
 
-// A keyframe shows who is silent as of the event before it, so that it is the same however often
-// the events are replayed.
+// A keyframe evaluates liveness at the arrival time of the preceding event instead of the current
+// time, so that replaying the same events produces the same keyframes.
 void EventLog::append(ingest::StoredEvent event) {
   if (journal_.needs_keyframe()) {
     journal_.add_keyframe(health_json(view_, last_arrival_us_));
@@ -98,7 +98,8 @@ void EventLog::append(ingest::StoredEvent event) {
   journal_.append(to_journal_json(event, journal_.next()), event.type, event.arrived_us);
 }
 
-// Before the view learns of it: what a log line says is news only against what was known.
+// Must run before the view applies `event`, because the observations inferred from a log line are
+// its differences from the previous state.
 void EventLog::update_timeline(ingest::StoredEvent& event) {
   const auto observe = [this](timeline::Observation& observation) {
     if (observation.evidence.empty()) {
@@ -115,7 +116,8 @@ void EventLog::update_timeline(ingest::StoredEvent& event) {
   }
 }
 
-// The checker does not look at what was read out of log lines; the view counts their leaders.
+// The checker ignores events inferred from log lines. For those, the view's own check for two
+// leaders in one term is the only source of violations.
 void EventLog::add_violation_to_timeline(const ingest::StoredEvent& event) {
   const Violation& violation = view_.violations().back();
   const std::int64_t at_us = event.time_ns / 1000;

@@ -12,44 +12,94 @@
 #include <string>
 #include <vector>
 
+// The event log is the in-memory model of vizor, graftd's cluster visualizer. Events from the nodes
+// arrive over several connections, out of order, with gaps, and stamped by clocks that disagree.
+// This module turns them into one numbered sequence and derives everything that the web UI and the
+// HTTP API show from that sequence.
+//
+// viz/ingest parses the input and removes duplicates. EventLog then routes each event:
+//
+//   add() --+--> ReorderBuffer --> GapDetector --+--> timeline::Builder (incidents)
+//           |                                    +--> ClusterView
+//           |                                    +--> Journal
+//           +--> check::Checker (Raft safety properties; its findings are appended as events)
+//
+//   order.hpp             ReorderBuffer: merges the events of all nodes by hybrid logical clock
+//   synthetic_events.hpp  events that vizor creates: gaps, findings, reports about peers
+//   log_observations.hpp  timeline input inferred from the log lines of other programs
+//   cluster_view.hpp      ClusterView: the current state of each node
+//   faults.hpp            FaultTracker: the injected faults that are active
+//   health_json.hpp       the ClusterView as JSON
+//   journal.hpp           Journal: the numbered events, keyframes, search and histograms
+//   files.hpp             EventFiles: optional storage of the raw input across restarts
+//
+// Invariants:
+//   - Events are numbered consecutively from 0, and an appended event never changes or moves. An
+//     event that arrives too late for its position is appended at the end and marked late.
+//   - The view and the timeline receive the events in journal order.
+//   - Nothing here reads a clock. Callers pass `now_us`, in microseconds since the Unix epoch, so
+//     stored input can be processed again with its original arrival times.
+//   - Memory is bounded: the journal evicts its oldest events, and the per-node tables have limits.
+//
+// The module does no network I/O and starts no threads; see viz/sources and viz/server.
+
 namespace graftd::viz::eventlog {
 
-// Everything vizor knows: events come in as they arrive and leave in order, numbered, with the
-// state of the cluster that they add up to. One thread; the time is told.
+// Orders and numbers the events that vizor receives, stores them in a Journal, and maintains the
+// cluster state, the incident timeline and the safety checks that follow from them. Not
+// thread-safe. Reads no clock: `now_us` is the caller's time in microseconds since the Unix epoch.
 class EventLog {
  public:
+  // Creates an empty log whose journal evicts old events according to `limits`.
   explicit EventLog(JournalLimits limits = {});
 
+  // Accepts events that arrived at `now_us`, in any order, and passes them to the safety checker
+  // and the reorder buffer. They reach the journal and the view in a later flush_ordered() call.
   void add(std::vector<ingest::StoredEvent> events, std::int64_t now_us);
-  // Numbers what has settled. Returns whether there was anything.
+  // Appends the events that the reorder buffer is ready to release, together with any gap events
+  // and new findings of the safety checker, to the journal, the view and the timeline. Returns true
+  // if anything was appended. Call it periodically, even when no events arrive.
   bool flush_ordered(std::int64_t now_us);
-  // The same for a recorded run: the events come in their order, and at their own time.
+  // Appends one event of a recording immediately, bypassing the reorder buffer. The caller must
+  // supply the events in order. The event's own wall-clock time serves as its arrival time.
   void replay(ingest::StoredEvent event);
+  // Marks the end of a recording. Call it after the last replay(): it completes the pending safety
+  // checks, appends their findings, and makes timeline() independent of the current time.
   void finish_replay();
 
-  // As it is told at `now_us`; of a recorded run as of its end.
+  // Builds the incident timeline (elections, outages, current health) as of `now_us`. After
+  // finish_replay(), ignores `now_us` and returns the timeline as of the end of the recording.
   timeline::Timeline timeline(std::int64_t now_us) const;
 
-  // The state in the words of the story, as pages get it.
+  // Returns the cluster state at `now_us`, including the health verdict from the incident timeline,
+  // as the JSON object that health_json() produces for the web UI.
   std::string health_json_at(std::int64_t now_us) const;
 
-  // When the last event arrived.
+  // Returns the latest arrival time among the events in the journal, or 0 if there are none.
   std::int64_t last_arrival_us() const { return last_arrival_us_; }
 
+  // Adds to the view's counters of input documents that were dropped before they became events:
+  // duplicates, unparsable documents, and documents rejected because of the limit on nodes.
   void add_ingest_counts(std::uint64_t duplicates, std::uint64_t malformed, std::uint64_t rejected);
 
+  // Returns the numbered events that have been appended so far.
   const Journal& journal() const { return journal_; }
 
+  // Returns the cluster state after the last event in the journal.
   const ClusterView& view() const { return view_; }
 
+  // Returns the checker of the Raft safety properties, which has seen every event passed to add()
+  // or replay().
   const check::Checker& checker() const { return checker_; }
 
+  // Returns the number of events that were added but have not reached the journal yet.
   std::size_t reorder_buffer_size() const { return reorder_buffer_.pending(); }
 
  private:
   void append(ingest::StoredEvent event);
   void update_timeline(ingest::StoredEvent& event);
   void add_violation_to_timeline(const ingest::StoredEvent& event);
+  // Appends the checker's new findings as events.
   void emit_findings(std::int64_t now_us);
 
   ReorderBuffer reorder_buffer_;
@@ -59,7 +109,7 @@ class EventLog {
   timeline::Builder timeline_builder_;
   bool replay_finished_ = false;
   std::int64_t last_check_us_ = 0;
-  std::uint64_t finding_count_ = 0;
+  std::uint64_t finding_count_ = 0;  // Also the sequence number of the latest finding event.
   Journal journal_;
   std::uint64_t duplicates_ = 0;
   std::uint64_t malformed_ = 0;
@@ -67,7 +117,9 @@ class EventLog {
   std::int64_t last_arrival_us_ = 0;
 };
 
-// The event as readers get it: its own object and what vizor adds.
+// Returns the JSON that the journal stores and clients receive for `event`: the event's own object
+// extended with "n" (`number`, its position in the journal), "at" (its wall-clock time in
+// microseconds), "text" (its description) and, if it arrived too late to be ordered, "late":true.
 std::string to_journal_json(const ingest::StoredEvent& event, std::uint64_t number);
 
 }  // namespace graftd::viz::eventlog

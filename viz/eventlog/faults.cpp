@@ -22,7 +22,8 @@ bool FaultTracker::apply(const ingest::FaultChange& fault, const std::string& re
          }) > 0;
 }
 
-// What the other of the two told before is completed; what the same one did is replaced.
+// A repeated report from the same reporter replaces the earlier one. Otherwise the report is merged
+// with an entry of the same ID that only the other side (injector or node) has reported.
 bool FaultTracker::activate(const ingest::FaultChange& fault, const std::string& reporter) {
   const bool from_injector = reporter == injector_name;
   const auto find = [&](auto predicate) {

@@ -8,25 +8,31 @@
 
 namespace graftd::viz::eventlog {
 
-// The faults in force. Who makes a fault tells of it, and the node that carries it out does too, by
-// the same id: that is one fault, in the words of who makes it and with the node's own name.
+// Tracks the injected faults that are currently active. A fault can be reported twice under the
+// same ID: by the injector (`graftd chaos`) and by the node that executes the fault. The tracker
+// merges the two reports into one fault that has the injector's description and the node's name.
+// Not thread-safe.
 class FaultTracker {
  public:
-  // The next ones are left out.
+  // The maximum number of active faults. Further ones are ignored.
   static constexpr std::size_t faults_max = 64;
 
-  // `by` is who tells it: a node, or "chaos". Returns whether that is news.
+  // Records that `fault` began or ended. `reporter` is the source of the report: a node name, or
+  // "chaos" for the injector. Returns true if a fault was added or removed, and false if the report
+  // only updated a known fault or was ignored.
   bool apply(const ingest::FaultChange& fault, const std::string& reporter);
-  // What a process does to its own links ends with it, and nobody tells.
+  // Removes the faults that `node` reported. Call it when the node starts: in-process faults end
+  // with the previous process, and no event reports that.
   void on_node_started(const std::string& node);
 
+  // Returns the active faults, in the order in which they were first reported.
   std::vector<ingest::FaultChange> active() const;
 
  private:
   struct ActiveFault {
-    std::string reporting_node;         // the node that told it; empty: none did
-    bool reported_by_injector = false;  // its maker told it,
-    std::vector<std::string> targets;   // as one on these
+    std::string reporting_node;  // Empty if no node has reported the fault.
+    bool reported_by_injector = false;
+    std::vector<std::string> targets;  // The nodes named in the injector's report.
     ingest::FaultChange fault;
   };
 

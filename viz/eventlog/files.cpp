@@ -34,7 +34,7 @@ constexpr std::size_t timestamp_digits = 20;
 
 std::string errno_message(int error) { return std::system_category().message(error); }
 
-// The time in a file's name; -1 for a file of somebody else.
+// Returns the timestamp in the name of an event file, or -1 if `name` is not such a name.
 std::int64_t parse_file_start_us(const std::string& name) {
   if (name.size() != file_name_prefix.size() + timestamp_digits + file_name_suffix.size() ||
       !name.starts_with(file_name_prefix) || !name.ends_with(file_name_suffix)) {
@@ -46,7 +46,7 @@ std::int64_t parse_file_start_us(const std::string& name) {
   return error == std::errc() && end == digits + timestamp_digits ? value : -1;
 }
 
-// How much of `text` was written.
+// Returns the number of bytes written, which is less than text.size() after an error.
 std::size_t write_all(int fd, std::string_view text) {
   std::size_t written = 0;
   while (written < text.size()) {
@@ -76,7 +76,8 @@ void parse_arrival_marker(std::string_view line, std::string& node, std::int64_t
 
 EventFiles::EventFiles(EventFilesOptions options) : options_(std::move(options)) {
   std::error_code error;
-  // What nodes tell holds keys and values. One that is there already is left as it is.
+  // Events contain keys and values, so a new directory is made private. An existing directory keeps
+  // its permissions.
   const bool is_new = !fs::exists(options_.directory, error);
   fs::create_directories(options_.directory, error);
   if (is_new && !error) {
@@ -168,7 +169,7 @@ void EventFiles::append(std::string_view document, std::string_view node, std::i
   }
   const std::size_t begin = buffer_.size();
   buffer_ += document;
-  // Between the words of a JSON text a line may end; within them it may not.
+  // In JSON a raw line break can only be whitespace between tokens, so replacing it is safe.
   std::replace_if(
       buffer_.begin() + static_cast<std::ptrdiff_t>(begin),
       buffer_.end(),
@@ -196,14 +197,15 @@ void EventFiles::flush(std::int64_t now_us) {
       }
     } else {
       const int error = errno;
-      // Half a line would be taken for a broken one.
+      // Remove the partial write; an incomplete line would later be read as a malformed document.
       if (::ftruncate(fd_, static_cast<off_t>(file.bytes)) != 0) {
         ::close(std::exchange(fd_, -1));
       }
       on_write_error(errno_message(error));
     }
   }
-  arrived_us_ = -1;  // what follows may stand behind lines that are lost, or in another file
+  // Force a new marker: the previous one may have been lost, or the file may be rotated.
+  arrived_us_ = -1;
   buffer_.clear();
   buffered_lines_ = 0;
   if (fd_ >= 0 && files_.back().bytes >= options_.file_bytes_max) {
@@ -240,6 +242,7 @@ void EventFiles::on_write_error(const std::string& error) {
   }
 }
 
+// A file ends where its successor starts, so the successor's start time determines its age.
 void EventFiles::enforce_retention(std::int64_t now_us) {
   while (files_.size() > 1 &&
          (bytes_ > options_.bytes_max || files_[1].start_us < now_us - options_.age_us_max)) {

@@ -29,13 +29,15 @@ std::string_view name_of(Liveness liveness) {
   return "";
 }
 
-// The state as of a time, and as the story tells it, where there is one.
+// Derives liveness, the leader and the summary line from the view and, if there is one, the
+// incident timeline.
 class HealthSummary {
  public:
   HealthSummary(const ClusterView& view, const timeline::Timeline* timeline, std::int64_t now_us)
       : view_(view), timeline_(timeline), now_us_(now_us) {}
 
-  // What the others say of a node, the story knows at once, and the view not at all.
+  // Prefers the timeline's state of the member: the timeline also uses what other nodes report
+  // about a node, so it notices a failure before the view's silence timeout expires.
   Liveness liveness(const std::string& name, const NodeState& node) const {
     using Role = timeline::MemberState::Role;
     const timeline::MemberState* member = find_member_state(name);
@@ -46,7 +48,7 @@ class HealthSummary {
     return is_up ? Liveness::up : node.stopped ? Liveness::stopped : Liveness::silent;
   }
 
-  // Who leads the highest term among those that are up; empty: nobody.
+  // Returns the leader with the highest term among the nodes that are up, or "" if there is none.
   std::string leader() const {
     std::string leader;
     std::uint64_t term = 0;
@@ -60,7 +62,8 @@ class HealthSummary {
     return leader;
   }
 
-  // "node0 is down. node2 leads · 2 of 3 up · 15 committed"
+  // Returns a line such as "node0 is down. node2 leads · 2 of 3 up · 15 committed". Requires a
+  // timeline.
   std::string text() const {
     std::string text;
     for (const timeline::Text& title : timeline_->now.title) {

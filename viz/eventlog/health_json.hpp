@@ -10,13 +10,18 @@
 
 namespace graftd::viz::eventlog {
 
-// The whole state as the page gets it. Whether all is well, and who is there, it says in the words
-// of `story`; without one, as in the keyframes of a record, it has the figures alone.
+// Returns the cluster state at `now_us` as the JSON object that the web UI displays, with the
+// fields "verdict" (health level and one-line summary), "leader", "term", "commit", "nodes",
+// "faults", "counters" and "violations". `timeline` supplies the verdict and refines each node's
+// liveness. If it is null, as for journal keyframes, the verdict has the level "warn" and an empty
+// text.
 std::string health_json(const ClusterView& view,
                         std::int64_t now_us,
                         const timeline::Timeline* timeline = nullptr);
 
-// Returns the object that state_json() serializes, for embedding in a larger document.
+// Returns the cluster state at `now_us` (health verdict, leader, nodes, faults, counters and
+// violations) as the object that health_json() serializes, for embedding in a larger document.
+// `timeline` supplies the verdict and may be null.
 boost::json::object health_object(const ClusterView& view,
                                   std::int64_t now_us,
                                   const timeline::Timeline* timeline);

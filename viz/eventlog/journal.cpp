@@ -14,7 +14,7 @@ namespace graftd::viz::eventlog {
 namespace {
 
 constexpr std::size_t block_bytes_limit = 64 << 10;
-// A small journal drops small blocks.
+// Eviction drops whole blocks, so a journal with a small byte limit uses smaller blocks.
 constexpr std::size_t blocks_min = 16;
 
 }  // namespace
@@ -48,7 +48,8 @@ void Journal::append(std::string_view json, std::string_view type, std::int64_t 
   enforce_limits();
 }
 
-// The one that was the newest grows no more, and one that was new becomes old.
+// Shrinks the full block, compresses the block that leaves the uncompressed window, and adds an
+// empty block.
 void Journal::start_block() {
   if (!blocks_.empty()) {
     Block& full = blocks_.back();
@@ -68,7 +69,7 @@ void Journal::start_block() {
   bytes_ += approximate_bytes(blocks_.back());
 }
 
-// The newest block stays even if it is larger than everything.
+// The newest block is kept even if it exceeds the byte limit by itself.
 void Journal::enforce_limits() {
   while (blocks_.size() > 1 && bytes_ > limits_.bytes_max) {
     drop_oldest_block();
@@ -97,7 +98,7 @@ void Journal::drop_stale_keyframes() {
 }
 
 const Journal::Block& Journal::find_block(std::uint64_t number) const {
-  ensure(number >= first_ && number < next_, "an event is read only while the journal has it");
+  ensure(number >= first_ && number < next_, "the requested event number is within the journal");
   const auto upper = std::upper_bound(
       blocks_.begin(), blocks_.end(), number, [](std::uint64_t wanted, const Block& block) {
         return wanted < block.first;
@@ -266,7 +267,7 @@ SearchResult search_backward(const Journal& journal,
       break;
     }
     const std::string_view event = journal.at(result.next).json;
-    // The next one of a type may lie in another block, which is unpacked for it alone.
+    // Each event of the type may require decompressing another block, so charge a whole block.
     bytes += type.empty() ? event.size() : block_bytes_limit;
     if (searcher.matches(event)) {
       result.numbers.push_back(result.next);
@@ -288,7 +289,8 @@ Histogram build_histogram(const Journal& journal, std::int64_t width_us, std::si
   out.bins.resize(static_cast<std::size_t>(last - first + 1));
   constexpr std::uint64_t none = std::numeric_limits<std::uint64_t>::max();
   out.first_numbers.resize(out.bins.size(), none);
-  // In one pass, since a page asks for all of a long record every few seconds.
+  // Count in a single pass, because the web UI requests the whole journal's histogram every few
+  // seconds.
   const std::size_t type_count = journal.type_names().size();
   std::vector<std::uint64_t> counts(out.bins.size() * type_count, 0);
   journal.for_each_event([&](std::uint64_t number, std::int64_t arrived_us, std::size_t type) {
@@ -304,7 +306,8 @@ Histogram build_histogram(const Journal& journal, std::int64_t width_us, std::si
       out.bins[i / type_count][journal.type_names()[i % type_count]] = counts[i];
     }
   }
-  // Events stand in the order of causes, so a bin may begin before an older one.
+  // Events are in causal order, not arrival order, so a later bin may contain a lower number. Make
+  // the numbers nondecreasing; this also fills in the empty bins.
   std::uint64_t next = journal.next();
   for (auto start = out.first_numbers.rbegin(); start != out.first_numbers.rend(); ++start) {
     *start = next = std::min(*start, next);
@@ -318,7 +321,7 @@ Histogram build_full_histogram(const Journal& journal, std::size_t bins_max) {
   }
   const std::int64_t oldest = journal.arrived_us(journal.first());
   const std::int64_t newest = journal.arrived_us(journal.next() - 1);
-  // One bin less: the range seldom begins where a bin does.
+  // Reserve one bin, because the time range rarely starts at a bin boundary.
   const auto bins = static_cast<std::int64_t>(std::max<std::size_t>(bins_max, 2)) - 1;
   return build_histogram(
       journal, std::max<std::int64_t>((newest - oldest) / bins + 1, 1), bins_max);

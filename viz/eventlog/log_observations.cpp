@@ -13,7 +13,7 @@ std::vector<timeline::Body> infer_changes(const ingest::StoredEvent& event,
   const ingest::NodeChange& change = event.change;
   const bool is_new_term = event.term > previous.term;
   std::vector<timeline::Body> changes;
-  // Of the lines that a program says when it starts, one counts.
+  // A program logs several lines at startup, but only one of them has the type "node.start".
   const bool is_start = event.type == "node.start";
   if (is_start) {
     changes.emplace_back(timeline::Started{.had_data = event.term > 0, .voters = {}});

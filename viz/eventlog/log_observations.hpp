@@ -8,8 +8,10 @@
 
 namespace graftd::viz::eventlog {
 
-// What a log line of another program says for the story, as far as it says more than `before`, the
-// view without it: such lines repeat themselves.
+// Converts a log line of another Raft implementation, parsed as `event`, into observations for the
+// incident timeline, such as a start, a role change or a vote. Such logs repeat themselves, so only
+// the differences from `view`, which must not have applied `event` yet, are returned. The result is
+// empty if nothing changed or the line is not from a cluster member.
 std::vector<timeline::Observation> infer_observations(const ingest::StoredEvent& event,
                                                       const ClusterView& view);
 

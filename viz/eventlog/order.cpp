@@ -7,7 +7,8 @@
 namespace graftd::viz::eventlog {
 namespace {
 
-// How long the best measurement of a clock is believed: between one and two of these.
+// The length of a clock offset measurement window. A measurement stays in effect for one to two
+// windows.
 constexpr std::int64_t clock_window_us = 5'000'000;
 constexpr std::int64_t no_offset = std::numeric_limits<std::int64_t>::max();
 
@@ -138,7 +139,8 @@ ReorderBuffer::HlcTime ReorderBuffer::watermark(std::int64_t now_us,
   return slowest == nullptr ? HlcTime{} : slowest->latest;
 }
 
-// When a node with a slower clock begins to report, what the others settled is not its past.
+// Lowers released_ to the current time of the slowest clock. Otherwise, when a node with a slower
+// clock starts to report, all its events would be marked late.
 void ReorderBuffer::clamp_released(std::int64_t now_us) {
   const std::int64_t min_offset_us = min_clock_offset_us(now_us);
   if (min_offset_us != no_offset) {

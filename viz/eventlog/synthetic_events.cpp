@@ -13,7 +13,8 @@ namespace graftd::viz::eventlog {
 
 namespace {
 
-// A sign that vizor makes itself, at the place of the event that tells of it.
+// Returns a timeline observation about `member` that has the time of `event` and cites it as
+// evidence.
 timeline::Observation make_observation(const ingest::StoredEvent& event,
                                        std::string member,
                                        timeline::Body body) {
@@ -27,6 +28,8 @@ timeline::Observation make_observation(const ingest::StoredEvent& event,
           .body = std::move(body)};
 }
 
+// Returns the "trace.gap" event for the missing sequence numbers [from, to] that precede
+// `next_event`.
 ingest::StoredEvent make_gap_event(const ingest::StoredEvent& next_event,
                                    std::uint64_t from,
                                    std::uint64_t to) {
@@ -79,7 +82,8 @@ std::string format_finding_details(const check::PropertyFinding& finding) {
   return details + "]}";
 }
 
-// Its type, what changes, and a sentence without the node; false when it is known already.
+// Sets the type, state change and description (without the node name) of `event` from the peer
+// report in `line`. Returns false if `node` already reflects the report.
 bool describe_peer_report(const ingest::StoredEvent& line,
                           const NodeState& node,
                           ingest::StoredEvent& event) {
@@ -143,8 +147,8 @@ std::vector<ingest::StoredEvent> GapDetector::detect(const ingest::StoredEvent& 
     node->next_seq = event.seq;
   }
   while (node->next_seq < event.seq) {
-    // The announced range that reaches furthest among those that cover the next number, or else
-    // the first one behind it.
+    // Among the ranges that the node reported as dropped, find the longest that covers next_seq. If
+    // none covers it, the gap ends where the next such range starts.
     std::uint64_t gap_end = event.seq;
     std::uint64_t covered_to = 0;
     for (const auto& [from, to] : node->reported_drops) {

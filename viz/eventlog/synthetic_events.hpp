@@ -12,27 +12,36 @@
 #include <utility>
 #include <vector>
 
+// Events that vizor creates itself and inserts into the journal: gaps in a node's event sequence,
+// findings of the safety checker, and state changes that one node's log reports about another.
+
 namespace graftd::viz::eventlog {
 
-// Watches the numbers of settled events: the numbers of a node are dense, so a hole is a loss. What
-// the node said itself that it dropped is not told twice.
+// Detects lost events. A node numbers its events consecutively within an incarnation (one run of
+// the process), so a missing sequence number is a loss. Ranges that the node itself reported as
+// dropped are not reported again. Not thread-safe.
 class GapDetector {
  public:
+  // The maximum number of nodes that are tracked. Gaps of further nodes are not detected.
   static constexpr std::size_t nodes_max = 64;
+  // The maximum number of dropped ranges that are remembered per node. detect() reports further
+  // ranges as ordinary gaps.
   static constexpr std::size_t reported_drops_max = 1024;
 
-  // Call it for each event when it arrives.
+  // If `event` is a node's own report that it dropped a range of events, remembers the range so
+  // that detect() does not report it again. Call it for every event on arrival, before reordering.
   void record_reported_drop(const ingest::StoredEvent& event);
-  // Call it for each event in its settled order. Returns events that tell of the losses just before
-  // it. The first number of a node that vizor hears of is where its record begins, no loss; a later
-  // incarnation begins with 1.
+  // Returns a "trace.gap" event for each range of sequence numbers that is missing just before
+  // `event`; usually there is none. Call it for every event in journal order. The first event seen
+  // from a node never indicates a gap, but a later incarnation is expected to start at number 1.
   std::vector<ingest::StoredEvent> detect(const ingest::StoredEvent& event);
 
  private:
   struct NodeSequence {
     std::uint64_t incarnation = 0;
-    std::uint64_t next_seq = 0;
-    // from -> to, of this and later incarnations
+    std::uint64_t next_seq = 0;  // 0 until the node's first event.
+    // Maps (incarnation, first dropped number) to the last dropped number, for the current and
+    // later incarnations.
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> reported_drops;
   };
 
@@ -41,15 +50,18 @@ class GapDetector {
   std::map<std::string, NodeSequence> nodes_;
 };
 
-// The event check.violation or check.unknown by which vizor tells of a finding.
+// Returns the event that records a finding of the safety checker in the journal: "check.violation"
+// if the property is violated, or "check.unknown" if it could not be checked. The event comes from
+// the pseudo-node "vizor" and has the sequence number `seq` and the timestamp `now_us`.
 ingest::StoredEvent make_finding_event(const check::PropertyFinding& finding,
                                        std::uint64_t seq,
                                        std::int64_t now_us);
 
-// Log lines of other programs say little of their own node, and something of others: whose vote
-// they got, who takes their entries, where nobody listens. This makes it an event of the node that
-// is meant. Nothing when that is no news, or the node has told nothing itself: then it is an id or
-// an address, and not known whose.
+// Turns a log line in which one node reports on a peer into an inferred event of that peer. Logs of
+// other Raft implementations often reveal only this way that the peer granted a vote, follows the
+// leader, or is not listening. Returns nullopt if `line` has no peer report, if `view` already
+// reflects the report, or if the peer is not in `view`; an unknown peer may be just an ID or
+// address that cannot be matched to a node.
 std::optional<ingest::StoredEvent> event_from_peer_report(const ingest::StoredEvent& line,
                                                           const ClusterView& view);
 

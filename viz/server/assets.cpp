@@ -48,7 +48,7 @@ std::string guess_content_type(const std::filesystem::path& path) {
   return std::string(type == types.end() ? "text/plain; charset=utf-8" : type->second);
 }
 
-// Only plain names below the directory.
+// Rejects paths that could escape the directory or name a hidden file.
 bool is_safe_path(std::string_view path) {
   return path.find("..") == std::string_view::npos && path.find('%') == std::string_view::npos &&
          path.find('\\') == std::string_view::npos && path.find("/.") == std::string_view::npos;
@@ -89,7 +89,7 @@ std::optional<AssetFile> find_embedded(std::string_view path) {
   return std::nullopt;
 }
 
-// Every browser takes gzip; a program that does not say so gets the bytes as they are.
+// All browsers accept gzip. A client that does not announce it gets the file decompressed.
 bool accepts_gzip(const http::Request& request) {
   const std::string* accept_encoding = request.header("accept-encoding");
   return accept_encoding != nullptr && accept_encoding->find("gzip") != std::string::npos;
@@ -107,10 +107,10 @@ void add_body(http::Response& response, const http::Request& request, AssetFile 
   }
 }
 
-// No Cross-Origin-Opener-Policy: a browser throws the process away in which it awaited the page and
-// starts another, which is a third to a half of the time to the first paint. Another site's window
-// can do nothing to the page: it hears no messages, is not framed, and takes commands of its own
-// origin only.
+// Cross-Origin-Opener-Policy is omitted on purpose. It makes the browser discard the renderer
+// process that was waiting for the page and start another, which takes a third to a half of the
+// time to first paint. Another site's window cannot affect the UI anyway: the UI handles no window
+// messages and cannot be framed, and vizor accepts commands only from its own origin.
 void add_security_headers(http::Response& response) {
   response.headers.emplace_back("Content-Security-Policy", content_security_policy);
   response.headers.emplace_back("X-Content-Type-Options", "nosniff");

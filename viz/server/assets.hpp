@@ -8,27 +8,33 @@
 
 namespace graftd::viz::server {
 
-// The files of the page. With a directory they are read from it at each request, for developing;
-// else they are those that were compiled in.
+// Serves the static files (HTML, CSS, JavaScript) of the web UI, normally from copies that are
+// compiled into the binary.
 class Assets {
  public:
+  // If `directory` is empty, the compiled-in files are served. Otherwise the files are read from
+  // `directory` on every request, which is useful for UI development.
   explicit Assets(std::string directory = {});
 
-  // 200, 304 or 404, with the headers that keep hostile text in the page harmless.
+  // Returns the file at the request's path ("/" means /index.html): status 200, 304 if
+  // If-None-Match has the current ETag, or 404. A file is sent with a Content-Security-Policy and
+  // other headers that keep untrusted log text in the UI from running as script.
   http::Response serve(const http::Request& request) const;
 
  private:
   std::string directory_;
 };
 
-// A file of the page, compiled in. cmake/embed_ui.cmake makes the list out of viz/ui.
+// A file of the web UI that is compiled into the binary.
 struct EmbeddedAsset {
-  std::string_view path;  // "/app.js"
+  std::string_view path;  // The URL path, such as "/app.js".
   std::string_view content_type;
-  std::string_view etag;  // with its quotes; of the content
-  std::string_view gzip;  // the bytes, compressed
+  std::string_view etag;  // A hash of the content, in double quotes.
+  std::string_view gzip;  // The content, gzip-compressed.
 };
 
+// Returns all web UI files that are compiled into the binary; empty in a build without the UI.
+// cmake/embed_ui.cmake generates the definition from viz/ui.
 std::span<const EmbeddedAsset> embedded_assets();
 
 }  // namespace graftd::viz::server

@@ -12,8 +12,8 @@ namespace graftd::viz::server {
 namespace {
 
 constexpr std::int64_t minute_us = 60'000'000;
-// Without a Path a browser takes the folder of the login as it sees it (RFC 6265 §5.1.4), which is
-// right below any proxy.
+// Without a Path attribute, a browser uses the directory of the login URL as it sees it (RFC 6265
+// §5.1.4), which is correct under any path prefix of a reverse proxy.
 constexpr const char* cookie_attributes = "; Secure; HttpOnly; SameSite=Strict";
 
 }  // namespace
@@ -107,7 +107,8 @@ std::string Authenticator::session_cookie_hash(const http::Request& request) con
   return net::sha256(cookies.substr(begin, cookies.find(';', begin) - begin));
 }
 
-// A header that proves nothing is passed over: it may be meant for a proxy.
+// An invalid Authorization header is ignored instead of rejected, because it may be meant for a
+// proxy.
 Identity Authenticator::authenticate(const http::Request& request) const {
   if (const std::string* header = request.header("authorization")) {
     if (Identity identity = authenticate_header(*header); identity.permission != Permission::none) {
@@ -149,7 +150,8 @@ std::optional<http::Response> Authenticator::authorize(const http::Request& requ
       "unauthenticated",
       requirement +
           "; send it as Authorization: Bearer TOKEN, or create one with `graftd vizor token`");
-  // Some collectors wait to be asked for Basic; a browser would open a window for it.
+  // Some log collectors send credentials only after a Basic challenge. Other routes do not use
+  // Basic, because a browser would show a password dialog.
   response.headers.emplace_back(
       "WWW-Authenticate", required == Permission::ingest ? "Basic realm=\"vizor\"" : "Bearer");
   return response;

@@ -22,13 +22,13 @@ namespace graftd::viz::server {
 
 namespace {
 
-// Of all events in one answer; more are left out.
+// The limit on the total size of the events in one response. Further events are omitted.
 constexpr std::size_t explain_bytes_max = std::size_t{128} << 20;
 
 // The limit on uploads that are queued or being analyzed. An analysis can take seconds.
 constexpr std::size_t max_unfinished_uploads = 2;
 
-// name="x" or name=x among the parameters of a header.
+// Returns the value of the header parameter name="x" or name=x, or "" if it is absent.
 std::string header_parameter(std::string_view header, std::string_view name) {
   const std::string prefix = std::string(name) + "=";
   std::size_t pos = header.find(prefix);
@@ -45,7 +45,8 @@ std::string header_parameter(std::string_view header, std::string_view name) {
   return std::string(value.substr(0, value.find_first_of(quoted ? "\"" : "; \r\n")));
 }
 
-// What stands before `end`, which is taken too; nothing when it does not follow.
+// Returns the text before `delimiter` and removes both from `input`. Returns nullopt if the
+// delimiter does not occur.
 std::optional<std::string_view> consume_until(std::string_view& input, std::string_view delimiter) {
   const std::size_t pos = input.find(delimiter);
   if (pos == std::string_view::npos) {
@@ -110,8 +111,9 @@ std::optional<std::vector<UploadedFile>> parse_multipart_files(std::string_view 
   return files;
 }
 
-// The story is read as the command reads it. Lines that say nothing would take part in it if they
-// were kept: they tell times, and speakers. So they are read for themselves.
+// The files are parsed twice. The first pass builds the timeline exactly as `graftd explain` does.
+// The second keeps all lines for the event list; it cannot also serve the timeline, because the
+// extra lines contribute times and node names that would change the result.
 std::string explain_files(const std::vector<UploadedFile>& files, std::int64_t now_us) {
   explain::LogAnalyzer logs({.now_us = now_us});
   load_logs(files, logs);

@@ -48,7 +48,7 @@ bool IngestWorker::submit(Job job) {
     const std::lock_guard lock(mutex_);
     const bool full =
         queued_bodies_ >= limits_.bodies_max || queued_bytes_ + job.body.size() > limits_.bytes_max;
-    // One that is larger than the limit is read when nothing else is there.
+    // A body that exceeds the limit by itself is accepted if the queue is empty.
     if (full && queued_bodies_ > 0) {
       return false;
     }
@@ -70,7 +70,7 @@ std::size_t IngestWorker::queued_bodies() const {
   return queued_bodies_;
 }
 
-// By turns a body that was begun and a new one.
+// Alternates between suspended jobs and new ones, so that neither kind starves.
 std::optional<IngestWorker::ActiveJob> IngestWorker::wait_for_job() {
   const bool can_start = suspended_bytes_ < limits_.open_bytes_max;
   std::unique_lock lock(mutex_);
@@ -151,7 +151,7 @@ void IngestWorker::deliver_events(std::vector<ingest::StoredEvent> events) {
   });
 }
 
-// False at the end.
+// Blocks while the owner has too many unprocessed events. Returns false if the worker is stopping.
 bool IngestWorker::wait_for_capacity() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return stopping_ || pending_events_ < limits_.pending_events_max; });

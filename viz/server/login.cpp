@@ -3,10 +3,12 @@
 
 #include <sstream>
 
+// The login form, and the Server::Impl methods for authentication.
+
 namespace graftd::viz::server {
 namespace {
 
-// Every address is relative, for vizor may be below a path of a proxy.
+// All URLs are relative, because a reverse proxy may serve vizor under a path prefix.
 constexpr std::string_view login_form_prefix = R"(<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Log in · graftd vizor</title>
 <meta name="viewport" content="width=device-width, initial-scale=1">
@@ -24,7 +26,7 @@ constexpr std::string_view login_form_suffix = R"(</p>
 </form></main></html>
 )";
 
-// `remark` is markup.
+// `notice_html` is inserted without escaping.
 http::Response login_form(std::string_view notice_html) {
   return {.status = 401,
           .headers = {{"Content-Type", "text/html; charset=utf-8"},
@@ -37,8 +39,9 @@ http::Response login_form(std::string_view notice_html) {
           .body = std::string(login_form_prefix).append(notice_html).append(login_form_suffix)};
 }
 
-// Browsers tell Sec-Fetch-Site just where they keep a Secure cookie: over TLS and on their own
-// machine. After a link from another site they hold a Strict one back.
+// Returns a hint on why the session cookie may be missing. Browsers send Sec-Fetch-Site only where
+// they also keep Secure cookies: over TLS and on localhost. They withhold a SameSite=Strict cookie
+// when the user follows a link from another site.
 std::string_view login_hint(const http::Request& request) {
   const std::string* site = request.header("sec-fetch-site");
   if (site == nullptr) {
@@ -48,7 +51,7 @@ std::string_view login_hint(const http::Request& request) {
                                : "";
 }
 
-// Without the blanks that are copied along.
+// Returns the form's "token" field without any whitespace that was pasted along with it.
 std::string parse_form_token(const std::string& body) {
   const http::Request form{.query = body};
   std::string token;
@@ -97,7 +100,8 @@ Identity Server::Impl::authenticate_socket(const http::WebSocket& socket) const 
                        : Identity{.permission = Permission::command};
 }
 
-// A page whose right is another one now comes back by itself, and is told what it is offered.
+// The web UI reconnects automatically, and the new welcome message lists the features that its new
+// permission allows.
 void Server::Impl::disconnect_revoked_clients() {
   std::erase_if(ui_clients, [this](const auto& entry) {
     return authenticate_socket(*entry.second.socket) != entry.second.identity;

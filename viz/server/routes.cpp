@@ -55,7 +55,8 @@ http::Response handle_unknown_api(const Impl&) {
       "/api/histogram, /api/compare or /api/lessons");
 }
 
-// Gives a function as much as it takes.
+// Adapts `Function` to the signature of Route::handler. It may take only the server, or the server
+// and the request, and return the response; or it may also take the responder and respond itself.
 template <auto Function>
 void adapt_handler(Impl& server, http::Request&& request, const http::Responder& respond) {
   if constexpr (std::is_invocable_v<decltype(Function), Impl&>) {
@@ -71,11 +72,12 @@ constexpr std::uint64_t events_max = 5000;
 constexpr std::uint64_t events_default = 1000;
 constexpr std::size_t events_bytes_max = 16 << 20;
 constexpr std::size_t search_text_bytes_max = 1024;
-constexpr std::size_t search_bytes_max = 16 << 20;  // per request: some tens of ms
+constexpr std::size_t search_bytes_max = 16 << 20;  // Per request; takes some tens of milliseconds.
 constexpr std::uint64_t bins_max = 1000;
 constexpr std::int64_t us_per_s = 1'000'000;
 
-// The whole number in the query; `missing` when it is not given, nothing when it is none.
+// Returns the query parameter `name` as an unsigned integer, `default_value` if it is absent, or
+// nullopt if it is not such an integer.
 std::optional<std::uint64_t> query_number(const http::Request& request,
                                           std::string_view name,
                                           std::uint64_t default_value) {
@@ -100,8 +102,8 @@ http::Response queue_full_response() {
   return response;
 }
 
-// Senders like Logstash repeat what is not answered with 2xx, or throw it away: so nothing that a
-// body holds is an error, but that it holds too much.
+// Senders such as Logstash retry or discard a batch that does not get a 2xx response. Malformed
+// documents are therefore only counted, and the only error is a body that is too large.
 http::Response ingest_response(const ingest::IngestResult& result) {
   if (!result.too_large_error.empty()) {
     return http::json_error(413, "too_large", result.too_large_error);
@@ -121,7 +123,7 @@ http::Response ingest_response(const ingest::IngestResult& result) {
   return ok_response(body);
 }
 
-// Not what is written, which may be a secret.
+// Describes a command for the audit log. Omits the key and value of a put, which may be secret.
 std::string audit_action(const CommandLine& line) {
   return line.front() == "client" ? "client put"
                                   : fmt::format("chaos {} -on {}", line.at(1), line.back());
@@ -154,7 +156,7 @@ std::span<const Route> all_routes() {
       Route{"/ws",
             Permission::view,
             get,
-            adapt_handler<handle_asset>},  // HttpServer upgrades it, once it is admitted
+            adapt_handler<handle_asset>},  // http::Server upgrades it after authorization.
       Route{"/", Permission::view, get, adapt_handler<handle_asset>},
       Route{"/*", Permission::view, get, adapt_handler<handle_asset>},
   };
@@ -170,7 +172,7 @@ const Route& find_route(std::string_view path) {
 }
 
 void Server::Impl::handle_request(http::Request request, http::Responder respond) {
-  // Once more: a token may have been revoked while the body came.
+  // Authorize again, because the token may have been revoked while the body was being received.
   if (std::optional<http::Response> rejection = authorize(request)) {
     return respond(*std::move(rejection));
   }

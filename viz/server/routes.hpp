@@ -9,16 +9,20 @@
 
 namespace graftd::viz::server {
 
+// One entry of vizor's HTTP routing table: a path, the permission and method that it requires, and
+// its handler.
 struct Route {
-  std::string_view path;  // with a '*' at its end: all that begin so
-  Permission permission;  // where vizor is closed
-  bool is_post;           // else it takes GET and HEAD
+  std::string_view path;  // An exact path, or a prefix followed by '*'.
+  Permission permission;  // Enforced only if vizor has a token file.
+  bool is_post;           // True: POST only. False: GET and HEAD.
+  // Handles an authorized request and calls `respond` once, possibly after returning.
   void (*handler)(Server::Impl& server, http::Request&& request, const http::Responder& respond);
 };
 
-// All that vizor answers.
+// Returns vizor's complete HTTP routing table, in the order in which the routes are matched.
 std::span<const Route> all_routes();
-// The first that fits; the last one fits all.
+// Returns the first route that matches the URL path `path`. There always is one, because the last
+// route is a catch-all for the web UI's files.
 const Route& find_route(std::string_view path);
 
 }  // namespace graftd::viz::server

@@ -20,7 +20,7 @@ namespace {
 // The limit on commands from the web UI that are queued or running.
 constexpr std::size_t max_unfinished_commands = 8;
 
-// While something waits to settle or to be sent, and while nothing does.
+// The fast interval applies while events are waiting to be ordered or sent, the slow one otherwise.
 constexpr Duration fast_tick_interval = std::chrono::milliseconds(8);
 constexpr Duration slow_tick_interval = std::chrono::milliseconds(250);
 
@@ -38,7 +38,7 @@ http::ServerOptions make_http_options(const Options& options) {
   };
   result.origin_check = {.hosts = options.hosts, .ui_path_prefix = "/api/"};
   result.request_timeout = std::chrono::seconds(60);
-  // Room for the senders besides all pages.
+  // Leave connections for event senders even when the limit on web UI clients is reached.
   result.connections_max = options.ui_clients_max + 1024;
   result.is_priority = [](const std::string& path) {
     return path == "/livez" || path == "/metrics" || path == "/api/status";
@@ -132,7 +132,7 @@ std::unique_ptr<eventlog::EventFiles> Server::Impl::open_store(ingest::Ingester&
   eventlog::EventFilesOptions store_options = *options.store;
   store_options.logger = options.logger;
   auto files = std::make_unique<eventlog::EventFiles>(std::move(store_options));
-  // More would not fit into the record anyway.
+  // Read no more than the journal can hold.
   const std::uint64_t documents =
       eventlog::restore(*files, options.journal.bytes_max, ingest, event_log);
   if (documents > 0) {
@@ -250,7 +250,7 @@ void Server::Impl::refresh_ui_state(std::int64_t now_us) {
 void Server::Impl::accept_client(std::unique_ptr<http::WebSocket> socket) {
   const Identity identity = authenticate_socket(*socket);
   if (!permits(identity.permission, Permission::view)) {
-    return;  // revoked during the handshake
+    return;  // The token was revoked during the handshake.
   }
   if (ui_clients.size() >= options.ui_clients_max) {
     const std::string message = fmt::format(

@@ -21,69 +21,127 @@
 #include <string_view>
 #include <vector>
 
+// The vizor server collects the events and logs of a Raft cluster and serves the web UI and the
+// HTTP API that display them. This module connects the other parts of viz/ to the network.
+//
+//   POST /log, /ingest --+
+//                        +--> IngestWorker --> eventlog::EventLog --+--> Subscriber --> /ws
+//   viz/sources ---------+         |                                +--> GET /api/..., /metrics
+//                                  +--> eventlog::EventFiles (optional)
+//
+// One event loop thread owns the event log and all connections, so they need no locks. Slow work
+// runs on three other threads, which post their results to the loop: parsing input (IngestWorker),
+// analyzing uploaded logs, and running commands from the web UI. Each has a bounded queue, and a
+// request that does not fit is rejected as busy.
+//
+// A periodic tick moves ordered events into the journal and sends updates to the web UI clients. A
+// client has at most one WebSocket message in flight and no queue, only a position in the journal,
+// so a slow browser neither uses more memory nor delays the others.
+//
+// Events are untrusted input. Commands from the web UI are disabled by default, and are never sent
+// to an address merely because an event contained it. With a token file, every route requires the
+// permission listed in the routing table.
+//
+//   state.hpp           Server::Impl, the state shared by this module's source files
+//   routes.hpp          the routing table; routes.cpp has most of the handlers
+//   ingest_worker.hpp   the thread that parses input
+//   subscriber.hpp      the WebSocket protocol for one web UI client
+//   timeline_delta.hpp  incremental updates of the incident timeline
+//   authenticator.hpp   authentication, login sessions and the audit log; see also tokens.hpp
+//   ui_commands.hpp     fault injection and writes requested from the web UI
+//   explain.hpp         analysis of uploaded log files
+//   assets.hpp          the static files of the web UI
+//   lesson_cluster.hpp  the interface to the simulated cluster of the Raft lessons
+//
+// Flag parsing is in cmd/vizor, and the browser code is in viz/ui.
+
 namespace boost::asio {
 class io_context;
 }
 
 namespace graftd::viz::server {
 
+// The configuration of a vizor Server: its listen address, access control, limits, inputs and
+// optional features.
 struct Options {
-  std::string host = "127.0.0.1";
-  std::uint16_t port = 8090;
-  std::shared_ptr<tls::Certificates> certificates;  // null: no TLS
-  // Serve the page from here instead of the files that were compiled in.
+  std::string host = "127.0.0.1";                   // The address on which the HTTP server listens.
+  std::uint16_t port = 8090;                        // 0 selects a free port.
+  std::shared_ptr<tls::Certificates> certificates;  // Null disables TLS.
+  // A directory from which to serve the web UI's files, for development. If empty, the compiled-in
+  // files are served.
   std::string assets_directory;
-  // Names with a dot under which browsers may reach this vizor (net/http/origin_check.hpp).
+  // Additional DNS names under which browsers may reach this vizor. They are accepted by the Host
+  // and Origin checks (net/http/origin_check.hpp).
   std::vector<std::string> hosts;
-  // Who may do what (viz/server/tokens.hpp); empty: everybody everything.
+  // The path of the access token file (viz/server/tokens.hpp). If empty, authentication is disabled
+  // and every client has all permissions.
   std::string token_file;
-  eventlog::JournalLimits journal;
-  IngestQueueLimits queue;
-  // Pages; the next one is told so and closed.
+  eventlog::JournalLimits journal;  // Limits on the events kept in memory.
+  IngestQueueLimits queue;          // Limits on the input waiting to be parsed.
+  // The maximum number of web UI WebSocket connections. A further client receives an error message
+  // and is disconnected.
   std::size_t ui_clients_max = 256;
-  // That this process can have open at once; HTTP clients leave some to the others.
+  // The process's file descriptor limit. The number of HTTP connections is capped so that
+  // descriptors remain for other uses.
   std::size_t open_files_max = 65536;
-  // The container engine that is followed.
+  // If set, the server follows the container logs of this Docker daemon.
   std::optional<sources::DockerOptions> docker;
+  // If set, the server accepts logs from Beats agents such as Filebeat.
   std::optional<sources::BeatsOptions> beats;
-  // Files whose lines are followed.
+  // The log files to follow.
   std::vector<sources::TailTarget> tails;
-  // Where what comes in is kept over restarts.
+  // If set, accepted input is stored on disk and loaded again after a restart.
   std::optional<eventlog::EventFilesOptions> store;
-  // The record beside another one, as viz/compare/comparison.hpp makes it; empty: there is none.
+  // The response to GET /api/compare: a comparison of the replayed recording with another one
+  // (viz/compare/comparison.hpp). Empty if there is none.
   std::string comparison_json;
-  // How what pages command is carried out; empty: they may command nothing.
+  // Executes the fault injection and write commands from the web UI. If empty, commands to real
+  // nodes are disabled.
   CommandRunner run_command;
-  // Which nodes they may command.
+  // The node addresses to which commands from the web UI may be sent.
   CommandTargets command_targets;
-  // Lessons, whose cluster is commanded instead; empty: there are none.
+  // If set, creates the simulated cluster for the Raft lessons, which then receives the web UI's
+  // commands instead of real nodes.
   LessonClusterFactory make_lesson_cluster;
-  // Sentences for the operator.
+  // Receives the server's log messages, including the audit log.
   NoticeLogger logger = [](const LogNotice&) {};
 };
 
-// Collects events at `POST /log` and `POST /ingest`, from Beats agents, from a container engine and
-// from files, keeps the record, and shows it to any number of pages at `/` and `/ws`. Runs on the
-// caller's loop, which one thread runs.
+// The vizor server. It collects events from `POST /log`, `POST /ingest`, Beats agents, Docker
+// containers and files into an event log, and serves the web UI at `/`, live updates at `/ws` and
+// the API under `/api/`. It runs on the caller's io_context, which must be run by a single thread.
+// Not thread-safe.
 class Server {
  public:
+  // The server's internal state, defined in state.hpp. The name is public so that route handlers
+  // can use it.
   struct Impl;
 
-  // Reads what `options.store` holds; throws std::runtime_error that says what is wrong with it.
+  // Starts the worker threads and loads the events stored in `options.store`, if set, but does not
+  // listen yet. `loop` must outlive the server. Throws std::runtime_error if the store directory
+  // cannot be used.
   Server(boost::asio::io_context& loop, Options options);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Port 0 takes a free one. Throws std::runtime_error that says where, why and what to do.
+  // Starts listening for HTTP connections and starts the configured sources (Beats, Docker, files,
+  // lessons). Throws std::runtime_error, with a message for the operator, if an address cannot be
+  // bound or a file cannot be opened.
   void listen();
+  // Returns the port of the HTTP listener, which is useful if port 0 was requested. Call it after
+  // listen().
   std::uint16_t port() const;
-  // Shows a recorded run, before listen(): the time stands still at its end.
+  // Loads a recording, given as one graftd event per line, and freezes the displayed time at its
+  // end. Call it before listen(). Returns the numbers of event lines and unparsable lines.
   check::FileStats replay(std::string_view text);
 
-  // 0 when nobody listens for Beats agents.
+  // Returns the port on which the server accepts Beats agents, or 0 if that is not configured or
+  // listen() has not been called.
   std::uint16_t beats_port() const;
-  // Lets requests under way finish for at most `grace`.
+  // Stops accepting HTTP connections, lets requests in progress finish for at most `grace`, closes
+  // the remaining connections, and then calls `done` on the event loop. The sources and workers run
+  // until the server is destroyed.
   void stop(Duration grace, std::function<void()> done);
 
  private:

@@ -28,11 +28,16 @@
 #include <string>
 #include <vector>
 
+// The private state of Server, shared by server.cpp, routes.cpp, login.cpp and explain.cpp.
+
 namespace graftd::viz::server {
 
-// Microseconds since 1970 that never go back, whatever happens to the clock on the wall.
+// A clock that reports Unix time but never goes backward. It reads the system clock once, at
+// construction, and advances with the steady clock, so later adjustments of the system clock have
+// no effect. Thread-safe.
 class MonotonicClock {
  public:
+  // Returns the current time in microseconds since the Unix epoch. The result never decreases.
   std::int64_t now_us() const {
     const auto elapsed = std::chrono::steady_clock::now() - start_;
     return start_us_ + std::chrono::duration_cast<std::chrono::microseconds>(elapsed).count();
@@ -45,94 +50,167 @@ class MonotonicClock {
                                .count();
 };
 
-// A page that is connected.
+// The server's state for one browser tab that is connected to the /ws WebSocket.
 struct UiClient {
   std::unique_ptr<http::WebSocket> socket;
   Subscriber subscriber;
-  Identity identity;
-  bool writing = false;
+  Identity identity;     // As authenticated when the client connected.
+  bool writing = false;  // A message is being sent; the next one waits for it.
 };
 
-// All on the loop's thread, but for what the ingest worker does inside.
+// The state and request handlers of Server. All methods run on the event loop's thread; the worker
+// threads post their results to it. Must be owned by a shared_ptr.
 struct Server::Impl : std::enable_shared_from_this<Impl> {
   Impl(boost::asio::io_context& io, Options server_options);
 
+  // Completes construction: creates the authenticator, the HTTP server and the workers, loads
+  // stored events and starts the tick timer. It is separate from the constructor because it needs
+  // weak_from_this().
   void start();
-  // Opens the files of the record and lets what they hold come in again.
+  // Opens the on-disk event store, loads its documents through `ingest` into event_log, and returns
+  // the store. Requires: options.store is set. Throws std::runtime_error if the directory cannot be
+  // used.
   std::unique_ptr<eventlog::EventFiles> open_store(ingest::Ingester& ingest);
-  // Sockets, worker and timer end; what is still posted finds nothing to do.
+  // Stops the timer, the sources and the workers, and closes all connections. Tasks that are still
+  // queued on the event loop do nothing afterwards.
   void shut_down();
 
-  // ---- who may (login.cpp) ----
+  // ---- Authentication (login.cpp) ----
+  //
+  // Checks the permission that the request's route requires. Returns nullopt if the request is
+  // allowed or authentication is disabled. Otherwise returns the response to send: the login form
+  // for "/", and a 401 or 403 error for other paths.
   std::optional<http::Response> authorize(const http::Request& request);
+  // Handles POST /login. If the submitted token is valid, sets a session cookie and redirects to
+  // the web UI; otherwise returns the login form with status 401.
   http::Response handle_login(const http::Request& request);
+  // Handles POST /logout: ends the client's login session, deletes its cookie and returns 204.
   http::Response handle_logout(const http::Request& request);
+  // Returns the identity that the credentials in the socket's upgrade request grant at present. If
+  // authentication is disabled, returns an unnamed identity with Permission::command.
   Identity authenticate_socket(const http::WebSocket& socket) const;
+  // Disconnects the web UI clients whose identity or permission has changed since they connected,
+  // for example because their token was revoked or their session expired.
   void disconnect_revoked_clients();
 
-  // ---- requests (routes.cpp) ----
+  // ---- HTTP handlers (routes.cpp; handle_explain() is in explain.cpp) ----
+  //
+  // Authorizes `request` and dispatches it to its route's handler. Responds with 405 if the route
+  // does not support the method.
   void handle_request(http::Request request, http::Responder respond);
+  // Handles GET /api/status: returns the cluster state and vizor's own statistics, such as its
+  // uptime, journal size and queue lengths.
   http::Response handle_status() const;
+  // Handles GET /api/checks: returns the safety checker's overall verdict and its result for each
+  // Raft property.
   http::Response handle_checks() const;
+  // Handles GET /api/story: returns the incident timeline, limited to the newest `n` incidents if
+  // that query parameter is given.
   http::Response handle_timeline(const http::Request& request) const;
+  // Handles GET /api/events: returns a JSON array of up to `n` journal events (default 1,000),
+  // starting at event number `from` or at the oldest one still available.
   http::Response handle_events(const http::Request& request) const;
+  // Handles GET /api/search: returns the numbers of up to `n` events that contain the text `q`, and
+  // the position at which to continue. Searches forward from `from`, or backward if `before` is
+  // given; `type` restricts a backward search to one event type.
   http::Response handle_search(const http::Request& request) const;
+  // Handles GET /api/compare: returns the precomputed comparison of two recordings
+  // (Options::comparison_json), or an empty table if there is none.
   http::Response handle_compare() const;
+  // Handles GET /api/lessons: returns the Raft lessons, or an empty list if vizor was not started
+  // with `graftd vizor lessons`.
   http::Response handle_lessons() const;
+  // Handles GET /api/histogram: returns event counts by type for the newest `bins` intervals of
+  // `width_ms` each, or for the whole journal if the query has the parameter `all`.
   http::Response handle_histogram(const http::Request& request) const;
+  // Handles GET /metrics: returns vizor's own metrics in the Prometheus text format.
   http::Response handle_metrics() const;
+  // Handles POST /api/command: passes a command from the web UI to the lesson cluster, or validates
+  // it and runs it on the command worker, and responds with the outcome. Responds with 403 if
+  // commands are disabled.
   void handle_command(const http::Request& request, const http::Responder& respond);
+  // Handles POST /api/explain: analyzes the uploaded log files on a worker thread and responds with
+  // their incident timeline and events, or with a busy error if too many uploads are pending.
   void handle_explain(http::Request request, const http::Responder& respond);
+  // Handles POST /log and POST /ingest: queues the body for the ingest worker and, once it is
+  // parsed, responds with the numbers of accepted, duplicate and malformed documents. Responds with
+  // 429 if the queue is full.
   void handle_ingest(http::Request request, const http::Responder& respond);
 
+  // Returns true if POST /api/command is enabled, either for real nodes or for the lesson cluster.
   bool accepts_commands() const { return command_worker != nullptr || lesson_cluster != nullptr; }
 
-  // The time at which the record is looked at.
+  // Returns the time at which the cluster state is evaluated for display: the current time, or the
+  // time of the last event if a recording is being shown.
   std::int64_t display_time_us() const {
     return is_replay ? event_log.last_arrival_us() : clock.now_us();
   }
 
-  // ---- the other ways in ----
+  // ---- Sources (server.cpp) ----
+  //
+  // Creates the sources that the options enable: Beats, Docker, followed files and the lesson
+  // cluster. Throws std::runtime_error if one cannot be started.
   void open_sources();
-  // Documents, one a line; false when the queue is full.
+  // Implements sources::Env::deliver. Queues `documents` (JSON, one per line) for the ingest worker
+  // and calls `done` when their events have been added to the event log. Returns false, without
+  // calling `done`, if the queue is full.
   bool deliver(std::string documents, std::function<void()> done);
 
-  // ---- the record and the pages ----
+  // ---- Event log and web UI clients (server.cpp) ----
+  //
+  // Adds parsed events to the event log and makes sure that a tick follows soon to order and
+  // publish them.
   void on_events(std::vector<ingest::StoredEvent> events);
+  // Does the periodic work: reloads the tokens, moves ordered events into the journal, sends each
+  // web UI client its next message, and schedules the next tick.
   void tick();
+  // Schedules tick() after `delay`, replacing the tick that is currently scheduled.
   void schedule_tick(Duration delay);
+  // Reschedules the next tick with the short interval if the timer is waiting with the long, idle
+  // interval.
   void tick_soon();
+  // Recomputes those of timeline_delta, cached_health and cached_checks that are out of date. All
+  // web UI clients share these values.
   void refresh_ui_state(std::int64_t now_us);
+  // Registers a new WebSocket as a web UI client. Closes it instead if it lacks the view permission
+  // or the client limit has been reached.
   void accept_client(std::unique_ptr<http::WebSocket> socket);
+  // Handles a text message from the web UI client `id`. Answers a hello message with the welcome
+  // message; ignores other messages, and any that arrive during a send.
   void on_client_message(std::uint64_t id, const std::string& text);
+  // Sends the web UI client `id` its next update, if one is due. Does nothing if the client has
+  // disconnected or a send is in progress.
   void send_next_message(std::uint64_t id);
+  // Starts sending `message` to the web UI client `id`, and calls send_next_message() when it has
+  // been written. Requires: the client exists and has no send in progress.
   void send(std::uint64_t id, std::string message);
 
   boost::asio::io_context& loop;
   Options options;
   MonotonicClock clock;
   std::int64_t started_us;
-  std::string instance_id;  // names this record: pages notice that vizor was started anew
+  // A random ID of this server instance, by which web UI clients detect that vizor has restarted.
+  std::string instance_id;
   Assets assets;
   eventlog::EventLog event_log;
-  std::optional<Authenticator> authenticator;  // nothing: everybody may do everything
+  std::optional<Authenticator> authenticator;  // nullopt if authentication is disabled.
   std::unique_ptr<http::Server> http_server;
   std::unique_ptr<IngestWorker> ingest_worker;
-  std::unique_ptr<net::Worker> explain_worker;  // null until somebody drops logs
-  std::unique_ptr<net::Worker> command_worker;  // null: pages may not command nodes
+  std::unique_ptr<net::Worker> explain_worker;  // Null until the first upload.
+  std::unique_ptr<net::Worker> command_worker;  // Null if commands to nodes are disabled.
   std::vector<std::unique_ptr<sources::Source>> sources;
-  LessonCluster* lesson_cluster = nullptr;  // one of the sources; null: there are no lessons
+  LessonCluster* lesson_cluster = nullptr;  // Owned by `sources`; null without lessons.
   std::uint16_t beats_port = 0;
   boost::asio::steady_timer timer;
   bool timer_is_slow = false;
   bool stopped = false;
-  bool is_replay = false;
+  bool is_replay = false;  // A recording is being shown.
   std::map<std::uint64_t, UiClient> ui_clients;
   std::uint64_t last_client_id = 0;
-  std::string cached_health;
-  std::uint64_t health_event_count = 0;  // the record's end that it was made for
+  std::string cached_health;             // The cluster state as JSON.
+  std::uint64_t health_event_count = 0;  // Journal::next() when cached_health was built.
   std::int64_t health_updated_us = 0;
-  std::string cached_checks;  // the verdicts of the checker as pages get them
+  std::string cached_checks;  // The "checks" WebSocket message.
   std::int64_t checks_updated_us = 0;
   TimelineDelta timeline_delta;
   std::int64_t timeline_updated_us = 0;

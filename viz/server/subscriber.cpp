@@ -13,14 +13,14 @@ namespace {
 
 constexpr std::size_t hello_bytes_max = 4096;
 
-// {"type":"hello","run":"4f1c","after":7}: the record that the page has events of, and the last
-// one.
+// The client's first message, such as {"type":"hello","run":"4f1c","after":7}. "run" is the server
+// instance from which the client has events, and "after" is the number of the last one.
 struct Hello {
   std::string instance_id;
   std::optional<std::uint64_t> after;
 };
 
-// Nothing for any other text.
+// Returns nullopt if `text` is not a hello message.
 std::optional<Hello> parse_hello(std::string_view text) {
   boost::json::monotonic_resource storage;
   const auto value = text.size() > hello_bytes_max ? std::nullopt : parse_json(text, &storage);
@@ -52,8 +52,8 @@ std::optional<std::string> Subscriber::handle_hello(std::string_view text, std::
   if (!hello) {
     return std::nullopt;
   }
-  // Numbers are the record's own: those of another one, which vizor kept before it was started
-  // anew, say nothing about this one, however long it has become since.
+  // Event numbers are valid only within one server instance. A number from before a restart must
+  // not be used, even if the new journal has grown past it.
   const bool is_resuming = hello->after && hello->instance_id == instance_id_;
   const StartPosition start =
       is_resuming ? start_after(*hello->after, now_us) : start_at_tail(now_us);
@@ -112,7 +112,7 @@ Subscriber::StartPosition Subscriber::start_at_tail(std::int64_t now_us) const {
   return {keyframe->number, keyframe->state};
 }
 
-// A number that is not in the record yet is a mistake: the page starts anew.
+// If the client claims an event that the journal does not have yet, it is treated as a new client.
 Subscriber::StartPosition Subscriber::start_after(std::uint64_t after, std::int64_t now_us) const {
   const eventlog::Journal& journal = event_log_.journal();
   if (after >= journal.next()) {
@@ -163,7 +163,7 @@ std::string Subscriber::skip_message(const std::string& health, std::int64_t now
 
 std::string Subscriber::events_message(const std::string& health, std::int64_t now_us) {
   const eventlog::Journal& journal = event_log_.journal();
-  // What was there before the page came has not waited for it.
+  // Events that were in the journal before the client connected do not count as lag.
   const std::int64_t oldest_us = cursor_ < live_from_ ? now_us : journal.arrived_us(cursor_);
   std::string out = "{\"type\":\"events\"";
   append_number_field(out, "from", cursor_);
@@ -180,7 +180,8 @@ std::string Subscriber::events_message(const std::string& health, std::int64_t n
     out += event;
     ++cursor_;
   }
-  // The state belongs to the end of the record; in between there is none to tell.
+  // `health` describes the end of the journal, so it is sent only with the message that reaches the
+  // end.
   const bool at_end = cursor_ == journal.next();
   out += "],\"state\":" + (at_end ? health : std::string("null"));
   append_number_field(

@@ -11,47 +11,75 @@
 
 namespace graftd::viz::server {
 
-// What a page has here: what it can do besides looking, and whether what it sees goes on.
+// The flags, sent in the welcome message, that determine which optional controls and modes a web UI
+// client shows.
 struct UiFeatures {
-  bool commands = false;  // to nodes
-  bool lessons = false;
-  bool recorded = false;  // a run that is over
-  bool logout = false;
+  bool commands = false;  // The client may inject faults and write keys.
+  bool lessons = false;   // The Raft lessons are available.
+  bool recorded = false;  // The events are a finished recording, not a live cluster.
+  bool logout = false;    // Authentication is enabled, so the UI offers to log out.
 };
 
-// One page's place in the record, and what to tell it next. There is no queue: when the page has
-// taken a message, the next one is everything since. A slow page gets rarer and longer ones; one
-// that is too far behind gets a summary and goes on near the end.
+// The server side of the WebSocket protocol for one web UI client. It tracks the client's position
+// in the journal and builds the next JSON message; the caller does the I/O. Messages are not
+// queued: the caller asks for one when the previous one has been sent, so a slow client gets fewer
+// and larger messages. A client that falls too far behind skips to near the end.
+//
+// The client sends "hello" and receives messages of these types:
+//   welcome  the start position, the feature flags, and a keyframe (cluster state) to start from
+//   events   the next events of the journal
+//   skip     the counts of skipped events by type, and a keyframe to continue from
+//   state    the cluster state, if it changed without new events
+//   checks   the results of the safety checker
+//   story    the changes to the incident timeline
 class Subscriber {
  public:
+  // The number of recent events that a new client receives. The start is moved back to the
+  // preceding keyframe, so it may get more.
   static constexpr std::uint64_t tail_events = 2000;
+  // A client that is more than this many events behind the end of the journal skips ahead to the
+  // recent events.
   static constexpr std::uint64_t lag_events_max = 50'000;
+  // The size at which an "events" message stops taking further events. A message always holds at
+  // least one event.
   static constexpr std::size_t message_bytes_max = 256 << 10;
+  // The minimum time between two results of next_message(), about one display frame.
   static constexpr std::int64_t message_interval_us = 16'000;
+  // The minimum time since the previous message before a "state" message, which carries only the
+  // cluster state, is sent.
   static constexpr std::int64_t health_interval_us = 250'000;
+  // The minimum time between two "checks" messages, which carry the safety checker's results.
   static constexpr std::int64_t checks_interval_us = 500'000;
+  // The minimum time between two "story" messages, which carry changes to the incident timeline.
   static constexpr std::int64_t timeline_interval_us = 200'000;
 
-  // `run` names the record. The page says it when it comes back, and learns whether it still talks
-  // to the same one.
+  // Creates a subscriber that sends nothing until handle_hello() succeeds. `event_log` must outlive
+  // it. `instance_id` identifies this run of the server; a reconnecting client sends it back, which
+  // shows whether the client's event numbers are still valid.
   Subscriber(const eventlog::EventLog& event_log,
              std::string instance_id,
              UiFeatures features = {});
 
-  // The page's greeting; the answer is the welcome. A page that has events of this record goes on
-  // after them; any other one gets a keyframe and begins near the end. Nothing for any other text.
+  // Handles the client's "hello" message and returns the "welcome" message, or nullopt if `text` is
+  // not a valid hello. A client that already has events from this server instance resumes after
+  // them. Any other client gets a keyframe and starts near the end of the journal.
   std::optional<std::string> handle_hello(std::string_view text, std::int64_t now_us);
 
-  // The next message; nothing when there is none yet. `state` is the state at the record's end,
-  // `checks` the message that tells what the safety checker found.
+  // Returns the next "skip", "checks", "events" or "state" message for the client and treats it as
+  // sent. Returns nullopt if none is due or the client has not sent its hello. `health` is the JSON
+  // of the cluster state at the end of the journal, and `checks` is the complete current "checks"
+  // message.
   std::optional<std::string> next_message(const std::string& health,
                                           const std::string& checks,
                                           std::int64_t now_us);
 
-  // The same of the story: all of it first, then what changed since.
+  // Returns the next "story" message and treats it as sent: the whole incident timeline in `delta`
+  // the first time, and afterwards only the changes. Returns nullopt before the client's hello, if
+  // nothing has changed, or if the previous one was sent less than timeline_interval_us ago.
   std::optional<std::string> next_timeline_message(const TimelineDelta& delta, std::int64_t now_us);
 
-  // Whether events wait for it.
+  // Returns true if the client has sent its hello and the journal has events that it has not been
+  // sent yet.
   bool has_pending_events() const {
     return received_hello_ && cursor_ < event_log_.journal().next();
   }
@@ -59,7 +87,7 @@ class Subscriber {
  private:
   struct StartPosition {
     std::uint64_t from = 0;
-    std::string keyframe;  // JSON
+    std::string keyframe;  // The cluster state before event `from`, as JSON; "null" when resuming.
   };
 
   StartPosition start_at_tail(std::int64_t now_us) const;
@@ -72,13 +100,13 @@ class Subscriber {
   std::string instance_id_;
   UiFeatures features_;
   bool received_hello_ = false;
-  std::uint64_t cursor_ = 0;
-  std::uint64_t live_from_ = 0;  // the end of the record when the page came
+  std::uint64_t cursor_ = 0;     // The number of the next event to send.
+  std::uint64_t live_from_ = 0;  // Journal::next() when the client sent its hello.
   std::int64_t last_sent_us_ = 0;
-  std::string last_health_;  // the last one that was sent
+  std::string last_health_;  // The cluster state that was sent last.
   std::string last_checks_;
   std::int64_t checks_sent_us_ = 0;
-  std::uint64_t timeline_version_ = 0;  // the version of the last news that were sent
+  std::uint64_t timeline_version_ = 0;  // The TimelineDelta version that was sent last.
   std::int64_t timeline_sent_us_ = 0;
 };
 

@@ -12,7 +12,8 @@
 namespace graftd::viz::server {
 namespace {
 
-// A page knows itself how late it is, and how long what lasts has lasted.
+// Serializes the timeline without its incidents and with the current time zeroed, so that the mere
+// passing of time is not a change. The web UI advances the clock and ongoing periods itself.
 std::string timeless_overview_json(const timeline::Timeline& timeline) {
   timeline::Timeline overview = {.members = timeline.members,
                                  .now = timeline.now,

@@ -11,24 +11,31 @@
 
 namespace graftd::viz::server {
 
-// What is new in the story, for pages that know it up to some version. There is no queue: a page
-// that looks rarely gets everything since in one message.
+// Tracks which parts of the incident timeline changed in which version, so that a web UI client
+// receives only what it lacks. One instance serves all clients, and each client remembers only a
+// version number. A client that has missed several versions gets all changes in one message. Not
+// thread-safe.
 class TimelineDelta {
  public:
-  // Of the newest incidents, whatever their age. `GET /api/story` has the older ones.
+  // The number of newest incidents that are sent over the WebSocket, regardless of their age. Older
+  // ones are available from `GET /api/story`.
   static constexpr std::size_t incidents_max = 20;
 
+  // Replaces the stored timeline with `timeline`, and increments version() if anything other than
+  // the current time has changed.
   void update(timeline::Timeline timeline);
 
-  // As it was taken, with as many incidents as pages get.
+  // Returns the timeline from the last update(), limited to the newest incidents_max incidents.
   const timeline::Timeline& timeline() const { return timeline_; }
 
-  // Grows with each change; 0: nothing was taken yet.
+  // Returns the version of the timeline, which increases with every update() that changes it. 0
+  // before the first update().
   std::uint64_t version() const { return version_; }
 
-  // The message "story": `members`, `now`, `leaders` and `healthy_periods`, which replace
-  // the web UI's copies; the `incidents` that are new or changed after version `known`; and
-  // `gone`, the IDs of incidents that were withdrawn because later events changed the diagnosis.
+  // Returns the JSON "story" message that brings a client from `known_version` (0 for a new client)
+  // to version(). It contains `members`, `now`, `leaders` and `healthy_periods`, which replace the
+  // client's copies; the `incidents` that are new or changed; and `gone`, the IDs of incidents that
+  // were withdrawn because later events changed the diagnosis.
   std::string message_since(std::uint64_t known_version) const;
 
  private:
@@ -43,11 +50,11 @@ class TimelineDelta {
 
   timeline::Timeline timeline_;
   std::uint64_t version_ = 0;
-  std::string
-      overview_json_;  // all but the incidents, and without the times that go on by themselves
-  std::map<std::string, VersionedIncident> incidents_;  // by id
-  std::deque<std::pair<std::string, std::uint64_t>>
-      withdrawn_;  // with the version that left them out
+  // The timeline without its incidents and without the current time, for detecting changes.
+  std::string overview_json_;
+  std::map<std::string, VersionedIncident> incidents_;  // By incident ID.
+  // The IDs of withdrawn incidents, each with the version that withdrew it.
+  std::deque<std::pair<std::string, std::uint64_t>> withdrawn_;
 };
 
 }  // namespace graftd::viz::server

@@ -17,14 +17,14 @@ namespace {
 
 namespace json = boost::json;
 
-// What a page writes is typed by a person.
+// Keys and values in the web UI are typed by hand, so a small limit is enough.
 constexpr std::size_t value_bytes_max = 4096;
 constexpr std::string_view nodes_flag_hint =
     "addresses in events are not trusted, so start vizor with -nodes HOST:PORT,...";
 constexpr std::array node_actions = {"kill", "pause", "resume", "isolate", "cut", "delay", "clear"};
 
-// Where it takes requests. Events tell it, and anybody may send events: so it is read and written
-// anew, and counts only when somebody vouches for it.
+// Returns the node's client address if `targets` allows it, otherwise nullopt. The address comes
+// from untrusted events, so it is parsed and formatted again instead of being passed through.
 std::optional<std::string> verified_address(const eventlog::NodeState& node,
                                             const CommandTargets& targets) {
   const auto parsed = parse_endpoint(node.http_address);
@@ -34,12 +34,13 @@ std::optional<std::string> verified_address(const eventlog::NodeState& node,
              : std::optional(to_string(*address));
 }
 
-// A word that would be a flag is not what was typed.
+// Rejects arguments that are empty, too long, or would be parsed as a flag.
 bool is_safe_argument(std::string_view argument) {
   return !argument.empty() && argument.size() <= value_bytes_max && !argument.starts_with('-');
 }
 
-// The user's own list, or else the nodes of the view that are vouched for.
+// Returns the value for -endpoints: the configured addresses or, if there are none, the verified
+// addresses of the nodes in `view`.
 std::string join_endpoints(const eventlog::ClusterView& view, const CommandTargets& targets) {
   std::string endpoints;
   const auto add = [&endpoints](const std::string& address) {
@@ -72,11 +73,11 @@ CommandOrError make_put_command(const json::object& request,
   if (endpoints.empty()) {
     return http::bad_request("no node is available for writes; " + std::string(nodes_flag_hint));
   }
-  // The client reads @x as the file x, and @@x as the text @x.
+  // `graftd client` reads the value @x from the file x, and treats @@x as the literal text @x.
   const std::string escape = value.starts_with('@') ? "@" : "";
   CommandLine line{"client", "-endpoints", std::move(endpoints), "put"};
   if (key.starts_with('-') || value.starts_with('-')) {
-    line.emplace_back("--");  // what follows are no flags
+    line.emplace_back("--");  // The remaining arguments are not flags.
   }
   line.emplace_back(key);
   line.push_back(escape + std::string(value));

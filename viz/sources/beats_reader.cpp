@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t uint32_bytes = 4;
 constexpr std::size_t frame_header_bytes = 2;
 
-// `text` has at least four bytes from `at` on.
+// Requires: `text` has at least four bytes starting at `offset`.
 std::uint32_t load_big_endian32(std::string_view text, std::size_t offset) {
   std::uint32_t value = 0;
   for (std::size_t i = offset; i < offset + uint32_bytes; ++i) {

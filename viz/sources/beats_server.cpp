@@ -26,21 +26,23 @@ namespace {
 using boost::asio::ip::tcp;
 using boost::system::error_code;
 
-// When the process has no descriptor left, accepting fails at once and for a while.
+// When the process is out of file descriptors, accept() fails immediately, so retrying without a
+// delay would spin.
 constexpr std::chrono::milliseconds accept_retry_delay(100);
-// Agents give up after 30 s without an answer; 3 s is what the protocol's other servers do.
+// Agents time out after 30 s without a response. Other Lumberjack servers also use 3 s.
 constexpr std::chrono::seconds keep_alive_interval(3);
 constexpr std::int64_t idle_timeout_s = 60;
 constexpr std::int64_t handshake_timeout_s = 6;
 constexpr std::chrono::milliseconds deliver_retry_delay(50);
-// Answers that the agent does not read.
+// The limit on unsent acknowledgments. An agent that does not read them is disconnected.
 constexpr std::size_t outgoing_bytes_max = 64 << 10;
 
-// One agent. Reads up to the end of a window, hands its documents over, acknowledges, goes on;
-// while documents are being read nothing more is taken from the socket. On the loop's thread.
+// The connection to one agent. The session reads a window of documents, delivers them, acknowledges
+// them, and repeats. It does not read from the socket while a batch is being ingested, which
+// applies backpressure to the agent. Runs on the event loop's thread.
 class BeatsSession : public std::enable_shared_from_this<BeatsSession> {
  public:
-  // Documents are handed over at the latest when they have so many bytes together.
+  // A batch is delivered before the end of its window once it reaches this size.
   static constexpr std::size_t batch_bytes_max = 1 << 20;
 
   BeatsSession(tcp::socket socket, Env env, std::function<void(const std::string&)> on_close);
@@ -51,7 +53,7 @@ class BeatsSession : public std::enable_shared_from_this<BeatsSession> {
  private:
   void read();
   void process();
-  // Whether processing may go on.
+  // Returns false if the session has been closed.
   bool handle_frame(const BeatsWindow& window);
   bool handle_frame(const BeatsDocument& document);
   void deliver_batch();
@@ -61,19 +63,19 @@ class BeatsSession : public std::enable_shared_from_this<BeatsSession> {
   void close(const std::string& error);
 
   tls::Socket<boost::asio::any_io_executor> socket_;
-  boost::asio::steady_timer timer_;        // silence, and signs of life
-  boost::asio::steady_timer retry_timer_;  // no room at vizor
+  boost::asio::steady_timer timer_;        // Idle timeout and keep-alives.
+  boost::asio::steady_timer retry_timer_;  // Retries delivery when the ingest queue is full.
   Env env_;
   std::function<void(const std::string&)> on_close_;
   BeatsReader reader_;
   std::array<char, 16384> read_buffer_{};
   std::string batch_;
-  std::string outgoing_;
+  std::string outgoing_;  // Acknowledgments waiting for the current write to finish.
   std::string writing_;
   std::uint32_t window_size_ = 0;
-  std::uint32_t received_ = 0;
+  std::uint32_t received_ = 0;  // Documents received in the current window.
   std::int64_t idle_s_ = 0;
-  bool delivering_ = false;  // documents are being read
+  bool delivering_ = false;  // A batch is being ingested or is waiting for queue space.
   bool closed_ = false;
 };
 
@@ -91,6 +93,7 @@ void BeatsSession::start(const std::shared_ptr<tls::Certificates>& certificates)
   if (!certificates) {
     return read();
   }
+  // Advance the idle counter so that the idle timeout also serves as the handshake timeout.
   idle_s_ = idle_timeout_s - handshake_timeout_s;
   const auto on_handshake = [self = shared_from_this(),
                              certificates](const tls::HandshakeResult& handshake) {
@@ -171,7 +174,7 @@ bool BeatsSession::handle_frame(const BeatsDocument& document) {
   }
   ++received_;
   std::string line = document.json;
-  // A line break in JSON is nothing but white space, and documents go one a line.
+  // Documents are delivered one per line. In JSON a raw line break is only whitespace.
   std::replace(line.begin(), line.end(), '\n', ' ');
   std::replace(line.begin(), line.end(), '\r', ' ');
   batch_ += line + "\n";
@@ -234,6 +237,7 @@ void BeatsSession::schedule_keep_alive() {
       return;
     }
     if (self->delivering_) {
+      // An acknowledgment of sequence number 0 is the protocol's keep-alive.
       self->acknowledge(0);
     } else if ((self->idle_s_ += keep_alive_interval.count()) >= idle_timeout_s) {
       return self->close("");
@@ -342,7 +346,7 @@ struct BeatsServer::Impl : std::enable_shared_from_this<Impl> {
     }
   }
 
-  // A port scanner should not fill the operator's log.
+  // Limits the log messages that a port scanner can cause.
   static constexpr std::size_t disconnects_logged_max = 20;
 
   BeatsOptions options;

@@ -17,9 +17,10 @@ constexpr Duration request_timeout = std::chrono::seconds(10);
 constexpr Duration sync_delay = std::chrono::milliseconds(50);
 constexpr Duration reconnect_delay_min = std::chrono::milliseconds(500);
 constexpr Duration reconnect_delay_max = std::chrono::seconds(30);
-// In a row, so after about two seconds.
+// A troubleshooting hint is logged after this many consecutive failed retries, which take about two
+// seconds.
 constexpr std::size_t failures_before_hint = 2;
-// An answer of an engine with thousands of containers.
+// Large enough for the container list of a daemon with thousands of containers.
 constexpr std::size_t response_bytes_max = 32 << 20;
 
 constexpr const char* events_filter =
@@ -51,7 +52,6 @@ std::string DockerCollector::Impl::api_target(const std::string& path) const {
   return fmt::format("/v{}{}", api_version, path);
 }
 
-// One question at a time. `done` gets status 0 when there was no answer.
 void DockerCollector::Impl::send_request(std::string target,
                                          std::function<void(unsigned, std::string)> done) {
   response_body.clear();
@@ -90,7 +90,8 @@ void DockerCollector::Impl::connect() {
   });
 }
 
-// Opened before the list: what happens between the two may then be heard twice, never missed.
+// The event stream is opened before the containers are listed, so a change between the two requests
+// may be seen twice but is never missed.
 void DockerCollector::Impl::watch_events() {
   const std::string since = std::to_string(env.now_us() / 1'000'000);
   event_stream = std::make_unique<http::UnixGet>(
@@ -225,7 +226,7 @@ void DockerCollector::Impl::inspect_next() {
                  if (status == 0) {
                    return on_connection_lost(response);
                  }
-                 // Any other status: it is gone, or going.
+                 // Any status other than 200 means that the container has been or is being removed.
                  if (const auto details = parse_inspection(response, options.selector);
                      status == 200 && details) {
                    handle_inspection(id, *details);
@@ -244,6 +245,7 @@ void DockerCollector::Impl::handle_inspection(const std::string& id,
   if (!container.selected || container.log_stream) {
     return;
   }
+  // The container has exited, and the log of its last run has been read to the end.
   if (!details.running && container.at_eof && container.opened_started_at == details.started_at) {
     flush_partial_lines(id);
     return;

@@ -15,23 +15,28 @@ class io_context;
 
 namespace graftd::viz::sources {
 
+// Specifies which Docker daemon a DockerCollector connects to and which containers it follows.
 struct DockerOptions {
-  std::string socket_path;  // path of the engine's Unix socket
+  std::string socket_path;  // Path of the daemon's Unix socket.
   ContainerSelector selector;
-  // Containers followed at once; the next ones are named on stderr and left out.
+  // The maximum number of container logs that are followed at once. Further containers are skipped,
+  // with one warning in the log.
   std::size_t containers_max = 64;
-  // Besides what the events of the engine tell.
+  // How often the containers are listed even if the daemon reports no container event.
   Duration sync_interval = std::chrono::seconds(30);
 };
 
-// Follows the containers of a Docker engine (or of one that speaks its API, as Podman) and hands on
-// what they write, each line once, whatever restarts meanwhile: container, engine or network. It
-// only asks, and changes nothing there.
+// Follows the stdout and stderr of the selected containers through the Docker Engine API, which
+// Podman also implements, and delivers each line to vizor once, even across container restarts,
+// daemon restarts and lost connections. It sends only GET requests.
 //
-// One round lists the containers and opens the logs that are missing. Rounds follow events of the
-// engine, and come every half a minute all the same, because the engine drops events under load.
+// A sync lists the containers and opens the logs that are not open yet. A sync runs after each
+// container event from the daemon, and also periodically, because the daemon drops events under
+// load.
 class DockerCollector : public Source {
  public:
+  // Starts connecting to the daemon on `loop` and returns immediately. If the daemon is
+  // unavailable, the collector logs a warning and retries with exponential backoff.
   DockerCollector(boost::asio::io_context& loop, DockerOptions options, Env env);
   ~DockerCollector() override;
 

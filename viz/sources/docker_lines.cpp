@@ -14,9 +14,9 @@ namespace {
 
 constexpr std::int64_t ns_per_s = 1'000'000'000;
 constexpr std::size_t header_bytes = 8;
-// "2026-11-23T06:49:32.685165000Z "
+// The length of a prefix such as "2026-11-23T06:49:32.685165000Z ".
 constexpr std::size_t timestamp_bytes = 31;
-// Pieces have 16,384 bytes, a little less or more where the cut went through a character.
+// A chunk has 16,384 bytes, or slightly more or fewer if the split fell inside a UTF-8 character.
 constexpr std::size_t chunk_bytes_min = 16'300;
 
 enum class FrameType : unsigned char {
@@ -34,7 +34,7 @@ std::size_t payload_length(std::string_view header) {
   return length;
 }
 
-// Splits the time off; nothing when there is none in front.
+// Splits `chunk` into its leading timestamp and its text. Returns nullopt if there is no timestamp.
 std::optional<DockerLine> parse_timestamped_line(std::string_view chunk) {
   const std::size_t end = chunk.substr(0, timestamp_bytes + 8).find(' ');
   if (end == std::string_view::npos) {
@@ -57,7 +57,7 @@ void strip_line_end(std::string& text) {
   }
 }
 
-// Takes the times out that stand before the second and later pieces.
+// Removes the timestamps that precede the second and later chunks of a long line.
 void strip_chunk_timestamps(DockerLine& line) {
   const std::string timestamp_prefix = line.timestamp + " ";
   std::size_t from = chunk_bytes_min;
@@ -121,8 +121,8 @@ std::string DockerLogParser::parse_chunk(const std::string& stream,
   }
   parsed->stream = stream;
   auto partial = partial_lines_.find(stream);
-  // Pieces of one line have one time; another one means that the line before was the last of a
-  // program that ended without a newline.
+  // All chunks of a line have the same timestamp. A different one means that the previous line was
+  // the last output of a process that exited without a newline.
   if (partial != partial_lines_.end() && partial->second.line.timestamp != parsed->timestamp) {
     out.push_back(std::move(partial->second.line));
     partial_lines_.erase(partial);

@@ -9,33 +9,41 @@
 #include <unordered_map>
 #include <vector>
 
+// Parses the log stream of a Docker container and resumes it without duplicates. No I/O.
+
 namespace graftd::viz::sources {
 
-// One line that a container wrote, as the engine stored it.
+// One line of a container's output, with the metadata that the Docker daemon stored for it.
 struct DockerLine {
-  std::string stream;     // stdout or stderr
-  std::string timestamp;  // as the engine wrote it
-  std::int64_t time_ns = 0;
-  std::string text;
+  std::string stream;        // "stdout" or "stderr".
+  std::string timestamp;     // The daemon's RFC 3339 timestamp, verbatim.
+  std::int64_t time_ns = 0;  // `timestamp` in nanoseconds since the Unix epoch.
+  std::string text;          // Without the line terminator.
   bool operator==(const DockerLine&) const = default;
 };
 
-// Takes the bytes of a container's log apart, as `/containers/ID/logs?timestamps=1` sends them.
-// Without a terminal they are frames, one for each stored piece; with one they are bare. The engine
-// stores a line of more than 16 KiB in pieces and writes the time before each of them; they are put
-// together again here.
+// An incremental parser that splits the response body of Docker's `GET
+// /containers/ID/logs?timestamps=1` into lines. For a container without a TTY the body consists of
+// frames that multiplex stdout and stderr; with a TTY it is raw text. The daemon stores a line
+// longer than 16 KiB as several chunks, each with a timestamp in front, and the parser reassembles
+// them.
 class DockerLogParser {
  public:
+  // The largest payload of one frame of the log stream. feed() reports a larger frame as an error.
   static constexpr std::size_t frame_bytes_max = 1 << 20;
-  // A longer line is cut; the rest of it is dropped.
+  // The maximum length of a log line. A longer line is truncated, and the rest of it is discarded.
   static constexpr std::size_t line_bytes_max = 1 << 20;
 
+  // `tty` says whether the container has a terminal, in which case its log is raw text instead of
+  // frames.
   explicit DockerLogParser(bool tty) : tty_(tty) {}
 
-  // Adds the lines that are whole to `out`. Empty: go on. Else a sentence that says why these bytes
-  // are no log; nothing more can be read from them.
+  // Parses the next bytes of the response body and appends the completed lines to `out`. Returns an
+  // empty string on success. Otherwise returns an error message, and the parser must not be fed
+  // again.
   std::string feed(std::string_view bytes, std::vector<DockerLine>& out);
-  // The container has ended: its last line may have no newline.
+  // Appends any buffered lines that lack a final newline to `out`. Call it when the container has
+  // exited.
   void finish(std::vector<DockerLine>& out);
 
  private:
@@ -52,26 +60,31 @@ class DockerLogParser {
 
   bool tty_;
   std::string buffer_;
-  bool skipping_ = false;  // with a terminal: the rest of a line that is too long
-  std::map<std::string, PartialLine> partial_lines_;  // by stream: lines whose end is still to come
+  bool skipping_ = false;  // TTY only: discarding the rest of an overlong line.
+  std::map<std::string, PartialLine> partial_lines_;  // Unfinished lines, by stream.
 };
 
-// Where a container's log was read up to. The engine can be asked for "everything since", which
-// includes that moment, and the times of stdout and stderr are not in order to the last
-// microsecond; so the end of what was read is remembered line by line, and what comes again is
-// told from what is new.
+// Remembers how far a container's log has been read, so that the log can be reopened without losing
+// or repeating lines. Docker's `since` parameter is inclusive, and the timestamps of stdout and
+// stderr are not strictly ordered. The cursor therefore resumes slightly before the newest line and
+// keeps hashes of the recent lines to filter out the repeated ones.
 class DockerLogCursor {
  public:
-  // How far times may go back from one line to the next.
+  // The assumed limit on how far a line's timestamp can precede that of an earlier line. A reopened
+  // log starts this long before the newest line.
   static constexpr std::int64_t jitter_ns = 100'000'000;
-  // Lines remembered; if more fall into that time, the oldest are not asked for again.
+  // The maximum number of line hashes that are kept. If more lines fall within jitter_ns, since()
+  // moves forward so that the evicted lines are not requested again.
   static constexpr std::size_t lines_max = 65536;
 
-  // For `since=`: "0" for everything, else "SECONDS.NNNNNNNNN".
+  // Returns the value of the `since` query parameter for reopening the log: "SECONDS.NNNNNNNNN", or
+  // "0" (the whole log) if no line has been recorded.
   std::string since() const;
-  // A stream that begins at since() is opened.
+  // Call this whenever the log is opened at since(). It makes record_if_new() expect the remembered
+  // lines to be sent again.
   void start_stream();
-  // False when the line came before.
+  // Records `line` as read and returns true, or returns false if the line is a repeat of one that
+  // was read before the last start_stream().
   bool record_if_new(const DockerLine& line);
 
  private:
@@ -85,8 +98,8 @@ class DockerLogCursor {
 
   std::deque<SeenLine> seen_;
   std::int64_t newest_ns_ = 0;
-  std::int64_t floor_ns_ = 0;  // nothing before is asked for
-  // What the open stream may repeat, and how often.
+  std::int64_t floor_ns_ = 0;  // since() is never earlier than this.
+  // For each line hash, the number of times that the current stream may repeat the line.
   std::unordered_map<std::uint64_t, std::size_t> expected_duplicates_;
   std::int64_t duplicates_until_ns_ = 0;
 };

@@ -8,6 +8,8 @@
 #include <chrono>
 #include <utility>
 
+// The part of DockerCollector that reads the containers' logs and delivers their lines.
+
 namespace graftd::viz::sources {
 namespace {
 
@@ -17,7 +19,8 @@ constexpr std::int64_t retry_us_min = 500'000;
 constexpr std::int64_t retry_us_max = 30'000'000;
 constexpr std::size_t error_body_bytes_max = 4096;
 
-// The line as POST /log would bring it, so that there is one reader for all.
+// Formats `line` as a JSON document of the kind that POST /log accepts, so that all sources share
+// one parser.
 std::string make_document(const std::string& id,
                           const TrackedContainer& container,
                           const DockerLine& line) {
@@ -104,7 +107,8 @@ void DockerCollector::Impl::on_log_end(const std::string& id,
   container.log_stream.reset();
   merger.close(id);
   if (status == 200 && error.empty()) {
-    // What is left in `lines` is told when it is sure that the container has ended.
+    // An unterminated last line stays in the parser until a sync confirms that the container has
+    // exited.
     container.at_eof = true;
     schedule_log_retry(container);
   } else if (status >= 500 || status == 400) {
@@ -122,7 +126,7 @@ void DockerCollector::Impl::on_log_end(const std::string& id,
 
 void DockerCollector::Impl::schedule_log_retry(TrackedContainer& container) {
   const auto backoff_exponent = std::min<std::size_t>(container.failures++, 6);
-  // The first time at once: most logs end because their container does.
+  // The first retry is immediate, because a log usually ends only because its container has exited.
   const std::int64_t wait_us =
       backoff_exponent == 0
           ? 0
@@ -131,7 +135,8 @@ void DockerCollector::Impl::schedule_log_retry(TrackedContainer& container) {
   schedule_sync(Duration(std::max<std::int64_t>(wait_us, 20'000)));
 }
 
-// A sentence of vizor's own among the lines of the container, because that is where it is missed.
+// Logs the error, and also inserts it as a line into the container's output, where a user would
+// notice that lines are missing.
 void DockerCollector::Impl::report_log_error(const std::string& id,
                                              const TrackedContainer& container,
                                              const std::string& message) {
@@ -170,7 +175,8 @@ std::string DockerCollector::Impl::next_batch() {
   return documents;
 }
 
-// Hands on what may leave: one body at a time, the next one when it has been read.
+// Delivers the documents that the merger releases, one batch at a time. The next batch follows when
+// the previous one has been ingested.
 void DockerCollector::Impl::deliver_next() {
   if (delivering || stopped) {
     return;

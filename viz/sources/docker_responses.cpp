@@ -15,6 +15,7 @@ namespace {
 
 namespace json = boost::json;
 
+// The range of Docker Engine API versions that vizor supports.
 constexpr DockerVersion version_min = {.major = 1, .minor = 24};
 constexpr DockerVersion version_max = {.major = 1, .minor = 52};
 constexpr std::size_t message_bytes_max = 300;
@@ -34,7 +35,8 @@ std::string strip_leading_slash(std::string_view name) {
   return std::string(name.starts_with('/') ? name.substr(1) : name);
 }
 
-// The NAME of "aliyun.logs.NAME", nothing for "aliyun.logs.NAME.tags".
+// Returns NAME for a key such as "aliyun.logs.NAME", and "" for other keys, including
+// "aliyun.logs.NAME.tags".
 std::string topic_from_key(std::string_view key, std::string_view key_prefix) {
   if (!key.starts_with(key_prefix)) {
     return {};
@@ -53,7 +55,7 @@ std::string topic_from_labels(const json::object& labels, const std::string& lab
   return {};
 }
 
-// In names of variables '_' stands for '.'.
+// In the names of environment variables, '_' stands for the '.' of a label.
 std::string topic_from_environment(const json::array& variables, const std::string& label_prefix) {
   for (const json::value& value : variables) {
     if (!value.is_string()) {
@@ -74,7 +76,7 @@ std::string topic_from_environment(const json::array& variables, const std::stri
   return {};
 }
 
-// Compose calls a container project-service-1; people know it as service.
+// Compose names a container "project-service-1", but users know it as "service".
 std::string container_display_name(const json::object& root, const json::object* labels) {
   if (labels != nullptr) {
     const std::string_view service = get_string(*labels, "com.docker.compose.service");

@@ -6,58 +6,73 @@
 #include <string_view>
 #include <vector>
 
-// What a container engine answers, read leniently: engines of many versions exist.
+// Parsers for the JSON responses of the Docker Engine API. They are lenient because they must work
+// with many daemon versions.
 
 namespace graftd::viz::sources {
 
-// "1.44" as numbers.
+// A Docker Engine API version, such as 1.44.
 struct DockerVersion {
   std::uint32_t major = 0;
   std::uint32_t minor = 0;
   auto operator<=>(const DockerVersion&) const = default;
 };
 
+// Formats `version` as "MAJOR.MINOR", for example "1.44".
 std::string to_string(const DockerVersion& version);
 
-// The version of the API to ask with, or a sentence that says why there is none.
+// The result of negotiate_version(): the Docker API version to use in requests, or the reason why
+// there is none.
 struct NegotiatedVersion {
-  DockerVersion version;
+  DockerVersion version;  // Valid only if `error` is empty.
   std::string error;
 };
 
-// From the answer to GET /version.
+// Returns the highest API version that both vizor and the Docker daemon support, given the body of
+// the daemon's response to GET /version. Sets `error` if the response is invalid or there is no
+// common version.
 NegotiatedVersion negotiate_version(std::string_view response);
 
-// Which containers are followed.
+// Selects the containers whose logs vizor follows.
 struct ContainerSelector {
-  // As log-pilot has it: the label PREFIX.logs.NAME=stdout, or PREFIX_logs_NAME=stdout in the
-  // environment.
+  // A container is selected if it has the label PREFIX.logs.NAME=stdout or the environment variable
+  // PREFIX_logs_NAME=stdout, where PREFIX is this value. This is the convention of the log-pilot
+  // collector.
   std::string label_prefix = "aliyun";
-  bool all = false;
+  bool all = false;  // Select every container, regardless of labels.
 };
 
+// One container in the Docker daemon's response to GET /containers/json.
 struct ListedContainer {
   std::string id;
-  std::string name;
+  std::string name;  // The first name, without the leading '/'; may be empty.
 };
 
-// Nothing when the answer is no list.
+// Parses the body of Docker's response to GET /containers/json, skipping entries without an ID.
+// Returns nullopt if the body is not a JSON array.
 std::optional<std::vector<ListedContainer>> parse_container_list(std::string_view response);
 
+// The details that vizor needs from Docker's response to GET /containers/ID/json.
 struct InspectedContainer {
+  // The Compose service name (with "-N" for replica N > 1), or else the container name. Used as the
+  // node name.
   std::string name;
-  std::string topic;  // of the label; empty when the container is not selected by one
-  std::string started_at;
-  bool selected = false;
-  bool tty = false;
+  // The NAME in the PREFIX.logs.NAME label or variable; empty if the container has neither.
+  std::string topic;
+  std::string started_at;  // State.StartedAt, verbatim. Identifies one run of the container.
+  bool selected = false;   // The container matches the ContainerSelector.
+  bool tty = false;        // The container has a terminal, so its log is not framed.
   bool running = false;
 };
 
-// Nothing when the answer describes no container.
+// Parses the body of Docker's response to GET /containers/ID/json and evaluates `selector` against
+// the container's labels and environment. Returns nullopt if the body lacks the Config or State
+// object.
 std::optional<InspectedContainer> parse_inspection(std::string_view response,
                                                    const ContainerSelector& selector);
 
-// The sentence in {"message": "..."}; else the answer itself, shortened.
+// Returns the "message" field of a Docker error response, or the body itself if it is not a JSON
+// object. The result is valid UTF-8, truncated to about 300 bytes.
 std::string parse_error_message(std::string_view response);
 
 }  // namespace graftd::viz::sources

@@ -18,65 +18,113 @@
 #include <string>
 #include <vector>
 
+// The private state of DockerCollector, shared by docker_collector.cpp and docker_logs.cpp.
+
 namespace graftd::viz::sources {
 
-// A container that was seen, followed or not.
+// DockerCollector's state for one container that it has inspected, whether or not it follows the
+// container's log.
 struct TrackedContainer {
   std::string name;
-  std::string topic;
-  bool selected = false;
+  std::string topic;      // The NAME in the container's PREFIX.logs.NAME label; may be empty.
+  bool selected = false;  // The container matches the ContainerSelector.
   bool tty = false;
-  // Its logging driver cannot be read: said once, then left alone.
+  // True if the container's logging driver does not support reading. The error is logged once, and
+  // the log is not opened again.
   bool unreadable = false;
-  // The run (its StartedAt) that the log was last opened for, and whether it came to its end.
+  // The container's StartedAt value when its log was last opened. A different value means that the
+  // container has restarted.
   std::string opened_started_at;
-  bool at_eof = false;
-  std::size_t failures = 0;
-  std::int64_t not_before_us = 0;
+  bool at_eof = false;             // The last log stream ended normally.
+  std::size_t failures = 0;        // Log streams that ended since the last new line; for backoff.
+  std::int64_t not_before_us = 0;  // The earliest time at which the log may be reopened.
 
-  DockerLogCursor resume;
+  DockerLogCursor resume;  // Where to resume when the log is reopened.
   std::optional<DockerLogParser> parser;
-  std::unique_ptr<http::UnixGet> log_stream;
-  std::string error_body;  // the body of an answer that is no log
+  std::unique_ptr<http::UnixGet> log_stream;  // Null while the log is not open.
+  std::string error_body;                     // The body of a failed log request.
   bool logged_error = false;
-  bool paused = false;
+  bool paused = false;  // Reading is paused because the log's queue in the merger is full.
 };
 
+// The implementation of DockerCollector. All members are used on the event loop's thread. A sync
+// runs start_sync(), handle_container_list(), inspect_next() for each container that is new or
+// needs its log reopened, and finish_sync(). In all methods `id` is a Docker container ID.
 struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   Impl(boost::asio::io_context& io, DockerOptions docker_options, Env source_env);
 
+  // Cancels all timers and requests. Callbacks that are already queued do nothing afterwards.
   void stop();
 
-  // ---- the engine (docker_collector.cpp) ----
+  // ---- Daemon connection and container discovery (docker_collector.cpp) ----
+  //
+  // Negotiates the API version with the daemon, then subscribes to its events and starts a sync.
   void connect();
+  // Opens the daemon's stream of container events. Each event schedules a sync.
   void watch_events();
-  // Everything is closed and begun again after a while.
+  // Closes all requests and log streams, logs `error` unless it is a repeated failure, and
+  // schedules connect() with exponential backoff.
   void on_connection_lost(const std::string& error);
+  // Sends a GET request for `target` to the daemon, canceling any earlier send_request(). `done`
+  // receives the HTTP status and body, or status 0 and an error message if there was no complete
+  // response.
   void send_request(std::string target,
                     std::function<void(unsigned status, std::string body)> done);
+  // Returns `path` prefixed with the negotiated API version, for example "/v1.44/events".
   std::string api_target(const std::string& path) const;
+  // Starts a sync by requesting the container list. If a sync is already running, arranges for
+  // another one to follow.
   void start_sync();
+  // Parses the daemon's container list, and starts inspecting the containers that are new or whose
+  // log must be reopened.
   void handle_container_list(const std::string& response);
+  // Stops tracking the containers that are not in `listed`, except those whose log is still open.
   void evict_missing_containers(const std::vector<ListedContainer>& listed);
+  // Requests the details of the next container in to_inspect, or calls finish_sync() if none is
+  // left.
   void inspect_next();
+  // Stores a container's details, and adds it to to_open if it is selected, may have unread output,
+  // and its retry delay has passed.
   void handle_inspection(const std::string& id, const InspectedContainer& details);
+  // Opens the logs of the containers in to_open, up to containers_max, and schedules the next sync.
   void finish_sync();
+  // Schedules start_sync() after `delay`, unless the daemon is disconnected or an earlier sync is
+  // scheduled.
   void schedule_sync(Duration delay);
 
-  // ---- the logs (docker_logs.cpp) ----
+  // ---- Reading logs and delivering lines (docker_logs.cpp) ----
+  //
+  // Starts streaming the container's log from the position where the previous stream ended.
   void open_log(const std::string& id);
+  // Parses bytes of the container's log response, whose HTTP status is `status`, and queues the
+  // lines. Pauses the stream if its queue is full.
   void on_log_data(const std::string& id, unsigned status, std::string_view bytes);
+  // Handles the end of the container's log response and, unless the container is gone, schedules a
+  // retry. `error` is empty if the response was complete.
   void on_log_end(const std::string& id, unsigned status, const std::string& error);
-  // The log broke off or was refused: it is opened again later.
+  // Schedules a sync that reopens the container's log after the log ended or failed: immediately
+  // the first time, then with exponential backoff.
   void schedule_log_retry(TrackedContainer& container);
+  // Converts the lines that are neither empty nor repeated to JSON documents and queues them in the
+  // merger.
   void enqueue_lines(const std::string& id, const std::vector<DockerLine>& lines);
+  // Reports that the container's log cannot be read, both in vizor's log and as a line in the
+  // container's output.
   void report_log_error(const std::string& id,
                         const TrackedContainer& container,
                         const std::string& message);
+  // Queues the container's last lines that lack a newline. Call it when the container has exited or
+  // been removed.
   void flush_partial_lines(const std::string& id);
+  // Passes the next batch of documents to env.deliver, unless one is still being ingested. Retries
+  // later if the ingest queue is full or the merger is holding documents back.
   void deliver_next();
+  // Schedules deliver_next() after a short delay, unless it is already scheduled.
   void schedule_delivery();
+  // Removes up to about 256 KiB of documents from the merger, oldest first, and returns them one
+  // per line. Returns an empty string if none is ready.
   std::string next_batch();
+  // Resumes the paused log streams whose queues in the merger are no longer full.
   void resume_logs();
 
   boost::asio::io_context& loop;
@@ -93,20 +141,20 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   boost::asio::steady_timer sync_timer;
   std::optional<std::int64_t> next_sync_us;
   boost::asio::steady_timer delivery_timer;
-  std::size_t failures = 0;
+  std::size_t failures = 0;  // Connection failures since the last complete sync.
   bool logged_failure = false;
   bool logged_connected = false;
   bool logged_limit = false;
 
   bool syncing = false;
   bool resync_needed = false;
-  std::deque<std::string> to_inspect;
-  std::vector<std::string> to_open;
+  std::deque<std::string> to_inspect;  // Container IDs.
+  std::vector<std::string> to_open;    // Container IDs.
 
-  std::map<std::string, TrackedContainer> containers;
+  std::map<std::string, TrackedContainer> containers;  // By container ID.
   TimeMerger merger;
-  std::string batch;  // refused for want of room
-  bool delivering = false;
+  std::string batch;        // Documents that env.deliver rejected, kept for the retry.
+  bool delivering = false;  // A batch is being ingested.
   bool delivery_scheduled = false;
 };
 

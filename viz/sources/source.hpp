@@ -8,10 +8,35 @@
 #include <string>
 #include <string_view>
 
+// Sources bring logs into vizor from places other than its HTTP endpoints. They let vizor observe
+// programs that cannot post events themselves, including other Raft implementations.
+//
+//   BeatsServer      beats_server.hpp      accepts connections from Filebeat and similar agents
+//   DockerCollector  docker_collector.hpp  follows container logs through the Docker Engine API
+//   TailCollector    tail_collector.hpp    follows files, named pipes and standard input
+//
+// Every source produces JSON documents, one per line, in the format that POST /log accepts, and
+// passes them to Env::deliver. Sources do not interpret Raft messages; viz/ingest does that for all
+// inputs alike.
+//
+// All sources follow the same rules:
+//   - They run on the server's event loop and start no threads.
+//   - They have at most one batch in flight (per connection, for Beats). When ingestion falls
+//     behind, they stop reading instead of dropping lines or buffering without limit.
+//   - Input is untrusted, so frames, lines and buffers have size limits.
+//
+// DockerCollector and TailCollector start with a backlog of old lines from several logs, and use
+// TimeMerger (time_merge.hpp) to interleave them by timestamp.
+//
+// The parsers do no I/O and can be tested on their own: beats_reader.hpp, docker_lines.hpp,
+// docker_responses.hpp, and TailLineSplitter in tail_file.hpp. For the user's view, see
+// docs/operations/log-collection.md.
+
 namespace graftd::viz::sources {
 
-// A way into vizor besides HTTP. It works on the loop's thread from the moment it is made until it
-// is destroyed.
+// The base class of vizor's inputs other than HTTP, such as a followed file or Docker container
+// logs. It has no methods and exists only for ownership: a source starts working on the event
+// loop's thread when it is constructed and stops when it is destroyed.
 class Source {
  public:
   Source() = default;
@@ -20,18 +45,23 @@ class Source {
   Source& operator=(const Source&) = delete;
 };
 
-// What a source is given; tests bring their own.
+// The callbacks through which a Source delivers its documents, logs messages and reads the time.
+// The server provides them; tests substitute their own.
 struct Env {
-  // Takes documents, one a line, and calls `done` when they are read. False: no room now; then the
-  // same documents are to be brought again later, and nothing more is to be read until they are
-  // taken.
+  // Queues `documents` (JSON, one per line) for ingestion and returns true; `done` runs later on
+  // the event loop's thread, when they have been ingested. Returns false, without calling `done`,
+  // if the queue is full. The source must then retry the same documents later and limit its reading
+  // meanwhile.
   std::function<bool(std::string documents, std::function<void()> done)> deliver;
   // Writes a line to vizor's log.
   NoticeLogger logger;
+  // Returns the current time in microseconds since the Unix epoch.
   std::function<std::int64_t()> now_us;
 };
 
-// To a document that is being written; the last brace is the writer's.
+// Appends the field "name":"text" to the JSON object that is being built in `document`, and opens
+// the object if `document` is empty. Escapes `text` but not `name`. The caller appends the closing
+// brace.
 inline void append_string_field(std::string& document,
                                 std::string_view name,
                                 std::string_view text) {

@@ -18,15 +18,15 @@
 namespace graftd::viz::sources {
 namespace {
 
-// A pipe holds little, and who writes to it waits: it is emptied often while something comes.
+// A pipe has a small buffer and blocks its writer when full, so poll often while data is arriving.
 constexpr Duration busy_poll_interval = std::chrono::milliseconds(4);
 constexpr Duration idle_poll_interval = std::chrono::milliseconds(100);
-// Of one file, before the next one has its turn.
+// The number of reads from one file before moving on to the next file.
 constexpr std::size_t chunks_per_poll = 4;
 constexpr std::size_t tail_batch_bytes_max = 256 << 10;
 
 constexpr std::int64_t ns_per_us = 1000;
-// Later than any clock that is meant.
+// The largest timestamp that can be converted to nanoseconds without overflow.
 constexpr std::int64_t wall_us_max = INT64_MAX / ns_per_us;
 
 struct FollowedFile {
@@ -38,7 +38,8 @@ struct FollowedFile {
   TailDocumentBuilder builder;
 };
 
-// What stands behind `"name":`, from its first character on; empty when there is none.
+// Returns the rest of `line` from the start of the value that follows the quoted key `name`, or an
+// empty view if the key does not occur. This is a text search, not a JSON parser.
 std::string_view find_json_value(std::string_view line, std::string_view name) {
   const std::size_t pos = line.find(name);
   if (pos == std::string_view::npos) {
@@ -81,7 +82,7 @@ struct TailCollector::Impl : std::enable_shared_from_this<Impl> {
     });
   }
 
-  // Whether there was something to read, or is.
+  // Reads a few chunks into the merger. Returns true if data was read or more may be waiting.
   bool read_file(FollowedFile& followed) {
     const std::string& name = followed.file.path();
     for (std::size_t chunk = 0; chunk < chunks_per_poll; ++chunk) {
@@ -96,7 +97,7 @@ struct TailCollector::Impl : std::enable_shared_from_this<Impl> {
         merger.push(name, document.time_ns, std::move(document.text), now_us);
       }
       if (!has_more) {
-        // From here on it is in the present, and nobody waits for it.
+        // The backlog has been read, so the merger need not wait for this file any longer.
         followed.builder.on_caught_up();
         merger.close(name);
         return chunk > 0;
@@ -105,7 +106,8 @@ struct TailCollector::Impl : std::enable_shared_from_this<Impl> {
     return true;
   }
 
-  // Hands on what may leave: one body at a time, the next one when it has been read.
+  // Delivers the documents that the merger releases, one batch at a time. The next batch follows
+  // when the previous one has been ingested.
   void deliver_next() {
     if (delivering || stopped) {
       return;
@@ -135,7 +137,7 @@ struct TailCollector::Impl : std::enable_shared_from_this<Impl> {
   boost::asio::steady_timer timer;
   std::vector<std::unique_ptr<FollowedFile>> files;
   TimeMerger merger;
-  std::string batch;  // what was refused for want of room, or is to leave next
+  std::string batch;  // The next documents to deliver; kept if the ingest queue is full.
   bool delivering = false;
   bool stopped = false;
 };
@@ -195,7 +197,8 @@ std::string TailDocumentBuilder::make_document(const TailLine& line,
                                                std::uint64_t generation,
                                                bool has_time,
                                                std::int64_t time_ns) const {
-  // Of a file that began anew, a line without a time may be the same at the same place again.
+  // After a rotation or truncation, a line without a timestamp can recur at the same offset. Adding
+  // the generation to the source keeps it from being dropped as a duplicate.
   const bool needs_generation = generation > 0 && !has_time;
   std::string out;
   append_string_field(out, "message", line.text);

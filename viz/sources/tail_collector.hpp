@@ -18,22 +18,25 @@ class io_context;
 
 namespace graftd::viz::sources {
 
-// A file that a node writes its log to; "-" is the standard input.
+// A log file for TailCollector to follow, and the node that writes it.
 struct TailTarget {
-  std::string path;
-  std::string node;  // of lines that name none
+  std::string path;  // "-" means standard input.
+  std::string node;  // The node name for lines that do not contain one.
   bool operator==(const TailTarget&) const = default;
 };
 
-// Follows files and hands on their lines: what is in them already, in the order of its time, and
-// what comes.
+// Follows log files like `tail -F` and delivers their lines to vizor. The existing contents of the
+// files are delivered first, merged by timestamp, and then new lines as they are written.
 class TailCollector : public Source {
  public:
-  // More are not followed: each is asked for about ten times a second.
+  // The maximum number of files to follow, which the caller must enforce. The limit exists because
+  // each file is polled at least ten times per second.
   static constexpr std::size_t files_max = 64;
 
-  // Of a file that is longer than `past_bytes_max` so much of its end is read. Throws
-  // std::runtime_error that says which file cannot be read, and why.
+  // Opens the files in `targets` and starts polling them on `loop`. Only the last
+  // `backlog_bytes_max` bytes of each file's existing contents are read. A file that does not exist
+  // yet is waited for. Throws std::runtime_error, with the path and the reason, if a file cannot be
+  // opened for another reason.
   TailCollector(boost::asio::io_context& loop,
                 const std::vector<TailTarget>& targets,
                 std::uint64_t backlog_bytes_max,
@@ -45,29 +48,38 @@ class TailCollector : public Source {
   std::shared_ptr<Impl> impl_;
 };
 
-// What a line tells of its own time: of hclog, or of the event stream.
+// Returns the timestamp of a JSON log line in nanoseconds since the Unix epoch, taken from its
+// "@timestamp" field (hclog) or its "wall" field (graftd events). Returns nullopt if the line has
+// no valid timestamp.
 std::optional<std::int64_t> parse_line_time_ns(std::string_view line);
 
-// A line as POST /log would bring it, so that there is one reader for all, and its time.
+// A line of a followed file, wrapped in a JSON document of the kind that POST /log accepts, so that
+// all sources share one parser.
 struct TailDocument {
-  std::int64_t time_ns = 0;
-  std::string text;
+  std::int64_t time_ns = 0;  // The timestamp by which lines of different files are merged.
+  std::string text;          // The JSON document, ending in a newline.
 };
 
-// Makes documents of the lines of one file. Lines without a time, as the banner of a program or the
-// trace of its end, stand at the time of the line that was read just before them or, at the
-// beginning, just after: else the past of a file would be mixed with the present.
+// Converts the lines of one followed file to timestamped JSON documents. A line without a
+// timestamp, such as a startup banner or a stack trace, gets that of the preceding line or, at the
+// start of the input, that of the next line that has one. Using the current time instead would mix
+// old lines with new ones.
 class TailDocumentBuilder {
  public:
+  // `node` is the node name for lines that do not contain one, and `source` is the path of the
+  // file. Both are copied into every document.
   TailDocumentBuilder(std::string node, std::string source)
       : node_(std::move(node)), source_(std::move(source)) {}
 
-  // Lines that were read at once. `begun`: how often the file began anew.
+  // Returns one document for each of `lines`, which were read together. `generation` is the file's
+  // TailFile::generation(). `now_us` is used for lines to which no timestamp can be assigned from a
+  // neighbor.
   std::vector<TailDocument> build(const std::vector<TailLine>& lines,
                                   std::uint64_t generation,
                                   std::int64_t now_us);
 
-  // All that was there has been read: what comes now comes now.
+  // Call this when the file has been read to its current end. Lines written later then no longer
+  // inherit the timestamp of an old line.
   void on_caught_up() { previous_time_ns_.reset(); }
 
  private:

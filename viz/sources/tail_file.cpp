@@ -26,7 +26,7 @@ std::string file_display_name(const std::string& path) {
   return is_standard_input(path) ? "standard input" : path;
 }
 
-// Without waiting, and without a flag on the descriptor: other programs may share it.
+// Uses poll() instead of setting O_NONBLOCK, because other processes may share the open file.
 bool is_readable(int fd) {
   pollfd poll_fd{.fd = fd, .events = POLLIN, .revents = 0};
   return ::poll(&poll_fd, 1, 0) > 0;
@@ -144,7 +144,7 @@ bool TailFile::read(std::int64_t now_us, std::vector<TailLine>& out) {
   return count > 0;
 }
 
-// Once, until it is another one.
+// Logs `error` unless it is the same as the previous one.
 void TailFile::log_error_once(const std::string& error) {
   if (std::exchange(last_logged_error_, error) != error) {
     logger_(LogNotice::warning("cannot read file; retrying",
@@ -160,14 +160,15 @@ ssize_t TailFile::read_chunk() {
   return ::read(fd_, buffer_.data(), buffer_.size());
 }
 
-// At the end of what is there: whether more is to be expected, and where.
+// Handles the end of the available data: finishes standard input, or closes a rotated file once its
+// grace period has passed.
 void TailFile::on_eof(std::int64_t now_us, std::vector<TailLine>& out) {
   if (is_standard_input(path_)) {
     splitter_.finish(out);
     finished_ = true;
     logger_(LogNotice::info("standard input was closed; received events remain available"));
   } else if (!is_regular_) {
-    splitter_.finish(out);  // a named pipe: the next program may open it
+    splitter_.finish(out);  // A named pipe stays open for the next writer.
   } else if (!is_rotated()) {
     rotated_us_.reset();
   } else if (!rotated_us_) {
@@ -191,7 +192,8 @@ void TailFile::restart_after_truncation(std::vector<TailLine>& out) {
                           {{"file", file_display_name(path_)}}));
 }
 
-// It may have grown again beyond where it was read to: then its beginning is another one.
+// A truncated file may already have grown past the read offset again, so its first bytes are
+// compared as well as its size.
 bool TailFile::is_truncated() const {
   struct stat file_stat {};
 

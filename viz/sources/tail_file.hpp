@@ -13,73 +13,84 @@
 
 namespace graftd::viz::sources {
 
-// One line of a file that is followed.
+// One line read from a followed file.
 struct TailLine {
-  std::string text;
-  std::uint64_t offset = 0;  // where it begins in the file
-  bool truncated = false;    // it was longer
+  std::string text;          // Without the newline.
+  std::uint64_t offset = 0;  // Byte offset of the start of the line in the file.
+  bool truncated = false;    // The line exceeded TailLineSplitter::line_bytes_max.
   bool operator==(const TailLine&) const = default;
 };
 
-// Cuts what is read from a file into lines. A line whose end has not been written yet waits for it.
+// Splits the bytes read from a file into lines and tracks their file offsets. An incomplete line is
+// buffered until its newline arrives. Empty lines are skipped.
 class TailLineSplitter {
  public:
-  // A longer line is cut, and the rest of it dropped. In quotes it still fits into a document.
+  // The maximum length of a line. A longer line is truncated, and the rest of it is discarded. The
+  // limit leaves room for JSON quoting within the size limit of an ingested document.
   static constexpr std::size_t line_bytes_max = 512 << 10;
 
-  // The next byte is the one at `offset`. With `within` it may stand in the middle of a line, which
-  // is left out.
+  // Discards any incomplete line and sets the file offset of the next byte to `offset`. If
+  // `mid_line` is true, that byte may be in the middle of a line, so the input is skipped through
+  // the next newline.
   void reset(std::uint64_t offset, bool mid_line = false);
-  // Adds the lines that are whole to `out`.
+  // Consumes the next bytes of the file and appends the lines that they complete to `out`.
   void feed(std::string_view bytes, std::vector<TailLine>& out);
-  // Nothing more comes: the last line may have no end.
+  // Appends the buffered incomplete line, if there is one, to `out`. Call it at the end of the
+  // input, where the last line may lack a newline.
   void finish(std::vector<TailLine>& out);
 
  private:
   void append_to_line(std::string_view bytes);
 
   TailLine line_;
-  std::uint64_t offset_ = 0;  // of the next byte
-  bool skipping_ = false;
+  std::uint64_t offset_ = 0;  // File offset of the next byte.
+  bool skipping_ = false;     // Discarding input through the next newline.
 };
 
-// Reads a file that grows, or the standard input, from the beginning and on and on: over its
-// renaming or removal when a new one takes its place, and from the beginning again when it is
-// emptied. What is written in the moment before it is emptied cannot be known of, and neither can a
-// file that comes and goes between two looks. It only looks when it is asked to, and never waits.
+// Follows a growing file, a named pipe or standard input, like `tail -F`. It switches to the new
+// file after a rotation and restarts from the beginning after a truncation. The caller polls with
+// read(), which never blocks. Data can be missed if it is written just before a truncation, or to a
+// file that appears and disappears between two polls. Not thread-safe.
 class TailFile {
  public:
-  // A file that was renamed is still written to until its program opens the new one: it is left
-  // when nothing came for so long.
+  // After a rotation, the old file is read until it has received no data for this long, because the
+  // writer keeps using it until it reopens its log.
   static constexpr std::int64_t rotation_grace_us = 1'000'000;
-  // By so much of its beginning it is recognised when it was emptied and has grown again.
+  // The number of bytes at the start of the file that are remembered in order to detect a file that
+  // was truncated and has already grown back past the read offset.
   static constexpr std::size_t fingerprint_bytes_max = 256;
 
-  // Takes a sentence for the operator.
+  // A callback that receives messages for the operator, for example that the file is missing or was
+  // truncated.
   using Logger = NoticeLogger;
 
-  // "-" is the standard input. Of a file that is longer than `past_bytes_max` so much of its end is
-  // read. Throws std::runtime_error that says why the file cannot be read; one that is not there is
-  // waited for.
+  // Opens `path`; "-" means standard input. If the file is larger than `backlog_bytes_max`, only
+  // that many bytes at its end are read. If it does not exist, read() keeps trying to open it.
+  // Throws std::runtime_error, with the reason, if it cannot be opened for another reason.
   TailFile(std::string path, std::uint64_t backlog_bytes_max, Logger logger);
   ~TailFile();
   TailFile(const TailFile&) = delete;
   TailFile& operator=(const TailFile&) = delete;
 
-  // Reads a piece and adds the lines that are whole now. False: there is nothing more at present.
+  // Reads up to 64 KiB without blocking and appends the completed lines to `out`. Returns true if
+  // the caller should call again because more data may be available, and false if there is none at
+  // the moment. Errors are logged, and the next call retries.
   bool read(std::int64_t now_us, std::vector<TailLine>& out);
 
   const std::string& path() const { return path_; }
 
-  // How often it began anew.
+  // Returns the number of times that reading has restarted at offset 0 because the file was rotated
+  // or truncated.
   std::uint64_t generation() const { return generation_; }
 
-  // Nothing can come any more.
+  // Returns true if the input is standard input and has reached its end. Files and named pipes
+  // never finish.
   bool is_finished() const { return finished_; }
 
  private:
-  // Empty: it is open, or is not there. Else why it cannot be.
+  // Opens the file. Returns an error message, or "" if the file was opened or does not exist.
   std::string open();
+  // Positions a newly opened file. Only the first file opened is subject to backlog_bytes_max_.
   void seek_to_start();
   void close();
   void log_error_once(const std::string& error);
@@ -98,10 +109,11 @@ class TailFile {
   dev_t device_ = 0;
   ino_t inode_ = 0;
   std::uint64_t offset_ = 0;
-  std::string fingerprint_;  // its first bytes; empty where it is read from the middle on
+  std::string fingerprint_;  // The file's first bytes; empty if reading began in the middle.
   std::uint64_t generation_ = 0;
+  // When the file was first found to be both rotated and without new data.
   std::optional<std::int64_t> rotated_us_;
-  std::string last_logged_error_;  // the last trouble that was told
+  std::string last_logged_error_;
   bool opened_before_ = false;
   bool logged_long_line_ = false;
   bool finished_ = false;

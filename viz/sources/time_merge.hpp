@@ -9,30 +9,40 @@
 
 namespace graftd::viz::sources {
 
-// Brings the logs of several containers together by their times. It matters while vizor catches up,
-// at its start and after the engine was away: read one after the other, the logs would show all of
-// one container's past before the next one's. A log that has reached the present holds up nobody.
+// Merges the lines of several logs (containers or files) by timestamp. This matters while vizor
+// reads a backlog, at startup or after a reconnect; without merging, all old lines of one log would
+// come before those of the next. Only logs that are still reading their backlog delay the output.
+// Each log is identified by a name that the caller chooses. Not thread-safe.
 class TimeMerger {
  public:
-  // Of one log; beyond it nothing more should be read from the container.
+  // The number of queued bytes per log above which is_full() returns true. push() does not enforce
+  // this limit.
   static constexpr std::size_t bytes_max = 1 << 20;
-  // A log that brings nothing for so long has no past to show.
+  // pop() stops waiting for the backlog of a log that has produced nothing for this long.
   static constexpr std::int64_t idle_timeout_us = 1'000'000;
 
-  // A log is read from now on. Its lines of before `now_us` are its past.
+  // Registers `log` as reading its backlog, so that pop() waits for its lines. The backlog ends
+  // with the first line whose timestamp is at or after `now_us`.
   void open(const std::string& log, std::int64_t now_us);
+  // Queues `document`, a line of `log` with the timestamp `time_ns`. The documents of one log keep
+  // their order. The log need not be open, but pop() waits only for open logs.
   void push(const std::string& log,
             std::int64_t time_ns,
             std::string document,
             std::int64_t now_us);
-  // Nothing more comes; what is here still leaves.
+  // Stops pop() from waiting for further lines of `log`. Its queued documents are still returned.
   void close(const std::string& log);
 
-  // The oldest document, unless an older one may still come.
+  // Removes and returns the queued document with the earliest timestamp. Returns nullopt if there
+  // is none, or if an open log with an empty queue is still reading its backlog and might produce
+  // an earlier one.
   std::optional<std::string> pop(std::int64_t now_us);
 
+  // Returns true if more than bytes_max bytes are queued for `log`. The caller should then pause
+  // reading that log.
   bool is_full(const std::string& log) const;
 
+  // Returns true if no documents are queued for any log.
   bool empty() const { return document_count_ == 0; }
 
  private:
