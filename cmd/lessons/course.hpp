@@ -9,29 +9,37 @@
 
 namespace graftd::lessons {
 
-// Goes through the lessons with a cluster, one at a time, and sees what became of each deed.
+// Runs one lesson at a time on a SmallCluster. For each step the runner performs the step's action
+// and waits until the step's condition is true. The progress of every lesson is remembered.
 class LessonRunner {
  public:
-  // Of simulated time, from a step that was seen to the next one: as long as a person needs.
+  // The simulated time between the completion of one step and the first check of the next, so that
+  // a person can follow.
   static constexpr Duration step_delay = std::chrono::milliseconds(900);
 
+  // `cluster` must outlive this object.
   explicit LessonRunner(SmallCluster& cluster) : cluster_(cluster) {}
 
-  // Does what the learner wants to see, also again. First all that is down or cut off comes back.
+  // Starts or restarts `lesson`, abandons any current lesson, and undoes all faults in the cluster.
+  // The first step runs in poll() once the cluster is healthy. `lesson` must outlive this object.
   void begin(const Lesson& lesson);
-  // Again and again, while simulated time passes.
+  // Advances the current lesson by at most one step. Call it regularly as simulated time passes.
+  // Does nothing if no lesson is running.
   void poll();
 
-  // How many of its steps, the last time it was begun.
+  // Returns how many steps of `lesson` have completed since it was last begun, or 0 if it never
+  // was.
   std::size_t completed_steps(const Lesson& lesson) const;
 
+  // Returns true if all steps of `lesson` have completed since it was last begun.
   bool is_complete(const Lesson& lesson) const {
     return completed_steps(lesson) == lesson.steps.size();
   }
 
+  // Returns the lesson that is running or preparing, or null if there is none.
   const Lesson* current() const { return current_; }
 
-  // It was begun, and waits until the cluster is well.
+  // Returns true if a lesson has been begun but is still waiting for the cluster to become healthy.
   bool is_preparing() const { return current_ != nullptr && !context_; }
 
  private:
@@ -39,9 +47,9 @@ class LessonRunner {
 
   SmallCluster& cluster_;
   const Lesson* current_ = nullptr;
-  std::optional<LessonContext> context_;
+  std::optional<LessonContext> context_;  // Empty until the first step runs.
   Duration next_poll_{};
-  std::map<std::string_view, std::size_t> completed_steps_;
+  std::map<std::string_view, std::size_t> completed_steps_;  // By lesson ID.
 };
 
 }  // namespace graftd::lessons

@@ -6,7 +6,7 @@ namespace graftd::lessons {
 
 namespace {
 
-// ---- an election ----
+// ---- Steps of the election lesson ----
 
 void stop_leader(LessonContext& context) { context.cluster.stop(context.leader); }
 
@@ -31,13 +31,14 @@ bool has_new_leader(const LessonContext& context) {
          context.cluster.status(*leader)->term > context.term;
 }
 
-// ---- a write ----
+// ---- Steps of the write lesson ----
 
 void write_to_leader(LessonContext& context) {
   context.cluster.write(context.leader, {"color", "blue"});
 }
 
-// What follows the last entry that all had, as it stands on the disk of the first leader.
+// Returns the position of the first entry after initial_last on the original leader's disk, or
+// nullopt if there is none yet.
 std::optional<Position> written_position(const LessonContext& context) {
   return context.cluster.node(context.leader).disk().position_at(context.initial_last.index.next());
 }
@@ -55,7 +56,7 @@ bool all_have_entry(const LessonContext& context) {
   return context.cluster.is_healthy() && is_committed(context);
 }
 
-// ---- a partition ----
+// ---- Steps of the partition lesson ----
 
 void isolate_leader(LessonContext& context) { context.cluster.partition(context.leader); }
 
@@ -68,7 +69,7 @@ bool leader_stepped_down(const LessonContext& context) {
   return status && status->role != RaftRole::leader;
 }
 
-// ---- a thrown-away entry ----
+// ---- Steps of the uncommitted-write lesson ----
 
 void write_to_isolated_leader(LessonContext& context) {
   isolate_leader(context);
@@ -77,16 +78,19 @@ void write_to_isolated_leader(LessonContext& context) {
 
 void reconnect_leader(LessonContext& context) { context.cluster.reconnect(context.leader); }
 
-// In its place stands what the next leader wrote.
+// Returns true once an entry of a later leader has replaced the uncommitted write and the cluster
+// is healthy again.
 bool entry_was_truncated(const LessonContext& context) {
   const std::optional<Position> position = written_position(context);
   return position && position->term > context.term && context.cluster.is_healthy();
 }
 
-// ---- a new member ----
+// ---- Steps of the membership lesson ----
 
 void add_member(LessonContext& context) { context.new_node = context.cluster.add_node(); }
 
+// Returns the new node's entry in the leader's configuration, or null if there is none. An entry
+// with an old storage ID, from before the node was wiped, does not count.
 const Member* find_new_member(const LessonContext& context) {
   const std::optional<std::size_t> leader = context.cluster.leader();
   const sim::Node& new_node = context.cluster.node(context.new_node);
@@ -109,7 +113,7 @@ bool new_node_is_voter(const LessonContext& context) {
   return member != nullptr && member->role == MemberRole::voter;
 }
 
-// ---- the words ----
+// ---- Lesson texts ----
 
 Lesson election_lesson() {
   return {

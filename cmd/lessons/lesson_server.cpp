@@ -18,8 +18,8 @@ namespace graftd::lessons {
 namespace {
 
 constexpr Duration advance_interval = std::chrono::milliseconds(25);
-// Of simulated time at once, when this process has stood still: so much is handed over in one
-// piece.
+// The most simulated time that one advance() covers when it catches up after this process was
+// suspended. This bounds the size of one delivery to vizor.
 constexpr Duration advance_step_max = std::chrono::milliseconds(250);
 
 void append_lesson(std::string& out, const Lesson& lesson, std::size_t completed_steps) {
@@ -48,7 +48,7 @@ void append_lesson(std::string& out, const Lesson& lesson, std::size_t completed
   out += "]}";
 }
 
-// As pages get it of a command for real nodes.
+// Builds a response in the format that the web UI gets for a command on real nodes.
 http::Response command_response(std::string command, std::string text, bool succeeded = true) {
   return http::json_response(
       200,
@@ -69,6 +69,7 @@ std::string describe_write_result(const std::optional<kv::Response>& response) {
                     *response);
 }
 
+// A command that acts on one node. `result` follows the node's name in the response text.
 struct NodeAction {
   std::string_view name;
   void (*apply)(SmallCluster& cluster, std::size_t node_index);

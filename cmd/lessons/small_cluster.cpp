@@ -10,15 +10,16 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// A healthy server reports at least so often; vizor calls one silent that does not.
+// Nodes emit a NodeStat event this often, because vizor reports a node without events as silent.
 constexpr Duration stats_interval = seconds(1);
 constexpr Duration request_timeout = seconds(5);
-// A server that joins is a voter only when it has caught up, which takes election timeouts.
+// A join completes only when the node has caught up and become a voter, which can take several
+// election timeouts.
 constexpr Duration join_timeout = seconds(20);
 constexpr Duration retry_delay = seconds(1);
 
-// The same each time: a class sees one picture. All that waits for answers is slower by as much as
-// messages are, so that the protocol behaves as it does in a real cluster.
+// The seed is fixed, so that all students in a class see the same run. The timeouts are scaled up
+// along with the message delays, so that the protocol behaves as it does in a real cluster.
 sim::Plan make_lesson_plan(Duration wall_start) {
   sim::Plan plan;
   plan.seed = 1;
@@ -181,7 +182,7 @@ std::size_t SmallCluster::add_node() {
   return node_index;
 }
 
-// Through the leader, as long as it takes.
+// Sends join requests to the leader until one succeeds.
 void SmallCluster::try_join(std::size_t node_index) {
   const auto retry = [this, node_index] {
     cluster_.scheduler.after(retry_delay, [this, node_index] { try_join(node_index); });
@@ -202,7 +203,8 @@ void SmallCluster::try_join(std::size_t node_index) {
       });
 }
 
-// When the others have agreed that it is gone, and not before: it might lead them.
+// Requests the node's removal until another leader has committed it, then wipes the node and joins
+// it again. Wiping it any earlier is unsafe, because it might be the leader.
 void SmallCluster::remove_and_rejoin(std::size_t node_index) {
   const std::optional<std::size_t> contact = leader();
   if (contact && contact != node_index && node(*contact).replica().configuration_is_committed() &&

@@ -13,59 +13,85 @@
 
 namespace graftd::lessons {
 
-// Three simulated servers, and two that may join them, for people who learn. Their clocks are right
-// and their messages slow, so that one can watch. Nothing happens to them but what is asked for
-// here.
+// The simulated cluster of the Raft lessons: three voters and two spare nodes that can join. Clocks
+// are exact, and messages are slow enough to watch. No faults occur except those requested through
+// this class. Nodes are addressed by an index below node_count and are named "node0" to "node4".
 class SmallCluster {
  public:
+  // The number of nodes that are members from the start.
   static constexpr std::size_t initial_voters = 3;
+  // The number of nodes, including the spare ones.
   static constexpr std::size_t node_count = 5;
-  // Of simulated time: by then it has a leader.
+  // The simulated time by which the cluster has elected its first leader.
   static constexpr Duration bootstrap_time = std::chrono::seconds(8);
 
-  // `clocks_start` is what the servers' wall clocks show at its beginning.
+  // Starts the initial voters. `wall_start` is the nodes' wall-clock time, since the Unix epoch, at
+  // simulated time 0. `on_line` receives every node, client and fault event line.
   SmallCluster(Duration wall_start, sim::EventEmitter::LineCallback on_line);
 
+  // Runs the simulation up to the simulated time `time`. Throws sim::InvariantViolation if the
+  // simulator's checker finds a violation.
   void run_until(Duration time) { cluster_.scheduler.run_until(time); }
 
+  // Returns the simulated time since the cluster was created.
   Duration now() const { return cluster_.scheduler.now(); }
 
-  // ---- what may be done to it; what is so already is left as it is ----
+  // ---- Faults and operations ----
 
+  // Kills the node, which stays down until start() or restore(). Does nothing if it is already
+  // down.
   void stop(std::size_t node_index);
+  // Restarts a node that was stopped. Does nothing if the node is running or is a spare that was
+  // never added.
   void start(std::size_t node_index);
+  // Suspends the node, as SIGSTOP does. Does nothing if it is down or already paused.
   void pause(std::size_t node_index);
+  // Ends a pause(). Does nothing if the node is not paused.
   void resume(std::size_t node_index);
-  // From all others, or from one.
+  // Cuts the links in both directions between the node and `peer`, or between the node and all
+  // other nodes if `peer` is nullopt. Does nothing if that partition already exists.
   void partition(std::size_t node_index, std::optional<std::size_t> peer = std::nullopt);
+  // Heals every partition that was created for this node or with this node as its `peer`. Another
+  // node that is isolated from all nodes stays isolated.
   void reconnect(std::size_t node_index);
-  // Undoes all of these.
+  // Undoes the node's faults: heals its partitions, resumes it, and restarts it if it was stopped.
   void restore(std::size_t node_index);
+  // Undoes all faults: heals all partitions, resumes paused nodes and restarts stopped ones.
   void restore_all();
-  // The server must run.
+  // Submits a put of `pair` to the node, with a timeout of 5 simulated seconds. `on_response` runs
+  // once with the response, or with nullopt if the node goes down first. Requires: the node is
+  // running.
   void write(
       std::size_t node_index,
       const kv::PutOp& pair,
       sim::ResponseCallback on_response = [](const auto&) {});
-  // Returns who joins: the first that is no member; when all are, the last one leaves before, and
-  // comes back with nothing.
+  // Starts the next spare node, begins joining it to the cluster, and returns its index. If no
+  // spare is left, the last node is removed, wiped and joined again. The join completes as
+  // simulated time passes.
   std::size_t add_node();
 
-  // ---- what it is like ----
+  // ---- State ----
 
+  // Returns the simulated node with this index, whether or not it is running.
   const sim::Node& node(std::size_t node_index) const { return *cluster_.nodes[node_index]; }
 
-  // Nothing while it is down.
+  // Returns the node's Raft status, or nullopt if the node is down.
   std::optional<kv::StatusResponse> status(std::size_t node_index) const;
 
-  // Of all that were started ever.
+  // Returns the IDs of all nodes that have ever been started, in index order.
   std::vector<std::string> names() const;
 
+  // Returns the index of the node with the ID `name`, or nullopt if no such node has ever been
+  // started.
   std::optional<std::size_t> find_node(std::string_view name) const;
-  // The one that leads in the highest term, whether or not others hear it.
+  // Returns the index of the node that considers itself leader in the highest term, even if it is
+  // partitioned. Ignores paused nodes. Returns nullopt if there is no leader.
   std::optional<std::size_t> leader() const;
+  // Returns true if a partition() that was called with this node as `node_index` is still in
+  // effect.
   bool is_partitioned(std::size_t node_index) const;
-  // All members run, hear each other, follow one leader, and have what it has.
+  // Returns true if there is a leader and no partition, and every member is running, is not paused,
+  // follows that leader, and has committed the leader's whole log.
   bool is_healthy() const;
 
  private:
@@ -85,9 +111,9 @@ class SmallCluster {
   sim::EventEmitter event_emitter_;
   sim::FaultEmitter fault_emitter_;
   std::vector<Partition> partitions_;
-  std::map<std::size_t, std::uint64_t> pause_faults_;  // by the number of the server; the fault
-  std::array<bool, node_count> started_{};
-  bool leaving_ = false;  // the last one, to join anew
+  std::map<std::size_t, std::uint64_t> pause_faults_;  // Node index -> fault ID.
+  std::array<bool, node_count> started_{};             // Whether each node has ever been started.
+  bool leaving_ = false;  // The last node is being removed so that it can join again.
   std::size_t last_operation_ = 0;
 };
 

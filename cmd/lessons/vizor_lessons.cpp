@@ -19,7 +19,8 @@
 namespace graftd::lessons {
 namespace {
 
-// Beside a vizor that runs already, whose page tells of these lessons.
+// Differs from vizor's default port, so that the lessons can run next to a vizor whose web UI
+// refers to them.
 constexpr std::uint16_t default_port = 8095;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 

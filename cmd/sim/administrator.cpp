@@ -9,9 +9,9 @@ namespace graftd::sim {
 namespace {
 
 constexpr Duration request_timeout = std::chrono::seconds(3);
-// A removal that nobody heard of the end of may still be on its way for that long.
+// A removal whose outcome is unknown may still take effect for this long.
 constexpr Duration removal_grace_period = std::chrono::seconds(12);
-// As cmd/node/shutdown.cpp has it.
+// Matches drain_timeout in cmd/node/shutdown.cpp.
 constexpr Duration drain_time = std::chrono::seconds(1);
 constexpr Duration retry_delay = std::chrono::milliseconds(300);
 
@@ -76,15 +76,17 @@ void Administrator::try_join(std::size_t node_index) {
       });
 }
 
-// Nothing while there is nobody to ask. A server that is joining may be in already: the answer got
-// lost, or a removal that nobody heard of the end of did not happen.
+// Returns the node that should receive the next join request for node `joining`, or null if there
+// is none. Other joining nodes are candidates too, because they may be members already: the
+// response to their join was lost, or a removal with an unknown outcome did not take effect.
 Node* Administrator::pick_contact(std::size_t joining) {
   Node* joiner = cluster_.nodes[joining].get();
   if (!joins_through_members_) {
     Node* contact = cluster_.random_running_node();
     return contact == joiner ? nullptr : contact;
   }
-  // The last member was to leave, and nobody else can say that it stayed.
+  // The removal of the last member had an unknown outcome, and only that node itself can confirm
+  // that it is still a member.
   const Configuration configuration = joiner->running() ? joiner->configuration() : Configuration();
   if (configuration.members.size() == 1 && configuration.contains(joiner->id())) {
     return joiner;
@@ -102,7 +104,6 @@ Node* Administrator::pick_contact(std::size_t joining) {
   return contacts.empty() ? nullptr : contacts[next_contact_++ % contacts.size()];
 }
 
-// A server that was removed comes back with what it had, or as a new one.
 void Administrator::add_member() {
   const std::vector<std::size_t> outside = nodes_in_state(Membership::outside);
   if (outside.empty()) {
@@ -136,7 +137,7 @@ void Administrator::remove_member() {
         const bool removed = response && std::holds_alternative<kv::AppliedResponse>(*response);
         const bool rejected = response && std::holds_alternative<kv::Error>(*response);
         cluster_.coverage.add(Counter::removals, removed ? 1 : 0);
-        // Unknown: to join again settles it either way.
+        // If the outcome is unknown, joining again makes the node a member in either case.
         memberships_[node_index] = removed ? Membership::outside : Membership::member;
         if (!removed && !rejected) {
           cluster_.scheduler.after(Duration(0), [this, node_index] { join(node_index); });
@@ -144,8 +145,9 @@ void Administrator::remove_member() {
       });
 }
 
-// A wiped or forgetful voter is a voter less until it is let in again, so there must be enough
-// others, and no other change on its way that could need it.
+// A wiped or rolled-back voter does not count toward a quorum until it is readmitted. That is safe
+// only if all members have stored the same committed configuration with at least three voters, no
+// member is still rolled back, and no membership change is in progress.
 bool Administrator::is_safe_to_wipe() const {
   if (!is_idle() || !nodes_in_state(Membership::leaving).empty() ||
       cluster_.scheduler.now() - last_removal_ < removal_grace_period) {
@@ -166,7 +168,8 @@ bool Administrator::is_safe_to_wipe() const {
   return first != nullptr && first->configuration.voters().size() >= 3;
 }
 
-// It is down then.
+// Crashes a random member and returns its index, or returns nullopt if losing a member's data is
+// not safe at the moment.
 std::optional<std::size_t> Administrator::crash_random_member() {
   if (!is_safe_to_wipe()) {
     return std::nullopt;
@@ -209,7 +212,8 @@ void Administrator::roll_back_member_disk() {
   }
 }
 
-// In the configuration that each member has on its disk.
+// Returns true if the configuration on every member's disk has the current Raft address of every
+// member.
 bool Administrator::are_addresses_known() const {
   const std::vector<std::size_t> members = nodes_in_state(Membership::member);
   return std::ranges::all_of(members, [&](std::size_t node_index) {
@@ -233,7 +237,8 @@ void Administrator::change_addresses() {
   for (const std::size_t node_index : moving) {
     cluster_.nodes[node_index]->crash("killed");
   }
-  // Where the old addresses lead to other members, these tell where everybody is.
+  // After a swap the old addresses lead to other members, which pass on the new addresses, so the
+  // nodes do not need to query them.
   const bool swapped = are_addresses_known() && cluster_.rng.chance(500'000);
   swapped ? cluster_.discovery.rotate_addresses(moving)
           : cluster_.discovery.assign_new_addresses(moving);
@@ -264,7 +269,8 @@ void Administrator::join_duplicate_id() {
                                memberships_[node_index] = Membership::member;
                                return;
                              }
-                             // It may have got the name. Then the older one is over.
+                             // The second node may have taken over the ID, so the original node
+                             // must be replaced.
                              cluster_.coverage.add(Counter::node_ids_taken_over);
                              cluster_.scheduler.after(Duration(0), [this, node_index] {
                                cluster_.nodes[node_index]->crash("killed");
@@ -290,7 +296,7 @@ void Administrator::transfer_leadership() {
       });
 }
 
-// What cmd/node/shutdown.cpp does.
+// Follows the sequence in cmd/node/shutdown.cpp.
 void Administrator::stop_member(std::size_t node_index) {
   Node& node = *cluster_.nodes[node_index];
   if (!node.running() || node.paused() || is_shutdown_requested(node_index, node.generation())) {
@@ -318,7 +324,8 @@ void Administrator::finish_shutdown(std::size_t node_index, std::uint64_t genera
   }
   node.step(replica::ExternalEvent{event::NodeStop{.reason = "asked"}});
   stop_emitted_[node_index] = generation;
-  // It is gone when that is told, and a disk that hangs is not waited for.
+  // The node normally exits when it emits NodeStop (see Cluster::on_events()). This timeout ends it
+  // if a stalled disk holds the event back.
   cluster_.scheduler.after(drain_time, [&node, generation] {
     if (node.generation() == generation) {
       node.crash(clean_shutdown_reason);

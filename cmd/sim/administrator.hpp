@@ -9,50 +9,77 @@
 
 namespace graftd::sim {
 
-// Changes the membership as people do: through any server, again and again until it works.
+// Simulates an operator who changes the membership, replaces disks and stops nodes. Requests go to
+// arbitrary nodes, and joins are retried until they succeed. The methods only start an operation,
+// which proceeds as the scheduler runs. They do nothing if the operation is impossible or unsafe at
+// the moment.
 class Administrator {
  public:
+  // `cluster` must outlive this object.
   explicit Administrator(Cluster& cluster);
 
-  // Joins all first servers one after another, when the plan grows the cluster.
+  // If Plan::starts_with_one_node is set, starts the other initial voters and joins them to the
+  // cluster. Otherwise does nothing.
   void grow_cluster();
+  // Joins a random node that is not a member, if there is one. Half of the time the node is wiped
+  // first; otherwise it keeps any data from an earlier membership.
   void add_member();
+  // Requests the removal of a random member. Does nothing while a join is in progress or if only
+  // one member is left. If the outcome is unknown, the node is joined again.
   void remove_member();
+  // Crashes a random member, gives it an empty disk and joins it again under the same node ID. Does
+  // nothing unless the cluster can safely lose a voter's data.
   void wipe_member();
-  // Its disk holds other bits than were written: it has to refuse to start, or to have everything.
-  // Then it gets another one.
+  // Crashes a random member, corrupts its files and checks that recovery either fails or returns
+  // the complete data (only with real storage). Then gives the node an empty disk and joins it
+  // again. Does nothing unless the cluster can safely lose a voter's data.
   void corrupt_member_disk();
-  // Its disk is what it was before its last start, which the others remember.
+  // Crashes a random member and restarts it on the copy of its disk that was made before its last
+  // start. Does nothing unless the cluster can safely lose a voter's data and the other members can
+  // detect the rollback.
   void roll_back_member_disk();
-  // They stop, and come back with other addresses: new ones, or each other's.
+  // Crashes one member or all of them and joins them again with different Raft addresses: either
+  // unused ones or each other's. Does nothing while a join is in progress.
   void change_addresses();
-  // Another server with the name of a member asks to join. It gets the name of one that is not
-  // heard.
+  // Sends a join request for a second node that has the ID of a random member but a different
+  // storage ID. The cluster may accept the request if that member is unreachable, so unless the
+  // request is rejected, the member is wiped and joined again. Does nothing unless the cluster can
+  // safely lose a voter's data.
   void join_duplicate_id();
+  // Sends a leadership transfer request to a random running node. The request usually names a
+  // random node as the target; otherwise the leader chooses one. The outcome is ignored.
   void transfer_leadership();
-  // As `systemctl stop` does: a leader hands over first, and it says farewell.
+  // Shuts a node down cleanly, as SIGTERM does: a leader transfers leadership first, then the node
+  // emits NodeStop and exits. Does nothing if the node is down, paused or already shutting down.
   void stop_member(std::size_t node_index);
 
-  // Whether it was told so in this life of it, and whether it has come to say farewell.
+  // Returns true if stop_member() was last called for the node while its Node::generation() was
+  // `generation`.
   bool is_shutdown_requested(std::size_t node_index, std::uint64_t generation) const;
+  // Returns true if the node's latest clean shutdown that reached the point of submitting NodeStop
+  // belongs to Node::generation() `generation`.
   bool has_emitted_stop(std::size_t node_index, std::uint64_t generation) const;
 
-  // When an order to hand leadership over was last on its way, or carried out.
+  // Returns the simulated time at which the last request of transfer_leadership() ended, the
+  // current time while one is pending, or a negative time if there has been none.
   Duration last_transfer_time() const {
     return pending_transfers_ > 0 ? cluster_.scheduler.now() : last_transfer_;
   }
 
-  // From now on joins go through the servers that are in, one after the other, until one leads to
-  // the leader; as `graftd node -join` does with the addresses that it is given. Before that they
-  // go through any server, also one that was removed and knows no leader.
+  // Makes all later join attempts contact the members (and the nodes that are joining or leaving)
+  // in round-robin order, as `graftd node -join` does with its list of addresses. By default a join
+  // contacts a random running node, which may have been removed and know no leader.
   void join_through_members() { joins_through_members_ = true; }
 
-  // Whether every server that was to join is in.
+  // Returns true if no join is in progress.
   bool is_idle() const;
 
  private:
+  // A node's membership as tracked by the administrator, which can differ from the cluster's
+  // configuration.
   enum class Membership : std::uint8_t { outside, joining, member, leaving };
 
+  // Starts the node if it is down and sends join requests for it until one succeeds.
   void join(std::size_t node_index);
   void try_join(std::size_t node_index);
   Node* pick_contact(std::size_t joining);
@@ -67,12 +94,12 @@ class Administrator {
   std::vector<Membership> memberships_;
   Duration last_removal_{-std::chrono::hours(1)};
   bool joins_through_members_ = false;
-  bool queries_addresses_ = false;  // who joins
+  bool queries_addresses_ = false;  // Whether joining nodes first query the other nodes' addresses.
   std::size_t next_contact_ = 0;
-  std::size_t pending_transfers_ = 0;  // that have no answer yet
+  std::size_t pending_transfers_ = 0;  // Transfer requests without a response yet.
   Duration last_transfer_{-std::chrono::hours(1)};
-  std::map<std::size_t, std::uint64_t> shutdown_requested_;  // in which of their lives
-  std::map<std::size_t, std::uint64_t> stop_emitted_;        // likewise
+  std::map<std::size_t, std::uint64_t> shutdown_requested_;  // Node index -> generation.
+  std::map<std::size_t, std::uint64_t> stop_emitted_;        // Node index -> generation.
 };
 
 }  // namespace graftd::sim

@@ -75,7 +75,7 @@ void Clients::submit(Node& node, PendingOperation pending) {
       });
 }
 
-// At any server: also one that was never asked before.
+// Resends the request after a delay to a random node, which may not have seen it before.
 void Clients::retry(PendingOperation pending) {
   scheduler_.after(rng_.duration(Duration(0), plan_.think_time_max),
                    [this, pending = std::move(pending)]() mutable {
@@ -93,14 +93,15 @@ void Clients::retry(PendingOperation pending) {
                    });
 }
 
-// A write in a session is asked for until its outcome is clear, and now and then once more.
+// A write in a session is retried until its outcome is known or its attempts are used up. It is
+// sometimes resent after it has succeeded, to test deduplication.
 void Clients::on_response(PendingOperation pending, const std::optional<kv::Response>& response) {
   const bool is_definite = response && !std::holds_alternative<kv::UnknownOutcome>(*response);
   const auto* error = is_definite ? std::get_if<kv::Error>(&*response) : nullptr;
   const bool applied = is_definite && (std::holds_alternative<kv::AppliedResponse>(*response) ||
                                        std::holds_alternative<kv::TxnResponse>(*response));
   const bool is_conflict = error != nullptr && error->code == kv::ErrorCode::conflict;
-  // In the log, that it has no effect: to ask again would tell no more.
+  // These errors result from applying the entry, so a retry would not change the outcome.
   const bool has_no_effect = error != nullptr && (error->code == kv::ErrorCode::key_not_found ||
                                                   error->code == kv::ErrorCode::future_revision);
   if (pending.acknowledged) {
@@ -127,7 +128,8 @@ void Clients::on_response(PendingOperation pending, const std::optional<kv::Resp
   }
 }
 
-// A refusal speaks of the last attempt only.
+// An error describes only the last attempt. If an earlier attempt may have been applied, the
+// outcome is recorded as unknown.
 void Clients::finish(const PendingOperation& pending, const std::optional<kv::Response>& response) {
   const bool rejected = response && std::holds_alternative<kv::Error>(*response);
   record_return(pending.operation, pending.may_be_applied && rejected ? std::nullopt : response);
@@ -185,7 +187,8 @@ void Clients::record_return(std::size_t operation, const std::optional<kv::Respo
   }
 }
 
-// Of keys that only they use: of the others each write is known by its value.
+// Transactions and range reads use their own keys ("t..."), because the checks of the plain keys
+// ("k...") identify each write by its unique value.
 kv::Request Clients::random_mvcc_request(std::size_t client) {
   if (rng_.chance(400'000)) {
     return random_range_request();
@@ -211,7 +214,7 @@ kv::Txn Clients::random_txn(const std::string& value) {
   const std::string key = random_txn_key();
   kv::Txn txn;
   switch (rng_.below(4)) {
-    case 0:  // compare and swap
+    case 0:  // Compare-and-swap.
       txn.comparisons.push_back({.range = kv::single_key_range(key),
                                  .target = kv::CompareTarget::mod_revision,
                                  .relation = kv::Relation::equal,
@@ -243,7 +246,8 @@ kv::Txn Clients::random_txn(const std::string& value) {
         kv::RangeOp{.range = kv::prefix_range("t"), .revision = last_revision_});
   }
   txn.else_ops.emplace_back(kv::RangeOp{kv::single_key_range(key), 0});
-  // What is put must not be put again, or erased; now and then it is, and refused.
+  // A transaction must not put a key and also put or delete it again. Occasionally generate one
+  // that does, which must be rejected.
   const bool allow_duplicate_key = rng_.chance(20'000);
   kv::KeyRange deleted{random_txn_key(), random_txn_key()};
   const std::string other = random_txn_key();
@@ -358,7 +362,8 @@ void RequestTracker::submit(Node& node,
   node.step(replica::ClientRequest{{id}, std::move(request), deadline, ""});
 }
 
-// A pause, or a clock that was slowed down, excuses; a check that comes again decides.
+// A response may be late if the node was paused or its clock has slowed down. In those cases the
+// check is repeated later.
 void RequestTracker::check_deadline(std::uint64_t id) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) {
@@ -374,15 +379,15 @@ void RequestTracker::check_deadline(std::uint64_t id) {
     scheduler_.after(deadline_slack, [this, id] { check_deadline(id); });
     return;
   }
-  throw InvariantViolation("each request is answered by its deadline",
+  throw InvariantViolation("each request gets a response by its deadline",
                            fmt::format("{} request {}", pending.node->id().text, id));
 }
 
 void RequestTracker::on_response(const Node& node, const replica::ClientResponse& response) {
   auto found = pending_.extract(response.id.value);
-  require(!found.empty() && found.mapped().node == &node, "each request is answered once", [&] {
-    return fmt::format("{} request {}", node.id().text, response.id.value);
-  });
+  require(!found.empty() && found.mapped().node == &node,
+          "each request gets exactly one response",
+          [&] { return fmt::format("{} request {}", node.id().text, response.id.value); });
   coverage_.add(Counter::responses);
   found.mapped().on_response(response.body);
 }

@@ -16,23 +16,30 @@
 
 namespace graftd::sim {
 
-// What a client is told. No outcome: the connection broke, because the server died.
+// Receives the response to a client request, or nullopt if the node crashed before it responded.
 using ResponseCallback = std::function<void(const std::optional<kv::Response>& response)>;
 
-// Hands requests to servers and answers to those who asked, and sees to it that each request gets
-// exactly one answer in time.
+// Submits client requests to nodes and routes the responses to their callbacks. Throws
+// InvariantViolation unless every request gets exactly one response by its deadline or its node
+// crashes.
 class RequestTracker {
  public:
   RequestTracker(Scheduler& scheduler, Coverage& coverage)
       : scheduler_(scheduler), coverage_(coverage) {}
 
-  // The server must be running. `told` is called once.
+  // Submits `request` to `node` with a deadline of `timeout` from now on the node's clock.
+  // `on_response` runs exactly once, possibly before this call returns. Requires: the node is
+  // running.
   void submit(Node& node, kv::Request request, Duration timeout, ResponseCallback on_response);
+  // Runs the callback of the request that `response` belongs to. Throws InvariantViolation if that
+  // request is not pending on `node`.
   void on_response(const Node& node, const replica::ClientResponse& response);
+  // Completes every request that is pending on `node` with nullopt.
   void on_node_crash(const Node& node);
 
  private:
-  // A server may answer this much after the deadline: it gathers inputs before it flushes.
+  // A response may be this much later than the deadline, because a node batches inputs before it
+  // flushes.
   static constexpr Duration deadline_slack = std::chrono::milliseconds(20);
 
   struct PendingRequest {
@@ -49,9 +56,12 @@ class RequestTracker {
   std::uint64_t last_request_id_ = 0;
 };
 
-// Clients that each do one thing after another, through whatever server they find running.
+// The simulated workload: key-value clients, watchers and lease holders. Each client runs one
+// random operation at a time against a random running node. All operations are recorded in a
+// ClientHistory, which is checked at the end of the run.
 class Clients {
  public:
+  // Copies `plan`. All other arguments must outlive this object.
   Clients(const Nodes& nodes,
           const ClientPlan& plan,
           RequestTracker& requests,
@@ -59,46 +69,54 @@ class Clients {
           Rng& rng,
           Coverage& coverage);
 
+  // Schedules the first operation of every client, watcher and lease holder in the plan.
   void start();
 
-  // After their current operation they do nothing more.
+  // Stops new operations and retries. Requests that are in flight still complete.
   void stop() { stopped_ = true; }
 
-  // A write of its own, recorded like all others; `done` is told whether it was applied.
+  // Submits one put of a random key to `node` and records it in the history; also works after
+  // stop(). `done` receives true if the put was acknowledged as applied. Requires: the node is
+  // running.
   void put_now(Node& node, Duration timeout, std::function<void(bool)> done);
 
+  // Returns all operations that have been invoked so far, with their responses.
   const ClientHistory& history() const { return history_; }
 
-  // What they do from now on is told, too.
+  // Also reports later puts, deletes and linearizable gets to `emitter`, which must outlive the
+  // run.
   void set_emitter(EventEmitter& emitter) { emitter_ = &emitter; }
 
  private:
-  // A client's write on its way, with the attempts that it has cost.
+  // A client operation in progress, with its retry state.
   struct PendingOperation {
     std::size_t client = 0;
-    std::size_t operation = 0;
+    std::size_t operation = 0;  // Operation number in the history.
     kv::Request request;
     std::uint64_t attempts_left = 0;
-    bool may_be_applied = false;  // an attempt had no clear outcome
-    bool acknowledged = false;    // it is only repeated
+    bool may_be_applied = false;  // An earlier attempt had an unknown outcome.
+    bool acknowledged = false;    // The write succeeded; further attempts test deduplication.
   };
 
+  // A client session for write deduplication. An empty name means that none is open.
   struct Session {
     std::string name;
     std::uint64_t sequence = 0;
   };
 
-  // Of a lease, with a key that goes with it.
+  // A client that holds a lease with one key attached.
   struct LeaseHolder {
     std::string key;
-    LeaseId lease{};  // 0: it has none
+    LeaseId lease{};  // 0 if the client has no lease.
     Duration ttl = std::chrono::seconds(1);
-    Duration earliest_expiry{};  // by then it has ended at the earliest, in true time
+    Duration earliest_expiry{};  // The lease must not expire before this simulated time.
   };
 
-  void schedule_lease_request(LeaseHolder holder);  // this and the next two: holders.cpp
+  // Lease holders (lease_clients.cpp).
+  void schedule_lease_request(LeaseHolder holder);
   void submit_lease_request(Node& node, LeaseHolder holder);
   void on_lease_response(LeaseHolder& holder, Duration sent_at, const kv::Response& response);
+  // Key-value clients (clients.cpp).
   std::size_t record_invoke(kv::Request request);
   void record_return(std::size_t operation, const std::optional<kv::Response>& response);
   void schedule_next(std::size_t client);
@@ -113,12 +131,15 @@ class Clients {
   kv::Request random_mvcc_request(std::size_t client);
   kv::RangeRequest random_range_request();
   kv::Txn random_txn(const std::string& value);
-  kv::KeyRange random_watch_range();  // this and the next two: watchers.cpp
+  // Watchers (watchers.cpp).
+  kv::KeyRange random_watch_range();
   void schedule_watch(kv::WatchRequest watch_request);
   void on_watch_response(kv::WatchRequest watch_request,
                          const std::optional<kv::Response>& response);
+  // Remembers the revisions in `response`, so that later requests can use plausible ones.
   void record_revisions(const kv::Response& response);
   std::string random_key();
+  // Returns a value that no other operation of the run writes.
   std::string new_value(std::size_t client);
   void record_response(const std::optional<kv::Response>& response);
 
@@ -131,7 +152,8 @@ class Clients {
   ClientHistory history_;
   EventEmitter* emitter_ = nullptr;
   std::uint64_t values_generated_ = 0;
-  std::map<std::string, Revision> mod_revisions_;  // of the keys that transactions write
+  // Last observed, for the keys that transactions write.
+  std::map<std::string, Revision> mod_revisions_;
   Revision last_revision_;
   std::vector<Session> sessions_;
   std::uint64_t sessions_created_ = 0;

@@ -18,8 +18,8 @@ namespace {
 
 const ClusterId cluster_id{"simulated"};
 
-// One log entry that holds the whole first configuration: what a cluster has that was grown and
-// then stopped.
+// Returns the stored state of a cluster that was formed earlier and then stopped: one log entry
+// that contains the complete initial configuration.
 replica::RecoveredState make_initial_state(const Configuration& configuration) {
   const Term first_term{1};
   Entry entry{.index = {1},
@@ -130,7 +130,8 @@ void Cluster::start(std::size_t node_index) {
   }
 }
 
-// Before anything else flows between two servers, and once for each pair of their lives.
+// Exchanges peer handshakes between two running nodes. This happens before any message is delivered
+// between them, and once per pair of generations.
 void Cluster::handshake(std::size_t a, std::size_t b) {
   if (!nodes[a]->running() || !nodes[b]->running()) {
     return;
@@ -150,7 +151,8 @@ void Cluster::handshake(std::size_t a, std::size_t b) {
 }
 
 void Cluster::wipe(std::size_t node_index) {
-  // The count of starts goes on, as the store sees to it (cmd/node/store).
+  // Incarnations keep growing across a wipe, as on a real node, which derives them from the wall
+  // clock (cmd/node/open_store.cpp).
   const Incarnation last_incarnation{nodes[node_index]->disk().incarnation().value + 1000};
   install_disk(*nodes[node_index],
                Disk({++last_storage_id_}, replica::RecoveredState(), last_incarnation),
@@ -221,6 +223,7 @@ kv::JoinRequest Cluster::make_duplicate_join_request(std::size_t node_index) {
           .add_only = true};
 }
 
+// Runs `check`, and ignores a violation if only the stream checker is enabled.
 template <class Check>
 void Cluster::run_check(const Check& check) {
   if (!stream_checker_only_) {
@@ -230,7 +233,7 @@ void Cluster::run_check(const Check& check) {
   try {
     check();
   } catch (const InvariantViolation&) {
-    // The reader of the lines has to find it.
+    // The stream checker must find this violation on its own.
   }
 }
 
@@ -251,7 +254,7 @@ void Cluster::on_send(Node& node, const raft::Message& message) {
                 .bytes = {}};
   encoded_.clear();
   raft::encode_message(message, encoded_);
-  packet.bytes = encoded_;  // as long as it has to be
+  packet.bytes = encoded_;  // The copy allocates only the bytes that it needs.
   trace_hash.add(packet.bytes);
   if (coverage.get(Counter::address_changes) > 0 && !discovery.can_reach(packet.from, to)) {
     coverage.add(Counter::peer_address_unknown);
@@ -268,7 +271,7 @@ void Cluster::deliver(const Packet& packet) {
   }
   std::optional<raft::Message> message = raft::decode_message(packet.bytes, from, to.id());
   require(message && replica::decode_payload(message->body),
-          "what was encoded can be decoded",
+          "an encoded message can be decoded",
           [&] { return from.text; });
   const Endpoints endpoints{.from = from,
                             .from_storage_id = packet.from_storage_id,
@@ -322,7 +325,7 @@ void Cluster::on_events(Node& node, std::vector<event::Event> events) {
   }
   run_check([&] { checker.on_events(node, events); });
   for (const event::Event& event : events) {
-    if (std::holds_alternative<event::NodeStop>(event.body)) {  // these are its last words
+    if (std::holds_alternative<event::NodeStop>(event.body)) {  // A process exits after this event.
       scheduler.after(Duration(0), [&node, generation = node.generation()] {
         if (node.generation() == generation) {
           node.crash(clean_shutdown_reason);
@@ -374,7 +377,7 @@ void Cluster::trace(const std::string& text) {
   }
 }
 
-// Some events say nothing of their own.
+// Skips empty text, which describe() returns for events that are not traced.
 void Cluster::print(const std::string& text) {
   if (text.empty()) {
     return;

@@ -15,32 +15,49 @@
 
 namespace graftd::sim {
 
-// All servers, the network between them, and everybody who watches.
+// A simulated cluster: the nodes, the network between them, the scheduler that drives them, and the
+// checker. The cluster routes each node's output to the network, the clients and the checker. Nodes
+// are addressed by their index in `nodes`. Any call that runs a node or the scheduler can throw
+// InvariantViolation.
 class Cluster final : public NodeObserver {
  public:
-  // Without a maker of storages the servers have the model of a disk alone.
+  // Creates the plan's voters and spare nodes, all down and with empty disks. If `storage_factory`
+  // is empty, the nodes use only the Disk model.
   explicit Cluster(const Plan& plan, StorageFactory storage_factory = {});
 
-  // The first servers, as the plan wants them.
+  // Gives the initial voters their first configuration and starts them. If
+  // Plan::starts_with_one_node is set, only node 0 is bootstrapped. Must be called only once.
   void boot();
+  // Recovers a node from its disk, starts it, and performs the peer handshake with every reachable
+  // node. Requires: the node is down.
   void start(std::size_t node_index);
-  // Starts with nothing, under the same name (catalogue M16). It must not be running.
+  // Gives a node an empty disk with a new storage ID; the node ID stays the same. See failure case
+  // M16 (docs/internals/reliability.md). Requires: the node is down.
   void wipe(std::size_t node_index);
-  // To what its disk was before its last start: when it was, and all others, who are reached, have
-  // that start on their disks.
+  // Returns true if the node's disk can be rolled back in a way that the cluster can detect: the
+  // node is running, a copy of the same disk from before a restart exists, and every other member
+  // is reachable and has stored the node's current incarnation. Always false with real storage.
   bool can_roll_back_disk(std::size_t node_index) const;
+  // Replaces a node's disk with the copy made before its last start. Requires: can_roll_back_disk()
+  // returned true and the node has been crashed since.
   void roll_back_disk(std::size_t node_index);
-  // Of one that is down: its disk is of no use after that.
+  // Corrupts a node's files and checks that recovery either fails or returns the complete data.
+  // Does nothing without real storage. Requires: the node is down, and is wiped before it starts
+  // again.
   void recover_corrupted_disk(std::size_t node_index);
+  // Notifies node `to`, after a random network delay, that its connection to node `peer` came up or
+  // went down. Does not affect the delivery of messages.
   void notify_link_change(std::size_t to, std::size_t peer, bool up);
 
-  // Each line of the trace as it comes.
+  // Sets the callback that receives each line of the human-readable trace, prefixed with the
+  // simulated time. An empty callback disables tracing.
   void set_trace_printer(std::function<void(const std::string&)> print) {
     print_ = std::move(print);
   }
 
-  // The events are told as lines, too. With `only`, nobody but their reader judges: what the
-  // simulator's own checker finds does not count.
+  // Sends the nodes' events to `emitter`, which must outlive the run. If `stream_checker_only` is
+  // true, violations that `checker` finds in messages, events and log writes are ignored, so that
+  // vizor's checker has to find them in the event lines.
   void set_event_emitter(EventEmitter& emitter, bool stream_checker_only) {
     event_emitter_ = &emitter;
     stream_checker_only_ = stream_checker_only;
@@ -49,29 +66,38 @@ class Cluster final : public NodeObserver {
     }
   }
 
-  // So is what is done to it.
+  // Reports injected faults to `emitter`, which must outlive the run.
   void set_fault_emitter(FaultEmitter& emitter) { fault_emitter = &emitter; }
 
+  // Adds `text` as one line to the trace. Does nothing if no trace printer is set.
   void trace(const std::string& text);
 
+  // Returns a random running node, which may be paused, or null if all nodes are down.
   Node* random_running_node();
+  // Delivers one random forged message to node `node_index` under the ID of node `claimed_sender`,
+  // but with a wrong storage ID. Does nothing if the receiver is down or accepts_message() rejects
+  // the message.
   void deliver_forged_message(std::size_t node_index, std::size_t claimed_sender);
+  // Returns the request that adds the node to the cluster with its current addresses and storage
+  // ID.
   kv::JoinRequest make_join_request(std::size_t node_index) const;
-  // Of another server that has the same name.
+  // Returns a join request from a nonexistent second node that has this node's ID, but different
+  // addresses and a new storage ID.
   kv::JoinRequest make_duplicate_join_request(std::size_t node_index);
 
   const Plan plan;
   Scheduler scheduler;
   Rng rng;
   Coverage coverage;
-  Nodes nodes;
+  Nodes nodes;  // The initial voters, followed by the spare nodes.
   Network network;
   Discovery discovery;
   Checker checker;
   RequestTracker requests;
   TraceHash trace_hash;
+  // Called after a node has crashed or shut down. Must be set before the first crash.
   std::function<void(std::size_t node_index)> crash_handler;
-  FaultEmitter* fault_emitter = nullptr;  // nobody watches
+  FaultEmitter* fault_emitter = nullptr;  // Null if faults are not reported.
 
  private:
   void on_send(Node& node, const raft::Message& message) override;
@@ -93,16 +119,17 @@ class Cluster final : public NodeObserver {
   void print(const std::string& text);
 
   StorageFactory storage_factory_;
-  std::string encoded_;
+  std::string encoded_;  // Reused buffer for encoding messages.
   std::function<void(const std::string&)> print_;
   EventEmitter* event_emitter_ = nullptr;
   bool stream_checker_only_ = false;
   std::uint64_t last_storage_id_ = 0;
-  std::map<std::size_t, Disk> disk_copies_;  // of each server's disk, before its last start
-  // The lives in which two servers have met, by their numbers, the smaller first.
+  std::map<std::size_t, Disk> disk_copies_;  // Each node's disk as it was before its last start.
+  // For each pair of node indexes (smaller first), the nodes' generations at their last handshake.
   std::map<std::pair<std::size_t, std::size_t>, std::pair<std::uint64_t, std::uint64_t>>
       handshakes_;
-  std::map<std::size_t, std::uint64_t> kill_faults_;  // by the number of the server
+  // Node index -> ID of its active "kill" fault.
+  std::map<std::size_t, std::uint64_t> kill_faults_;
 };
 
 }  // namespace graftd::sim

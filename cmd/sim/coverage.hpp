@@ -7,7 +7,8 @@
 
 namespace graftd::sim {
 
-// What a run must come across now and then: a simulator that never truncates a log tests nothing.
+// The situations that a run counts in order to show what it has exercised: a simulation that never
+// truncates a log does not test truncation.
 enum class Counter : std::uint8_t {
   events,
   messages,
@@ -15,37 +16,37 @@ enum class Counter : std::uint8_t {
   messages_duplicated,
   messages_delayed,
   messages_partitioned,
-  wrong_storage_id,
-  elections,
+  wrong_storage_id,  // Messages dropped by accepts_message().
+  elections,         // Elections that were won.
   pre_votes_rejected,
   votes_granted,
   votes_rejected,
   votes_rejected_leader_alive,
   leader_stepped_down,
-  quorum_lost,
-  disk_stalled,
+  quorum_lost,   // Step-downs because the leader lost its quorum.
+  disk_stalled,  // Step-downs because the leader's disk stalled.
   commits,
   entries_applied,
   truncations,
-  earlier_term_commits,  // a commit that took entries of an earlier term with it
+  earlier_term_commits,  // Leader commits that included entries of an earlier term.
   configurations_appended,
   configurations_committed,
   configurations_rolled_back,
-  transfers,
+  transfers,  // Leadership transfers.
   transfers_aborted,
-  crashes,
-  crashes_in_batch,
-  restarts,
+  crashes,           // Kills and clean shutdowns, which happen between batches.
+  crashes_in_batch,  // Crashes at a CrashPoint or after a disk error.
+  restarts,          // Includes first starts.
   wipes,
   disk_rollbacks,
   forged_messages,
   address_changes,
-  peer_address_unknown,
+  peer_address_unknown,  // Messages dropped because the sender could not find the receiver.
   duplicate_ids_rejected,
-  node_ids_taken_over,
+  node_ids_taken_over,  // Joins with a duplicate node ID that were not rejected.
   pauses,
   partitions,
-  storms,
+  storms,  // Periods of heavy message loss, duplication and delay.
   slow_disks,
   clock_changes,
   link_notifications,
@@ -75,24 +76,28 @@ enum class Counter : std::uint8_t {
   snapshot_chunks_sent,
   snapshots_installed,
   full_disks,
-  no_space_retries,
-  // Only with real storage.
+  no_space_retries,  // Log writes that found the disk full.
+  // The remaining counters advance only with real storage.
   crashes_during_write,
   torn_files,
-  unreported_writes,
+  unreported_writes,  // Starts that found a write whose completion was never reported.
   interrupted_starts,
   clean_shutdowns,
   disk_error_exits,
   corruptions,
-  harmless_corruptions,  // where nothing was
+  harmless_corruptions,  // Corruptions after which the storage still opened.
 };
 
+// The number of Counter values.
 constexpr std::size_t counter_count = static_cast<std::size_t>(Counter::harmless_corruptions) + 1;
+// The number of leading Counter values that can advance in a run without real storage.
 constexpr std::size_t counter_count_without_storage =
     static_cast<std::size_t>(Counter::no_space_retries) + 1;
 
+// Returns the counter's label in the simulator's coverage report.
 std::string_view name_of(Counter counter);
 
+// One count per Counter, initially 0, for one run or the sum of several runs.
 class Coverage {
  public:
   void add(Counter counter, std::uint64_t amount = 1) {
@@ -101,6 +106,7 @@ class Coverage {
 
   std::uint64_t get(Counter counter) const { return values_[static_cast<std::size_t>(counter)]; }
 
+  // Adds every count of `other` to this object's.
   void merge(const Coverage& other) {
     for (std::size_t i = 0; i < counter_count; ++i) {
       values_[i] += other.values_[i];

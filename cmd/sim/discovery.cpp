@@ -47,7 +47,7 @@ void Discovery::query_addresses(std::size_t node_index) {
   for (std::size_t other = 0; other < nodes_.size(); ++other) {
     if (other != node_index && can_communicate(node_index, other)) {
       discovery::PeerAddress address = peer_address_of(other);
-      address.incarnation = {};  // hearsay
+      address.incarnation = {};  // Incarnation 0 marks an unconfirmed address.
       book.update(nodes_[other]->id(), address);
     }
   }
@@ -61,7 +61,7 @@ std::pair<std::uint64_t, std::uint64_t> Discovery::generations_of(std::size_t fr
   return {nodes_[from]->generation(), nodes_[to]->generation()};
 }
 
-// Both run, hear each other, and can answer.
+// Returns true if both nodes are running and not paused, and neither direction between them is cut.
 bool Discovery::can_communicate(std::size_t a, std::size_t b) const {
   const auto is_responsive = [&](std::size_t node_index) {
     return nodes_[node_index]->running() && !nodes_[node_index]->paused();
@@ -77,6 +77,7 @@ bool Discovery::can_reach(std::size_t from, std::size_t to) {
   return is_connected(from, to) || dial(from, to) || is_connected(to, from);
 }
 
+// Tries one address for `to`. Returns true and opens the link if that node responds there.
 bool Discovery::dial(std::size_t from, std::size_t to) {
   const NodeId& peer = nodes_[to]->id();
   const Configuration& configuration = nodes_[from]->configuration();
@@ -93,7 +94,7 @@ bool Discovery::dial(std::size_t from, std::size_t to) {
     ++link.failed_dials;
     return false;
   }
-  // Who is somebody else tells where he is, too.
+  // The two nodes exchange address books even if the dial reached the wrong node.
   merge(reached, servers_[from].book, nodes_[from]->id());
   merge(from, servers_[reached].book, nodes_[reached]->id());
   if (reached != to) {
@@ -104,6 +105,7 @@ bool Discovery::dial(std::size_t from, std::size_t to) {
   return true;
 }
 
+// Merges `update` into the node's address book and gossips the result if it changed.
 void Discovery::merge(std::size_t node_index,
                       const discovery::AddressBook& update,
                       const NodeId& sender) {
@@ -119,7 +121,8 @@ void Discovery::merge(std::size_t node_index,
   }
 }
 
-// Who cannot hear it now hears it when he is greeted again.
+// Sends the node's address book to its connected peers. The links to an unreachable peer are
+// closed, so that the peer gets the update in the next handshake.
 void Discovery::gossip(std::size_t node_index) {
   const discovery::AddressBook update = servers_[node_index].book;
   for (std::size_t other = 0; other < servers_.size(); ++other) {

@@ -11,39 +11,48 @@
 
 namespace graftd::sim {
 
-// Where the servers are, and how they find each other when they come back elsewhere: the links that
-// each dials, as net/peers does, with its address book.
+// Models the nodes' Raft addresses and how nodes find each other after an address change. Each node
+// has an address book and dials its peers as net/peers does, using the production logic of
+// net/discovery.
 class Discovery {
  public:
+  // Gives each of the `servers` nodes a distinct address. `nodes` may be filled later; it and
+  // `network` must outlive this object.
   Discovery(const Nodes& nodes, const Network& network, std::size_t servers);
 
+  // Returns the node's actual Raft address ("host:port"), which its peers may not know yet.
   const std::string& raft_address_of(std::size_t node_index) const {
     return servers_[node_index].address;
   }
 
-  // To addresses that nobody had. They are down.
+  // Gives each listed node an address that has never been used. Requires: the nodes are down.
   void assign_new_addresses(const std::vector<std::size_t>& node_indexes);
-  // Each to that of the next. They are down.
+  // Gives each listed node the address of the next one in the list, and the last node that of the
+  // first. Requires: the nodes are down.
   void rotate_addresses(const std::vector<std::size_t>& node_indexes);
 
-  // It starts, and knows where it is itself.
+  // Resets the address book of a starting node, so that it contains only the node's own address.
   void on_start(std::size_t node_index);
-  // It is told where all others are that run, as the answers of those given with `-join` do.
+  // Adds the addresses of all reachable running nodes to this node's address book, as the responses
+  // of the nodes listed in `-join` do. Does nothing if the node is down.
   void query_addresses(std::size_t node_index);
 
-  // Whether a message finds its way now. Who has no link dials the next address that he knows.
+  // Returns true if a connection between the two nodes exists or can be opened now. If `from` has
+  // no outgoing connection to `to`, `from` dials its next known address for `to`, which can update
+  // address books. Requires: node `from` is running.
   bool can_reach(std::size_t from, std::size_t to);
 
  private:
+  // An outgoing connection. It is open as long as `generations` matches both nodes.
   struct Link {
-    std::pair<std::uint64_t, std::uint64_t> generations;  // of both ends, when it came about
-    std::size_t failed_dials = 0;                         // addresses in vain
+    std::pair<std::uint64_t, std::uint64_t> generations;  // Of both nodes when it was opened.
+    std::size_t failed_dials = 0;                         // Selects the next address to try.
   };
 
   struct Server {
     std::string address;
     discovery::AddressBook book;
-    std::vector<Link> links;  // that it dials, by number
+    std::vector<Link> links;  // Outgoing connections, by the peer's node index.
   };
 
   std::string new_address();

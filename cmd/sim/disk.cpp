@@ -12,19 +12,20 @@ namespace graftd::sim {
 
 namespace {
 
-// Reading a session costs much more than saving it, and most are saved again soon.
+// The state hash is verified only once per this many snapshot deltas: decoding a session record
+// costs much more than storing it, and most records are overwritten soon.
 constexpr std::uint64_t saves_between_checks = 16;
 
-// The digest of a state is the sum over its keys and its records.
+// Returns one record's contribution to the state hash, which is a sum over all keys and records.
 std::uint64_t digest_of_record(const std::string& name, const std::string& bytes) {
   if (kv::is_history_record(name)) {
-    return 0;  // its revisions tell whether it is whole
+    return 0;  // History pages are not hashed; their revisions reveal any gap.
   }
   if (name.starts_with('l')) {
     return kv::Leases::digest_of({ByteReader(name.substr(1)).fixed64()}, bytes).value;
   }
   const std::optional<Digest> digest = kv::Sessions::digest_of_record(name, bytes);
-  require(digest.has_value(), "a record that is saved can be read", [&] { return name; });
+  require(digest.has_value(), "a saved snapshot record can be decoded", [&] { return name; });
   return digest->value;
 }
 
@@ -44,14 +45,15 @@ Incarnation Disk::next_incarnation() {
   return incarnation_;
 }
 
-// A real one counts on by the clock, which is ahead of all starts that there were.
+// A real node derives its incarnation from the wall clock, so the next one exceeds all earlier ones
+// even after a rollback.
 void Disk::mark_rolled_back(const Disk& newer) {
   incarnation_ = newer.incarnation_;
   lost_incarnation_ = newer.incarnation_;
 }
 
 void Disk::record_incarnation(Incarnation incarnation) {
-  require(incarnation > incarnation_, "each start is counted on the disk", [&] {
+  require(incarnation > incarnation_, "each start stores a higher incarnation", [&] {
     return fmt::format("{} after {}", incarnation.value, incarnation_.value);
   });
   incarnation_ = incarnation;
@@ -115,7 +117,7 @@ bool Disk::in_log(const Position& position) const {
 replica::RecoveredState Disk::recover() {
   incoming_.reset();
   require(base_.index <= snapshot_.position.index,
-          "the log does not begin after the end of the state (S11)",
+          "there is no gap between the snapshot and the log (S11)",
           [&] { return std::to_string(base_.index.value); });
   if (!in_log(snapshot_.position)) {
     reset(snapshot_.position);
@@ -137,20 +139,20 @@ kv::Snapshot Disk::load_snapshot() const {
   kv::Leases leases;
   for (const auto& [name, record] : content_.records) {
     require(kv::load_record({snapshot.sessions, history, leases}, name, record.bytes),
-            "the records make the sessions, the leases and the history",
+            "every stored session, lease and history record can be loaded",
             detail);
   }
   require(snapshot.state_machine.finish_loading(
               snapshot_.revisions, std::move(history), std::move(leases)),
-          "the history on the disk has no gap",
+          "the stored MVCC history has no gap",
           detail);
   const Digest digest = kv::compute_state_hash(snapshot.state_machine, snapshot.sessions);
-  require(digest == snapshot_.state_hash, "the changes add up", detail);
+  require(digest == snapshot_.state_hash, "the recovered snapshot matches its state hash", detail);
   return snapshot;
 }
 
 void Disk::reset(const Position& base) {
-  require(base == snapshot_.position, "the log is dropped only for the state on the disk", [&] {
+  require(base == snapshot_.position, "the log is reset only to the stored snapshot", [&] {
     return std::to_string(base.index.value);
   });
   entries_.clear();
@@ -160,9 +162,10 @@ void Disk::reset(const Position& base) {
 
 void Disk::compact(const Position& to) {
   const auto detail = [&] { return fmt::format("to {}", to.index.value); };
-  require(
-      to.index <= snapshot_.position.index, "only what the state has is compacted (S11)", detail);
-  require(position_at(to.index) == to, "only what the log has is compacted", detail);
+  require(to.index <= snapshot_.position.index,
+          "only entries in the stored snapshot are compacted (S11)",
+          detail);
+  require(position_at(to.index) == to, "the compaction point is in the stored log", detail);
   const auto count = static_cast<std::ptrdiff_t>(to.index.value - base_.index.value);
   entries_.erase(entries_.begin(), entries_.begin() + count);
   base_ = to;
@@ -171,9 +174,11 @@ void Disk::compact(const Position& to) {
 void Disk::save(const kv::SnapshotDelta& delta) {
   const auto detail = [&] { return fmt::format("at {}", delta.metadata.position.index.value); };
   require(delta.metadata.position.index > snapshot_.position.index,
-          "the state on the disk does not go back (S3)",
+          "the stored snapshot index only increases (S3)",
           detail);
-  require(in_log(delta.metadata.position), "the log on the disk has what is in the state", detail);
+  require(in_log(delta.metadata.position),
+          "the stored log contains the last entry of a saved snapshot",
+          detail);
   for (const kv::KeyWrite& write : kv::last_writes(delta.commands, delta.put_metadata)) {
     std::optional<kv::VersionedValue> versioned;
     if (write.value) {
@@ -186,7 +191,7 @@ void Disk::save(const kv::SnapshotDelta& delta) {
   }
   snapshot_ = delta.metadata;
   if (++saves_ % saves_between_checks == 0) {
-    require(verify_state_hash(), "the changes make the state", detail);
+    require(verify_state_hash(), "the saved snapshot deltas match the state hash", detail);
   }
 }
 
@@ -233,7 +238,9 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
   if (chunk.first) {
     incoming_ = Content{};
   }
-  require(incoming_.has_value(), "a part follows the first one", [] { return std::string(); });
+  require(incoming_.has_value(), "a snapshot transfer begins with its first chunk", [] {
+    return std::string();
+  });
   for (const kv::StateRecord& record : chunk.records) {
     incoming_->update_record(record.name, record.bytes);
   }
@@ -243,11 +250,11 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
   if (chunk.metadata) {
     const auto detail = [&] { return fmt::format("at {}", chunk.metadata->position.index.value); };
     require(chunk.metadata->position.index > snapshot_.position.index,
-            "the state on the disk does not go back (S3)",
+            "the stored snapshot index only increases (S3)",
             detail);
     content_ = std::move(*std::exchange(incoming_, std::nullopt));
     snapshot_ = *chunk.metadata;
-    require(verify_state_hash(), "the parts make the state", detail);
+    require(verify_state_hash(), "the received snapshot chunks match the state hash", detail);
   }
 }
 
@@ -272,15 +279,15 @@ void Disk::truncate(Index from) {
 void Disk::append(const Entry& entry) {
   const Position last = entries_.empty() ? base_ : position_of(entries_.back());
   const auto detail = [&] { return fmt::format("entry {}", entry.index.value); };
-  require(entry.index == last.index.next(), "the stored log has no hole", detail);
-  require(entry.term >= last.term, "terms never fall along the stored log", detail);
+  require(entry.index == last.index.next(), "the stored log has no gap", detail);
+  require(entry.term >= last.term, "terms never decrease along the stored log", detail);
   require(entry.log_hash == next_log_hash(last.log_hash, entry.term, entry.payload),
-          "the stored chain is whole",
+          "each stored entry has the correct log hash",
           detail);
   entries_.push_back(entry);
   if (is_configuration_entry(entry.payload)) {
     const std::optional<kv::Command> command = kv::decode_command(entry.payload);
-    require(command.has_value(), "a stored configuration can be read", detail);
+    require(command.has_value(), "a stored configuration can be decoded", detail);
     configurations_.push_back(
         {entry.index, std::get<kv::ChangeConfiguration>(*command).configuration});
   }
@@ -290,10 +297,10 @@ void Disk::save_hard_state(const raft::HardState& hard_state) {
   const auto detail = [&] {
     return fmt::format("term {} to {}", hard_state_.term.value, hard_state.term.value);
   };
-  require(hard_state.term >= hard_state_.term, "the stored term never falls", detail);
+  require(hard_state.term >= hard_state_.term, "the stored term never decreases", detail);
   require(hard_state.term > hard_state_.term || !hard_state_.vote ||
               hard_state.vote == hard_state_.vote,
-          "one vote a term (V3)",
+          "a node stores at most one vote per term (V3)",
           detail);
   hard_state_ = hard_state;
 }
@@ -307,11 +314,12 @@ std::string describe_difference(const replica::RecoveredState& actual,
     return fmt::format("base {}, not {}", actual.base.index.value, expected.base.index.value);
   }
   if (actual.entries != expected.entries) {
-    return fmt::format(
-        "{} entries, or others, not {}", actual.entries.size(), expected.entries.size());
+    return fmt::format("{} entries that differ from the expected {}",
+                       actual.entries.size(),
+                       expected.entries.size());
   }
   if (actual.snapshot.metadata != expected.snapshot.metadata) {
-    return fmt::format("the state after {}, not {}",
+    return fmt::format("snapshot index {}, not {}",
                        actual.snapshot.metadata.position.index.value,
                        expected.snapshot.metadata.position.index.value);
   }
@@ -326,7 +334,7 @@ std::string describe_difference(const replica::RecoveredState& actual,
     return "sessions";
   }
   if (actual.peer_incarnations != expected.peer_incarnations) {
-    return "starts of the others";
+    return "peer incarnations";
   }
   return "";
 }

@@ -17,73 +17,103 @@
 
 namespace graftd::sim {
 
-// What of a server survives a crash: exactly the writes that were reported done. A Write that
-// breaks the rules of the store (holes, a broken chain, a vote that changes) ends the run.
+// An in-memory model of a node's durable state: exactly the writes that have completed. Without
+// real storage the node recovers from this model; with real storage the model defines what recovery
+// must return. A write that violates the store's contract (a gap in the log, a wrong log hash, a
+// changed vote) throws InvariantViolation.
 class Disk {
  public:
+  // Creates a disk with the hard state and log entries of `content`, which must start at index 1;
+  // its snapshot is ignored. `incarnations` is the incarnation after which numbering continues.
   Disk(StorageId storage_id, replica::RecoveredState content, Incarnation incarnations = {});
 
+  // Returns the ID of the simulated data directory. A wiped node gets a new one.
   StorageId storage_id() const { return storage_id_; }
 
+  // Records a node start by incrementing the incarnation, and returns the new incarnation.
   Incarnation next_incarnation();
 
-  // As somebody else counted; a start that was cut off may count.
+  // Records a node start whose incarnation the real storage chose. The number must exceed
+  // incarnation() and may skip numbers, because an interrupted start can use one up.
   void record_incarnation(Incarnation incarnation);
 
+  // Returns the latest incarnation. The node's next start gets a higher one.
   Incarnation incarnation() const { return incarnation_; }
 
-  // That it knows, the newest first.
+  // Returns the recent incarnations recorded on this disk, newest first, and at most
+  // raft::incarnation_history_max of them.
   const std::vector<Incarnation>& incarnations() const { return incarnations_; }
 
-  // From now on this is what the directory was before, put back in the place of `newer`.
+  // Marks this disk as an old copy that has been restored in place of `newer`. Later incarnations
+  // continue after that of `newer`.
   void mark_rolled_back(const Disk& newer);
 
-  // The last start that was forgotten with it; 0: none.
+  // Returns the latest incarnation whose writes were lost in a rollback, or 0 if this disk was
+  // never rolled back.
   Incarnation lost_incarnation() const { return lost_incarnation_; }
 
-  // Until a configuration lets it begin anew.
+  // Returns true if this disk was rolled back and `member`, the node's entry in a configuration,
+  // has not yet readmitted the node with a min_incarnation above the lost incarnation.
   bool is_rolled_back(const Member& member) const {
     return lost_incarnation_ != Incarnation{} && member.min_incarnation <= lost_incarnation_;
   }
 
-  // Of the others.
+  // Returns the latest incarnation of each peer that this node has persisted.
   const raft::PeerIncarnations& peer_incarnations() const { return peer_incarnations_; }
 
+  // Makes a log write durable. Throws InvariantViolation if the write violates the log store's
+  // contract.
   void apply(const raft::LogWrite& write);
+  // Makes a snapshot delta or a received chunk durable. Chunks replace the stored snapshot only
+  // when the last one is applied. Throws InvariantViolation if the write violates the state store's
+  // contract.
   void apply(const kv::SnapshotWrite& write);
 
-  // As the store does it: the log counts if it goes on from the state, and not at all if not. Parts
-  // of an unfinished state are forgotten.
+  // Returns the state with which a node starts, following the rules of the real store: the log is
+  // discarded if it does not contain the snapshot's last entry, and so are the chunks of an
+  // incomplete snapshot. Throws InvariantViolation if the stored data is inconsistent.
   replica::RecoveredState recover();
 
   const raft::HardState& hard_state() const { return hard_state_; }
 
+  // Returns the index of the last log entry, or that of base() if the log is empty.
   Index last_index() const { return {base_.index.value + entries_.size()}; }
 
-  // The log begins after it.
+  // Returns the position just before the first log entry; zero if the log was never compacted or
+  // reset.
   const Position& base() const { return base_; }
 
-  // Where it ends for a server that starts.
+  // Returns the position at which the log would end after recover(): that of the last entry, or the
+  // snapshot's if recovery would discard the log.
   Position last_position() const;
 
+  // Returns the metadata of the stored snapshot. Its index is 0 if there is no snapshot.
   const kv::SnapshotMetadata& snapshot() const { return snapshot_; }
 
-  // Nothing when the log is shorter or compacted up to there; for 0, the empty position.
+  // Returns the position of the entry at `index` if the entry is in the log, is base(), or is the
+  // last entry of the snapshot. Otherwise returns nullopt. Index 0 of an uncompacted log gives the
+  // zero position.
   std::optional<Position> position_at(Index index) const;
 
+  // Returns the stored log entries, which begin just after base().
   const std::deque<Entry>& entries() const { return entries_; }
 
+  // A cluster configuration with the index of the log entry that introduced it.
   struct ConfigurationEntry {
     Index index;
     Configuration configuration;
   };
 
-  // The last one at or before this index; empty when there is none.
+  // Returns the latest stored configuration at or before `index`. If there is none, returns the
+  // oldest one known, which is empty unless the log was reset to a snapshot.
   const ConfigurationEntry& configuration_at(Index index) const;
 
+  // Returns the latest stored configuration, committed or not. The result is empty if there is
+  // none.
   const ConfigurationEntry& configuration() const { return configurations_.back(); }
 
  private:
+  // Returns true if `position` is base() or matches a stored entry.
   bool in_log(const Position& position) const;
   void reset(const Position& base);
   void compact(const Position& to);
@@ -93,10 +123,11 @@ class Disk {
 
   struct StoredRecord {
     std::string bytes;
-    std::optional<std::uint64_t> digest;  // known when it has been read
+    std::optional<std::uint64_t> digest;  // Computed lazily by hash_records().
   };
 
-  // All keys and records, and the sum of what those that have been read add to the digest.
+  // The keys and records of a snapshot. `digest` is the sum of the digests of all keys and of the
+  // records that have been hashed so far.
   struct Content {
     std::map<std::string, kv::VersionedValue, std::less<>> values;
     std::unordered_map<std::string, StoredRecord> records;
@@ -107,7 +138,8 @@ class Disk {
     void hash_records();
   };
 
-  // What is there adds up to the digest in the head: the proof that no change is missing.
+  // Returns true if the stored content hashes to the state hash in the snapshot metadata, which
+  // shows that no change is missing.
   bool verify_state_hash();
 
   void truncate(Index from);
@@ -124,19 +156,21 @@ class Disk {
   std::deque<Entry> entries_;
   kv::SnapshotMetadata snapshot_;
   Content content_;
-  std::optional<Content> incoming_;
+  std::optional<Content> incoming_;  // The chunks of a snapshot that is still being received.
   std::uint64_t saves_ = 0;
   std::vector<ConfigurationEntry> configurations_{{}};
 };
 
-// How an attempt to write ended.
+// The outcome of one attempt to write to a Storage.
 enum class WriteResult : std::uint8_t {
-  done,
-  no_space,  // nothing of it is on the disk, and it may be tried again
-  failed,    // the server has to stop
+  done,      // The write is durable.
+  no_space,  // Nothing was written, and the write may be retried.
+  failed,    // The node must stop. The write may or may not be durable.
 };
 
-// What one server stores through, beside the model of it (Disk) that says what must be there.
+// The interface through which a simulated node uses the production storage code (implemented in
+// test/sim/store). The node applies the same writes to its Disk model, which defines what the
+// storage must contain after a restart.
 class Storage {
  public:
   Storage() = default;
@@ -144,39 +178,48 @@ class Storage {
   Storage& operator=(const Storage&) = delete;
   virtual ~Storage() = default;
 
+  // The incarnation that open() assigned to this start, and the data that it recovered.
   struct OpenResult {
     Incarnation incarnation;
     replica::RecoveredState recovered;
   };
 
-  // The start of a server, counted.
+  // Opens the storage for a node start, creating it on the first call, and records a new
+  // incarnation.
   virtual OpenResult open(const ClusterId& cluster) = 0;
-  // Something flips in its files, and it is started: what it found, or nothing if it refused. Of no
-  // use any more after that.
+  // Corrupts the stored files and tries to open them. Returns the recovered state, or nullopt if
+  // the storage refused to open. The storage must not be used afterward.
   virtual std::optional<replica::RecoveredState> open_corrupted(const ClusterId& cluster) = 0;
+  // Makes one synchronous attempt to persist a log write. Requires: the storage is open.
   virtual WriteResult write(const raft::LogWrite& write) = 0;
+  // Makes one synchronous attempt to persist a snapshot delta or chunk. Requires: the storage is
+  // open.
   virtual WriteResult write(const kv::SnapshotWrite& write) = 0;
-  // The server ends, at any point of what it was writing; of these, some may be null.
+  // Simulates the end of the node's process, at any point during the given in-flight writes. Either
+  // pointer is null if no such write is in flight. Call open() before the next write.
   virtual void crash(const raft::LogWrite* write, const kv::SnapshotWrite* snapshot_write) = 0;
-  // No room for anything, or room again.
+  // Makes the disk full, so that writes that need space return no_space, or ends that condition.
   virtual void set_full(bool full) = 0;
-  // From now on nothing fails.
+  // Stops injecting I/O errors and power cuts into later writes.
   virtual void stop_faults() = 0;
 };
 
-// A directory that has not been started yet.
+// Describes a new data directory, on which no node has started yet, for a StorageFactory to create.
 struct StorageSpec {
   NodeId node;
   StorageId storage_id;
-  Incarnation last_incarnation;           // of the directory that was there before
-  replica::RecoveredState initial_state;  // what is in it
-  std::uint64_t seed = 0;
-  Coverage* coverage = nullptr;
+  Incarnation last_incarnation;           // New incarnations continue after this one.
+  replica::RecoveredState initial_state;  // The initial content.
+  std::uint64_t seed = 0;                 // Seeds the storage's fault injection.
+  Coverage* coverage = nullptr;           // Receives the storage's counters. Not owned.
 };
 
+// Creates the Storage for one data directory. The factory is called again whenever a node gets a
+// new disk.
 using StorageFactory = std::function<std::unique_ptr<Storage>(StorageSpec spec)>;
 
-// Empty when they are the same, else where they are not.
+// Returns a short description of the first difference between two recovered states, or an empty
+// string if they are equal.
 std::string describe_difference(const replica::RecoveredState& actual,
                                 const replica::RecoveredState& expected);
 

@@ -9,6 +9,7 @@ namespace graftd::sim {
 
 namespace {
 
+// Returns a random number, a boundary value, or a value within 1 of `near`.
 std::uint64_t fuzz_number(Rng& rng, std::uint64_t near = 0) {
   constexpr std::uint64_t max = std::numeric_limits<std::uint64_t>::max();
   const std::array special = {std::uint64_t{0},
@@ -44,7 +45,7 @@ raft::MessageBody fuzz_append(Rng& rng, Term near_term, Index last_index) {
                              .entries = fuzz_entries(rng, prev, near_term)};
 }
 
-// Never the last part, without which it is no state.
+// Never generates the last chunk, so the snapshot is never installed.
 raft::MessageBody fuzz_snapshot_chunk(Rng& rng, Term near_term, Index last_index) {
   raft::InstallSnapshotRequest request{
       .transfer_id = fuzz_number(rng),

@@ -5,12 +5,14 @@
 
 namespace graftd::sim {
 
-// What a stranger says to a server on the peers' port, under the name of a member: a message of any
-// kind with any number in any field. `near` is where the server is, so that some are plausible.
+// Returns a random message that an attacker on the peer port could send to `to` under the ID of the
+// member `claimed_sender`. The message can be of almost any type, with arbitrary numbers in its
+// fields. `near_term` and `last_index` are the receiver's term and last log index, so that some of
+// the values are plausible.
 //
-// He does not know the directory of that member, so his answers have to count for nothing. What he
-// must not be able to say does not come up: a whole state, a write of his own, entries that
-// continue the hash chain. Only a certificate keeps those out.
+// The attacker does not know the member's storage ID, so the receiver must ignore forged replies.
+// Messages that only a peer certificate can keep out are never generated: a complete snapshot, a
+// forwarded client request, or entries with valid log hashes.
 raft::Message forge_message(
     Rng& rng, const NodeId& claimed_sender, const NodeId& to, Term near_term, Index last_index);
 

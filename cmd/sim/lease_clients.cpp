@@ -5,9 +5,9 @@
 
 #include <utility>
 
-// Clients that hold a lease with a key of their own. By the true time since they asked for what was
-// confirmed, they know how long the key is there for sure, whoever leads and whatever its clock
-// says.
+// The lease holders of Clients. Each holds a lease with one key of its own. From the simulated time
+// at which it sent its last successful grant or keep-alive, a holder knows how long the key must
+// continue to exist, regardless of leader changes and clock drift.
 
 namespace graftd::sim {
 
@@ -22,7 +22,7 @@ void Clients::schedule_lease_request(LeaseHolder holder) {
   scheduler_.after(rng_.duration(Duration(1), holder.ttl / 2),
                    [this, holder = std::move(holder)]() mutable {
                      if (stopped_) {
-                       return;  // and its lease has to end by itself
+                       return;  // The abandoned lease must expire on its own.
                      }
                      Node& node = *nodes_[rng_.below(nodes_.size())];
                      if (!node.running()) {
@@ -35,7 +35,8 @@ void Clients::schedule_lease_request(LeaseHolder holder) {
 void Clients::submit_lease_request(Node& node, LeaseHolder holder) {
   kv::Request request;
   if (holder.lease == LeaseId{}) {
-    // An earlier attempt may yet be carried out: it must not take the key along.
+    // Use a new key for each grant. An earlier grant with an unknown outcome may still be applied,
+    // and would attach a reused key to its own lease.
     holder.key = "l" + new_value(0);
     holder.ttl = rng_.duration(lease_ttl_min, lease_ttl_max);
     kv::TxnRequest grant;
@@ -66,6 +67,7 @@ void Clients::submit_lease_request(Node& node, LeaseHolder holder) {
 void Clients::on_lease_response(LeaseHolder& holder,
                                 Duration sent_at,
                                 const kv::Response& response) {
+  // The TTL counts from when the request was sent, on the fastest clock that the plan allows.
   const auto earliest_expiry = [&](Duration ttl) {
     return sent_at + ttl - ttl * static_cast<Duration::rep>(plan_.clock_drift_ppm) / 1'000'000;
   };
@@ -81,7 +83,7 @@ void Clients::on_lease_response(LeaseHolder& holder,
     const bool is_expired = std::holds_alternative<kv::NotFound>(response) ||
                             (range != nullptr && range->result.kvs.empty());
     require(!is_expired || scheduler_.now() >= holder.earliest_expiry,
-            "no lease ends before its holder expects it (L1)",
+            "a lease does not expire before its TTL has elapsed (L1)",
             [&] { return fmt::format("lease {}", holder.lease.value); });
     if (is_expired) {
       holder.lease = {};

@@ -118,7 +118,7 @@ void Nemesis::inject(FaultKind fault) {
   }
 }
 
-// Whoever leads is the most interesting.
+// Prefers the most recently elected leader, because faults on the leader are the most revealing.
 std::size_t Nemesis::random_target() {
   const auto leader = cluster_.checker.last_leader();
   return leader && cluster_.rng.chance(400'000) ? *leader
@@ -136,7 +136,8 @@ Nemesis::FaultIds Nemesis::emit_fault(std::string_view kind, std::size_t target)
                                                  kind, cluster_.nodes[target]->id().text)};
 }
 
-// A server that is cut off from all others is one fault; else it is one for each pair.
+// Reports the isolation of a single node as one fault, and any other partition as one fault per
+// pair of nodes.
 Nemesis::FaultIds Nemesis::emit_partition(
     const std::set<std::pair<std::size_t, std::size_t>>& cuts) {
   FaultIds fault_ids;
@@ -228,7 +229,8 @@ void Nemesis::isolate(bool one_way) {
   });
 }
 
-// With a bridge, one server hears both halves (catalogue V15).
+// With a bridge, one node can reach both halves. See failure case V15
+// (docs/internals/reliability.md).
 void Nemesis::partition_halves(bool with_bridge) {
   std::vector<bool> left;
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {
@@ -261,6 +263,7 @@ void Nemesis::pause() {
   });
 }
 
+// Either stalls a node's disk completely or raises its maximum log write latency 30-fold.
 void Nemesis::slow_disk() {
   const std::size_t target = random_target();
   Node& node = *cluster_.nodes[target];
@@ -277,7 +280,8 @@ void Nemesis::slow_disk() {
              [this, &node] { node.latencies = cluster_.plan.latencies; });
 }
 
-// Of several at once, too; whatever is written there waits, or is refused.
+// Several nodes can be short of space at the same time. Their writes wait for space or are
+// rejected.
 void Nemesis::full_disk() {
   const std::size_t target = random_target();
   Node& node = *cluster_.nodes[target];
@@ -311,7 +315,8 @@ void Nemesis::change_clock(bool changes_rate) {
   }
 }
 
-// A link that was opened or broke although nobody died.
+// Notifies a node that a peer connection came up or broke, although the peer did not start or
+// crash.
 void Nemesis::flap_link() {
   const std::size_t to = cluster_.rng.below(cluster_.nodes.size());
   const std::size_t peer = random_target();
@@ -324,7 +329,7 @@ void Nemesis::flap_link() {
   }
 }
 
-// He calls one server, under the name of a member, and talks for a while.
+// Sends one node a burst of up to 30 forged messages under the ID of another node.
 void Nemesis::forge_messages() {
   const std::size_t to = random_target();
   const std::size_t claimed_sender = cluster_.rng.below(cluster_.nodes.size());

@@ -13,13 +13,18 @@
 
 namespace graftd::sim {
 
-// Does to the cluster what a plan allows, one fault after another, several at a time.
+// The fault injector. At random intervals the nemesis injects a fault chosen by Plan::fault_weights
+// and undoes the fault after a random duration, so several faults can overlap. The nemesis also
+// restarts every node that goes down.
 class Nemesis {
  public:
+  // Installs itself as the cluster's crash_handler. Both arguments must outlive this object.
   Nemesis(Cluster& cluster, Administrator& administrator);
 
+  // Schedules the first fault. Requires: at least one of the plan's fault weights is nonzero.
   void start();
-  // Ends all faults and begins no others; servers that are down come back.
+  // Stops injecting faults, undoes the active ones (except clock changes), makes the network
+  // reliable, and restarts the nodes that have gone down.
   void stop();
 
  private:
@@ -30,11 +35,13 @@ class Nemesis {
 
   std::size_t random_target();
   Duration random_duration();
-  // What whoever watches is told of: by these numbers it ends.
+  // IDs from FaultEmitter::emit_begin(), used to report the end of a fault. Empty if the cluster
+  // has no fault emitter.
   using FaultIds = std::vector<std::uint64_t>;
   FaultIds emit_fault(std::string_view kind, std::size_t target);
   FaultIds emit_partition(const std::set<std::pair<std::size_t, std::size_t>>& cuts);
-  // Undone after a while, or by stop().
+  // Runs `undo` and reports the end of `fault_ids` after a random duration, or in stop() if that
+  // comes first.
   void undo_later(FaultIds fault_ids, std::function<void()> undo);
   void undo_after(Duration duration, FaultIds fault_ids, std::function<void()> undo);
 
@@ -42,6 +49,7 @@ class Nemesis {
   void isolate(bool one_way);
   void partition_halves(bool with_bridge);
   void partition_random_links();
+  // Cuts every directed link for which `is_cut(from, to)` is true, and heals it later.
   void partition(const std::function<bool(std::size_t, std::size_t)>& is_cut);
   void pause();
   void slow_disk();

@@ -13,49 +13,62 @@
 
 namespace graftd::sim {
 
-// A message on its way, as bytes, and who its two servers believe to be talking to: what the
-// greeting on a real link establishes.
+// An encoded Raft message in transit, with the identities that the handshake would establish on a
+// real peer connection. `from` and `to` are node indexes.
 struct Packet {
   std::size_t from = 0;
   std::size_t to = 0;
   StorageId from_storage_id;
-  StorageId expected_storage_id;  // that the sender's configuration has for `to`; 0 = none
+  StorageId expected_storage_id;  // The sender's configuration has this for `to`; 0 if unknown.
   std::string bytes;
 };
 
-// The links between all servers: loses, copies, delays and reorders; can be cut in one direction.
+// The simulated network, with one directed link per ordered pair of nodes. The network drops,
+// duplicates, delays and reorders packets according to a NetworkPlan, and each link can be cut
+// separately. Nodes are identified by their index.
 class Network {
  public:
+  // Creates the links between `servers` nodes. `deliver` is called from the scheduler for each
+  // packet that arrives. `scheduler` and `rng` must outlive this object.
   Network(std::size_t servers,
           const NetworkPlan& plan,
           Scheduler& scheduler,
           Rng& rng,
           std::function<void(const Packet&)> deliver);
 
+  // Schedules the delivery of `packet` after a random delay, unless it is randomly dropped; it may
+  // also be duplicated. A packet is discarded if its link is cut at the time of arrival.
   void send(Packet packet);
 
-  // Cuts add up: a link is open when each cut of it was healed.
+  // Cuts the link from node `from` to node `to`, in that direction only. Cuts nest: the link works
+  // again when each cut() has been matched by a heal().
   void cut(std::size_t from, std::size_t to) { ++link_between(from, to).cuts; }
 
+  // Undoes one earlier cut() of the link from node `from` to node `to`.
   void heal(std::size_t from, std::size_t to) { --link_between(from, to).cuts; }
 
+  // Returns true if packets from node `from` to node `to` are currently discarded.
   bool is_cut(std::size_t from, std::size_t to) const {
     return links_[from * servers_ + to].cuts > 0;
   }
 
+  // Applies `conditions` to all links instead of the plan, until end_storm() is called.
   void begin_storm(const NetworkPlan& conditions) { conditions_ = conditions; }
 
+  // Restores the plan's network conditions after begin_storm().
   void end_storm() { conditions_ = plan_; }
 
-  // From now on nothing is lost, copied or late.
+  // Ends any storm and stops dropping, duplicating and excessively delaying packets. Does not heal
+  // cut links.
   void stop_faults();
 
+  // Packet counts since the network was created.
   struct Stats {
     std::uint64_t sent = 0;
-    std::uint64_t lost = 0;
+    std::uint64_t lost = 0;  // Dropped at random.
     std::uint64_t duplicated = 0;
-    std::uint64_t delayed = 0;
-    std::uint64_t partitioned = 0;
+    std::uint64_t delayed = 0;      // Given the long delay of NetworkPlan::late_ppm.
+    std::uint64_t partitioned = 0;  // Discarded because the link was cut.
   };
 
   const Stats& stats() const { return stats_; }
@@ -63,7 +76,7 @@ class Network {
  private:
   struct Link {
     int cuts = 0;
-    Duration last_arrival{};
+    Duration last_arrival{};  // Keeps packets in order if NetworkPlan::in_order is set.
   };
 
   Link& link_between(std::size_t from, std::size_t to) { return links_[from * servers_ + to]; }
@@ -73,7 +86,7 @@ class Network {
 
   std::size_t servers_;
   NetworkPlan plan_;
-  NetworkPlan conditions_;
+  NetworkPlan conditions_;  // The plan, or the conditions of the current storm.
   Scheduler& scheduler_;
   Rng& rng_;
   std::function<void(const Packet&)> deliver_;
@@ -81,21 +94,25 @@ class Network {
   Stats stats_;
 };
 
-// Between whom a message travels, by what they are and not by what they are called.
+// The identities at both ends of a message, for accepts_message(). Storage IDs distinguish a wiped
+// node from its predecessor with the same node ID.
 struct Endpoints {
   NodeId from;
   StorageId from_storage_id;
-  StorageId to_storage_id;
-  StorageId expected_storage_id;  // that the sender's configuration has for the addressee; 0 = none
+  StorageId to_storage_id;  // The receiver's actual storage ID.
+  // The storage ID that the sender's configuration has for the receiver, or 0 if it has none.
+  StorageId expected_storage_id;
 };
 
-// What a greeting tells one server of the other.
+// References to the state of one running node, from which make_handshake() builds a peer handshake.
 struct PeerInfo {
   const NodeId& id;
   const Disk& disk;
   const replica::Replica& replica;
 };
 
+// Returns the Raft input that node `to` receives when it completes a peer handshake with node
+// `from`.
 inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& to) {
   return {.id = from.id,
           .storage_id = from.disk.storage_id(),
@@ -103,9 +120,15 @@ inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& 
           .our_last_incarnation = from.replica.last_incarnation_of(to.id, to.disk.storage_id())};
 }
 
-// A wiped server is another one under an old name (catalogue M16). Who counts, judges: a leader or
-// candidate asks only the directory that its configuration has, and counts only answers of it. Who
-// is asked does not judge: it may lag, and know only an old directory of its leader.
+// Returns true if a message may be delivered, given the storage IDs at both ends. `receiver` is the
+// receiving node's configuration.
+//
+// A wiped node is a different node with the same ID: see failure case M16
+// (docs/internals/reliability.md). The configuration of the leader or candidate, which counts the
+// replies, decides which storage ID is valid. Thus a request must reach the storage ID that the
+// sender expects, and a reply must come from the one that the receiver expects. A follower does not
+// check the sender of a request, because it may lag and know only an old storage ID of its leader.
+// Replies to forwarded requests are always accepted.
 inline bool accepts_message(const Endpoints& endpoints,
                             const Configuration& receiver,
                             const raft::MessageBody& body) {

@@ -10,9 +10,9 @@ namespace graftd::sim {
 
 namespace {
 
-// What the peer links hold for a server that does not read; beyond it messages are lost.
+// The number of inputs that peer connections buffer for a paused node. Further inputs are dropped.
 constexpr std::size_t backlog_max = 2000;
-// A replica whose deadline does not move on when it is ticked would spin.
+// Detects a replica that does not advance its deadline when it is ticked, and so would spin.
 constexpr int same_time_ticks_max = 1000;
 
 }  // namespace
@@ -61,7 +61,7 @@ Node::Node(
       observer_(observer) {}
 
 void Node::start(const ClusterId& cluster, replica::Options options) {
-  require(process_ == nullptr, "only a server that is down is started", [&] { return id_.text; });
+  require(process_ == nullptr, "only a node that is down is started", [&] { return id_.text; });
   ++generation_;
   process_ = std::make_unique<Process>();
   const raft::Identity identity{.cluster = cluster,
@@ -198,7 +198,7 @@ void Node::send(const raft::Message& message) {
   }
 }
 
-// With no time to gather, every input is a batch of its own as long as the disk keeps up.
+// Without a batch delay, each input is a batch of its own as long as the disk keeps up.
 void Node::schedule_flush() {
   if (process_->crashed || process_->flush_scheduled) {
     return;
@@ -217,8 +217,8 @@ void Node::schedule_flush() {
                    });
 }
 
-// A timer that is put off, as with each heartbeat, stays in the schedule and is looked at again
-// when it is due.
+// When the deadline moves later, as it does with every heartbeat, the existing wake-up stays
+// scheduled, and on_timer() schedules the next one.
 void Node::set_timer(Instant instant) {
   if (process_->crashed) {
     return;
@@ -256,7 +256,7 @@ void Node::on_timer(std::uint64_t generation, Duration due) {
   }
   same_time_ticks_ = scheduler_.now() == last_tick_ ? same_time_ticks_ + 1 : 0;
   last_tick_ = scheduler_.now();
-  require(same_time_ticks_ < same_time_ticks_max, "time moves on after a tick", [&] {
+  require(same_time_ticks_ < same_time_ticks_max, "a tick advances the replica's deadline", [&] {
     return id_.text;
   });
   run_guarded([&] { process_->loop->tick(); });

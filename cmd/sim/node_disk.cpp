@@ -1,4 +1,4 @@
-// What a server writes, where it may die on the way, and what it finds when it starts again.
+// The disk side of Node: log and snapshot writes, the crash points around them, and recovery.
 #include "cmd/sim/node.hpp"
 #include "cmd/sim/violation.hpp"
 #include "core/kv/snapshot.hpp"
@@ -13,8 +13,8 @@ namespace graftd::sim {
 
 namespace {
 
-// As cmd/node/disk and cmd/node/state_thread: between two attempts of a write that finds no space,
-// and how late it is noticed that space is short.
+// The retry intervals for writes that find no space, and the longest delay before a node notices a
+// change in free space. They model cmd/node/disk_threads.cpp.
 constexpr Duration log_retry_interval = std::chrono::milliseconds(200);
 constexpr Duration snapshot_retry_interval_min = std::chrono::seconds(1);
 constexpr Duration snapshot_retry_interval_max = std::chrono::seconds(16);
@@ -39,7 +39,8 @@ void Node::set_space(DiskSpace space) {
   }
 }
 
-// As cmd/node/space_watch: that a disk is full shows when a write is refused.
+// As on a real node, polling reports at most low space. A full disk is reported only when a write
+// is rejected.
 void Node::schedule_space_check() {
   if (running()) {
     scheduler_.after(
@@ -86,7 +87,7 @@ void Node::recover(const ClusterId& cluster) {
 
 void Node::recover_corrupted_disk(const ClusterId& cluster) {
   if (storage_ == nullptr) {
-    return;  // the model has no bits
+    return;  // The Disk model has no files to corrupt.
   }
   std::optional<replica::RecoveredState> recovered = storage_->open_corrupted(cluster);
   if (!recovered) {
@@ -94,11 +95,12 @@ void Node::recover_corrupted_disk(const ClusterId& cluster) {
   }
   const kv::Snapshot& snapshot = recovered->snapshot;
   const Index index = snapshot.metadata.position.index;
-  // An older state is as good where the log goes on from it.
+  // Recovering an older snapshot is acceptable if the log continues from it. Verify that snapshot,
+  // then substitute the model's so that the rest can be compared.
   if (index < disk_.snapshot().position.index && index >= recovered->base.index) {
     require(kv::compute_state_hash(snapshot.state_machine, snapshot.sessions) ==
                 snapshot.metadata.state_hash,
-            "a state that is found is what its head says",
+            "a recovered snapshot matches the state hash in its metadata",
             [&] { return id_.text; });
     if (index.value > 0) {
       observer_.on_snapshot_written(
@@ -109,7 +111,9 @@ void Node::recover_corrupted_disk(const ClusterId& cluster) {
   resolve_in_doubt_writes(*recovered);
 }
 
-// What was under way is there or it is not, each of the two as a whole; all else is as it was told.
+// Checks `recovered` against the Disk model and brings the model up to date. Each of the two
+// in-doubt writes must be either complete or absent, and everything else must equal the completed
+// writes.
 void Node::resolve_in_doubt_writes(const replica::RecoveredState& recovered) {
   std::string first_mismatch;
   for (const auto& [log_written, snapshot_written] :
@@ -129,7 +133,8 @@ void Node::resolve_in_doubt_writes(const replica::RecoveredState& recovered) {
       return adopt_disk(std::move(disk), log_written, snapshot_written);
     }
     first_mismatch = first_mismatch.empty() ? mismatch : first_mismatch;
-    // The starts of others have a file of their own, which is written first.
+    // Peer incarnations are in a separate file that is written first, so they can be durable
+    // without the rest of the log write.
     if (!log_written && in_doubt_.log && in_doubt_.log->peer_incarnations) {
       raft::LogWrite incarnations_write;
       incarnations_write.peer_incarnations = in_doubt_.log->peer_incarnations;
@@ -139,7 +144,7 @@ void Node::resolve_in_doubt_writes(const replica::RecoveredState& recovered) {
       }
     }
   }
-  require(false, "a server finds on its disk what it was told is there (D1, D5)", [&] {
+  require(false, "a node recovers exactly the writes that were reported as durable (D1, D5)", [&] {
     return fmt::format("{}: {}", id_.text, first_mismatch);
   });
 }
@@ -242,12 +247,12 @@ void Node::report_log_write() {
   }
 }
 
-// Beside the writes of the log, and slower.
+// Snapshot writes run concurrently with log writes and can take longer.
 void Node::begin_snapshot_write(kv::SnapshotWrite write) {
   if (process_->crashed) {
     return;
   }
-  require(!process_->pending_snapshot_write, "one state is written at a time", [&] {
+  require(!process_->pending_snapshot_write, "at most one snapshot write is in flight", [&] {
     return id_.text;
   });
   process_->pending_snapshot_write = std::move(write);

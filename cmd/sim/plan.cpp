@@ -30,7 +30,8 @@ replica::Options random_options(Rng& rng) {
   return options;
 }
 
-// Some plans have no snapshots at all; in the others they come all the time or seldom.
+// Some plans keep the default snapshot options and so take no snapshots. In the others, snapshots
+// range from rare to constant.
 void randomize_snapshots(Plan& plan, Rng& rng) {
   replica::Options& options = plan.options;
   plan.latencies.snapshot_write_max = plan.latencies.write_max * rng.between(1, 20);
@@ -72,7 +73,8 @@ ClientPlan random_client_plan(Rng& rng) {
   return clients;
 }
 
-// The kinds that came later have chance of their own, so that the other plans stay as they are.
+// The fault kinds before full_disk get their weights from the plan's main generator. The remaining
+// kinds use separate generators, so that adding a kind does not change the rest of a seed's plan.
 constexpr std::size_t base_fault_kind_count = static_cast<std::size_t>(FaultKind::full_disk);
 
 std::array<std::uint64_t, fault_kind_count> random_fault_weights(Rng& rng) {
@@ -81,7 +83,7 @@ std::array<std::uint64_t, fault_kind_count> random_fault_weights(Rng& rng) {
     std::uint64_t& weight = weights[kind];
     weight = rng.chance(500'000) ? rng.between(1, 10) : 0;
   }
-  // Without a single crash or cut little happens at all.
+  // A run without crashes or partitions exercises too little.
   if (weights[static_cast<std::size_t>(FaultKind::armed_crash)] +
           weights[static_cast<std::size_t>(FaultKind::isolate)] ==
       0) {
@@ -91,7 +93,8 @@ std::array<std::uint64_t, fault_kind_count> random_fault_weights(Rng& rng) {
   return weights;
 }
 
-// From chance of their own: plans without sessions are what they were before there were any.
+// This function and the randomize_*() functions below use separate generators, so that they do not
+// affect the rest of a seed's plan.
 void randomize_sessions(Plan& plan) {
   Rng rng(plan.seed * 0xbf58476d1ce4e5b9U + 3);
   if (rng.chance(500'000)) {

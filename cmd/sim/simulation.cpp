@@ -14,13 +14,14 @@ namespace graftd::sim {
 
 namespace {
 
-// Nobody holds them any more: all their time, on the slowest clock, and the entry that ends them.
+// Long enough for abandoned leases to expire: the longest TTL on the slowest clock, plus the time
+// to commit the revocation.
 constexpr Duration lease_expiry_wait = std::chrono::seconds(8);
 
-// A run in which less than this happened has tested nothing.
+// Fails a run that has exercised too little to be a meaningful test.
 void check_coverage(const Plan& plan, const Coverage& coverage) {
   const auto at_least = [&](Counter counter, std::uint64_t minimum) {
-    require(coverage.get(counter) >= minimum, "a run has to do something", [&] {
+    require(coverage.get(counter) >= minimum, "a run reaches the minimum coverage", [&] {
       return fmt::format("{}: only {}", name_of(counter), coverage.get(counter));
     });
   };
@@ -145,7 +146,8 @@ std::string describe(const Plan& plan) {
 namespace {
 
 constexpr Duration poll_interval = std::chrono::milliseconds(50);
-// With windows of one entry a server catches up slowly, but it has to move.
+// With an in-flight window of one entry a follower catches up slowly, so convergence may take long.
+// The cluster must not stop progressing for longer than stall_timeout, though.
 constexpr Duration stall_timeout = std::chrono::seconds(20);
 constexpr Duration convergence_timeout = std::chrono::minutes(30);
 constexpr int election_times_max = 10;
@@ -160,7 +162,7 @@ void LivenessCheck::run() {
   await_convergence();
 }
 
-// The leader may have compacted most of it; what was committed there is known.
+// The leader may have compacted most of its log, so the entries are taken from the ledger.
 std::vector<Entry> LivenessCheck::committed_log() const {
   const Node& leader = *cluster_.nodes[*leader_];
   std::vector<Entry> log;
@@ -180,12 +182,13 @@ kv::StatusResponse LivenessCheck::query_status(Node& node) {
   cluster_.scheduler.run_until(cluster_.scheduler.now() + cluster_.plan.latencies.batch_delay_max);
   require(status.commit_index <= status.last_index && status.applied_index <= status.commit_index &&
               status.persisted_index <= status.last_index,
-          "a status makes sense",
+          "the indexes in a node's status are consistent",
           [&] { return node.id().text; });
   return status;
 }
 
-// The one that leads in the highest term.
+// Returns the index of the node that is leader in the highest term, or nullopt if no node is
+// leader.
 std::optional<std::size_t> LivenessCheck::find_leader() {
   std::optional<std::size_t> leader;
   Term highest_term;
@@ -209,8 +212,8 @@ void LivenessCheck::await_leader() {
     cluster_.scheduler.run_until(cluster_.scheduler.now() + poll_interval);
     leader_ = find_leader();
     require(leader_ || cluster_.scheduler.now() < deadline,
-            "liveness: a leader within ten election timeouts",
-            [] { return "nobody leads"; });
+            "liveness: a leader is elected within ten election rounds",
+            [] { return "there is no leader"; });
   } while (!leader_);
 }
 
@@ -236,9 +239,9 @@ void LivenessCheck::await_convergence() {
                 cluster_.scheduler.now() < deadline,
             "liveness: a new write is committed and all members agree",
             [&] {
-              return std::string(leader_ ? "there is a leader" : "nobody leads") +
-                     (written_ ? ", it took a write" : ", no write was taken") +
-                     (administrator_.is_idle() ? "" : ", a server could not join");
+              return std::string(leader_ ? "there is a leader" : "there is no leader") +
+                     (written_ ? ", a write was committed" : ", no write was committed") +
+                     (administrator_.is_idle() ? "" : ", a node could not join");
             });
   }
 }
@@ -267,7 +270,7 @@ bool LivenessCheck::has_converged() {
 
 bool LivenessCheck::all_members_match(const Node& leader, const kv::StatusResponse& expected) {
   if (expected.applied_index != expected.last_index) {
-    return false;  // its state is that of an earlier entry
+    return false;  // The leader's state hash does not cover its last entry yet.
   }
   const Configuration configuration = leader.configuration();
   for (const auto& [id, member] : configuration.members) {
@@ -281,7 +284,7 @@ bool LivenessCheck::all_members_match(const Node& leader, const kv::StatusRespon
         status.persisted_index != status.last_index) {
       return false;
     }
-    require(status.state_hash == expected.state_hash, "the same log gives the same state", [&] {
+    require(status.state_hash == expected.state_hash, "the same log produces the same state", [&] {
       return fmt::format(
           "{} and {} after entry {}", node.id().text, leader.id().text, expected.last_index.value);
     });

@@ -4,8 +4,9 @@
 
 #include <utility>
 
-// Clients that watch keys: whoever tells them, and whatever happens to it, they go on behind what
-// they have seen. The checker holds each answer against the log (KeyModel).
+// The watchers of Clients. Each watcher polls a random node and resumes after the last revision
+// that it has received, regardless of node failures. check_revisions() compares every response with
+// the committed log.
 
 namespace graftd::sim {
 
@@ -21,7 +22,8 @@ kv::KeyRange Clients::random_watch_range() {
   }
 }
 
-// Mostly at once; a slow one comes back when much has happened.
+// A watcher usually polls again at once. Occasionally the watcher waits, so that many changes
+// accumulate.
 void Clients::schedule_watch(kv::WatchRequest watch_request) {
   const Duration delay_max = rng_.chance(100'000) ? 20 * plan_.think_time_max : Duration(1);
   scheduler_.after(rng_.duration(Duration(0), delay_max),

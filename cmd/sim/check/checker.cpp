@@ -20,9 +20,9 @@ std::size_t node_index_of(const NodeId& id) {
   const char* digits =
       std::find_if(id.text.data(), end, [](char c) { return c >= '0' && c <= '9'; });
   const auto [parsed_end, error] = std::from_chars(digits, end, node_index);
-  require(error == std::errc{} && parsed_end == end,
-          "the name of a server ends with its number",
-          [&] { return id.text; });
+  require(error == std::errc{} && parsed_end == end, "a node ID ends with the node's index", [&] {
+    return id.text;
+  });
   return node_index;
 }
 
@@ -64,9 +64,10 @@ void Checker::on_snapshot_written(const Node& node, const kv::SnapshotWrite& wri
   }
 }
 
-// A leader that learns of a commit sends what it has before its own write is done, and tells of the
-// commit after that; so whoever gets its state may be the first who can be seen to know. Nobody has
-// compacted what comes after all that was told to be committed.
+// Records the commits that a received snapshot implies. A leader can send a snapshot before its own
+// log write completes, but emits its Commit event only afterward, so the receiver may be the first
+// visible evidence of the commit. The entries are read from another node's log; no node has
+// compacted entries beyond the reported commit index.
 void Checker::infer_commit_from_snapshot(const Node& receiver,
                                          const kv::SnapshotMetadata& metadata) {
   const Index last_index = metadata.position.index;
@@ -78,16 +79,17 @@ void Checker::infer_commit_from_snapshot(const Node& receiver,
            node->disk().position_at(last_index) == metadata.position &&
            node->disk().last_index() >= last_index;
   });
-  require(holder != nodes_.end(), "what is sent as a state is in a log", [&] {
-    return fmt::format("{} got the state at {}", receiver.id().text, last_index.value);
-  });
+  require(
+      holder != nodes_.end(), "the last entry of a received snapshot is in some node's log", [&] {
+        return fmt::format("{} got the state at {}", receiver.id().text, last_index.value);
+      });
   for (Index i = ledger_.commit_index().next(); i <= last_index; i = i.next()) {
     const Position position = *(*holder)->disk().position_at(i);
     ledger_.record_commit(i, position.term, position.log_hash, receiver.disk().hard_state().term);
   }
 }
 
-// Whoever takes a snapshot, or gets one: it is what everybody has at its index.
+// Every snapshot, whether taken locally or received, must match the committed state at its index.
 void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetadata& metadata) {
   const Index index = metadata.position.index;
   require(index <= ledger_.commit_index() && ledger_.position_at(index) == metadata.position,
@@ -97,7 +99,7 @@ void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetada
   ledger_.check_configuration(index, metadata.configuration_index, metadata.configuration);
 }
 
-// A state on the disk stands for all that is in it.
+// A stored snapshot stands for all committed entries up to its index.
 std::optional<Position> Checker::stored_position(const Node& node, Index index) const {
   if (index.value > 0 && index <= node.disk().snapshot().position.index) {
     return ledger_.position_at(index);
@@ -105,8 +107,9 @@ std::optional<Position> Checker::stored_position(const Node& node, Index index) 
   return node.disk().position_at(index);
 }
 
-// A committed entry is on a majority of the disks for ever: of the committed configuration, or of a
-// later one, which counts from append on (§4.1).
+// Checks that the committed entries from `from` on are still on a majority of the disks, in the
+// committed configuration or in a later one. A configuration takes effect when it is appended
+// (thesis §4.1).
 void Checker::check_committed_durable(Index from) const {
   const NodeView* committed = nullptr;
   for (const NodeView& view : views_) {
@@ -127,8 +130,8 @@ void Checker::check_committed_durable(Index from) const {
   }
 }
 
-// Voters whose disk has it. One whose disk was taken away, or put back to an older copy, counts as
-// if it still had it: nobody can hold that against the replica.
+// Counts the voters whose disk has the entry. A voter whose disk was wiped or rolled back counts as
+// having it, because that loss is not the replica's fault.
 std::size_t Checker::count_replicas(Index index,
                                     Digest log_hash,
                                     const Configuration& configuration) const {
@@ -147,6 +150,7 @@ std::size_t Checker::count_replicas(Index index,
   return replicas;
 }
 
+// Returns true if a majority of the voters in any node's configuration has stored the entry.
 bool Checker::is_on_majority(Index index, Digest log_hash) const {
   return std::ranges::any_of(views_, [&](const NodeView& view) {
     const std::size_t voters = view.configuration.voters().size();
@@ -164,6 +168,7 @@ void Checker::on_events(const Node& node, const std::vector<event::Event>& event
   }
 }
 
+// Checks the header fields that every event has, and resets `view` for a new incarnation.
 void Checker::check_envelope(const Node& node, NodeView& view, const event::Event& event) {
   const auto detail = [&] {
     return fmt::format("{} event {} after {}", node.id().text, event.seq, view.seq);
@@ -171,19 +176,20 @@ void Checker::check_envelope(const Node& node, NodeView& view, const event::Even
   const StorageId storage_id = node.disk().storage_id();
   if (event.incarnation != view.incarnation || storage_id != view.storage_id) {
     require(storage_id != view.storage_id || event.incarnation > view.incarnation,
-            "incarnations grow",
+            "incarnations increase",
             detail);
     view = {.storage_id = storage_id, .incarnation = event.incarnation};
   }
-  // A busy disk makes events wait, and those beyond a limit are dropped: then it is told which.
+  // Events queue up while the disk is busy, and those beyond a limit are dropped. A TraceGap event
+  // then reports their sequence numbers.
   const auto* gap = std::get_if<event::TraceGap>(&event.body);
   const bool is_reported_gap = gap != nullptr && gap->from == view.seq + 1 && gap->to > view.seq;
   const std::uint64_t last_seq = is_reported_gap ? gap->to : view.seq;
-  require(event.seq == last_seq + 1, "events are numbered without an untold hole", detail);
-  require(event.hlc > view.hlc, "the hybrid clock grows", detail);
-  require(event.term >= view.term, "the term never falls", detail);
+  require(event.seq == last_seq + 1, "event sequence numbers have no unreported gap", detail);
+  require(event.hlc > view.hlc, "the hybrid logical clock increases", detail);
+  require(event.term >= view.term, "the term never decreases", detail);
   require(event.term <= node.disk().hard_state().term,
-          "events are told after the disk has what they say",
+          "an event is emitted only after its term is durable",
           detail);
   view.seq = event.seq;
   view.hlc = event.hlc;
@@ -195,7 +201,8 @@ void Checker::on_send(const Node& node, const raft::Message& message) {
   std::visit([&](const auto& body) { check_message(node, message, body); }, message.body);
 }
 
-// Election safety, by what the others get to see; and a leader's own vote is on its disk.
+// Checks that `node` is the only observed leader of `term`, and that its vote for itself is
+// durable.
 void Checker::check_leader(const Node& node, Term term) {
   const auto [found, inserted] = leaders_.try_emplace(term, node.id());
   require(found->second == node.id(), "election safety", [&, &first = found->second] {
@@ -210,13 +217,15 @@ void Checker::check_leader(const Node& node, Term term) {
 void Checker::check_vote(const Node& node, Term term, const NodeId& candidate) {
   const Voter voter{node.disk().storage_id(), node.disk().lost_incarnation()};
   const auto [found, inserted] = votes_.try_emplace(std::pair(voter, term), candidate);
-  require(found->second == candidate, "one vote a term", [&, &first = found->second] {
-    return fmt::format("{} voted for {} and for {} in term {}",
-                       node.id().text,
-                       first.text,
-                       candidate.text,
-                       term.value);
-  });
+  require(found->second == candidate,
+          "a node votes for at most one candidate per term",
+          [&, &first = found->second] {
+            return fmt::format("{} voted for {} and for {} in term {}",
+                               node.id().text,
+                               first.text,
+                               candidate.text,
+                               term.value);
+          });
 }
 
 void Checker::check_message(const Node& node,
@@ -236,8 +245,9 @@ void Checker::check_message(const Node& node,
   }
 }
 
-// The entry that an answer promises is on the disk, and is the leader's. After a later term has
-// come to the disk in the same batch, the promise is void: that term's leader had its quorum.
+// An acknowledged entry must be durable and must match the leader's. The entry is not checked if a
+// later term was persisted in the same batch: that term's leader had a quorum, and may have
+// replaced the entry.
 void Checker::check_message(const Node& node,
                             const raft::Message& message,
                             const raft::AppendReply& reply) {
@@ -246,21 +256,23 @@ void Checker::check_message(const Node& node,
   }
   const raft::HardState& stored = node.disk().hard_state();
   const auto detail = [&] { return describe(message); };
-  require(stored.term >= message.term, "persist before speak: the term", detail);
+  require(
+      stored.term >= message.term, "the term is durable before an append is acknowledged", detail);
   if (stored.term > message.term) {
     return;
   }
   const std::optional<Position> position = stored_position(node, reply.match);
-  require(position.has_value(), "persist before speak: the entries", detail);
-  // A stranger who claims to lead is told of what is committed, which every leader has. A server
-  // says so before it tells of the commit: a majority has the entry by then.
+  require(position.has_value(), "entries are durable before they are acknowledged", detail);
+  // A reply to a forged request may acknowledge a committed entry, which every real leader has. The
+  // node can send that reply before it emits the Commit event, so in a term without a real leader
+  // it is enough that a majority has the entry.
   const bool is_committed =
       reply.match <= ledger_.commit_index()
           ? ledger_.position_at(reply.match) == *position
           : !leaders_.contains(message.term) && is_on_majority(reply.match, position->log_hash);
   const auto sent = sent_entries_.find(entry_key(message.term, reply.match));
   require(is_committed || (sent != sent_entries_.end() && sent->second == position->term.value),
-          "what is acknowledged is the leader's (C6)",
+          "an acknowledged entry matches the leader's entry (C6)",
           detail);
 }
 
@@ -269,13 +281,13 @@ void Checker::check_message(const Node& node,
                             const raft::InstallSnapshotRequest& request) {
   check_leader(node, message.term);
   coverage_.add(Counter::snapshot_chunks_sent);
-  // A leader that learns of a commit tells of it when its own write is done, and sends before that;
-  // then whoever installs the state is checked.
+  // A leader can send a snapshot before it emits the corresponding Commit event, which waits for
+  // its own log write. Such a snapshot is checked when the receiver stores it.
   if (request.position.index > ledger_.commit_index()) {
     return;
   }
   require(ledger_.position_at(request.position.index) == request.position,
-          "only what is committed is sent as a state",
+          "a snapshot that is sent contains only committed entries",
           [&] { return describe(message); });
   if (request.done) {
     check_snapshot_metadata(
@@ -292,10 +304,10 @@ void Checker::check_message(const Node& node,
   }
   const std::optional<Position> position = stored_position(node, reply.match);
   const bool is_known_committed =
-      reply.match <= ledger_.commit_index();  // that it is committed; see above
+      reply.match <= ledger_.commit_index();  // The Commit event may be emitted later.
   require(
       position.has_value() && (!is_known_committed || position == ledger_.position_at(reply.match)),
-      "persist before speak: the state",
+      "a snapshot is durable before it is acknowledged",
       [&] { return describe(message); });
 }
 
@@ -322,7 +334,7 @@ void Checker::check_message(const Node& node,
   granted_votes_[{message.term, node.id()}] = message.to;
   const raft::HardState& stored = node.disk().hard_state();
   require(stored.term > message.term || (stored.term == message.term && stored.vote == message.to),
-          "persist before speak: the vote (V1)",
+          "a vote is durable before it is sent (V1)",
           [&] { return describe(message); });
 }
 

@@ -13,40 +13,58 @@
 
 namespace graftd::sim {
 
+// All nodes of a simulated cluster, by node index.
 using Nodes = std::vector<std::unique_ptr<Node>>;
 
-// "n3" or "node3" -> 3.
+// Returns the node index, which is the number at the end of a simulated node's ID: 3 for "n3" or
+// "node3". Throws InvariantViolation if the ID does not have that form.
 std::size_t node_index_of(const NodeId& id);
 
-// Watches a cluster from the outside, through the messages that leave, the disks and the events,
-// and throws Broken at the first thing that Raft does not allow.
+// Checks the Raft invariants while a simulation runs. The checker observes the nodes from the
+// outside, through their sent messages, disk writes and events, and throws InvariantViolation at
+// the first violation. The checker also updates the Raft-related coverage counters.
 class Checker {
  public:
-  // `nodes` may still be filled.
+  // `servers` is the final size of `nodes`, which may be filled later. `nodes` and `coverage` must
+  // outlive this object.
   Checker(const Nodes& nodes, std::size_t servers, Coverage& coverage);
 
-  // Before it does: what it tells of it may come after its first write.
+  // Records where the node's stored log ends, for comparison with its NodeStart event. Call it
+  // between Node::recover() and Node::start(), because the node's first write can change the log
+  // before that event is emitted.
   void on_start(const Node& node);
+  // Checks a message that `node` is sending: there is one leader per term, and every vote or
+  // acknowledgment is already durable.
   void on_send(const Node& node, const raft::Message& message);
+  // Checks a write that has just been applied to the node's disk: log matching, one vote per term,
+  // and that committed entries remain on a majority of the disks.
   void on_log_written(const Node& node, const raft::LogWrite& write);
+  // Checks that a snapshot that has just been stored matches the committed log in its position,
+  // state hash and configuration. Ignores all chunks but the last.
   void on_snapshot_written(const Node& node, const kv::SnapshotWrite& write);
-  // Entries that are on disks before anything is written.
+  // Adds `entries` to the ledger's stored entries. Call it for entries that are placed on a disk
+  // without a log write, such as the initial configuration.
   void record_entries(const std::vector<Entry>& entries);
 
-  // On its disk, in the log or in the state that took its place.
+  // Returns the position of the entry at `index` on the node's disk, whether it is in the log or
+  // covered by the snapshot. Returns nullopt if the disk does not have the entry.
   std::optional<Position> stored_position(const Node& node, Index index) const;
+  // Checks a batch of events that `node` has emitted, including its elections, commits, applied
+  // entries and configuration changes, and records the commits in the ledger.
   void on_events(const Node& node, const std::vector<event::Event>& events);
 
+  // Returns the cluster-wide record of the entries that have been stored and committed so far.
   const Ledger& ledger() const { return ledger_; }
 
-  // Who has led each term.
+  // Returns the leader of every term in which one has been observed.
   const std::map<Term, NodeId>& leaders() const { return leaders_; }
 
-  // Who became leader last, as far as it was told.
+  // Returns the index of the node that most recently reported becoming leader, or nullopt if none
+  // has. The node may have lost leadership since.
   std::optional<std::size_t> last_leader() const { return last_leader_; }
 
  private:
-  // What one server has told in this incarnation.
+  // A node's state as reported by the events of its current incarnation.
   struct NodeView {
     StorageId storage_id;
     Incarnation incarnation;
@@ -56,12 +74,12 @@ class Checker {
     bool is_leader = false;
     Index commit_index;
     Index applied_index;
-    Term last_commit_term;  // the last term of its own in which it committed by counting
+    Term last_commit_term;  // The last term in which it committed an entry as leader.
     Configuration configuration;
     Index configuration_index;
   };
 
-  // checker_messages.cpp
+  // Checks of sent messages (checker.cpp).
   void check_leader(const Node& node, Term term);
   void check_vote(const Node& node, Term term, const NodeId& candidate);
   void check_message(const Node& node,
@@ -84,7 +102,7 @@ class Checker {
   template <class Body>
   void check_message(const Node&, const raft::Message&, const Body&) {}
 
-  // checker.cpp
+  // Checks of snapshots, durability and event headers (checker.cpp).
   void check_snapshot_metadata(const Node& node, const kv::SnapshotMetadata& metadata);
   void infer_commit_from_snapshot(const Node& receiver, const kv::SnapshotMetadata& metadata);
   void check_envelope(const Node& node, NodeView& view, const event::Event& event);
@@ -94,7 +112,7 @@ class Checker {
                              const Configuration& configuration) const;
   bool is_on_majority(Index index, Digest log_hash) const;
 
-  // checker_events.cpp
+  // Checks of events, by type (checker_events.cpp).
   void check_event(const Node& node,
                    NodeView& view,
                    const event::Event& event,
@@ -168,13 +186,13 @@ class Checker {
   std::vector<NodeView> views_;
   std::vector<Position> last_position_at_start_;
   std::map<Term, NodeId> leaders_;
-  // A wiped directory is another voter, and so is one that was put back, with the start that it
-  // forgot.
+  // Identifies a voter by its storage ID and lost incarnation, so that a wiped or rolled-back disk
+  // counts as a different voter.
   using Voter = std::pair<StorageId, Incarnation>;
-  std::map<std::pair<Voter, Term>, NodeId> votes_;
-  // (term, voter) -> candidate, of answers that left.
+  std::map<std::pair<Voter, Term>, NodeId> votes_;  // (voter, term) -> candidate.
+  // (term, voter) -> candidate, for the granted votes that were sent.
   std::map<std::pair<Term, NodeId>, NodeId> granted_votes_;
-  // (term, index) -> term of the entry there, in the log that the leader of the term has sent.
+  // entry_key(leader's term, index) -> term of the entry that the leader sent for that index.
   std::unordered_map<std::uint64_t, std::uint64_t> sent_entries_;
   std::optional<std::size_t> last_leader_;
 };

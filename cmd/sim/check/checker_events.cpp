@@ -36,10 +36,10 @@ void Checker::check_event(const Node& node,
   view.commit_index = body.restored_snapshot.index;
   view.applied_index = body.restored_snapshot.index;
   require(body.restored_snapshot == node.disk().snapshot().position,
-          "a server starts with the state that its disk has",
+          "a node starts with the snapshot on its disk",
           [&] { return node.id().text; });
   require(body.restored_last == last_position_at_start_[node_index_of(node.id())],
-          "a server starts with what its disk has",
+          "a node starts with the log on its disk",
           [&] { return node.id().text; });
 }
 
@@ -47,7 +47,7 @@ void Checker::check_event(const Node& node,
                           NodeView&,
                           const event::Event&,
                           const event::TermChange& body) {
-  require(body.to > body.from, "terms grow", [&] { return node.id().text; });
+  require(body.to > body.from, "a term change increases the term", [&] { return node.id().text; });
 }
 
 void Checker::check_event(const Node& node,
@@ -76,7 +76,7 @@ void Checker::check_election(const Node& node,
   for (const NodeId& voter : change.votes) {
     const auto vote = granted_votes_.find({term, voter});
     require(voter == node.id() || (vote != granted_votes_.end() && vote->second == node.id()),
-            "only votes of this term that were given count (V4, V6)",
+            "a candidate counts only votes that were granted to it in this term (V4, V6)",
             [&] { return fmt::format("{} for {}", voter.text, node.id().text); });
     vote_count += view.configuration.is_voter(voter) ? 1U : 0U;
   }
@@ -130,7 +130,7 @@ void Checker::check_event(const Node& node,
                           const event::LogTruncate& body) {
   const auto detail = [&] { return fmt::format("{} from {}", node.id().text, body.from.value); };
   require(!view.is_leader, "leader append-only", detail);
-  require(body.from > view.commit_index, "committed entries are not cut off (C4)", detail);
+  require(body.from > view.commit_index, "committed entries are not truncated (C4)", detail);
   coverage_.add(Counter::truncations);
 }
 
@@ -139,7 +139,7 @@ void Checker::check_event(const Node& node,
                           const event::Event&,
                           const event::LogCompact& body) {
   require(body.to <= node.disk().snapshot().position.index,
-          "the log is compacted up to the state on the disk at most (S11)",
+          "the log is not compacted beyond the stored snapshot (S11)",
           [&] { return fmt::format("{} to {}", node.id().text, body.to.value); });
   coverage_.add(Counter::compactions);
 }
@@ -152,9 +152,9 @@ void Checker::check_event(const Node& node,
                           NodeView& view,
                           const event::Event&,
                           const event::SnapshotInstall& body) {
-  require(body.position.index > view.commit_index, "an installed state is news (S3)", [&] {
-    return fmt::format("{} at {}", node.id().text, body.position.index.value);
-  });
+  require(body.position.index > view.commit_index,
+          "an installed snapshot is newer than the commit index (S3)",
+          [&] { return fmt::format("{} at {}", node.id().text, body.position.index.value); });
   require(ledger_.position_at(body.position.index) == body.position, "state machine safety", [&] {
     return fmt::format("{} installs {}", node.id().text, body.position.index.value);
   });
@@ -174,18 +174,21 @@ void Checker::check_event(const Node& node,
                        body.to.value,
                        event.term.value);
   };
-  require(
-      body.from == view.commit_index && body.to > body.from, "the commit index only grows", detail);
+  require(body.from == view.commit_index && body.to > body.from,
+          "the commit index only increases",
+          detail);
   const std::optional<Position> last = stored_position(node, body.to);
   require(last && last->log_hash == body.log_hash,
-          "what is committed here is on this disk when told",
+          "a node reports a commit only after the entry is on its disk",
           detail);
   if (body.source == "quorum") {
-    require(view.is_leader, "only a leader counts", detail);
-    require(body.term == event.term, "only entries of the own term are counted (C1)", detail);
+    require(view.is_leader, "only a leader commits by counting replicas", detail);
+    require(body.term == event.term,
+            "a leader commits by counting replicas only for entries of its own term (C1)",
+            detail);
     require(count_replicas(body.to, body.log_hash, view.configuration) >=
                 raft::quorum_size(view.configuration.voters().size()),
-            "a majority of the voters has on its disk what is committed",
+            "an entry is committed only when a majority of the voters has it on disk",
             detail);
     const Term first_term = stored_position(node, body.from.next())->term;
     coverage_.add(Counter::earlier_term_commits, first_term < body.term ? 1 : 0);
@@ -243,23 +246,26 @@ void Checker::check_event(const Node& node,
   }
 }
 
-// §4.1: any majority of the old voters meets any majority of the new ones.
+// Checks the rules of single-server membership changes, which make every majority of the old voters
+// overlap every majority of the new ones (thesis §4.1).
 void Checker::check_new_configuration(const NodeView& view,
                                       const event::ConfigurationChange& change) const {
   const auto detail = [&] { return fmt::format("at {}", change.index.value); };
   if (change.old_voters.empty()) {
-    return;  // the first that this server hears of
+    return;  // This is the first configuration that the node has seen.
   }
   const Configuration old_configuration = make_configuration(change.old_voters);
   require(count_voters_not_in(change.configuration, old_configuration) +
                   count_voters_not_in(old_configuration, change.configuration) <=
               1,
-          "one server at a time (M1)",
+          "a configuration change adds or removes at most one voter (M1)",
           detail);
   if (view.is_leader) {
-    require(view.configuration_index <= view.commit_index, "one change at a time (M19)", detail);
+    require(view.configuration_index <= view.commit_index,
+            "a configuration change starts only after the previous one is committed (M19)",
+            detail);
     require(view.last_commit_term == view.term,
-            "no change before a commit in the leader's own term (M1)",
+            "a leader changes the configuration only after a commit in its own term (M1)",
             detail);
   }
 }

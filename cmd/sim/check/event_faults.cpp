@@ -7,7 +7,8 @@ namespace graftd::sim {
 
 namespace {
 
-// More lines than vizor waits for, so that some come when they are given up.
+// The longest delay, in lines. The value exceeds vizor's reordering window, so that some lines
+// arrive after vizor has given up on them.
 constexpr std::uint64_t delay_lines_max = 10'000;
 
 }  // namespace
@@ -18,7 +19,8 @@ EventChannel::EventChannel(std::uint64_t seed, EventFaults faults)
   if (!has_faults_) {
     return;
   }
-  // Most runs with few faults: each makes something unknown, and then less can be seen.
+  // Most runs get low fault rates, because each fault makes some checks undecidable and so can hide
+  // violations.
   loss_ppm_ = rng_.chance(700'000) ? rng_.skewed(1, 20'000) : 0;
   loss_burst_max_ = rng_.skewed(1, 2000);
   duplicate_ppm_ = rng_.chance(500'000) ? rng_.skewed(1, 100'000) : 0;

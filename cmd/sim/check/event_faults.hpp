@@ -11,54 +11,60 @@
 
 namespace graftd::sim {
 
-// What may happen to events between those who tell them and vizor.
+// Selects the runs in which EventChannel injects faults into the event lines that vizor's checker
+// receives.
 enum class EventFaults : std::uint8_t {
   none,
-  some,  // in a third of all runs, by the seed
-  all,   // in every run
+  some,  // In the runs whose seed is divisible by 3.
+  all,   // In every run.
 };
 
-// The way of event lines to vizor's checker. They are lost, alone or many in a row, come twice or
-// late, and some servers tell a wrong time. All of it is drawn from the seed, with chance of its
-// own: what the cluster does stays the same.
+// Simulates an unreliable path from the nodes to vizor's checker. Event lines can be lost, singly
+// or in bursts, duplicated or delayed, and some nodes' timestamps are skewed. The channel has its
+// own random number generator, so it does not affect what the cluster does.
 class EventChannel {
  public:
+  // Derives the fault rates from `seed`. If `faults` does not select this seed, all lines pass
+  // unchanged.
   EventChannel(std::uint64_t seed, EventFaults faults);
 
+  // Returns true if fault injection is enabled for this run, whether or not a fault has occurred.
   bool has_faults() const { return has_faults_; }
 
-  // The lines that arrive from a source when it has told this one.
+  // Sends one line from `source` and returns the lines of that source that arrive now: any delayed
+  // lines that are due, then `line` unless it is dropped or delayed.
   std::vector<std::string> transmit(const std::string& source, const std::string& line);
-  // Those that are still on their way.
+  // Removes and returns all lines that are still delayed, as (source, line) pairs.
   std::vector<std::pair<std::string, std::string>> drain();
 
-  // Makes the time wrong where the teller's clock is.
+  // Shifts the event's hybrid logical clock forward or back by one hour if its node incarnation was
+  // randomly chosen to have a wrong clock. Client events are never changed.
   void skew_clock(viz::check::Event& event);
 
  private:
   struct DelayedLine {
-    std::uint64_t lines_left = 0;
+    std::uint64_t lines_left = 0;  // Lines of the same source that overtake this one.
     std::string line;
   };
 
   struct Source {
-    std::uint64_t lines_to_drop = 0;  // so many more in a row
+    std::uint64_t lines_to_drop = 0;  // Remaining length of the current loss burst.
     std::vector<DelayedLine> delayed;
   };
 
-  static constexpr std::size_t delayed_lines_max = 64;
+  static constexpr std::size_t delayed_lines_max = 64;  // Per source.
 
   bool has_faults_;
   Rng rng_;
-  // Per million lines.
+  // Rates per million lines.
   std::uint64_t loss_ppm_ = 0;
   std::uint64_t duplicate_ppm_ = 0;
   std::uint64_t delay_ppm_ = 0;
   std::uint64_t loss_burst_max_ = 1;
-  std::uint64_t clock_skew_ppm_ = 0;  // per million lives of servers
+  std::uint64_t clock_skew_ppm_ = 0;  // Per million node incarnations.
   std::map<std::string, Source> sources_;
   std::map<std::pair<std::string, std::uint64_t>, std::int64_t>
-      clock_offsets_us_;  // how far they are off
+      clock_offsets_us_;  // By (node, incarnation).
 };
 
 }  // namespace graftd::sim

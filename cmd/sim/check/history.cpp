@@ -33,12 +33,12 @@ bool has_pair(const kv::Command& command, const std::string& key, const std::str
 
 std::vector<ClientHistory::LoggedCommand> ClientHistory::decode_log(const std::vector<Entry>& log) {
   std::set<std::pair<std::string, std::uint64_t>> seen;
-  kv::Sessions sessions;  // which of the first are refused is a rule of theirs
+  kv::Sessions sessions;  // Decides which first occurrences are rejected.
   std::vector<LoggedCommand> commands;
   commands.reserve(log.size());
   for (const Entry& entry : log) {
     std::optional<kv::Command> command = kv::decode_command(entry.payload);
-    require(command.has_value(), "committed entries can be read", [&] {
+    require(command.has_value(), "a committed entry can be decoded", [&] {
       return fmt::format("entry {}", entry.index.value);
     });
     if (auto* session_write = std::get_if<kv::SessionWrite>(&*command)) {
@@ -84,8 +84,8 @@ void ClientHistory::check(const std::vector<Entry>& log) const {
     results.push_back(model.apply(log[i], commands[i].command, commands[i].is_applied));
   }
   check_txns(commands, results);
-  require(model.lease_count() == 0, "a lease whose holder is silent ends (L2)", [&] {
-    return fmt::format("{} are left", model.lease_count());
+  require(model.lease_count() == 0, "a lease that is not renewed expires (L2)", [&] {
+    return fmt::format("{} leases remain", model.lease_count());
   });
   std::vector<CompletedOperation> completed;
   for (const ClientOperation& operation : operations_) {
@@ -106,7 +106,7 @@ void ClientHistory::check(const std::vector<Entry>& log) const {
   }
 }
 
-// Each value is written by one operation only, so that the log tells what became of it.
+// Every put writes a unique value, so the log shows whether and how often it was applied.
 void ClientHistory::check_applied_once(const std::vector<LoggedCommand>& log) const {
   std::map<Write, std::size_t> written;
   for (std::size_t i = 0; i < log.size(); ++i) {
@@ -114,7 +114,7 @@ void ClientHistory::check_applied_once(const std::vector<LoggedCommand>& log) co
         put != nullptr && log[i].is_first) {
       for (const kv::PutOp& pair : put->pairs) {
         const auto [found, inserted] = written.try_emplace({pair.key, pair.value}, i + 1);
-        require(inserted, "a write is carried out once (K1, K2)", [&, first = found->second] {
+        require(inserted, "a write is applied at most once (K1, K2)", [&, first = found->second] {
           return fmt::format("{}={} at {} and {}", pair.key, pair.value, first, i + 1);
         });
       }
@@ -125,8 +125,9 @@ void ClientHistory::check_applied_once(const std::vector<LoggedCommand>& log) co
   }
 }
 
-// Each writes a value of its own, so two alike are one that was carried out twice. Those that write
-// nothing are by servers: they end an expired lease.
+// Every client transaction writes a unique value, so two equal transactions in the log mean that
+// one was applied twice. Transactions without a put come from nodes, which use them to revoke
+// expired leases.
 void ClientHistory::check_txns(const std::vector<LoggedCommand>& log,
                                const std::vector<KeyModel::ApplyResult>& results) const {
   std::set<std::string> written;
@@ -141,28 +142,29 @@ void ClientHistory::check_txns(const std::vector<LoggedCommand>& log,
         });
     if (has_put && logged.is_first && !was_rejected) {
       require(written.insert(kv::encode_command(logged.command)).second,
-              "a transaction is carried out once (K1)",
+              "a transaction is applied at most once (K1)",
               [] { return std::string(); });
     }
   }
   for (const ClientOperation& operation : operations_) {
     const auto* request = std::get_if<kv::TxnRequest>(&operation.request);
     const auto* error = operation.response ? std::get_if<kv::Error>(&*operation.response) : nullptr;
-    const bool may_be_logged =  // in the log, that it has no effect
+    // These errors can be the result of an entry that is in the log but had no effect. With
+    // `compacted`, the entry may even have been applied, but its read results are unavailable.
+    const bool may_be_logged =
         error != nullptr &&
         (error->code == kv::ErrorCode::not_found || error->code == kv::ErrorCode::conflict ||
          error->code == kv::ErrorCode::key_not_found ||
-         error->code == kv::ErrorCode::future_revision ||
-         error->code == kv::ErrorCode::compacted);  // or it was, and nobody knows what it read
+         error->code == kv::ErrorCode::future_revision || error->code == kv::ErrorCode::compacted);
     if (request != nullptr && error != nullptr && !may_be_logged) {
       require(!written.contains(kv::encode_command(request->txn)),
-              "what was refused is not carried out (K3)",
+              "a rejected write is not applied (K3)",
               [&] { return "a transaction: " + error->message; });
     }
   }
 }
 
-// A repetition changes nothing, and is told where the write was carried out.
+// A resent session write must not be applied again, and must get the result of the original.
 void ClientHistory::check_duplicate_responses(const ClientOperation& operation) {
   const auto* first_applied =
       operation.response ? std::get_if<kv::AppliedResponse>(&*operation.response) : nullptr;
@@ -173,12 +175,12 @@ void ClientHistory::check_duplicate_responses(const ClientOperation& operation) 
       require(first_txn != nullptr && duplicate->index == first_txn->index &&
                   duplicate->revision == first_txn->revision &&
                   duplicate->result == first_txn->result,
-              "a repeated transaction is told what the first one was (K7)",
+              "a repeated transaction returns the result of the first attempt (K7)",
               [&] { return fmt::format("again at {}", duplicate->index.value); });
     }
     if (const auto* duplicate = std::get_if<kv::AppliedResponse>(&response)) {
       require(first_applied != nullptr && duplicate->index == first_applied->index,
-              "a repeated write in a session is carried out once (K1, K4)",
+              "a repeated write in a session returns the index of the first attempt (K1, K4)",
               [&] { return fmt::format("again at {}", duplicate->index.value); });
     }
   }
@@ -192,16 +194,19 @@ void ClientHistory::check_rejected_not_applied(const std::map<Write, std::size_t
     return;
   }
   if (put->session && std::get<kv::Error>(*operation.response).code == kv::ErrorCode::conflict) {
-    return;  // the log holds it, and its session has said no: a read that sees it is caught
+    // The entry is in the log, but its session rejected it. Any read that sees it fails the
+    // linearizability check.
+    return;
   }
   for (const kv::PutOp& pair : put->pairs) {
-    require(!written.contains({pair.key, pair.value}),
-            "what was refused is not carried out (K3)",
-            [&] { return fmt::format("{}={}", pair.key, pair.value); });
+    require(!written.contains({pair.key, pair.value}), "a rejected write is not applied (K3)", [&] {
+      return fmt::format("{}={}", pair.key, pair.value);
+    });
   }
 }
 
-// What was acknowledged is in the log where the answer says, and what was read was written there.
+// An acknowledged write must be at the log index in its response, and a value that was read must
+// have been written at its reported revision.
 void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>& log,
                                                const KeyModel& model,
                                                const ClientOperation& operation) const {
@@ -213,8 +218,9 @@ void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>&
     require(index.value >= 1 && index.value <= log.size(),
             "an acknowledged write is in the log (D1)",
             detail);
-    require(
-        log[index.value - 1].is_first, "a write in a session is carried out once (K1, K4)", detail);
+    require(log[index.value - 1].is_first,
+            "a write in a session is applied at most once (K1, K4)",
+            detail);
     return log[index.value - 1].command;
   };
   const auto detail = [](Index index) {
@@ -239,7 +245,7 @@ void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>&
             const auto& get = std::get<kv::GetRequest>(operation.request);
             const Index index = model.index_of(response.mod_revision);
             require(has_pair(command_at(index), get.key, response.value),
-                    "what is read was written at its revision",
+                    "a value that is read was written at its reported revision",
                     detail(index));
           },
           [](const auto&) {},
@@ -260,6 +266,8 @@ void ClientHistory::add_put(std::map<std::string, std::vector<viz::check::Operat
   }
 }
 
+// Builds the input of the linearizability check. Rejected operations and local reads are omitted,
+// and a write with an unknown outcome never returns.
 std::map<std::string, std::vector<viz::check::Operation>> ClientHistory::operations_by_key() const {
   std::map<std::string, std::vector<viz::check::Operation>> keys;
   for (const ClientOperation& operation : operations_) {

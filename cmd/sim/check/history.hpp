@@ -16,22 +16,29 @@
 
 namespace graftd::sim {
 
-// What all clients did and were told, and whether that can be true.
+// Records every client operation with its response and the order of invocations and returns, and
+// checks at the end of a run that a correct store could have produced these responses.
 class ClientHistory {
  public:
-  // Returns the operation's number.
+  // Records the start of an operation and returns its operation number. Numbers count up from 0.
   std::size_t record_invoke(kv::Request request);
-  // Nothing: the connection broke.
+  // Records the end of the operation with number `operation`. `response` is nullopt if no definite
+  // response arrived, for example because the node crashed.
   void record_return(std::size_t operation, const std::optional<kv::Response>& response);
 
-  // A write in a session that was acknowledged was asked for again.
+  // Records the response to a session write that was resent after it had been acknowledged. check()
+  // compares it with the original response.
   void record_duplicate(std::size_t operation, const kv::Response& response);
 
   std::size_t size() const { return operations_.size(); }
 
+  // Returns the request of the operation with number `operation`.
   const kv::Request& request(std::size_t operation) const { return operations_[operation].request; }
 
-  // `log`: all committed entries in order. Throws Broken.
+  // Checks the history against `log`, which holds all committed entries in order from index 1.
+  // Acknowledged writes must be applied exactly once and rejected ones never, each key must be
+  // linearizable, responses must match KeyModel, and no lease may remain. Throws InvariantViolation
+  // otherwise.
   void check(const std::vector<Entry>& log) const;
 
  private:
@@ -43,15 +50,16 @@ class ClientHistory {
     std::vector<kv::Response> duplicate_responses;
   };
 
-  // What an entry does, by a rule of its own: of the entries with one session key only the first
-  // can have done something.
+  // A decoded log entry, with any session wrapper removed.
   struct LoggedCommand {
     kv::Command command;
+    // False if an earlier entry has the same session key. This is computed independently of
+    // kv::Sessions.
     bool is_first = true;
-    bool is_applied = true;  // its session, if it is in one, has not refused it
+    bool is_applied = true;  // False if kv::Sessions rejected or deduplicated the write.
   };
 
-  // Views into the log, or into what was asked.
+  // A written key and value. The views point into the decoded log or into a request.
   struct Write {
     std::string_view key;
     std::string_view value;
@@ -75,7 +83,7 @@ class ClientHistory {
                       const kv::PutRequest& put);
 
   std::deque<ClientOperation> operations_;
-  std::uint64_t time_ = 0;
+  std::uint64_t time_ = 0;  // Logical time, advanced by each invocation and return.
 };
 
 }  // namespace graftd::sim

@@ -87,7 +87,8 @@ kv::RangeResult range_over(const KeyModel::Keys& keys, const kv::RangeOp& op) {
 
 }  // namespace
 
-// A transaction inside another is asked about the keys as they were before all of it.
+// The comparisons of a nested transaction see the keys as they were before the outermost
+// transaction.
 kv::TxnResult KeyModel::apply(const kv::Txn& txn, TxnContext& ctx) const {
   kv::TxnResult txn_result;
   txn_result.succeeded =
@@ -294,22 +295,23 @@ void check_response(const std::vector<Entry>& log,
             "an acknowledged transaction is in the log (D1)",
             detail);
     const KeyModel::ApplyResult& expected = results[txn->index.value - 1];
-    require(expected.revision == txn->revision, "a write counts once (H1)", detail);
+    require(
+        expected.revision == txn->revision, "a write increments the revision once (H1)", detail);
     require(expected.txn_result == txn->result,
-            "a transaction is decided by the state before its entry (H2)",
+            "a transaction is evaluated against the state just before its entry (H2)",
             detail);
   } else if (const auto* watch_response = std::get_if<kv::WatchResponse>(operation.response)) {
     const auto& watch = std::get<kv::WatchRequest>(*operation.request);
     const Revision next = watch_response->batch.next_revision;
     const Revision from = watch.start_revision == Revision{} ? next : watch.start_revision;
     require(next >= from && model.watch_events(watch, from, next) == watch_response->batch.events,
-            "a watch is told all that happened to its keys, once and in order (H6)",
+            "a watch receives every change to its keys, once and in order (H6)",
             [&] { return fmt::format("{} to {}", describe_revision(from), next.value); });
   } else if (const auto* range = std::get_if<kv::RangeResponse>(operation.response)) {
     const auto& request = std::get<kv::RangeRequest>(*operation.request);
     require(
         model.range({request.range, request.limit, range->revision, request.mode}) == range->result,
-        "what is listed was there at its revision (H3)",
+        "a range read returns the keys as they were at its revision (H3)",
         [&] { return describe_revision(range->revision); });
   }
 }
@@ -320,7 +322,8 @@ struct InvokeOrReturn {
   bool is_return = false;
 };
 
-// Whoever asks after an answer has come sees at least what that one showed.
+// An operation that is invoked after another has returned must report at least that operation's
+// revision.
 void check_real_time_order(const std::vector<CompletedOperation>& operations) {
   std::vector<InvokeOrReturn> points;
   for (std::size_t i = 0; i < operations.size(); ++i) {
@@ -336,7 +339,7 @@ void check_real_time_order(const std::vector<CompletedOperation>& operations) {
     } else if (const std::optional<Revision> revision =
                    reported_revision(operations[point.operation])) {
       require(*revision >= lower_bounds[point.operation],
-              "no answer is older than one that came before it was asked for (H4)",
+              "a response is not older than any response received before its request was sent (H4)",
               [&] {
                 return fmt::format("{} after {}",
                                    describe_revision(*revision),

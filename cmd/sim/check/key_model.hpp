@@ -12,53 +12,62 @@
 
 namespace graftd::sim {
 
-// What a store of keys has to be, told another way than the store does it: a whole copy of the keys
-// for each revision that there was.
+// A reference model of the MVCC store, against which client responses are checked. The model is
+// deliberately independent of the production implementation and keeps a full copy of all keys for
+// every revision.
 class KeyModel {
  public:
+  // All keys that exist at one revision, with their values and metadata.
   using Keys = std::map<std::string, kv::VersionedValue>;
 
+  // The expected result of applying one log entry.
   struct ApplyResult {
-    Revision revision;                        // after the entry
-    std::optional<kv::TxnResult> txn_result;  // of a transaction
+    Revision revision;                        // The store's revision after the entry.
+    std::optional<kv::TxnResult> txn_result;  // Set only for a transaction that was applied.
   };
 
-  // The next entry of the log. `counts`: it is no repetition of a write in a session.
+  // Applies the next committed log entry. `command` is its decoded payload without any session
+  // wrapper. If `is_applied` is false (a session write that was a duplicate or was rejected), the
+  // entry has no effect.
   ApplyResult apply(const Entry& entry, const kv::Command& command, bool is_applied = true);
 
-  // Null for a revision that never was.
+  // Returns the keys as of `revision`, even if it is compacted; a future revision gives the latest
+  // keys. Never returns null.
   const Keys* keys_at(Revision revision) const;
 
+  // Returns the expected result of reading `op` at op.revision. Revision 0 means the empty store
+  // here, not the current revision.
   kv::RangeResult range(const kv::RangeOp& op) const;
 
-  // What happened in a range, from one revision up to another.
+  // Returns the events that `watch` must receive for the revisions from `from` up to but excluding
+  // `next`, in order.
   std::vector<kv::WatchEvent> watch_events(const kv::WatchRequest& watch,
                                            Revision from,
                                            Revision next) const;
 
-  // Those that nobody has ended.
+  // Returns the number of leases that have been granted and not revoked.
   std::size_t lease_count() const { return leases_.size(); }
 
-  // The entry that made this revision.
+  // Returns the log index of the entry that created `revision`, or 0 if no entry did.
   Index index_of(Revision revision) const;
 
  private:
   struct RevisionState {
     Index index;
     Keys keys;
-    std::vector<std::string> changed;  // in the order of the operations
+    std::vector<std::string> changed;  // Changed keys, in the order of the operations.
   };
 
   using LeaseTtls = std::map<LeaseId, Duration>;
 
-  // A transaction that is carried out.
+  // The working state of a transaction that is being applied.
   struct TxnContext {
     const Keys& before;
     Keys& keys;
     LeaseTtls& leases;
     Revision revision;
     Index index;
-    LeaseId granted{};
+    LeaseId granted{};  // The lease most recently granted by this transaction.
     kv::TxnError error = kv::TxnError::none;
     std::vector<std::string> changed{};
   };
@@ -66,7 +75,8 @@ class KeyModel {
   static void put(Keys& keys, const kv::PutOp& pair, Revision revision);
   kv::TxnResult apply(const kv::Txn& txn, TxnContext& ctx) const;
   kv::OperationResult apply(const kv::Operation& operation, TxnContext& ctx) const;
-  // Leases are given and ended in `leases`, as far as the transaction does that.
+  // Applies `txn` to `keys` and `leases` and stores the changed keys in `changed`. If the
+  // transaction fails with an error, all three are left as they were.
   kv::TxnResult apply_txn(Keys& keys,
                           LeaseTtls& leases,
                           const kv::Txn& txn,
@@ -80,7 +90,8 @@ class KeyModel {
   std::map<Revision, RevisionState> states_;
 };
 
-// What a client asked and was told, in the order of all calls and returns.
+// A client request with its response. The pointers are not owned. The times are logical: they order
+// all invocations and returns of a run.
 struct CompletedOperation {
   const kv::Request* request = nullptr;
   const kv::Response* response = nullptr;
@@ -88,7 +99,10 @@ struct CompletedOperation {
   std::uint64_t returned_at = 0;
 };
 
-// `log`: all committed entries; `told`: what the model says of each. Throws Broken.
+// Checks the transaction, range and watch responses in `operations` against `model`, and checks
+// that reported revisions respect real-time order. `log` holds all committed entries from index 1,
+// and `results` the result of KeyModel::apply() for each of them. Throws InvariantViolation on a
+// mismatch.
 void check_revisions(const std::vector<Entry>& log,
                      const KeyModel& model,
                      const std::vector<KeyModel::ApplyResult>& results,

@@ -15,7 +15,7 @@ namespace graftd::sim {
 
 namespace {
 
-// So far may one server's lines be behind those of another.
+// The most lines by which one source may lag behind the others.
 constexpr std::size_t queued_lines_max = 500;
 constexpr std::int64_t tick_interval_us = 500'000;
 
@@ -55,7 +55,7 @@ void StreamChecker::deliver_next(std::deque<std::string>& lines) {
   const auto value = viz::parse_json(lines.front(), &storage);
   require(value && value->is_object(), "an event line is JSON", [&] { return lines.front(); });
   auto event = viz::check::parse_event(value->get_object());
-  require(event.has_value(), "an event line has a number", [&] { return lines.front(); });
+  require(event.has_value(), "an event line has a sequence number", [&] { return lines.front(); });
   channel_.skew_clock(*event);
   checker_.add(std::move(*event), now_us_);
   lines.pop_front();

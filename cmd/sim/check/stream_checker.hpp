@@ -11,23 +11,31 @@
 
 namespace graftd::sim {
 
-// vizor's checker behind a simulated run: it gets the lines that the run tells, of each server in
-// their order, but of different ones at any distance, as collectors bring them; or with all that
-// can happen to them on the way.
+// Feeds the event lines of a simulated run to vizor's checker. The lines of each source stay in
+// order, but different sources are interleaved with random lag, as log collectors deliver them. An
+// EventChannel can additionally drop, duplicate and delay lines.
 class StreamChecker {
  public:
+  // `seed` determines the interleaving and the injected faults; `faults` selects whether any are
+  // injected.
   StreamChecker(std::uint64_t seed, EventFaults faults) : random_(seed), channel_(seed, faults) {}
 
-  // `now_us` is simulated.
+  // Queues one JSON event line from `source` and delivers some queued lines to vizor's checker.
+  // `now_us` is the simulated time in microseconds. Throws InvariantViolation if a delivered line
+  // is malformed.
   void push(const std::string& source, const std::string& line, std::int64_t now_us);
+  // Delivers all queued and delayed lines and runs the final checks. Must be called once, before
+  // reading the results.
   void finish();
 
+  // Returns vizor's checker, which holds the result for each property.
   const viz::check::Checker& checker() const { return checker_; }
 
-  // Whether events may have been lost.
+  // Returns true if event lines may be lost, duplicated, delayed or skewed in this run.
   bool has_faults() const { return channel_.has_faults(); }
 
-  // The first violation with its witnesses; empty when there is none.
+  // Returns a violation that vizor's checker found, as "stream: PROPERTY: MESSAGE" followed by up
+  // to eight event references, or an empty string if there is none.
   std::string violation() const;
 
  private:
@@ -37,7 +45,9 @@ class StreamChecker {
   viz::check::Checker checker_;
   Random random_;
   EventChannel channel_;
-  std::int64_t now_us_ = 0;  // stays 0 where nothing is lost: then nobody has to give up anything
+  // Stays 0 in a run without event faults, so that vizor's checker never gives up waiting for a
+  // line.
+  std::int64_t now_us_ = 0;
   std::int64_t last_tick_us_ = 0;
   std::map<std::string, std::deque<std::string>> queued_;
 };

@@ -39,7 +39,7 @@ void add_fields(TraceHash& hash, const event::MessageFields& fields) {
             (fields.ok.value_or(false) ? 1U : 0U) + (fields.granted.value_or(false) ? 2U : 0U)});
 }
 
-// Events that have nothing of their own worth hashing.
+// The bodies of all other event types are not hashed.
 template <class Body>
 void add_body(TraceHash&, const Body&) {}
 
@@ -212,7 +212,7 @@ void TraceHash::add(const event::Event& event) {
 void Ledger::record_entry(Index index, Term term, Digest log_hash) {
   const auto [found, inserted] = log_hashes_.try_emplace(entry_key(term, index), log_hash.value);
   require(inserted || found->second == log_hash.value, "log matching", [&] {
-    return fmt::format("two entries {} of term {}", index.value, term.value);
+    return fmt::format("two different entries at index {} in term {}", index.value, term.value);
   });
 }
 
@@ -226,7 +226,7 @@ void Ledger::record_commit(Index index, Term term, Digest log_hash, Term commit_
     });
     return;
   }
-  require(index == commit_index().next(), "commits leave no hole", [&] {
+  require(index == commit_index().next(), "the committed log has no gap", [&] {
     return fmt::format("entry {} after {}", index.value, commit_index().value);
   });
   committed_.push_back({log_hash, term, commit_term});
@@ -242,7 +242,7 @@ void Ledger::record_state_hash(Index index, Digest state_hash) {
     state_hashes_.resize(index.value + 1);
   }
   std::optional<Digest>& known = state_hashes_[index.value];
-  require(!known || known == state_hash, "the same log gives the same state", [&] {
+  require(!known || known == state_hash, "the same log produces the same state", [&] {
     return fmt::format("two states after entry {}", index.value);
   });
   known = state_hash;
@@ -254,7 +254,7 @@ void Ledger::check_configuration(Index snapshot_index,
   const auto after = configurations_.upper_bound(snapshot_index);
   const auto known = after == configurations_.begin() ? configurations_.end() : std::prev(after);
   require(known != configurations_.end() && known->first == index && known->second == configuration,
-          "a snapshot has the members of its own index (S8)",
+          "a snapshot has the configuration that was committed at its index (S8)",
           [&] { return fmt::format("after entry {}", snapshot_index.value); });
 }
 

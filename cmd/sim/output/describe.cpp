@@ -20,7 +20,7 @@ std::string join_ids(const std::vector<NodeId>& ids) {
   return text;
 }
 
-// Messages are shown where they are sent and delivered; the rest says nothing of its own.
+// All other events are not traced. Messages are traced where they are sent and delivered.
 template <class Body>
 std::string describe_body(const Body&) {
   return "";
@@ -34,7 +34,7 @@ std::string describe_body(const event::NodeStart& body) {
 std::string describe_body(const event::LogLine& body) {
   std::string text = fmt::format("{}: {}", body.level, body.message);
   for (const auto& [key, value] : body.fields) {
-    if (key != "from" && key != "kind") {  // the scenario shows the offending message itself
+    if (key != "from" && key != "kind") {  // The scenario shows the message itself.
       text += fmt::format(" {}={}", key, value);
     }
   }

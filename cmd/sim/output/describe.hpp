@@ -6,17 +6,27 @@
 
 #include <string>
 
+// One-line, human-readable descriptions for the simulator's trace. The expected output of the
+// scenario tests (test/scenarios) contains these texts.
+
 namespace graftd::sim {
 
-// Things in one line, for people and for scenario files.
-std::string describe(const Position& position);  // "4@2": entry 4, of term 2
-std::string describe(const Entry& entry);        // "4@2 put a=1"
+// Returns "index@term", for example "4@2".
+std::string describe(const Position& position);
+// Returns the entry's position and command, for example "4@2 put a=1".
+std::string describe(const Entry& entry);
+// Returns the member IDs with learners marked, for example "n0,n1,n2(learner)", or "nobody" if
+// there are no members.
 std::string describe(const Configuration& configuration);
+// Returns the sender, receiver, term and content of a message, for example "n0>n1 t2 vote granted".
 std::string describe(const raft::Message& message);
+// Returns a one-line summary of a client response, for example "applied at 4".
 std::string describe(const kv::Response& response);
-// Nothing for events that only repeat a message.
+// Returns a one-line summary of an event body, or an empty string for events that are not traced,
+// such as those that only repeat a message.
 std::string describe(const event::Body& body);
-// With node, number and time.
+// Returns a one-line summary of an event, prefixed with its node and term, for example "n0 t2
+// leader is n1". Returns an empty string for events that are not traced.
 std::string describe(const event::Event& event);
 
 }  // namespace graftd::sim

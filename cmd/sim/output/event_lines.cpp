@@ -142,7 +142,7 @@ void FaultEmitter::emit_interval(std::string_view kind, const std::string& node,
   emit(false, last_fault_id_, fault, until);
 }
 
-// Each line is an incarnation of its own, as those of `graftd chaos` are.
+// Each line gets its own incarnation, as the lines of `graftd chaos` do.
 void FaultEmitter::emit(bool is_begin, std::uint64_t fault_id, const Fault& fault, Duration time) {
   const Duration wall = wall_start_ + time;
   EventLine line{.source = "chaos", .text = {}, .time = time, .hlc = {.us = wall.count()}};

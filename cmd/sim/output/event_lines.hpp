@@ -15,33 +15,41 @@
 
 namespace graftd::sim {
 
-// Where the servers' wall clocks stand at the beginning of a run that nobody watches live, about.
+// The wall-clock time, since the Unix epoch, that corresponds to simulated time 0 unless a run is
+// watched live. It equals the default of Plan::wall_start.
 inline constexpr Duration default_wall_start = std::chrono::hours(480'000);
 
-// One line without its end, when it came about in simulated time, and its hybrid clock.
+// One event in the JSON format that vizor reads, with the metadata needed to order it.
 struct EventLine {
-  std::string source;
-  std::string text;
-  Duration time{};
-  Hlc hlc;
+  std::string source;  // A node ID, "client" or "chaos".
+  std::string text;    // A JSON object, without a trailing newline.
+  Duration time{};     // The simulated time of the event.
+  Hlc hlc;             // The event's hybrid logical clock.
 };
 
-// The lines that a simulated run tells: those of its servers, as real ones write them, and those of
-// its clients.
+// Formats the events of simulated nodes as the JSON lines that real nodes write, and client
+// operations as client event lines.
 class EventEmitter {
  public:
+  // Receives each event line synchronously. The reference is valid only during the call.
   using LineCallback = std::function<void(const EventLine&)>;
+  // Converts a reading of one node's monotonic clock to simulated time.
   using ToSimTime = std::function<Duration(Instant)>;
 
+  // `wall_start` is the wall-clock time at simulated time 0, used to timestamp client events.
+  // `scheduler` must outlive this object.
   EventEmitter(const Scheduler& scheduler,
                LineCallback on_line,
                Duration wall_start = default_wall_start);
 
-  // `time_of` goes by the clock of the server whose events they are.
+  // Emits one line for each of a node's `events`. `to_sim_time` must convert readings of that
+  // node's clock.
   void emit(const std::vector<event::Event>& events, const ToSimTime& to_sim_time);
-  // What a client did, one event for each key, and what became of it; reads that may be stale are
-  // not told.
+  // Emits a ClientInvoke event for each key of a put, delete or linearizable get, and nothing for
+  // other requests. `operation` must be unique within the run.
   void emit_invoke(std::size_t operation, const kv::Request& request);
+  // Emits a ClientReturn event for each event that emit_invoke() emitted for the same `operation`
+  // and `request`. A `response` of nullopt is reported as an unknown outcome.
   void emit_return(std::size_t operation,
                    const kv::Request& request,
                    const std::optional<kv::Response>& response);
@@ -56,20 +64,27 @@ class EventEmitter {
   std::uint64_t client_seq_ = 0;
 };
 
-// What is done to a simulated cluster, told as `graftd chaos` tells what it does, so that it is
-// seen where a run is watched.
+// Reports the faults injected into a simulated cluster as fault.begin and fault.end event lines, in
+// the format of `graftd chaos`, so that vizor can show them.
 class FaultEmitter {
  public:
+  // `emit` receives each line. `wall_start` is the wall-clock time at simulated time 0. `scheduler`
+  // must outlive this object.
   FaultEmitter(const Scheduler& scheduler,
                EventEmitter::LineCallback emit,
                Duration wall_start = default_wall_start);
 
-  // Returns by what it is ended. `peer` is whom a partition cuts off from the node; * is everybody.
+  // Reports that a fault of type `kind`, such as "kill" or "partition", begins on `node` now, and
+  // returns the fault ID for emit_end(). For a partition, `peer` is the node on the other side, or
+  // "*" for all nodes.
   std::uint64_t emit_begin(std::string_view kind,
                            const std::string& node,
                            std::string_view peer = "*");
+  // Reports that the fault with this ID from emit_begin() ends now. Does nothing if it has already
+  // ended.
   void emit_end(std::uint64_t fault_id);
-  // Of which it is known beforehand how long it takes.
+  // Reports a fault that begins now and ends at the simulated time `until`. Both lines are emitted
+  // immediately.
   void emit_interval(std::string_view kind, const std::string& node, Duration until);
 
  private:

@@ -8,7 +8,8 @@
 namespace graftd::sim {
 
 void RunFile::write(std::ostream& out) {
-  // A message may arrive in the microsecond in which it was sent: then the hybrid clocks tell.
+  // A message can arrive in the microsecond in which it was sent. The hybrid logical clock breaks
+  // such ties.
   std::stable_sort(lines_.begin(), lines_.end(), [](const EventLine& a, const EventLine& b) {
     return std::tie(a.time, a.hlc) < std::tie(b.time, b.hlc);
   });
