@@ -15,9 +15,9 @@ void skip(std::string_view reason);
 // Returns the root of the repository that this program was built from.
 std::filesystem::path source_directory();
 
-// Returns the folder `name` of the third-party reference data, which is not part of this
-// repository. $GRAFTD_ORACLES names the parent folder (default: ../shared/oracles beside the
-// repository). If the folder does not exist, skips the test case and returns nullopt.
+// Returns the directory `name` of the third-party reference data, which is not part of this
+// repository. $GRAFTD_ORACLES names the parent directory (default: ../shared/oracles, relative to
+// the repository root). If the directory does not exist, skips the test case and returns nullopt.
 std::optional<std::filesystem::path> oracle_directory_or_skip(std::string_view name);
 
 }  // namespace graftd::test

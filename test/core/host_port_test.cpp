@@ -4,6 +4,8 @@
 
 #include <vector>
 
+// Tests parsing and formatting of host:port addresses.
+
 namespace graftd {
 namespace {
 
@@ -28,6 +30,7 @@ void check_parsed(const std::vector<ValidAddress>& rows, std::uint16_t default_p
   }
 }
 
+// Checks that `parser` rejects each row with an error message that contains the row's reason.
 void check_rejected(const std::vector<InvalidAddress>& rows, Parser parser = parse_host_port) {
   for (const InvalidAddress& row : rows) {
     CAPTURE(row.text);
@@ -48,17 +51,17 @@ TEST_CASE("an address is a host and a port") {
   CHECK(to_string(HostPort{"::1", 11000}) == "[::1]:11000");
 }
 
-TEST_CASE("a name may have underscores, as those of containers have") {
+TEST_CASE("a host name may contain underscores, as container names do") {
   check_parsed({{"a_b-c.d:65535", {"a_b-c.d", 65535}}, {"_node_0:1", {"_node_0", 1}}});
 }
 
-TEST_CASE("a port that is missing is the usual one, if there is one") {
+TEST_CASE("a missing port is replaced by the default port, or rejected if there is none") {
   check_parsed({{"node0", {"node0", 11000}}, {"[::1]", {"::1", 11000}}, {"node0:7", {"node0", 7}}},
                11000);
   check_rejected({{"node0", "has no port"}, {"[::1]", "has no port"}});
 }
 
-TEST_CASE("who is asked by HTTP may be named as browsers do") {
+TEST_CASE("an HTTP endpoint may have an http:// prefix and a trailing slash") {
   const std::vector<ValidAddress> rows = {{"node0:11000", {"node0", 11000}},
                                           {"http://node0:11000", {"node0", 11000}},
                                           {"http://node0:11000/", {"node0", 11000}},
@@ -80,7 +83,7 @@ TEST_CASE("who is asked by HTTP may be named as browsers do") {
                  parse_endpoint);
 }
 
-TEST_CASE("an address has no path and is no URL") {
+TEST_CASE("an address with a path or a URL scheme is rejected") {
   check_rejected({{"node0:11000/", "has a path"},
                   {"node0:11000/key", "has a path"},
                   {"http://node0:11000", "is a URL"},
@@ -94,7 +97,7 @@ TEST_CASE("a port is a number from 1 to 65535") {
   }
 }
 
-TEST_CASE("an IPv6 address stands in brackets, and nothing else does") {
+TEST_CASE("brackets are required around an IPv6 address and rejected around anything else") {
   check_rejected({{"::1", "looks like an IPv6 address without brackets"},
                   {"::1:11000", "looks like an IPv6 address without brackets"},
                   {"[::1:11000", "has no closing bracket"},
@@ -103,7 +106,7 @@ TEST_CASE("an IPv6 address stands in brackets, and nothing else does") {
                   {"[]:1", "has no IPv6 address between the brackets"}});
 }
 
-TEST_CASE("a host is a name") {
+TEST_CASE("an empty, malformed or overlong host name is rejected") {
   check_rejected({{"", "has no host"},
                   {":11000", "has no host"},
                   {"no de:1", "has an invalid character in the host name"},

@@ -4,6 +4,8 @@
 
 #include <string>
 
+// Tests JSON string escaping and UTF-8 truncation.
+
 using namespace graftd;
 
 namespace {
@@ -36,8 +38,8 @@ TEST_CASE("each byte of invalid UTF-8 becomes a replacement character") {
       {"\xed\xa0\x80", 3},      // surrogate
       {"\xf4\x90\x80\x80", 4},  // above U+10FFFF
       {"\xf0\x80\x80\x80", 4},  // overlong
-      {"\xe2\x82", 2},          // cut short
-      {"\xf0\x9f\x98", 3},      // cut short
+      {"\xe2\x82", 2},          // truncated
+      {"\xf0\x9f\x98", 3},      // truncated
       {"\x80", 1},
   };
   for (const Row& row : rows) {
@@ -53,13 +55,13 @@ TEST_CASE("each byte of invalid UTF-8 becomes a replacement character") {
   CHECK(append_json_string(out, "ok"));
 }
 
-TEST_CASE("an event line is ASCII, whatever a text holds") {
+TEST_CASE("append_ascii_json_string escapes every non-ASCII character") {
   std::string out;
   append_ascii_json_string(out, "a\"b\\c\n\r\t\x7f é😀\xff");
   CHECK(out == R"("a\"b\\c\n\u000d\t\u007f \u00e9\ud83d\ude00\ufffd")");
 }
 
-TEST_CASE("a text is cut between characters") {
+TEST_CASE("truncate_utf8 does not split a character") {
   CHECK(truncate_utf8("aé", 3) == "aé");
   CHECK(truncate_utf8("aé", 2) == "a");
   CHECK(truncate_utf8("\x80\x80\x80\x80\x80\x80", 5).size() == 5);

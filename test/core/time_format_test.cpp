@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+// Tests the formatting of dates and times.
+
 using namespace graftd;
 
-TEST_CASE("a moment as text is what others sort and read") {
+TEST_CASE("a time in milliseconds is formatted as RFC 3339") {
   CHECK(format_rfc3339_ms(0) == "1970-01-01T00:00:00.000Z");
   CHECK(format_rfc3339_ms(1'797'628'686'912) == "2026-12-18T21:18:06.912Z");
   CHECK(format_rfc3339_ms(951'782'400'001) == "2000-02-29T00:00:00.001Z");

@@ -8,11 +8,13 @@
 
 #include <string>
 
+// Tests the SQLite VFS that combines adjacent writes.
+
 using namespace graftd::store;
 
 namespace graftd::test {
 
-TEST_CASE("the pages of a commit to gathered files are one write, and are there after it") {
+TEST_CASE("the coalescing VFS writes the pages of a commit in one call") {
   const ScratchDirectory scratch;
   write_file_bytes(scratch / "db", "");
   const ChildResult child = run_in_child([&] {
@@ -28,7 +30,8 @@ TEST_CASE("the pages of a commit to gathered files are one write, and are there 
   CHECK(Database(scratch / "db").query_integer("SELECT length(x) FROM t") == 20000);
 }
 
-TEST_CASE("a transaction that is too large for memory reads from gathered files what it wrote") {
+TEST_CASE(
+    "a transaction that overflows the page cache reads its own writes from the coalescing VFS") {
   const ScratchDirectory scratch;
   write_file_bytes(scratch / "db", "");
   {

@@ -8,6 +8,9 @@
 #include <set>
 #include <unistd.h>
 
+// Corrupts the files of a data directory at random, and checks that recovery either rejects the
+// directory or returns data that was really written.
+
 using namespace graftd::store;
 
 namespace graftd::test {
@@ -17,11 +20,11 @@ namespace {
 using Files = std::map<std::string, std::string>;
 
 constexpr int case_count = 4000;
-// Of all cases together, for one that hangs.
+// The timeout for all cases together. It ends the test if one case hangs.
 constexpr unsigned timeout_seconds = 300;
 constexpr std::size_t page_size = 4096;
 
-// Of one start, without anything written.
+// Comparable summaries of the log and the snapshot that recovery found.
 struct StoreContents {
   std::string log;
   std::string state;
@@ -52,7 +55,8 @@ StoreContents read_contents(const std::string& path) {
   return summarize({log.release_recovered(), std::move(snapshot)});
 }
 
-// The files of a life after each of its steps, as a crash would leave them, and what is in them.
+// The files of a data directory as a crash would leave them, and their expected contents. Element i
+// describes the directory after i steps of the standard script.
 struct DiskImages {
   std::vector<Files> files;
   std::vector<StoreContents> contents;
@@ -89,12 +93,13 @@ DiskImages record_disk_images() {
   return images;
 }
 
-// What can happen to a file behind the back of the program that wrote it.
+// Corrupts files as faulty hardware or another program might.
 class FileCorrupter {
  public:
   explicit FileCorrupter(std::uint64_t seed) : random_(seed) {}
 
-  // The name of the file.
+  // Corrupts or deletes one random file in `files` and returns its name. Some kinds of corruption
+  // restore a page or the whole file from an image at or before `step_index`.
   std::string corrupt(Files& files, const DiskImages& images, std::size_t step_index) {
     auto victim = files.begin();
     std::advance(victim, random_.below(files.size()));
@@ -143,7 +148,7 @@ class FileCorrupter {
 
   Random& random() { return random_; }
 
-  std::uint64_t kind = 0;
+  std::uint64_t kind = 0;  // The kind of the latest corruption, for failure messages.
 
  private:
   void flip_bits(std::string& bytes, std::uint64_t bits) {
@@ -176,12 +181,13 @@ class FileCorrupter {
 struct OutcomeCounts {
   int rejected = 0;
   int intact = 0;
-  int truncated = 0;  // as after a crash: the end of a WAL is gone
+  int truncated = 0;  // An earlier log or snapshot was recovered, as after a crash.
 };
 
-// A WAL that lost its end is like one that a crash cut off, in any log. Nothing else of the log may
-// be older. A state may be, because the log goes on from it: what the log lacks is in none that the
-// store takes.
+// Checks the contents of a corrupted directory that recovery accepted. The log may be an earlier
+// version only if its WAL was corrupted, because a WAL that lost its tail looks like one that a
+// crash cut short. The snapshot may be any earlier version, because the log continues from it; the
+// store rejects a snapshot that is older than the start of the log.
 void check_recovered(const StoreContents& found,
                      const DiskImages& images,
                      std::size_t step_index,
@@ -214,7 +220,7 @@ void check_recovered(const StoreContents& found,
 
 }  // namespace
 
-TEST_CASE("D3, D14: files damaged by the thousand are refused, or nothing in them is wrong" *
+TEST_CASE("D3, D14: randomly corrupted files are rejected or yield only data that was written" *
           doctest::test_suite("slow")) {
   alarm(timeout_seconds);
   const DiskImages images = record_disk_images();
@@ -244,7 +250,7 @@ TEST_CASE("D3, D14: files damaged by the thousand are refused, or nothing in the
     }
   }
   alarm(0);
-  MESSAGE(case_count << " damaged directories: " << outcomes.rejected << " refused, "
+  MESSAGE(case_count << " corrupted directories: " << outcomes.rejected << " rejected, "
                      << outcomes.intact << " with nothing lost, " << outcomes.truncated
                      << " as after a crash");
   CHECK(outcomes.rejected > case_count / 3);

@@ -14,12 +14,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+// Tests creating, locking and validating a data directory, and its file operations.
+
 using namespace graftd::store;
 
 namespace graftd::test {
 
 namespace {
 
+// Opens the directory and returns the error message, or "" on success.
 std::string open_error_at(const std::string& path) {
   return store_error_of([&] { const DataDirectory directory(path); });
 }
@@ -33,7 +36,7 @@ unsigned mode_of(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("a missing directory is made, for its owner alone") {
+TEST_CASE("a missing directory is created with access for its owner only") {
   const ScratchDirectory scratch;
   {
     const DataDirectory directory(scratch / "data//");
@@ -44,7 +47,7 @@ TEST_CASE("a missing directory is made, for its owner alone") {
   CHECK(open_error_at(scratch / "data").empty());
 }
 
-TEST_CASE("a second process is told who owns the directory") {
+TEST_CASE("a second process gets an error that names the process that holds the lock") {
   const ScratchDirectory scratch;
   const DataDirectory directory(scratch / "data");
   const std::string message =
@@ -56,7 +59,7 @@ TEST_CASE("a second process is told who owns the directory") {
   CHECK(open_error_at(scratch / "data") == message);
 }
 
-TEST_CASE("the lock goes with its owner, however that one ended") {
+TEST_CASE("the lock is released when its process is killed") {
   const ScratchDirectory scratch;
   const ChildResult child = run_in_child([&] {
     const DataDirectory directory(scratch / "data");
@@ -66,7 +69,7 @@ TEST_CASE("the lock goes with its owner, however that one ended") {
   CHECK(open_error_at(scratch / "data").empty());
 }
 
-TEST_CASE("missing parents are made, and open to others as usual") {
+TEST_CASE("missing parent directories are created") {
   const ScratchDirectory scratch;
   CHECK(open_error_at(scratch / "a/b/c").empty());
   CHECK(mode_of(scratch / "a/b/c") == 0700);
@@ -77,7 +80,7 @@ TEST_CASE("missing parents are made, and open to others as usual") {
                                                         " is not a directory; use another path");
 }
 
-TEST_CASE("a volume of root that is open to a group is used with a warning") {
+TEST_CASE("a group-writable volume owned by root is used with a warning") {
   if (geteuid() != 0) {
     test::skip("chown requires root");
     return;
@@ -101,7 +104,7 @@ TEST_CASE("a volume of root that is open to a group is used with a warning") {
   CHECK(mode_of(volume + "/lock") == 0600);
 }
 
-TEST_CASE("a file is no directory, and no parent of one") {
+TEST_CASE("a regular file is rejected as the directory or as its parent") {
   const ScratchDirectory scratch;
   write_file_bytes(scratch / "file", "precious");
   CHECK(open_error_at(scratch / "file") ==
@@ -112,7 +115,7 @@ TEST_CASE("a file is no directory, and no parent of one") {
   CHECK(read_file_bytes(scratch / "file") == "precious");
 }
 
-TEST_CASE("symbolic links are not followed, neither to the directory nor out of it") {
+TEST_CASE("symbolic links to the directory or inside it are not followed") {
   const ScratchDirectory scratch;
   std::filesystem::create_directory(scratch / "real");
   std::filesystem::create_symlink(scratch / "real", scratch / "link");
@@ -130,7 +133,7 @@ TEST_CASE("symbolic links are not followed, neither to the directory nor out of 
   CHECK(read_file_bytes(scratch / "victim") == "precious");
 }
 
-TEST_CASE("a symbolic link above the directory is no harm") {
+TEST_CASE("a symbolic link in a parent path is allowed") {
   const ScratchDirectory scratch;
   std::filesystem::create_directory(scratch / "real");
   std::filesystem::create_symlink(scratch / "real", scratch / "link");
@@ -139,7 +142,7 @@ TEST_CASE("a symbolic link above the directory is no harm") {
   CHECK(std::filesystem::exists(scratch / "real/data/raft.db"));
 }
 
-TEST_CASE("a read-only file system is named as such") {
+TEST_CASE("the error for a read-only file system names the cause") {
   const ScratchDirectory scratch;
   std::filesystem::create_directory(scratch / "data");
   const std::string path = scratch / "data";
@@ -161,10 +164,10 @@ TEST_CASE("a read-only file system is named as such") {
             "/lock: the file system is read-only; mount it writable, or use another directory\n");
 }
 
-TEST_CASE("a directory of somebody else is refused with the user it is refused to") {
+TEST_CASE("the error for an inaccessible directory names the user who lacks permission") {
   const ScratchDirectory scratch;
   std::filesystem::create_directory(scratch / "data");
-  // Root may do everything, everybody else is kept out by the mode.
+  // Root ignores file modes, so a test that runs as root switches to another user.
   const bool is_root = geteuid() == 0;
   const unsigned user = is_root ? 65534 : geteuid();
   chmod((scratch / "data").c_str(), is_root ? 0755 : 0500);
@@ -180,7 +183,7 @@ TEST_CASE("a directory of somebody else is refused with the user it is refused t
             " does not have permission; run as its owner, or change its owner and mode\n");
 }
 
-TEST_CASE("an own directory is closed to others, a shared one is refused") {
+TEST_CASE("a dedicated directory is made private, and a shared world-writable one is rejected") {
   const ScratchDirectory scratch;
   for (const char* name : {"own", "shared", "open"}) {
     std::filesystem::create_directory(scratch / name);
@@ -201,7 +204,7 @@ TEST_CASE("an own directory is closed to others, a shared one is refused") {
   CHECK(mode_of(scratch / "open") == 01777);
 }
 
-TEST_CASE("a file is replaced as a whole and read up to a limit") {
+TEST_CASE("a file is replaced atomically and read up to a size limit") {
   const ScratchDirectory scratch;
   DataDirectory directory(scratch / "data");
   CHECK_FALSE(directory.read("file", 100).has_value());
@@ -217,7 +220,7 @@ TEST_CASE("a file is replaced as a whole and read up to a limit") {
   CHECK_FALSE(directory.contains("other"));
 }
 
-TEST_CASE("a pipe in place of a file does not hold the start up") {
+TEST_CASE("a FIFO in place of a file does not block startup") {
   const ScratchDirectory scratch;
   const DataDirectory directory(scratch / "data");
   REQUIRE(mkfifo((scratch / "data/identity").c_str(), 0600) == 0);

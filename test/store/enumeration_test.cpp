@@ -9,26 +9,31 @@
 #include <map>
 #include <unistd.h>
 
+// Runs the standard script once for every disk call that it makes, injecting a fault at that call,
+// and checks that recovery finds every acknowledged write.
+
 using namespace graftd::store;
 
 namespace graftd::test {
 
 namespace {
 
-// A disk that stays full is given space after so many attempts.
+// The number of retries after which a full disk gets free space again.
 constexpr int attempts_max = 3;
 
-// So few that the log is copied into its file several times in a life.
+// Small enough that the log's WAL is checkpointed several times during the script.
 constexpr int test_wal_pages = 10;
-// So few that they are merged several times.
+// Small enough that the sorted runs are merged several times during the script.
 constexpr std::size_t test_runs_max = 2;
 
-// What a child has got done.
+// Reports the number of completed steps from the child process to the parent.
 struct ProgressReporter {
   int report_fd = -1;
+  // True if the injected fault is an I/O error, which must stop the process.
   bool io_errors = false;
 
-  // Nobody is told of a write after the disk has failed.
+  // Acknowledges `steps` steps. Exits with ack_after_failure_exit_code if an I/O error has
+  // occurred, because no write may be acknowledged after one.
   void report(std::uint32_t steps) const {
     if ((io_errors && disk_has_failed()) ||
         ::write(report_fd, &steps, sizeof steps) != static_cast<ssize_t>(sizeof steps)) {
@@ -52,7 +57,7 @@ void execute_step(state::Stores& stores, const Step& step) {
     stores.log.maybe_checkpoint(test_wal_pages);
   } else if (const auto* state = std::get_if<kv::SnapshotWrite>(&step)) {
     retry_until_space([&] { return stores.state.try_write(*state).has_value(); });
-    stores.state.run_maintenance(test_runs_max);  // a step of several
+    stores.state.run_maintenance(test_runs_max);  // Performs only one step of a merge.
   }
 }
 
@@ -67,7 +72,7 @@ void run_script(const std::string& path,
     if (std::holds_alternative<Restart>(step)) {
       stores.reset();
       if (disk_has_failed()) {
-        return;  // an orderly stop that failed is no error, but an end
+        return;  // A failed clean shutdown raises no error, but ends the run.
       }
       stores.emplace(open_or_create_stores(directory));
     } else {
@@ -79,17 +84,20 @@ void run_script(const std::string& path,
   }
 }
 
+// How the child processes ended.
 struct RunCounts {
   std::uint64_t cases = 0;
-  std::uint64_t power_cuts = 0;      // the power
-  std::uint64_t aborted = 0;         // because a write failed
-  std::uint64_t start_failures = 0;  // to start, because nothing could be written
+  std::uint64_t power_cuts = 0;      // Ended by a simulated power cut or kill.
+  std::uint64_t aborted = 0;         // Aborted because a write failed.
+  std::uint64_t start_failures = 0;  // Could not start because the disk was not writable.
   std::uint64_t finished = 0;
 };
 
+// Runs a script in child processes, each with a fault at a different disk call.
 class FaultEnumerator {
  public:
-  // The first start and a step, or the life of a directory that is there.
+  // If `first_start` is true, each run creates the data directory and executes one step. Otherwise
+  // each run executes the whole script in an existing directory.
   explicit FaultEnumerator(bool first_start) {
     if (first_start) {
       script_.resize(1);
@@ -105,7 +113,7 @@ class FaultEnumerator {
     }
   }
 
-  // The script without a fault; its calls.
+  // Runs the script without a fault and returns the number of disk calls that `fault` applies to.
   std::uint64_t count_calls(DiskFault fault) {
     int count_pipe[2];
     REQUIRE(pipe(count_pipe) == 0);
@@ -182,7 +190,7 @@ class FaultEnumerator {
     }
   }
 
-  // All that was reported, and perhaps the step that was under way.
+  // Checks that recovery finds all acknowledged steps, and at most the one that was in progress.
   void check_recovered(const std::string& path, std::uint32_t steps_done) const {
     DataDirectory directory(path);
     replica::RecoveredState found;
@@ -214,10 +222,10 @@ void check_each_call(DiskFault fault, const std::string& name, bool io_errors, b
   FaultEnumerator enumerator(first_start);
   enumerator.fail_each_call(fault, 1, io_errors);
   const RunCounts& counts = enumerator.counts;
-  const std::string label = name + (first_start ? ", first start: " : ", a life: ");
-  MESSAGE(label << counts.cases << " calls, each in a run of its own; " << counts.power_cuts
-                << " cut off, " << counts.aborted << " stopped, " << counts.start_failures
-                << " refused to start, " << counts.finished << " went on to the end");
+  const std::string label = name + (first_start ? ", first start: " : ", whole script: ");
+  MESSAGE(label << counts.cases << " calls, each in its own run; " << counts.power_cuts
+                << " lost power, " << counts.aborted << " aborted, " << counts.start_failures
+                << " failed to start, " << counts.finished << " finished");
   CHECK(counts.cases > 50);
 }
 
@@ -228,30 +236,30 @@ void check_both_scripts(DiskFault fault, const std::string& name, bool io_errors
 
 }  // namespace
 
-TEST_CASE("D1, D5, S9: the power is cut at each call, and all that was not synced is lost" *
+TEST_CASE("D1, D5, S9: a power cut at any call that loses all unsynced data is recoverable" *
           doctest::test_suite("slow")) {
   check_both_scripts(DiskFault::power_cut_lose_all, "nothing unsynced kept", false);
 }
 
-TEST_CASE("D1, D4, D5, S9: the power is cut at each call, and any sectors are lost" *
+TEST_CASE("D1, D4, D5, S9: a power cut at any call that loses random sectors is recoverable" *
           doctest::test_suite("slow")) {
   check_both_scripts(DiskFault::power_cut, "some sectors kept", false);
 }
 
-TEST_CASE("S9, S11, M14: the process is killed at each call of a first start") {
+TEST_CASE("S9, S11, M14: a kill at any call of the first start is recoverable") {
   check_each_call(DiskFault::killed, "killed", false, true);
 }
 
-TEST_CASE("D2, D7: each call fails once, and nothing is acknowledged after that" *
+TEST_CASE("D2, D7: nothing is acknowledged after any single call fails" *
           doctest::test_suite("slow")) {
   check_both_scripts(DiskFault::failed_call, "one call fails", true);
 }
 
-TEST_CASE("D2, D7: from each call on all fail" * doctest::test_suite("slow")) {
+TEST_CASE("D2, D7: nothing is acknowledged once all calls fail" * doctest::test_suite("slow")) {
   check_both_scripts(DiskFault::failed_calls, "all calls fail from there on", true);
 }
 
-TEST_CASE("D7, D8: the disk is full for each write, once or for a while, and all goes on" *
+TEST_CASE("D7, D8: a disk that is full at any write, once or for a while, loses no data" *
           doctest::test_suite("slow")) {
   check_both_scripts(DiskFault::failed_write, "full once", false);
   check_both_scripts(DiskFault::no_space, "full for a while", false);

@@ -16,10 +16,11 @@ namespace graftd::test {
 
 namespace {
 
+// The undo record for a write or truncation that has not been synced.
 struct UnsyncedWrite {
   sqlite3_int64 offset;
-  std::string old_bytes;  // zeros behind the end of the file
-  bool is_atomic = false;
+  std::string old_bytes;   // Zeros where the write went beyond the end of the file.
+  bool is_atomic = false;  // True for a truncation, which is undone entirely or not at all.
 };
 
 struct FailingFile;
@@ -37,7 +38,7 @@ struct FailingDisk {
 
 FailingDisk* failing_disk = nullptr;
 
-// What SQLite allocates; the real file lies right behind it.
+// The file object that SQLite allocates. The real VFS's file object directly follows it in memory.
 struct FailingFile {
   sqlite3_file base;
   sqlite3_file* real;
@@ -60,7 +61,8 @@ void undo_write(FailingFile& file, const UnsyncedWrite& write, std::size_t from,
                               write.offset + static_cast<sqlite3_int64>(from));
 }
 
-// Each sector of each write on its own; `keep_some` false: everything.
+// Undoes the unsynced writes of `file`. If `keep_some` is true, each sector of each write survives
+// with probability 1/2.
 void drop_unsynced(FailingFile& file, bool keep_some) {
   for (auto write = file.unsynced.rbegin(); write != file.unsynced.rend(); ++write) {
     const std::size_t sector =
@@ -108,7 +110,8 @@ bool fault_applies_to(DiskFault fault, DiskOperation operation) {
   _exit(power_cut_exit_code);
 }
 
-// True: this operation fails.
+// Counts the call and returns true if it must fail. Does not return if the fault is a power cut or
+// a kill.
 bool should_fail(DiskOperation operation) {
   if (!fault_applies_to(failing_disk->fault, operation)) {
     return false;
@@ -218,7 +221,8 @@ int disk_device_characteristics(sqlite3_file* base) {
   return real->pMethods->xDeviceCharacteristics(real);
 }
 
-// Without shared memory: a connection in exclusive mode needs none.
+// Version 1 has no shared-memory methods, which a connection in exclusive locking mode does not
+// need.
 const sqlite3_io_methods failing_io_methods = {
     .iVersion = 1,
     .xClose = disk_close,

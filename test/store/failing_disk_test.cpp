@@ -9,23 +9,25 @@
 #include <filesystem>
 #include <unistd.h>
 
+// Tests the log store under power cuts and I/O errors at random points.
+
 using namespace graftd::store;
 
 namespace graftd::test {
 
 namespace {
 
-// A node that lives through one fault after the other, and what it must remember.
+// A log that is written in rounds, each with its own fault, and a model of what it must contain.
 struct LogWorkload {
   std::string path;
   LogModel model;
-  std::uint64_t next_batch = 1;  // of the next batch
+  std::uint64_t next_batch = 1;  // The number to pass to make_batch next.
   raft::LogWrite (*make_batch)(const LogModel&, std::uint64_t number);
   std::uint64_t batches_per_round = 12;
-  int wal_pages = 0;  // that make it tidy up between writes; 0: it never does
+  int wal_pages = 0;  // The threshold for maybe_checkpoint() between writes; 0 disables the call.
 };
 
-// One page each.
+// Returns a batch with only a term and a vote, which adds one page to the WAL.
 raft::LogWrite vote_batch(const LogModel& model, std::uint64_t) {
   return {.hard_state = raft::HardState{model.hard_state.term.next(), NodeId{"node1"}}};
 }
@@ -41,7 +43,8 @@ log::LogStore open_or_create_log(DataDirectory& directory) {
              : log::LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
 }
 
-// Reports each durable batch, and never one after the disk has failed.
+// Writes one round of batches and reports the number of each durable one to `report_fd`. Exits with
+// ack_after_failure_exit_code if a write returns after the disk has failed.
 void write_round(const LogWorkload& workload, int report_fd) {
   DataDirectory directory(workload.path);
   log::LogStore log = open_or_create_log(directory);
@@ -60,7 +63,8 @@ void write_round(const LogWorkload& workload, int report_fd) {
   }
 }
 
-// The batches that were reported are there, and at most one more.
+// Checks that the log contains all reported batches and at most one more, and updates the model.
+// Recovers from a copy, so that the next round starts from the files as the fault left them.
 void check_durable_batches(LogWorkload& workload, int report_fd) {
   for (std::uint64_t reported = 0;
        read(report_fd, &reported, sizeof reported) == sizeof reported;) {
@@ -119,7 +123,7 @@ TEST_CASE("D1, D5, D11, S18: power cuts lose nothing that was reported durable")
   CHECK(power_cuts > 70);
 }
 
-TEST_CASE("D2, D7: the first failed sync or write is the last thing a node does") {
+TEST_CASE("D2, D7: a node stops at its first failed fsync or write") {
   Random random(2);
   int aborted = 0;
   int start_failures = 0;
@@ -129,7 +133,7 @@ TEST_CASE("D2, D7: the first failed sync or write is the last thing a node does"
     run_with_fault(workload, DiskFault::power_cut, 100'000, 0);
     const DiskFault fault = i % 2 == 0 ? DiskFault::failed_sync : DiskFault::failed_write;
     CAPTURE(i);
-    constexpr std::uint64_t operations = 18;  // of either kind: a commit is one write and one sync
+    constexpr std::uint64_t operations = 18;  // Of each kind: a commit is one write and one fsync.
     const ChildResult child =
         run_with_fault(workload, fault, 1 + random.below(operations), random.next());
     CAPTURE(child.stderr_text);
@@ -141,11 +145,11 @@ TEST_CASE("D2, D7: the first failed sync or write is the last thing a node does"
   CHECK(start_failures > 0);
 }
 
-TEST_CASE("D2: a sync that fails while the WAL goes into raft.db stops the node as well") {
+TEST_CASE("D2: an fsync failure during a WAL checkpoint also stops the node") {
   const ScratchDirectory scratch;
-  // A page is full with each commit, the n-th with the one that sync n + 11 ends. After the last
-  // page come two syncs of the checkpoint, and one of the WAL that starts anew. A write does it
-  // after 1,024 pages, whoever tidies up when he wants to.
+  // Each commit adds one page to the WAL, and fsync number n + 11 completes the commit of page n.
+  // The last page is followed by two fsyncs for the checkpoint and one for the restarted WAL.
+  // write() checkpoints at 1,024 pages, and maybe_checkpoint() at the threshold that it is given.
   for (int pages : {20, 1024}) {
     const auto full_at = static_cast<std::uint64_t>(pages) + 11;
     for (std::uint64_t fail_at = full_at; fail_at <= full_at + 3; ++fail_at) {

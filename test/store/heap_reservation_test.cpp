@@ -9,6 +9,8 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests the tuning of the glibc heap: reserving space and using transparent huge pages.
+
 namespace graftd::store {
 
 #if defined(__GLIBC__) && !defined(GRAFTD_SANITIZED)
@@ -17,7 +19,7 @@ namespace {
 
 std::uintptr_t end_of_heap() { return reinterpret_cast<std::uintptr_t>(sbrk(0)); }
 
-// What earlier tests have left free is taken, as at the start of a program.
+// Allocates until the heap grows, which uses up the free memory that earlier tests left behind.
 std::vector<std::string> fill_heap() {
   std::vector<std::string> blocks;
   for (const std::uintptr_t before = end_of_heap(); end_of_heap() == before;) {
@@ -30,7 +32,8 @@ bool has_huge_pages() {
   return std::ifstream("/sys/kernel/mm/transparent_hugepage/enabled").good();
 }
 
-// Whether the mapping with this address is marked for them: "hg" of proc(5), smaps.
+// Returns true if the mapping that contains `address` is advised to use huge pages (the "hg" flag
+// in /proc/self/smaps; see proc(5)).
 bool is_advised_huge(std::uintptr_t address) {
   std::ifstream maps("/proc/self/smaps");
   bool inside = false;
@@ -49,13 +52,13 @@ bool is_advised_huge(std::uintptr_t address) {
 
 }  // namespace
 
-TEST_CASE("a roomy heap takes many small allocations without growing") {
+TEST_CASE("a reserved heap serves many small allocations without growing") {
   constexpr std::size_t bytes = 64 << 20;
   const std::vector<std::string> filler = fill_heap();
   const std::uintptr_t before = end_of_heap();
   const HeapReservation heap(bytes);
   const std::uintptr_t grown = end_of_heap();
-  // Less by what was free at its end.
+  // The heap grows by slightly less than `bytes`, because it had some free space at its end.
   CHECK(grown - before > bytes / 10 * 9);
   std::vector<std::string> allocations;
   for (std::size_t used = 0; used < bytes / 2; used += 200) {
@@ -64,7 +67,7 @@ TEST_CASE("a roomy heap takes many small allocations without growing") {
   CHECK(end_of_heap() == grown);
 }
 
-TEST_CASE("what a roomy heap did not need goes back afterwards") {
+TEST_CASE("the unused part of a heap reservation is released afterward") {
   const std::vector<std::string> filler = fill_heap();
   { const HeapReservation heap(std::size_t{64} << 20); }
   const std::uintptr_t grown = end_of_heap();
@@ -76,7 +79,7 @@ TEST_CASE("what a roomy heap did not need goes back afterwards") {
   CHECK(end_of_heap() < grown);
 }
 
-TEST_CASE("a growing heap stays small in small pages, and grows in huge ones once it is large") {
+TEST_CASE("HugePageHeap switches to huge pages only when the heap exceeds the threshold") {
   std::vector<std::string> filler = fill_heap();
   HugePageHeap heap;
   const auto fill = [&](std::size_t bytes) {

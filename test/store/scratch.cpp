@@ -37,8 +37,8 @@ namespace {
 
 }  // namespace
 
-// In memory where there is such a place: no test here can see whether a sync reached a disk, and
-// real ones take most of the time.
+// Prefers /dev/shm: no test here can observe whether an fsync reached a disk, and real fsyncs would
+// dominate the run time.
 ScratchDirectory::ScratchDirectory() {
   const bool in_memory = access("/dev/shm", W_OK) == 0;
   const auto parent = in_memory ? "/dev/shm" : std::filesystem::temp_directory_path();

@@ -11,7 +11,7 @@ namespace graftd::test {
 
 namespace {
 
-// A replica that always does the same.
+// Generates the writes that a replica would issue, tracking the log and state that they produce.
 class ScriptBuilder {
  public:
   std::vector<Step> build() {
@@ -44,7 +44,8 @@ class ScriptBuilder {
         .hard_state = raft::HardState{term_, NodeId{"node" + std::to_string(term_.value % 3)}}});
   }
 
-  // Each third entry is in a session; there is room for two, so some have ended.
+  // Encodes `put`. Every third entry is in a session, and the limit of two sessions causes
+  // evictions.
   std::string make_payload(Index index, kv::Put put) const {
     if (index.value % 3 != 0) {
       return kv::encode_command(put);
@@ -89,7 +90,7 @@ class ScriptBuilder {
 
   void append(int count, std::size_t bytes) { add_log_write(make_entries(last_, count, bytes)); }
 
-  // The last entries are replaced by others of a later term.
+  // Replaces the last `count` entries with two entries of a new term.
   void overwrite_suffix(std::uint64_t count) {
     term_ = term_.next();
     const Index from{last_.index.value - count + 1};
@@ -129,6 +130,7 @@ class ScriptBuilder {
     log_.erase(log_.begin(), log_.upper_bound(to));
   }
 
+  // Adds the chunks of a leader's snapshot that is nine entries ahead, followed by a log reset.
   void install_snapshot() {
     const Index before = last_.index;
     for (std::uint64_t i = 1; i <= 9; ++i) {

@@ -9,21 +9,25 @@
 #include <variant>
 #include <vector>
 
+// A fixed sequence of storage operations that the fault injection and corruption tests replay.
+
 namespace graftd::test {
 
-// An orderly stop, and the next start.
+// A script step that shuts the stores down cleanly and reopens them.
 struct Restart {};
 
+// One step of a script: a write to the log store, a write to the state store, or a restart.
 using Step = std::variant<raft::LogWrite, kv::SnapshotWrite, Restart>;
 
-// What a server's disk is asked for in its life: elections, entries, conflicts, snapshots,
-// compaction, a state that a leader sends, restarts. Always the same.
+// Returns a deterministic script that covers a server's use of its disk: votes, appends, a
+// conflicting suffix, local snapshots, log compaction, a snapshot from the leader and a restart.
 std::vector<Step> standard_script();
 
-// What is on the disk after the first `steps` of them, by the model that the simulator uses.
+// Returns the simulator's model of the disk after the first `steps` steps of `script`.
 sim::Disk disk_after(const std::vector<Step>& script, std::size_t steps);
 
-// As a node does.
+// Opens the log store and the state store of node0 as a starting node does, creating them if they
+// do not exist.
 store::state::Stores open_or_create_stores(store::DataDirectory& directory);
 
 }  // namespace graftd::test

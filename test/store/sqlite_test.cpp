@@ -6,6 +6,8 @@
 
 #include <filesystem>
 
+// Tests the SQLite wrapper.
+
 using namespace graftd::store;
 
 namespace graftd::test {
@@ -19,7 +21,7 @@ std::string create_empty_file(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("D12, D13: the settings that keep data safe are in force") {
+TEST_CASE("D12, D13: the durability and safety settings are in effect") {
   const ScratchDirectory scratch;
   Database database(create_empty_file(scratch / "db"));
   CHECK(database.query_text("PRAGMA journal_mode") == "wal");
@@ -40,7 +42,7 @@ TEST_CASE("D13: a setting that does not take effect is an error") {
       Database(":memory:"), "PRAGMA mmap_size is  and cannot be set to 0", SqliteError);
 }
 
-TEST_CASE("a missing file is not made, and a link is not followed") {
+TEST_CASE("a missing file is not created, and a symbolic link is not followed") {
   const ScratchDirectory scratch;
   CHECK_THROWS_AS(Database(scratch / "missing"), SqliteError);
   CHECK_FALSE(std::filesystem::exists(scratch / "missing"));
@@ -49,7 +51,7 @@ TEST_CASE("a missing file is not made, and a link is not followed") {
   CHECK_THROWS_AS(Database(scratch / "link"), SqliteError);
 }
 
-TEST_CASE("values are bound by their types and come back whole") {
+TEST_CASE("values are bound according to their types and read back unchanged") {
   const ScratchDirectory scratch;
   Database database(create_empty_file(scratch / "db"));
   database.execute("CREATE TABLE t(a, b, c, d, e)");
@@ -71,7 +73,7 @@ TEST_CASE("values are bound by their types and come back whole") {
   CHECK_FALSE(read.step());
 }
 
-TEST_CASE("a transaction that is not committed leaves nothing") {
+TEST_CASE("a transaction that is not committed is rolled back") {
   const ScratchDirectory scratch;
   Database database(create_empty_file(scratch / "db"));
   database.execute("CREATE TABLE t(x)");
@@ -86,7 +88,7 @@ TEST_CASE("a transaction that is not committed leaves nothing") {
   CHECK(database.query_integer("SELECT count(*) FROM t") == 1);
 }
 
-TEST_CASE("pages gather in the WAL until a checkpoint, which nobody makes unasked") {
+TEST_CASE("the WAL grows until an explicit checkpoint") {
   const ScratchDirectory scratch;
   Database database(create_empty_file(scratch / "db"));
   database.execute("CREATE TABLE t(x)");
@@ -102,7 +104,7 @@ TEST_CASE("pages gather in the WAL until a checkpoint, which nobody makes unaske
   CHECK(std::filesystem::file_size(scratch / "db-wal") == 0);
 }
 
-TEST_CASE("the pages of what is deleted are not written again") {
+TEST_CASE("deleting rows does not rewrite the freed pages") {
   const ScratchDirectory scratch;
   Database database(create_empty_file(scratch / "db"), Database::OpenMode::create);
   database.execute("CREATE TABLE t(x)");
@@ -120,7 +122,7 @@ TEST_CASE("the pages of what is deleted are not written again") {
   CHECK(database.wal_pages() < 50);
 }
 
-TEST_CASE("an error says what SQLite says, with its number") {
+TEST_CASE("an error contains SQLite's message and result code") {
   const ScratchDirectory scratch;
   Database database(create_empty_file(scratch / "db"));
   CHECK_THROWS_WITH_AS(database.execute("SELECT * FROM void"),

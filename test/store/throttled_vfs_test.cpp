@@ -11,6 +11,8 @@
 #include <string>
 #include <unistd.h>
 
+// Tests the SQLite VFS that syncs large writes in steps and can sleep between them.
+
 using namespace graftd::store;
 
 namespace graftd::test {
@@ -40,6 +42,7 @@ std::string create_with_table(const std::string& path) {
   return path;
 }
 
+// Returns the number of fsyncs during `work`. Requires a failing disk with DiskFault::failed_sync.
 std::uint64_t count_syncs(const std::function<void()>& work) {
   const std::uint64_t before = disk_call_count();
   work();
@@ -48,13 +51,13 @@ std::uint64_t count_syncs(const std::function<void()>& work) {
 
 }  // namespace
 
-TEST_CASE("a large write to paced files is synced in steps, a small one once") {
+TEST_CASE("the throttled VFS syncs a large write in steps and a small one once") {
   const ScratchDirectory scratch;
   const std::string path = create_with_table(scratch / "db");
   const ChildResult child = run_in_child([&] {
     install_failing_disk(DiskFault::failed_sync, never_fail, 0);
     ThrottledDatabase throttled(path);
-    throttled.insert(10);  // makes the WAL
+    throttled.insert(10);  // Creates the WAL.
     REQUIRE(count_syncs([&] { throttled.insert(10); }) == 1);
     const std::uint64_t steps = large_write_bytes / sync_step_bytes;
     const std::uint64_t commit_syncs = count_syncs([&] { throttled.insert(large_write_bytes); });
@@ -69,7 +72,7 @@ TEST_CASE("a large write to paced files is synced in steps, a small one once") {
         "10,10," + std::to_string(large_write_bytes));
 }
 
-TEST_CASE("the steps of a very large write grow, or whoever is behind would never catch up") {
+TEST_CASE("the sync steps of a very large write grow, so that a lagging writer can catch up") {
   constexpr int huge_write_bytes = 32 << 20;
   const ScratchDirectory scratch;
   const std::string path = create_with_table(scratch / "db");
@@ -84,7 +87,7 @@ TEST_CASE("the steps of a very large write grow, or whoever is behind would neve
   CHECK(child.exit_code == 0);
 }
 
-TEST_CASE("who is unhurried rests after each step, no longer than it may in all") {
+TEST_CASE("a ScopedThrottle sleeps after each sync step, up to its total limit") {
   using namespace std::chrono;
   const ScratchDirectory scratch;
   ThrottledDatabase throttled(create_with_table(scratch / "db"));
@@ -103,7 +106,7 @@ TEST_CASE("who is unhurried rests after each step, no longer than it may in all"
   CHECK(throttle.time_slept() == 1us);
 }
 
-TEST_CASE("D2: a step that cannot be synced fails the write, and is no lack of space") {
+TEST_CASE("D2: a failed sync step fails the write and is not reported as a full disk") {
   const ScratchDirectory scratch;
   const std::string path = create_with_table(scratch / "db");
   const ChildResult counted = run_in_child([&] {

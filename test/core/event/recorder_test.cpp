@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the event recorder: sequence numbers, trace levels, causes and the hybrid logical clock.
+
 namespace graftd::event {
 
 namespace {
@@ -14,7 +16,7 @@ Timestamps timestamps_at(std::int64_t us) {
 
 }  // namespace
 
-TEST_CASE("events are numbered without holes, whatever the level leaves out") {
+TEST_CASE("sequence numbers have no gaps when the trace level filters out events") {
   Recorder recorder({"n0"}, {3}, TraceLevel::core);
   raft::Effects out;
   raft::StepContext ctx{timestamps_at(10), out};
@@ -27,7 +29,7 @@ TEST_CASE("events are numbered without holes, whatever the level leaves out") {
   CHECK(out.events[1].incarnation == Incarnation{3});
 }
 
-TEST_CASE("nothing is told at level off") {
+TEST_CASE("no events are recorded at trace level off") {
   Recorder recorder({"n0"}, {1}, TraceLevel::off);
   raft::Effects out;
   raft::StepContext ctx{timestamps_at(10), out};
@@ -35,7 +37,7 @@ TEST_CASE("nothing is told at level off") {
   CHECK(out.events.empty());
 }
 
-TEST_CASE("what follows in a turn is caused by what began it") {
+TEST_CASE("the event that begins a step is the cause of the later events of that step") {
   Recorder recorder({"n0"}, {1}, TraceLevel::full);
   raft::Effects out;
   raft::StepContext ctx{timestamps_at(10), out};
@@ -49,7 +51,7 @@ TEST_CASE("what follows in a turn is caused by what began it") {
   CHECK(out.events[2].cause == 0);
 }
 
-TEST_CASE("the place of an event is the same wherever the program was built") {
+TEST_CASE("the source file of an event is relative to the repository root") {
   Recorder recorder({"n0"}, {1}, TraceLevel::core);
   raft::Effects out;
   raft::StepContext ctx{timestamps_at(10), out};
@@ -57,7 +59,7 @@ TEST_CASE("the place of an event is the same wherever the program was built") {
   CHECK(out.events.at(0).file == "test/core/event/recorder_test.cpp");
 }
 
-TEST_CASE("the hybrid clock only goes forward, also when the wall clock goes back") {
+TEST_CASE("the hybrid clock is monotonic even if the wall clock goes back") {
   Recorder recorder({"n0"}, {1}, TraceLevel::off);
   Hlc last;
   for (const std::int64_t us : {100, 100, 90, 50, 101, 10}) {
@@ -67,7 +69,7 @@ TEST_CASE("the hybrid clock only goes forward, also when the wall clock goes bac
   }
 }
 
-TEST_CASE("after a message everything is later than it") {
+TEST_CASE("timestamps taken after receiving a message are later than that of the message") {
   Recorder recorder({"n0"}, {1}, TraceLevel::off);
   recorder.merge_clock({5000, 7}, timestamps_at(100).wall);
   CHECK(recorder.advance_clock(timestamps_at(101).wall) > Hlc{5000, 7});

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+// Tests the backup file format.
+
 using namespace graftd::kv;
 using namespace graftd;
 
@@ -22,7 +24,8 @@ std::string sample_backup() {
   return bytes + writer.end();
 }
 
-// In pieces of this size; the parts, or the flaw.
+// Feeds `bytes` to a BackupReader, `feed_bytes` at a time, and appends the decoded chunks to
+// `chunks` if that is not null. Returns the error message, or "" on success.
 std::string read_backup(const std::string& bytes,
                         std::size_t feed_bytes,
                         std::vector<BackupChunk>* chunks = nullptr) {
@@ -42,7 +45,7 @@ std::string read_backup(const std::string& bytes,
 
 }  // namespace
 
-TEST_CASE("a backup is read as it was written, however it comes") {
+TEST_CASE("a backup is read back unchanged, however its bytes are split") {
   for (const std::size_t feed_bytes : {std::size_t{1}, std::size_t{7}, std::size_t{100'000}}) {
     std::vector<BackupChunk> chunks;
     CHECK(read_backup(sample_backup(), feed_bytes, &chunks).empty());
@@ -55,7 +58,7 @@ TEST_CASE("a backup is read as it was written, however it comes") {
   }
 }
 
-TEST_CASE("no byte of a backup can change, and none can be missing, without being noticed") {
+TEST_CASE("a corrupted or truncated backup is rejected") {
   const std::string intact = sample_backup();
   for (std::size_t offset = 0; offset < intact.size(); offset += offset < 200 ? 1 : 97) {
     std::string corrupted = intact;
@@ -68,10 +71,10 @@ TEST_CASE("no byte of a backup can change, and none can be missing, without bein
   CHECK(read_backup("PK\x03\x04", 512) == "not a graftd backup");
 }
 
-TEST_CASE("a part that is missing in the middle is noticed") {
+TEST_CASE("a chunk missing from the middle of a backup is detected") {
   BackupWriter writer;
   std::string bytes = writer.begin(sample_header);
-  writer.add(first_kvs);  // lost
+  writer.add(first_kvs);  // This chunk is dropped.
   bytes += writer.add(second_kvs) + writer.end();
   CHECK(read_backup(bytes, 512) == "a chunk does not match its checksum");
 }

@@ -3,11 +3,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests the encoding of commands as log entry payloads.
+
 namespace graftd::kv {
 
 namespace {
 
-// What a payload does to keys, as text; nothing if it is damaged.
+// Formats the puts and deletes of an encoded command. Returns nullopt if the payload is malformed.
 std::optional<std::string> format_writes(std::string_view payload) {
   std::string writes;
   const bool is_valid = for_each_write(
@@ -21,7 +23,7 @@ std::optional<std::string> format_writes(std::string_view payload) {
 
 }  // namespace
 
-TEST_CASE("every command comes back as it was, and damaged ones do not") {
+TEST_CASE("every command survives encoding and decoding, and malformed ones are rejected") {
   Configuration configuration;
   configuration.members[{"n0"}] = {MemberRole::voter, "a:1", "a:2", {7}, false};
   configuration.members[{"n1"}] = {MemberRole::learner, "b:1", "b:2", {0}, true};
@@ -53,7 +55,7 @@ TEST_CASE("every command comes back as it was, and damaged ones do not") {
   CHECK(!format_writes("\x7f").has_value());
 }
 
-TEST_CASE("the writes of a payload are those of its command") {
+TEST_CASE("for_each_write reports the puts and deletes of an encoded command") {
   const Put put{{{"k", "v"}, {"", ""}}};
   CHECK(format_writes(encode_command(put)) == "k=v = ");
   CHECK(format_writes(encode_command(Delete{"k"})) == "k erased ");

@@ -7,12 +7,14 @@
 
 #include <map>
 
+// Tests last_writes(), which reduces applied commands to the final write of each key.
+
 using namespace graftd::kv;
 
 namespace graftd::test {
 namespace {
 
-// Enough of them for commands with up to eight puts each.
+// Returns placeholder key metadata, enough for commands with up to eight puts each.
 std::deque<KeyMetadata> metadata_for(const AppliedCommands& commands) {
   return std::deque<KeyMetadata>(8 * commands.size());
 }
@@ -32,7 +34,7 @@ AppliedCommand command_at(std::uint64_t index, const Command& command) {
 
 }  // namespace
 
-TEST_CASE("S5: the last write to each key is saved, in the order of the keys") {
+TEST_CASE("S5: the last write to each key is saved, in key order") {
   CHECK(format_last_writes({}).empty());
   CHECK(format_last_writes({command_at(1, Put{{{"b", "1"}}}), command_at(2, Put{{{"a", "1"}}})}) ==
         "a=1@2 b=1@1 ");
@@ -43,12 +45,12 @@ TEST_CASE("S5: the last write to each key is saved, in the order of the keys") {
         "a=2@4 ");
 }
 
-TEST_CASE("of two pairs of one command with the same key the later one counts") {
+TEST_CASE("if a command puts the same key twice, the later value wins") {
   CHECK(format_last_writes({command_at(1, Put{{{"k", "1"}, {"j", "x"}, {"k", "2"}}})}) ==
         "j=x@1 k=2@1 ");
 }
 
-TEST_CASE("what a write in a session wrote is found behind the session") {
+TEST_CASE("the writes of a command in a session are included") {
   const SessionStamp stamp{.time_us = -7, .ttl_us = 1'000'000'000, .sessions_max = 300};
   CHECK(format_last_writes({command_at(1, SessionWrite{{"client", 300}, stamp, Put{{{"k", "v"}}}}),
                             command_at(2, SessionWrite{{"client", 301}, stamp, Delete{"l"}})}) ==
@@ -56,7 +58,7 @@ TEST_CASE("what a write in a session wrote is found behind the session") {
   CHECK(format_last_writes({command_at(1, Noop{}), command_at(2, ChangeConfiguration{})}).empty());
 }
 
-TEST_CASE("the last writes make the state of now from that of then") {
+TEST_CASE("applying the last writes to the previously saved state yields the current state") {
   Random random(7);
   StateMachine state;
   std::map<std::string, VersionedValue> disk;
@@ -89,7 +91,7 @@ TEST_CASE("the last writes make the state of now from that of then") {
   }
 }
 
-TEST_CASE("however many writes there are, the last of each key is left") {
+TEST_CASE("only the last write of each key remains of a large number of writes") {
   AppliedCommands commands;
   constexpr std::uint64_t write_count = 100'000;
   constexpr std::uint64_t key_count = 9'973;

@@ -9,6 +9,8 @@
 #include <set>
 #include <string>
 
+// Tests the Bloom filter that remembers the names of expired sessions.
+
 namespace graftd::kv {
 
 namespace {
@@ -17,7 +19,7 @@ constexpr std::int64_t one_second_us = 1'000'000;
 
 }  // namespace
 
-TEST_CASE("names are forgotten only when a million others came, and some time has passed") {
+TEST_CASE("a generation is dropped only when the next one is full and older than the TTL") {
   ExpiredSessionFilter filter;
   const Digest name = digest_of("first");
   filter.add(name, 0, one_second_us);
@@ -35,7 +37,7 @@ TEST_CASE("names are forgotten only when a million others came, and some time ha
   filter.add(digest_of("last"), 3 * one_second_us, one_second_us);
   CHECK(!filter.may_contain(digest_of("surely not")));
   CHECK(filter.may_contain(digest_of("later")));
-  // What was dropped is a change: all pages of one generation, and one that was begun.
+  // The changes are all pages of the dropped generation plus the first page of the new one.
   std::uint64_t dropped = 0;
   const std::set<ExpiredSessionFilter::PageKey> changed = filter.drain_changes();
   for (const ExpiredSessionFilter::PageKey& page : changed) {
@@ -45,7 +47,7 @@ TEST_CASE("names are forgotten only when a million others came, and some time ha
   CHECK(dropped + 1 == filter.pages().size());
 }
 
-TEST_CASE("K4: a filter goes through a change of generations page by page") {
+TEST_CASE("K4: saving only the changed pages reproduces the filter across generations") {
   ExpiredSessionFilter filter;
   ExpiredSessionFilter saved;
   std::map<ExpiredSessionFilter::PageKey, std::string> pages;

@@ -11,12 +11,14 @@
 #include <string>
 #include <vector>
 
+// Tests the MVCC history: reads at past revisions, watch events, compaction and persistence.
+
 using namespace graftd::kv;
 
 namespace graftd::test {
 namespace {
 
-// A store, and all that it ever was.
+// Applies random writes and compactions to a store, and records its contents at every revision.
 struct RandomWorkload {
   StateMachine store;
   std::map<std::uint64_t, RangeResult> ranges_by_revision;
@@ -51,7 +53,7 @@ struct RandomWorkload {
   Revision keep_from{json_safe_limit};
 };
 
-// What is told of one key is what is told of all, and only that.
+// Checks that a watch on each single key sees exactly that key's events of a watch on all keys.
 void check_events(const StateMachine& store, Revision from) {
   std::map<std::string, std::vector<WatchEvent>> by_key;
   for (const WatchEvent& event : store.watch_events(prefix_range(""), from, true).events) {
@@ -63,6 +65,7 @@ void check_events(const StateMachine& store, Revision from) {
   }
 }
 
+// Checks reads at every uncompacted revision against the recorded contents, and checks watches.
 void check_history(const StateMachine& store,
                    const std::map<std::uint64_t, RangeResult>& ranges_by_revision) {
   const Revisions revisions = store.revisions();
@@ -77,7 +80,8 @@ void check_history(const StateMachine& store,
   check_events(store, {(revisions.compacted.value + revisions.current.value) / 2 + 1});
 }
 
-// What is stored or sent of a store makes the same one.
+// Builds a store from the keys of `store` and the loaded history `pages`, as recovery or a snapshot
+// transfer does. Checks that it equals `store`.
 StateMachine reload(const StateMachine& store, History pages) {
   StateMachine loaded;
   for (const KeyValue& kv : store.range({prefix_range("")}).kvs) {
@@ -99,7 +103,7 @@ StateMachine transfer_snapshot(const StateMachine& store) {
   return reload(store, std::move(pages));
 }
 
-// "key=value@revision " for a put, "key@revision " for a delete.
+// Formats each event as "key=value@revision " for a put or "key@revision " for a delete.
 std::string format_events(const WatchBatch& batch) {
   std::string text;
   for (const WatchEvent& event : batch.events) {
@@ -111,7 +115,7 @@ std::string format_events(const WatchBatch& batch) {
 
 }  // namespace
 
-TEST_CASE("H3: each revision that is not compacted can be read as it was") {
+TEST_CASE("H3: a read at any uncompacted revision returns the contents at that revision") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RandomWorkload workload(seed);
     for (int i = 0; i < 300; ++i) {
@@ -124,7 +128,7 @@ TEST_CASE("H3: each revision that is not compacted can be read as it was") {
   }
 }
 
-TEST_CASE("H5: a history that was stored is the same one, whenever it was stored and compacted") {
+TEST_CASE("H5: a saved history loads unchanged for any interleaving of saves and compactions") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RandomWorkload workload(seed);
     std::map<std::string, std::string> disk;
@@ -152,7 +156,7 @@ TEST_CASE("H5: a history that was stored is the same one, whenever it was stored
       StateMachine loaded = reload(workload.store, std::move(pages));
       check_history(loaded, workload.ranges_by_revision);
       if (workload.random.below(4) == 0) {
-        workload.store = std::move(loaded);  // a restart
+        workload.store = std::move(loaded);  // Simulates a restart.
       }
     }
     CHECK(disk.size() < 31);
@@ -187,7 +191,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a history with a gap is told from a whole one") {
+TEST_CASE("loading a history with a missing page fails") {
   RandomWorkload workload(1);
   for (int i = 0; i < 8000; ++i) {
     workload.write();
@@ -258,7 +262,7 @@ TEST_CASE("a compaction is checked against the state in which it is applied") {
   CHECK(store.apply({5}, encode_command(CompactHistory{})).error == TxnError::none);
 }
 
-TEST_CASE("a bumped revision compacts everything before it, and the store goes on from there") {
+TEST_CASE("a revision bump compacts all earlier revisions, and writes continue from the new one") {
   StateMachine store;
   store.apply({1}, encode_command(Put{{{"a", "1"}}}));
   store.apply({2}, encode_command(BumpRevision{.amount = 1000}));
@@ -269,7 +273,7 @@ TEST_CASE("a bumped revision compacts everything before it, and the store goes o
             single_key_range("a"), {1002}, false)) == "a=2@1003 ");
 }
 
-TEST_CASE("a bump by the clock grows with the clock and stays exact in JSON") {
+TEST_CASE("a clock-based revision bump grows with the clock and stays exact in JSON") {
   constexpr std::int64_t now_us = 1'800'000'000'000'000;
   for (const std::uint64_t from :
        {std::uint64_t{7}, std::uint64_t{now_us} - 5, std::uint64_t{now_us} * 2}) {

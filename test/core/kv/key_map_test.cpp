@@ -9,6 +9,8 @@
 #include <map>
 #include <string>
 
+// Tests KeyMap, the ordered in-memory map of keys.
+
 namespace graftd::kv {
 
 namespace {
@@ -23,8 +25,8 @@ void add_key(KeyMap& map, std::uint64_t number) {
   map.find_or_insert(numbered_key(number)).first = {.value = "v", .mod_revision = {number}};
 }
 
-// Keys of some shapes: they share more or fewer bytes, in which eight bytes may not tell them
-// apart.
+// Returns a key with one of five prefixes. The prefixes overlap to different degrees, so that
+// comparing eight bytes may not be enough to distinguish two keys.
 std::string prefixed_key(std::uint64_t prefix_index, std::uint64_t number) {
   static const std::array<std::string, 5> prefixes = {"tenants/7/users/",
                                                       "tenants/7/users/and their long names/",
@@ -34,7 +36,7 @@ std::string prefixed_key(std::uint64_t prefix_index, std::uint64_t number) {
   return prefixes.at(prefix_index) + numbered_key(number);
 }
 
-// Reads `values` to the end from a place in it.
+// Returns the keys from `cursor` to the end of the map, each followed by a space.
 std::string keys_from(KeyMap::Cursor cursor) {
   std::string text;
   for (; cursor.item() != nullptr; cursor.advance()) {
@@ -62,7 +64,7 @@ void check_matches_reference(const KeyMap& map, const ReferenceMap& reference) {
 
 }  // namespace
 
-TEST_CASE("nothing is found in no keys") {
+TEST_CASE("an empty map finds nothing") {
   KeyMap map;
   CHECK(map.find("a") == nullptr);
   CHECK_FALSE(map.erase("a"));
@@ -71,7 +73,7 @@ TEST_CASE("nothing is found in no keys") {
   CHECK(map.size() == 0);
 }
 
-TEST_CASE("a key is new once, and lies between its neighbours") {
+TEST_CASE("a key is inserted only once, in sorted position") {
   KeyMap map;
   CHECK(map.find_or_insert("b").second);
   CHECK(map.find_or_insert("c").second);
@@ -84,7 +86,7 @@ TEST_CASE("a key is new once, and lies between its neighbours") {
   CHECK(map.upper_bound("c").item() == nullptr);
 }
 
-TEST_CASE("keys are ordered by their bytes, whatever they are") {
+TEST_CASE("keys are ordered as unsigned bytes and may contain any byte") {
   KeyMap map;
   const std::string zero(1, '\0');
   for (const std::string& key : {std::string("\xff"), zero + "b", std::string("a"), zero}) {
@@ -93,8 +95,8 @@ TEST_CASE("keys are ordered by their bytes, whatever they are") {
   CHECK(keys_from(map.first()) == zero + " " + zero + "b a \xff ");
 }
 
-TEST_CASE("keys that share a fingerprint are told apart") {
-  // 70,000 keys have 65,536 fingerprints between them: some leaves hold two of one.
+TEST_CASE("keys with the same fingerprint are distinguished") {
+  // There are 70,000 keys and only 65,536 fingerprints, so some leaves contain a collision.
   KeyMap map;
   for (std::uint64_t i = 0; i < 70'000; ++i) {
     add_key(map, i);
@@ -105,7 +107,7 @@ TEST_CASE("keys that share a fingerprint are told apart") {
   CHECK(map.find(numbered_key(70'000)) == nullptr);
 }
 
-TEST_CASE("keys that come in order fill their leaves") {
+TEST_CASE("keys inserted in ascending order fill their leaves completely") {
   KeyMap map;
   for (std::uint64_t i = 0; i < 10 * KeyMap::leaf_capacity; ++i) {
     add_key(map, i);
@@ -113,7 +115,7 @@ TEST_CASE("keys that come in order fill their leaves") {
   CHECK(map.leaf_count() == 10);
 }
 
-TEST_CASE("in whatever order keys come, leaves are half full at least") {
+TEST_CASE("leaves are at least half full on average for any insertion order") {
   const std::uint64_t key_count = 100 * KeyMap::leaf_capacity;
   KeyMap descending;
   for (std::uint64_t i = key_count; i > 0; --i) {
@@ -127,13 +129,13 @@ TEST_CASE("in whatever order keys come, leaves are half full at least") {
   CHECK(shuffled.leaf_count() <= 200);
 }
 
-TEST_CASE("leaves go with their keys") {
+TEST_CASE("erasing keys merges and frees leaves") {
   KeyMap map;
   const std::uint64_t key_count = 64 * KeyMap::leaf_capacity;
   for (std::uint64_t i = 0; i < key_count; ++i) {
     add_key(map, i);
   }
-  // One key in 64 stays: two in each leaf, so that sixteen leaves at least become one.
+  // One key in 64 remains, which is two per leaf, so many leaves can be merged into one.
   for (std::uint64_t i = 0; i < key_count; ++i) {
     if (i % 64 != 0) {
       CHECK(map.erase(numbered_key(i)));
@@ -147,7 +149,7 @@ TEST_CASE("leaves go with their keys") {
   CHECK(map.leaf_count() == 0);
 }
 
-TEST_CASE("the last one is erased until none is left") {
+TEST_CASE("erase_last removes the greatest key until the map is empty") {
   KeyMap map;
   for (std::uint64_t i = 0; i < 3 * KeyMap::leaf_capacity; ++i) {
     add_key(map, i);
@@ -160,12 +162,12 @@ TEST_CASE("the last one is erased until none is left") {
   CHECK(map.leaf_count() == 0);
 }
 
-TEST_CASE("whatever is done to it, it holds what a map would") {
+TEST_CASE("random operations give the same results as on a std::map") {
   Random random(11);
   for (const std::uint64_t range : {10U, 300U, 3'000U}) {
     KeyMap map;
     ReferenceMap reference;
-    // Mostly added, then mostly erased, and again.
+    // Phases of mostly inserts alternate with phases of mostly erases.
     for (std::uint64_t step = 1; step <= 40'000; ++step) {
       const bool is_growing = step / 8'000 % 2 == 0;
       const std::uint64_t prefix_count = 1 + step / 8'000 % 5;

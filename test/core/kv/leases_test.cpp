@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+// Tests leases in the state machine: granting, revoking, attaching keys and persistence.
+
 using namespace graftd::kv;
 using namespace graftd;
 
@@ -15,6 +17,7 @@ namespace {
 
 using std::chrono::seconds;
 
+// A state machine with helpers that apply lease operations as transactions.
 struct LeasedStore {
   TxnResult apply(std::vector<Operation> operations) {
     Txn txn;
@@ -22,7 +25,7 @@ struct LeasedStore {
     return *state.apply({++index}, encode_command(txn)).txn_result;
   }
 
-  // Of a lease that the store has chosen.
+  // Grants a lease and returns the ID that the store chose for it.
   LeaseId grant(Duration ttl = seconds(5)) {
     std::vector<Operation> operations;
     operations.emplace_back(GrantLeaseOp{{}, ttl});
@@ -47,7 +50,7 @@ struct LeasedStore {
 
 }  // namespace
 
-TEST_CASE("L2: keys go with their lease, all in one revision, and those that were taken off stay") {
+TEST_CASE("L2: revoking a lease deletes its keys in one revision and keeps detached keys") {
   LeasedStore store;
   const LeaseId lease = store.grant();
   store.put("a", lease);
@@ -62,19 +65,19 @@ TEST_CASE("L2: keys go with their lease, all in one revision, and those that wer
   CHECK(store.state.leases().all().empty());
 }
 
-TEST_CASE("a lease alone has no revision, and each has a name of its own") {
+TEST_CASE("granting a lease does not change the revision, and generated IDs are unique") {
   LeasedStore store;
   const LeaseId first = store.grant();
   const Revision before = store.state.revisions().current;
   std::vector<Operation> with_explicit_id;
   with_explicit_id.emplace_back(GrantLeaseOp{{first.value + 2}, seconds(1)});
   store.apply(std::move(with_explicit_id));
-  const LeaseId next = store.grant();  // the entry's own number is taken
+  const LeaseId next = store.grant();  // The ID equal to this entry's index is already in use.
   CHECK(next.value == first.value + 3);
   CHECK(store.state.revisions().current == before);
 }
 
-TEST_CASE("a transaction with a lease that is not there, or there already, does nothing at all") {
+TEST_CASE("a transaction that uses a missing lease or grants an existing one has no effect") {
   LeasedStore store;
   const LeaseId lease = store.grant();
   std::vector<Operation> operations;
@@ -90,7 +93,7 @@ TEST_CASE("a transaction with a lease that is not there, or there already, does 
   CHECK(store.state.size() == 0);
 }
 
-TEST_CASE("no list of operations on leases stops a server, whoever has written it") {
+TEST_CASE("invalid combinations of lease operations are rejected without crashing the server") {
   LeasedStore store;
   store.grant();
   const auto apply = [&](auto... operations) {
@@ -108,7 +111,7 @@ TEST_CASE("no list of operations on leases stops a server, whoever has written i
   CHECK(!decode_command(encode_command(Txn{{}, {GrantLeaseOp{}}, {}})));
 }
 
-TEST_CASE("leases and what is tied to them come back from their records") {
+TEST_CASE("leases and their attached keys are restored from saved records") {
   LeasedStore store;
   const LeaseId kept = store.grant(seconds(7));
   const LeaseId revoked = store.grant();
@@ -135,7 +138,7 @@ TEST_CASE("leases and what is tied to them come back from their records") {
   CHECK(loaded.digest() == store.state.digest());
 }
 
-TEST_CASE("a key that is tied to a lease that is not there is no sound state") {
+TEST_CASE("loading fails if a key is attached to a missing lease") {
   StateMachine loaded;
   loaded.load("a", {"x", {3}, {{3}, 1, {9}}});
   CHECK(!loaded.finish_loading({{3}, {3}}, History(), {}));

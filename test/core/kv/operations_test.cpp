@@ -6,12 +6,15 @@
 #include <string>
 #include <vector>
 
+// Tests the operations of transactions: nesting, updates, range reads and limits.
+
 using namespace graftd::kv;
 
 namespace graftd::test {
 
 namespace {
 
+// A state machine with helpers that apply transactions at consecutive log indexes.
 class TxnStore {
  public:
   TxnResult execute(const Txn& txn) {
@@ -45,7 +48,7 @@ Comparison value_equals(const std::string& key, const std::string& value) {
 
 }  // namespace
 
-TEST_CASE("H2: the comparisons of an inner transaction are decided before anything is written") {
+TEST_CASE("H2: the comparisons of a nested transaction are evaluated before any write") {
   TxnStore store;
   store.execute({PutOp{"a", "1"}});
   const Txn inner{.comparisons = {value_equals("a", "1")},
@@ -58,7 +61,7 @@ TEST_CASE("H2: the comparisons of an inner transaction are decided before anythi
   CHECK(std::get<RangeResult>(nested_result.results.at(1)).kvs.at(0).versioned.value == "2");
 }
 
-TEST_CASE("the reads of a transaction share their limit, and its writes are done all the same") {
+TEST_CASE("the reads of a transaction share one size limit, which does not affect its writes") {
   TxnStore store;
   store.execute({PutOp{"a", std::string(StateMachine::range_bytes_max / 2, 'v')}});
   const RangeOp read{.range = single_key_range("a"), .mode = RangeMode::keys_and_count};
@@ -71,7 +74,7 @@ TEST_CASE("the reads of a transaction share their limit, and its writes are done
   CHECK(std::get<RangeResult>(result.results.at(2)) ==
         RangeResult{.kvs = {}, .more = true, .count = 1});
   CHECK(std::get<RangeResult>(result.results.at(3)) ==
-        RangeResult{});  // there is none to be left out
+        RangeResult{});  // The range is empty, so `more` is false.
   CHECK(store.value_of("c") == "1");
 
   const Txn three_reads{.comparisons = {}, .then_ops = {read, read, read}, .else_ops = {}};
@@ -80,7 +83,7 @@ TEST_CASE("the reads of a transaction share their limit, and its writes are done
                                {.revision = store.current_revision(), .succeeded = true}) == first);
 }
 
-TEST_CASE("a key that is changed keeps what is not given, and must be there") {
+TEST_CASE("an update keeps the omitted value or lease, and requires the key to exist") {
   TxnStore store;
   store.execute({GrantLeaseOp{{7}, std::chrono::seconds(60)}, PutOp{"a", "1", {7}}});
   store.execute({UpdateOp{.key = "a", .value = "2", .lease = {}}});
@@ -95,8 +98,9 @@ TEST_CASE("a key that is changed keeps what is not given, and must be there") {
   CHECK(store.value_of("b") == "(none)");
 }
 
-// It stopped the server: what a transaction has written so far was not in its place yet.
-TEST_CASE("a transaction reads what was behind several keys that it has written") {
+// Regression test: this read crashed the server, because the transaction's earlier writes were not
+// yet in their final place in the history.
+TEST_CASE("a transaction can read a past revision of several keys that it has just written") {
   TxnStore store;
   store.execute({PutOp{"a", "1"}, PutOp{"b", "1"}, PutOp{"c", "1"}});
   const Revision old_revision = store.current_revision();
@@ -120,7 +124,7 @@ TEST_CASE("a transaction reads what was behind several keys that it has written"
   CHECK(store.value_of("a") == "2");
 }
 
-TEST_CASE("keys are counted now and as they were, whatever is told of them") {
+TEST_CASE("a range read counts all keys at the current or a past revision, despite a limit") {
   TxnStore store;
   for (int key = 0; key < 1000; ++key) {
     store.execute({PutOp{"k" + std::to_string(1000 + key), "x"}});
@@ -139,7 +143,7 @@ TEST_CASE("keys are counted now and as they were, whatever is told of them") {
   CHECK(read({.range = {"k2", "k1"}, .mode = RangeMode::count}).count == 0);
 }
 
-TEST_CASE("a long past is forgotten at once, and dropped bit by bit") {
+TEST_CASE("compaction takes effect immediately and frees the history in batches") {
   TxnStore store;
   constexpr std::size_t writes = 3 * History::discard_batch_max;
   for (std::size_t write = 0; write < writes; ++write) {
@@ -154,14 +158,14 @@ TEST_CASE("a long past is forgotten at once, and dropped bit by bit") {
   CHECK_FALSE(history.discard_compacted());
   while (!history.discard_compacted()) {
   }
-  CHECK(history.size() == 1);  // a watch may start at the compacted revision
+  CHECK(history.size() == 1);  // A watch may start at the compacted revision.
   store.execute({PutOp{"a", "again"}});
   CHECK(store.state.range({single_key_range("a"), 0, store.current_revision().prev()})
             .kvs.at(0)
             .versioned.value == std::to_string(writes - 1));
 }
 
-TEST_CASE("transactions inside each other are read back, up to a depth") {
+TEST_CASE("nested transactions are decoded only up to the maximum depth") {
   Txn txn{.comparisons = {value_equals("a", "1")},
           .then_ops = {UpdateOp{.key = "a", .value = "2", .lease = LeaseId{7}}},
           .else_ops = {RangeOp{single_key_range("a"), 2, {3}, RangeMode::count}}};

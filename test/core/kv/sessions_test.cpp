@@ -7,13 +7,15 @@
 
 #include <string>
 
+// Tests client sessions: deduplication of retried writes, expiry and persistence.
+
 namespace graftd::kv {
 
 namespace {
 
 constexpr std::int64_t second_us = 1'000'000;
 
-// Entries one after another, as a log brings them.
+// Registers writes with a Sessions table at consecutive log indexes.
 struct SessionDriver {
   Sessions sessions;
   Index last_index;
@@ -34,6 +36,8 @@ struct SessionDriver {
     return std::holds_alternative<Sessions::Rejected>(register_put(client, sequence));
   }
 
+  // Registers a put. Returns the index of the original write if the put is a duplicate, otherwise
+  // 0.
   Index duplicate_index(const std::string& client, std::uint64_t sequence) {
     const Sessions::CheckResult result = register_put(client, sequence);
     const auto* duplicate = std::get_if<Sessions::Duplicate>(&result);
@@ -81,7 +85,7 @@ void apply_changes(RecordMap& saved, const StateRecordChanges& changes) {
 
 }  // namespace
 
-TEST_CASE("K1: the same sequence number is carried out once, and told where") {
+TEST_CASE("K1: a sequence number is applied once, and a duplicate reports the original index") {
   SessionDriver driver;
   CHECK(driver.is_new("a", 1));
   CHECK(driver.is_new("a", 2));
@@ -90,7 +94,7 @@ TEST_CASE("K1: the same sequence number is carried out once, and told where") {
   CHECK(driver.is_new("b", 1));
 }
 
-TEST_CASE("a sequence number with another write is refused, and the first one stands") {
+TEST_CASE("reusing a sequence number for a different write is rejected and keeps the original") {
   SessionDriver driver;
   CHECK(driver.is_new("a", 1));
   const Sessions::CheckResult other = driver.register_put("a", 1, "other");
@@ -104,7 +108,7 @@ TEST_CASE("a sequence number with another write is refused, and the first one st
   CHECK(driver.duplicate_index("a", 1) == Index{1});
 }
 
-TEST_CASE("numbers may come in any order within the window, and below it they are refused") {
+TEST_CASE("sequence numbers are accepted in any order within the window and rejected below it") {
   SessionDriver driver;
   const std::uint64_t window = Sessions::sequence_window;
   CHECK(driver.is_new("a", 100 + window));
@@ -122,8 +126,7 @@ TEST_CASE("numbers may come in any order within the window, and below it they ar
   CHECK(driver.is_rejected("c", 1));
 }
 
-TEST_CASE(
-    "K6: at the limit the session that was idle longest ends, and its name is not used again") {
+TEST_CASE("K6: at the limit the least recently used session is evicted, and its name is rejected") {
   SessionDriver driver;
   driver.stamp.sessions_max = 2;
   CHECK(driver.is_new("a", 1));
@@ -137,7 +140,7 @@ TEST_CASE(
   CHECK(driver.duplicate_index("a", 1) == Index{1});
 }
 
-TEST_CASE("an idle session ends by the time that entries bring, which never goes back") {
+TEST_CASE("an idle session expires by the timestamps of entries, and that clock never goes back") {
   SessionDriver driver;
   driver.stamp.ttl_us = 10 * second_us;
   CHECK(driver.is_new("a", 1));
@@ -153,7 +156,7 @@ TEST_CASE("an idle session ends by the time that entries bring, which never goes
   CHECK(driver.is_rejected("b", 1));
 }
 
-TEST_CASE("K6: a million short sessions take bounded memory and none is carried out twice" *
+TEST_CASE("K6: a million short sessions use bounded memory, and no write is applied twice" *
           doctest::test_suite("slow")) {
   SessionDriver driver;
   driver.stamp.sessions_max = 100;
@@ -163,7 +166,7 @@ TEST_CASE("K6: a million short sessions take bounded memory and none is carried 
   }
   CHECK(driver.sessions.size() == 100);
   CHECK(total_bytes(to_record_map(driver.sessions)) < 1'300'000);
-  CHECK(rejected < 10'000);  // new ones that were taken for old ones
+  CHECK(rejected < 10'000);  // False positives of the expired session filter.
   std::uint64_t applied = 0;
   for (int i = 0; i < 999'000; i += 7) {
     applied += driver.is_new("client-" + std::to_string(i), 1) ? 1U : 0U;
@@ -171,7 +174,7 @@ TEST_CASE("K6: a million short sessions take bounded memory and none is carried 
   CHECK(applied == 0);
 }
 
-TEST_CASE("K4: what is written down and read back goes on as if nothing had happened") {
+TEST_CASE("K4: sessions restored from their records behave like the originals") {
   SessionDriver driver;
   CHECK(driver.sessions.digest() == Digest{});
   CHECK(to_record_map(driver.sessions).empty());
@@ -195,7 +198,7 @@ TEST_CASE("K4: what is written down and read back goes on as if nothing had happ
   }
 }
 
-TEST_CASE("only what was touched is a change: a session, and what one that has ended leaves") {
+TEST_CASE("drain_changes returns only the records that a write or an eviction has touched") {
   SessionDriver driver;
   CHECK(driver.sessions.drain_changes().empty());
   driver.stamp.sessions_max = 3;
@@ -208,22 +211,23 @@ TEST_CASE("only what was touched is a change: a session, and what one that has e
   CHECK(driver.sessions.drain_changes().empty());
   driver.is_new("b", 2);
   driver.stamp.time_us += second_us;
-  driver.duplicate_index("b", 2);  // its place in the order of use is another one
+  driver.duplicate_index("b", 2);  // A duplicate also updates the session's last use.
   const StateRecordChanges after_reuse = driver.sessions.drain_changes();
   CHECK(after_reuse.size() == 2);
   CHECK(after_reuse.contains("sb"));
-  CHECK(after_reuse.contains("c"));  // the time
-  driver.is_new("d", 1);             // and "a" ends
+  CHECK(after_reuse.contains("c"));  // The clock record.
+  driver.is_new("d", 1);             // Evicts "a".
   const StateRecordChanges after_eviction = driver.sessions.drain_changes();
   REQUIRE(after_eviction.contains("sa"));
   CHECK(!after_eviction.at("sa").has_value());
   CHECK(after_eviction.contains("sd"));
-  CHECK(after_eviction.size() == 4);  // with the clock, and one page of the names that have ended
+  // The other two changes are the clock record and one page of the expired session filter.
+  CHECK(after_eviction.size() == 4);
   driver.is_rejected("a", 2);
   CHECK(driver.sessions.drain_changes().empty());
 }
 
-TEST_CASE("K4: changes that are saved now and then make the sessions that there are") {
+TEST_CASE("K4: incrementally saved changes reproduce the current sessions") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     Random random(seed);
@@ -242,14 +246,14 @@ TEST_CASE("K4: changes that are saved now and then make the sessions that there 
         REQUIRE(restored.has_value());
         REQUIRE(*restored == driver.sessions);
         if (random.below(4) == 0) {
-          driver.sessions = *restored;  // as after a restart: what comes next is a change of that
+          driver.sessions = *restored;  // Simulates a restart.
         }
       }
     }
   }
 }
 
-TEST_CASE("sessions that come and go between two saves leave no change") {
+TEST_CASE("sessions created and evicted between two saves cause no record deletions") {
   SessionDriver driver;
   driver.stamp.sessions_max = 2;
   for (int i = 0; i < 1000; ++i) {
@@ -268,7 +272,7 @@ TEST_CASE("sessions that come and go between two saves leave no change") {
   CHECK(deleted == 2);
 }
 
-TEST_CASE("S3: what has changed since the last save leads on from a later state on the disk, too") {
+TEST_CASE("S3: after rebase_on, the changes apply to the snapshot that replaced the saved state") {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     CAPTURE(seed);
     Random random(seed);
@@ -284,7 +288,7 @@ TEST_CASE("S3: what has changed since the last save leads on from a later state 
     write_randomly();
     apply_changes(on_disk, driver.sessions.drain_changes());
     write_randomly();
-    on_disk = to_record_map(driver.sessions);  // as a leader sent them
+    on_disk = to_record_map(driver.sessions);  // Simulates a snapshot from the leader.
     const Sessions sent = *load_sessions(on_disk);
     write_randomly();
     driver.sessions.rebase_on(sent);
@@ -297,7 +301,7 @@ TEST_CASE("S3: what has changed since the last save leads on from a later state 
   }
 }
 
-TEST_CASE("a record that is missing, left over or too old shows in the digest") {
+TEST_CASE("a missing, extra or stale record changes the digest") {
   SessionDriver driver;
   driver.stamp.sessions_max = 2;
   RecordMap earlier;
@@ -345,7 +349,7 @@ TEST_CASE("sessions that differ have different digests") {
   CHECK(first.sessions.digest() != second.sessions.digest());
 }
 
-TEST_CASE("damaged bytes are no record, or another one, and never a crash") {
+TEST_CASE("a corrupted record is rejected or has a different digest, and never causes a crash") {
   SessionDriver driver;
   driver.stamp.sessions_max = 2;
   for (std::uint64_t i = 1; i <= 9; ++i) {
@@ -367,7 +371,7 @@ TEST_CASE("damaged bytes are no record, or another one, and never a crash") {
   CHECK(!Sessions::digest_of_record("p", std::string(24, '\1')).has_value());
 }
 
-TEST_CASE("a session that comes twice is refused") {
+TEST_CASE("loading the same session twice is rejected") {
   SessionDriver driver;
   driver.is_new("a", 1);
   driver.is_new("b", 1);
@@ -375,10 +379,10 @@ TEST_CASE("a session that comes twice is refused") {
   Sessions sessions;
   CHECK(sessions.load("sa", records.at("sa")));
   CHECK(!sessions.load("sa", records.at("sa")));
-  CHECK(!sessions.load("sc", records.at("sa")));  // two were used by one entry last
+  CHECK(!sessions.load("sc", records.at("sa")));  // Two sessions cannot share a last-use index.
 }
 
-TEST_CASE("K7: what came of a transaction is remembered with its session, also in records") {
+TEST_CASE("K7: a session caches the result of a transaction, also in its saved record") {
   Sessions sessions;
   const Txn txn{.comparisons = {}, .then_ops = {PutOp{"a", "1"}}, .else_ops = {}};
   const SessionWrite write{{"c", 2}, {.time_us = 1, .ttl_us = second_us, .sessions_max = 10}, txn};

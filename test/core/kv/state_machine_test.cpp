@@ -7,6 +7,8 @@
 
 #include <string>
 
+// Tests the key-value state machine: basic writes, the digest and point-in-time views.
+
 namespace graftd::kv {
 
 TEST_CASE("a put sets all its pairs at one revision") {
@@ -18,7 +20,7 @@ TEST_CASE("a put sets all its pairs at one revision") {
   CHECK(state.size() == 2);
 }
 
-TEST_CASE("deleting a key that is not there changes nothing") {
+TEST_CASE("deleting a missing key changes nothing") {
   StateMachine state;
   state.apply({1}, encode_command(Put{{{"a", "1"}}}));
   const Digest before = state.digest();
@@ -26,7 +28,7 @@ TEST_CASE("deleting a key that is not there changes nothing") {
   CHECK(state.digest() == before);
 }
 
-TEST_CASE("the digest is of the state, not of the way to it") {
+TEST_CASE("the digest depends on the state, not on the commands that produced it") {
   StateMachine direct;
   for (const char* key : {"b", "b"}) {
     direct.apply({1}, encode_command(Put{{{key, "y"}}}));
@@ -41,7 +43,7 @@ TEST_CASE("the digest is of the state, not of the way to it") {
   CHECK(direct.digest() == indirect.digest());
 }
 
-TEST_CASE("updates lead from one state to a later one") {
+TEST_CASE("update() applies saved puts and deletes to a loaded state") {
   StateMachine state;
   state.load("a", {"old", {5}});
   state.load("b", {"old", {5}});
@@ -54,7 +56,7 @@ TEST_CASE("updates lead from one state to a later one") {
   CHECK(state.size() == 1);
 }
 
-TEST_CASE("the digest tells value, key and revision apart") {
+TEST_CASE("the digest depends on the key, the value and the revision") {
   const auto single_key_digest = [](Revision revision, const PutOp& pair) {
     StateMachine state;
     state.load(pair.key, {pair.value, revision});
@@ -86,12 +88,14 @@ std::string format_chunk(const KeyValueMap& chunk) {
   return text;
 }
 
-// The part of the digest that a copy of the keys alone has too.
+// Returns the digest without the contribution of the store's revisions, for comparison with a copy
+// that has only the keys.
 std::uint64_t digest_of_keys(const StateMachine& state) {
   return state.digest().value - StateMachine::digest_of(state.revisions()).value;
 }
 
-// Reads to the end; each part must come before the next one.
+// Copies the rest of the open view into a new state machine, and checks that the keys arrive in
+// ascending order.
 StateMachine copy_from_view(StateMachine& state, std::uint64_t bytes_max) {
   StateMachine copy;
   std::string last;
@@ -114,28 +118,27 @@ TEST_CASE("a view shows the keys as they were when it was opened") {
   apply_put(state, 3, "e", "1");
   state.open_view(view_owner);
   CHECK(format_chunk(state.read_view(view_owner, 1)) == "a=1 ");
-  apply_put(state, 4, "a", "2");                  // passed already
-  apply_put(state, 5, "b", "new");                // was not there
-  state.apply({6}, encode_command(Delete{"c"}));  // erased
-  apply_put(state, 7, "c", "back");               // and there again
+  apply_put(state, 4, "a", "2");                  // already read
+  apply_put(state, 5, "b", "new");                // created after the view was opened
+  state.apply({6}, encode_command(Delete{"c"}));  // deleted
+  apply_put(state, 7, "c", "back");               // and created again
   apply_put(state, 8, "e", "2");
   apply_put(state, 9, "f", "new");
-  CHECK(format_chunk(state.read_view(view_owner, 1)).empty());  // "b" is passed
+  CHECK(format_chunk(state.read_view(view_owner, 1)).empty());  // skips "b"
   CHECK(format_chunk(state.read_view(view_owner, 1)) == "c=1 ");
   CHECK(!state.is_view_finished(view_owner));
   CHECK(format_chunk(state.read_view(view_owner, 1000)) == "e=1 ");
   CHECK(state.is_view_finished(view_owner));
 }
 
-TEST_CASE("a view of nothing is read at once") {
+TEST_CASE("a view of an empty store is finished after one read") {
   StateMachine state;
   state.open_view(view_owner);
   CHECK(state.read_view(view_owner, 100).empty());
   CHECK(state.is_view_finished(view_owner));
 }
 
-TEST_CASE(
-    "S4: whatever is written while a view is read, it adds up to the state of its beginning") {
+TEST_CASE("S4: a view yields the state at its opening despite concurrent writes") {
   Random random(7);
   for (int round = 0; round < 300; ++round) {
     StateMachine state;
@@ -167,7 +170,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a state that is loaded has the digest of the one it was read from") {
+TEST_CASE("a state copied from a view has the same key digest as the original") {
   StateMachine state;
   for (std::uint64_t i = 1; i < 200; ++i) {
     apply_put(state, i, "key" + std::to_string(i), std::to_string(i));

@@ -8,12 +8,14 @@
 #include <string>
 #include <vector>
 
+// Tests replay_txn(), which reconstructs the result of a retried transaction from the history.
+
 using namespace graftd::kv;
 
 namespace graftd::test {
 namespace {
 
-// A transaction, and what came of it the first time.
+// A transaction with its original result and the summary of that result that a session caches.
 struct ExecutedTxn {
   Txn txn;
   TxnResult result;
@@ -57,7 +59,7 @@ Txn make_txn(std::vector<Operation> operations) {
 
 }  // namespace
 
-TEST_CASE("K7: what a transaction read is read again as it was, before or behind its writes") {
+TEST_CASE("K7: a replay reconstructs reads before or after the writes, but not between them") {
   ReplayStore store;
   store.put("a", "1");
   const ExecutedTxn before =
@@ -74,7 +76,7 @@ TEST_CASE("K7: what a transaction read is read again as it was, before or behind
   CHECK(store.replay(between) == std::nullopt);
 }
 
-TEST_CASE("K7: what is compacted is not made up, and a put needs no past") {
+TEST_CASE("K7: after compaction a replay fails for a read but succeeds for a put") {
   ReplayStore store;
   const ExecutedTxn put = store.execute(make_txn({PutOp{"a", "1"}}));
   const ExecutedTxn read =
@@ -85,7 +87,7 @@ TEST_CASE("K7: what is compacted is not made up, and a put needs no past") {
   CHECK(store.replay(read) == std::nullopt);
 }
 
-TEST_CASE("K7: no transaction is told anything else than the first time") {
+TEST_CASE("K7: a replay never returns a result that differs from the original") {
   Random random(11);
   ReplayStore store;
   std::vector<ExecutedTxn> executed;

@@ -4,11 +4,13 @@
 
 #include <chrono>
 
+// Tests how a follower tracks the commit index that its leader reported recently.
+
 using namespace graftd::raft;
 using namespace graftd;
 using namespace std::chrono_literals;
 
-TEST_CASE("what a leader had committed lately is what it said a period ago") {
+TEST_CASE("the recent commit index is the one that the leader reported a period ago") {
   LeaderCommitTracker tracker;
   CHECK_FALSE(tracker.recent_commit());
   const auto observe = [&](Duration at, std::uint64_t index) {
@@ -23,7 +25,7 @@ TEST_CASE("what a leader had committed lately is what it said a period ago") {
   CHECK(observe(11s + 500ms, 400) == 300);
 }
 
-TEST_CASE("who was away is measured by what the leader says now") {
+TEST_CASE("after a long silence the recent commit index is the latest one reported") {
   LeaderCommitTracker tracker;
   tracker.observe(Instant(1s), {100}, 500ms);
   tracker.observe(Instant(1min), {9000}, 500ms);

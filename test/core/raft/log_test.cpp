@@ -2,10 +2,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests the in-memory Raft log.
+
 namespace graftd::raft {
 
 namespace {
 
+// Returns a log that starts at index 1 and has one entry for each element of `terms`.
 Log make_log(const std::vector<std::uint64_t>& terms) {
   Log log({}, {});
   for (const std::uint64_t term : terms) {
@@ -29,7 +32,7 @@ TEST_CASE("an empty log ends at its base") {
   CHECK(!log.position_at({1}).has_value());
 }
 
-TEST_CASE("the chain names an entry and everything before it") {
+TEST_CASE("the log hash covers an entry and all entries before it") {
   const Log log = make_log({1, 1, 2});
   const Log same = make_log({1, 1, 2});
   const Log other = make_log({1, 2, 2});
@@ -38,7 +41,7 @@ TEST_CASE("the chain names an entry and everything before it") {
   CHECK(log.at({3}).log_hash != other.at({3}).log_hash);
 }
 
-TEST_CASE("C15: truncation removes an entry, all after it, and their bytes") {
+TEST_CASE("C15: truncation removes an entry and all later ones, and updates the byte count") {
   Log log = make_log({1, 1, 2, 2});
   const std::uint64_t bytes = make_log({1, 1}).bytes();
   log.truncate({3});
@@ -47,7 +50,7 @@ TEST_CASE("C15: truncation removes an entry, all after it, and their bytes") {
   CHECK(log.bytes_after({1}) == approximate_bytes(log.at({2})));
 }
 
-TEST_CASE("the last agreeing entry skips every term above the wanted one at once") {
+TEST_CASE("last_possible_match skips all entries with a higher term than the given one") {
   const Log log = make_log({1, 1, 4, 4, 5, 5, 6, 6, 6});
   CHECK(log.last_possible_match({9}, {6}).index == Index{9});
   CHECK(log.last_possible_match({9}, {5}).index == Index{6});
@@ -58,7 +61,7 @@ TEST_CASE("the last agreeing entry skips every term above the wanted one at once
   CHECK(log.last_possible_match({0}, {6}).index == Index{0});
 }
 
-TEST_CASE("C13, C14, G4: a copy keeps both limits, and is empty only at the end of the log") {
+TEST_CASE("C13, C14, G4: a slice obeys both limits and is empty only at the end of the log") {
   const Log log = make_log({1, 1, 1, 1});
   const std::uint64_t entry_bytes = approximate_bytes(log.at({1}));
   CHECK(log.slice({1}, 10, 1000000).size() == 4);
@@ -70,8 +73,7 @@ TEST_CASE("C13, C14, G4: a copy keeps both limits, and is empty only at the end 
   CHECK(log.slice({5}, 10, 1000000).empty());
 }
 
-TEST_CASE(
-    "compaction removes the oldest entries, some at a time, and keeps their end as the base") {
+TEST_CASE("compaction removes the oldest entries in batches and advances the base") {
   Log log = make_log({1, 1, 2, 2, 3});
   const Position third = *log.position_at({3});
   log.compact({3}, 2);
@@ -86,7 +88,7 @@ TEST_CASE(
   CHECK(log.last_possible_match({5}, {1}) == third);
 }
 
-TEST_CASE("so many entries and so many bytes stay behind a snapshot at most") {
+TEST_CASE("the entries retained before a snapshot are limited by count and by bytes") {
   const Log log = make_log({1, 1, 1, 1, 1});
   const std::uint64_t entry_bytes = approximate_bytes(log.at({1}));
   CHECK(log.compaction_limit({4}, 0, 1000) == Index{4});
@@ -96,7 +98,7 @@ TEST_CASE("so many entries and so many bytes stay behind a snapshot at most") {
   CHECK(log.compaction_limit({4}, 9, entry_bytes - 1) == Index{4});
 }
 
-TEST_CASE("a log that is reset goes on from there") {
+TEST_CASE("a reset log is empty and continues from the new base") {
   Log log = make_log({1, 1, 1});
   const Position base{{9}, {4}, {77}};
   log.reset(base);

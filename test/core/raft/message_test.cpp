@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the wire encoding of Raft messages.
+
 namespace graftd::raft {
 
 namespace {
@@ -44,7 +46,7 @@ std::string to_bytes(const Message& message) {
 
 }  // namespace
 
-TEST_CASE("every message comes back as it was") {
+TEST_CASE("every message survives encoding and decoding") {
   for (const MessageBody& body : sample_bodies()) {
     CAPTURE(kind_name(body));
     const std::string bytes = to_bytes(make_message(body));
@@ -58,7 +60,7 @@ TEST_CASE("every message comes back as it was") {
   }
 }
 
-TEST_CASE("an entry keeps its bytes and gets its index from its place") {
+TEST_CASE("a decoded entry keeps its payload and gets its index from its position") {
   const std::string bytes = to_bytes(make_message(sample_bodies().front()));
   const std::optional<Message> decoded = decode_message(bytes, {"n0"}, {"n1"});
   REQUIRE(decoded.has_value());
@@ -72,7 +74,7 @@ TEST_CASE("a heartbeat stays small") {
   CHECK(to_bytes(make_message(AppendRequest{{6}, {2}, {5}, 41, {}})).size() < 32);
 }
 
-TEST_CASE("a message that is cut anywhere, or goes on, is none") {
+TEST_CASE("a message that is truncated or has trailing bytes is rejected") {
   for (const MessageBody& body : sample_bodies()) {
     CAPTURE(kind_name(body));
     const std::string bytes = to_bytes(make_message(body));
@@ -83,7 +85,7 @@ TEST_CASE("a message that is cut anywhere, or goes on, is none") {
   }
 }
 
-TEST_CASE("damaged bytes are refused or are another message, never a crash or a huge list") {
+TEST_CASE("decoding a corrupted message never crashes or yields a huge entry list") {
   Random random(1);
   const std::vector<MessageBody> bodies = sample_bodies();
   for (int round = 0; round < 20000; ++round) {
@@ -99,7 +101,7 @@ TEST_CASE("damaged bytes are refused or are another message, never a crash or a 
   }
 }
 
-TEST_CASE("the hash that is stored and sent is the same in every build") {
+TEST_CASE("the hashes that are stored and sent are the same in every build") {
   CHECK(digest_of("graftd").value == 181027124065927337U);
   CHECK(next_log_hash({}, {1}, "graftd").value == 8087404543451357542U);
 }

@@ -14,10 +14,13 @@
 #include <string>
 #include <vector>
 
+// Tests the leader's replication progress for a follower, and the quorum calculations.
+
 namespace graftd::raft {
 
 namespace {
 
+// Returns the progress of a follower in the replicate state whose log matches through `match`.
 Progress replicating_from(Index match) {
   Progress progress(match.next());
   progress.on_accepted(match);
@@ -26,7 +29,7 @@ Progress replicating_from(Index match) {
 
 }  // namespace
 
-TEST_CASE("a probe goes out once and waits") {
+TEST_CASE("only one probe is sent until another is allowed") {
   const Options options;
   Progress progress({5});
   CHECK(progress.can_send(options));
@@ -37,7 +40,7 @@ TEST_CASE("a probe goes out once and waits") {
   CHECK(progress.can_send(options));
 }
 
-TEST_CASE("an accepted probe opens the window") {
+TEST_CASE("an accepted probe switches to the replicate state") {
   Progress progress({5});
   progress.on_sent({5}, 10);
   progress.on_accepted({5});
@@ -46,7 +49,7 @@ TEST_CASE("an accepted probe opens the window") {
   CHECK(progress.next() == Index{6});
 }
 
-TEST_CASE("G7: the window closes at its limit of messages, and of bytes") {
+TEST_CASE("G7: sending pauses at the limit of in-flight messages or bytes") {
   Options options;
   options.inflight_messages_max = 2;
   options.inflight_bytes_max = 100;
@@ -61,7 +64,7 @@ TEST_CASE("G7: the window closes at its limit of messages, and of bytes") {
   CHECK(!progress.can_send(options));
 }
 
-TEST_CASE("C7: answers that overtake each other never take a match back") {
+TEST_CASE("C7: reordered replies never decrease the match index") {
   Progress progress = replicating_from({4});
   progress.on_sent({5}, 1);
   progress.on_sent({6}, 1);
@@ -72,7 +75,7 @@ TEST_CASE("C7: answers that overtake each other never take a match back") {
   CHECK(progress.inflight() == 0);
 }
 
-TEST_CASE("C8: a late rejection of what is known to match says nothing") {
+TEST_CASE("C8: a stale rejection at or below the match index is ignored") {
   Progress progress = replicating_from({6});
   CHECK(!progress.on_rejected({5}, {2}));
   CHECK(!progress.on_rejected({6}, {2}));
@@ -80,7 +83,7 @@ TEST_CASE("C8: a late rejection of what is known to match says nothing") {
   CHECK(progress.state() == Progress::State::replicate);
 }
 
-TEST_CASE("a rejection goes back to where the logs may agree, and always by one at least") {
+TEST_CASE("a rejection moves the next index back to the last possible match, by at least one") {
   Progress progress({10});
   progress.on_sent({9}, 0);
   CHECK(progress.on_rejected({9}, {4}));
@@ -90,7 +93,7 @@ TEST_CASE("a rejection goes back to where the logs may agree, and always by one 
   CHECK(!progress.on_rejected({7}, {1}));
 }
 
-TEST_CASE("C7: answers from before a probe start nothing anew") {
+TEST_CASE("C7: replies from before the current probe round do not change the state") {
   Progress progress = replicating_from({4});
   for (std::uint64_t last = 5; last <= 9; ++last) {
     progress.on_sent({last}, 1);
@@ -115,7 +118,7 @@ TEST_CASE("C21: rejections at index 0 and 1 do not wrap around") {
   CHECK(progress.next() == Index{1});
 }
 
-TEST_CASE("a broken stream forgets what was under way and keeps what matches") {
+TEST_CASE("returning to the probe state drops in-flight messages and keeps the match index") {
   Progress progress = replicating_from({4});
   progress.on_sent({9}, 100);
   progress.become_probe();
@@ -126,7 +129,7 @@ TEST_CASE("a broken stream forgets what was under way and keeps what matches") {
 
 namespace {
 
-// By definition: the largest index that a majority has reached.
+// Reference implementation: returns the highest index that a majority has reached.
 Index naive_majority_index(const std::vector<Index>& matches) {
   Index best;
   for (const Index candidate : matches) {
@@ -141,14 +144,14 @@ Index naive_majority_index(const std::vector<Index>& matches) {
 
 }  // namespace
 
-TEST_CASE("M8: two majorities always meet") {
+TEST_CASE("M8: any two majorities intersect") {
   for (std::size_t voters = 1; voters <= 9; ++voters) {
     CHECK(2 * quorum_size(voters) > voters);
     CHECK(2 * (quorum_size(voters) - 1) <= voters);
   }
 }
 
-TEST_CASE("the majority index is what counting gives, for any numbers") {
+TEST_CASE("the majority index equals that of the reference implementation for random inputs") {
   Random random(7);
   for (int round = 0; round < 2000; ++round) {
     std::vector<Index> matches(1 + random.below(9));
@@ -159,7 +162,7 @@ TEST_CASE("the majority index is what counting gives, for any numbers") {
   }
 }
 
-TEST_CASE("an election is won by a majority and lost when none is possible") {
+TEST_CASE("an election is won with a majority and lost when a majority is impossible") {
   CHECK(tally_votes(1, 0, 1) == VoteOutcome::won);
   CHECK(tally_votes(1, 0, 2) == VoteOutcome::pending);
   CHECK(tally_votes(1, 1, 2) == VoteOutcome::lost);
@@ -169,9 +172,10 @@ TEST_CASE("an election is won by a majority and lost when none is possible") {
   CHECK(tally_votes(2, 2, 5) == VoteOutcome::pending);
 }
 
-// Plays the data-driven cases of etcd's quorum package (third-party reference data):
-// commands with the configuration (cfg), a second one for joint quorums (cfgj), and what each voter
-// has reached or answered. Only the result, the last line of a block, is compared.
+// The code below runs the data-driven test cases of etcd's quorum package (third-party reference
+// data). Each case is a command with a configuration (cfg), an optional second one for joint
+// quorums (cfgj), and each voter's match index or vote. Only the result, which is the last line of
+// the expected output, is compared.
 
 namespace {
 
@@ -226,7 +230,8 @@ std::vector<QuorumCase> read_cases(const std::filesystem::path& file) {
   return cases;
 }
 
-// The values belong to the voters of both configurations, each once, in the order of first mention.
+// Maps each voter to its value in the list `argument`, or to "_" if it has none. The list covers
+// the voters of both configurations, each once, in order of first appearance.
 std::map<std::string, std::string> values_by_voter(const QuorumCase& test_case,
                                                    const std::string& argument) {
   std::vector<std::string> voters;
@@ -277,7 +282,7 @@ VoteOutcome vote_outcome(const std::vector<std::string>& votes) {
   return tally_votes(count_votes("y"), count_votes("n"), votes.size());
 }
 
-// Of two quorums that both have to agree.
+// Returns the outcome of a joint vote, which must be won in both configurations.
 VoteOutcome joint_outcome(VoteOutcome a, VoteOutcome b) {
   if (a == VoteOutcome::lost || b == VoteOutcome::lost) {
     return VoteOutcome::lost;
@@ -315,14 +320,14 @@ std::string evaluate(const QuorumCase& test_case) {
                     vote_outcome(values_for_configuration(test_case, "cfgj", values))));
 }
 
-// "<empty majority quorum>∞" is an infinite index, too.
+// Returns the expected result, normalizing etcd's "<empty majority quorum>∞" to "∞".
 std::string expected_result(const QuorumCase& test_case) {
   return test_case.result.ends_with("∞") ? "∞" : test_case.result;
 }
 
 }  // namespace
 
-TEST_CASE("majorities, alone and joint, commit and vote as etcd's do") {
+TEST_CASE("simple and joint quorums give the same commit indexes and vote results as etcd") {
   const auto cases = test::oracle_directory_or_skip("etcd-raft/quorum");
   if (!cases) {
     return;

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the overload and validity checks that a request must pass before it is accepted.
+
 namespace graftd::replica {
 
 TEST_CASE("overload rejects new requests but not the continuation of a watch") {

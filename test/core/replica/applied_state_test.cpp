@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests how AppliedState applies entries and restores snapshots.
+
 namespace graftd::replica {
 
 namespace {

@@ -4,10 +4,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests automatic compaction of the MVCC history.
+
 namespace graftd::replica {
 
 namespace {
 
+// A leader that has written one key ten times.
 struct AutoCompactorFixture : MemberFixture {
   AutoCompactorFixture() {
     elect();
@@ -16,6 +19,8 @@ struct AutoCompactorFixture : MemberFixture {
     }
   }
 
+  // Runs the compactor once and applies its proposal, if any. History from `keep_from` on is
+  // pinned.
   void run(Revision keep_from = {json_safe_limit}) {
     compactor.advance(ctx, keep_from);
     commit();

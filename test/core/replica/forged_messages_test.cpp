@@ -8,8 +8,9 @@
 #include <string>
 #include <utility>
 
-// Frames that no member sends: from a stranger who has found the peers' port, or from a member
-// whose memory or disk is broken. Each is dropped, and the server goes on.
+// Tests messages that no correct member sends. They may come from an attacker who can reach the
+// peer port, or from a member with faulty memory or a corrupt disk. The server must drop them and
+// keep running.
 
 namespace graftd::replica {
 
@@ -24,7 +25,8 @@ raft::Message forged_message(Term term, raft::MessageBody body) {
           .body = std::move(body)};
 }
 
-// Whether a leader that has heard this still leads its term and takes a write.
+// Passes `input` to the leader of a single-member cluster. Returns true if that member still leads
+// the same term and applies a write afterward.
 bool still_leads_after(Input input) {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   server.elect();
@@ -43,7 +45,7 @@ Entry make_entry(const Position& prev, Term term, const std::string& payload) {
   return {prev.index.next(), term, next_log_hash(prev.log_hash, term, payload), payload};
 }
 
-// A server that knows one other, by the directory 42.
+// Returns a log whose configuration has the voters n0 and n1. The storage ID of n1 is 42.
 RecoveredState bootstrap_two_members() {
   RecoveredState recovered = bootstrap({"n0"}, voter_at("h:1"));
   Configuration members;
@@ -58,7 +60,7 @@ RecoveredState bootstrap_two_members() {
 
 }  // namespace
 
-TEST_CASE("a leader bears entries, or a state, of another leader of its own term") {
+TEST_CASE("a leader ignores entries and snapshots from another leader of its own term") {
   CHECK(still_leads_after(forged_message({2}, raft::AppendRequest{})));
   raft::InstallSnapshotRequest install{.position = {{9}, {2}, {5}}};
   set_chunk(install, {});
@@ -73,7 +75,7 @@ TEST_CASE("a message with a malformed payload has no effect, even if its term is
       still_leads_after(forged_message({3}, raft::ForwardReply{.request_id = {}, .data = "\xff"})));
 }
 
-TEST_CASE("a leader bears acknowledgements of what it does not have") {
+TEST_CASE("a leader ignores acknowledgments of entries that it does not have") {
   const Index huge_index{1'000'000'000};
   CHECK(still_leads_after(
       forged_message({2}, raft::AppendReply{.accepted = true, .match = huge_index})));
@@ -81,16 +83,17 @@ TEST_CASE("a leader bears acknowledgements of what it does not have") {
       forged_message({2}, raft::InstallSnapshotReply{.transfer_id = 1, .match = huge_index})));
 }
 
-TEST_CASE("a term that there cannot have been is not taken up, so that elections go on") {
+TEST_CASE("an implausibly high term is not adopted, so elections remain possible") {
   const Term max_term{std::numeric_limits<std::uint64_t>::max()};
   CHECK(still_leads_after(forged_message(max_term, raft::AppendRequest{})));
   CHECK(still_leads_after(forged_message(max_term, raft::VoteRequest{.transfer = true})));
   CHECK(still_leads_after(forged_message(max_term, raft::VoteReply{})));
 }
 
-// Strangers drove the others so far while it was away, or before it was there. It may know them by
-// directories that they have no more (catalogue V23).
-TEST_CASE("who hears no leader follows a cluster whose terms are far ahead, in steps") {
+// Forged messages raised the cluster's term while this server was down, or before it joined. The
+// server's configuration may list outdated storage IDs for the other members. See failure case V23
+// (docs/internals/reliability.md).
+TEST_CASE("a server without a leader catches up with a huge term in steps") {
   const Term huge_term{(std::uint64_t{1} << 52) + (std::uint64_t{1} << 32) + 5'000'000};
   for (const RecoveredState& disk : {RecoveredState{}, bootstrap_two_members()}) {
     TestServer server(disk);
@@ -106,13 +109,14 @@ TEST_CASE("who hears no leader follows a cluster whose terms are far ahead, in s
   }
 }
 
-TEST_CASE("a start that there cannot have been is not taken for one that was forgotten") {
+TEST_CASE("an implausible incarnation in a handshake is not treated as a disk rollback") {
   const Incarnation max_incarnation{std::numeric_limits<std::uint64_t>::max()};
   CHECK(still_leads_after(raft::PeerHandshake{{"n1"}, {7}, {{5}}, max_incarnation}));
 }
 
-// Its start would never be void, and the leader would let it begin anew for ever.
-TEST_CASE("a member that forgot an impossible start changes no configuration") {
+// No minimum incarnation could supersede the reported one, so the leader would keep proposing
+// configuration changes for that member forever.
+TEST_CASE("a report of an implausible lost incarnation causes no configuration change") {
   RecoveredState recovered = bootstrap({"n0"}, voter_at("h:1"));
   Configuration members;
   members.members[{"n0"}] = voter_at("h:1");
@@ -134,7 +138,7 @@ TEST_CASE("a member that forgot an impossible start changes no configuration") {
   CHECK(status_of(server).last_index == before);
 }
 
-TEST_CASE("a stranger silences no member of a cluster by what it says to remember") {
+TEST_CASE("a non-member cannot stop a member from voting by reporting a lost incarnation") {
   RecoveredState recovered = bootstrap({"n0"}, voter_at("h:1"));
   Configuration members;
   for (const char* name : {"n0", "n1", "n2"}) {
@@ -157,7 +161,7 @@ TEST_CASE("a stranger silences no member of a cluster by what it says to remembe
   CHECK_FALSE(votes_after_handshake("n2"));
 }
 
-TEST_CASE("an entry that nobody can read is not stored") {
+TEST_CASE("an entry that cannot be decoded is not stored") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   server.elect();
   const kv::StatusResponse status = status_of(server);
@@ -177,7 +181,7 @@ TEST_CASE("an entry that nobody can read is not stored") {
   }
 }
 
-TEST_CASE("what no member sends is counted, and so are leaders") {
+TEST_CASE("the status counts rejected messages and leader changes") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   CHECK(status_of(server).rejected_messages == 0);
   CHECK(status_of(server).leader_changes == 0);

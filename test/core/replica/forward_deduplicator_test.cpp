@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+// Tests the detection of duplicate forwarded requests.
+
 namespace graftd::replica {
 
-TEST_CASE("a forwarded request is taken once") {
+TEST_CASE("a forwarded request is accepted only once") {
   ForwardDeduplicator deduplicator;
   CHECK(deduplicator.accept({"n1"}, {5}, {{1}, 7}));
   CHECK(!deduplicator.accept({"n1"}, {5}, {{1}, 7}));
@@ -12,14 +14,14 @@ TEST_CASE("a forwarded request is taken once") {
   CHECK(deduplicator.accept({"n2"}, {5}, {{1}, 7}));
 }
 
-TEST_CASE("a restarted peer numbers anew, and its former life is over") {
+TEST_CASE("a restarted peer may reuse numbers, and its previous incarnation is rejected") {
   ForwardDeduplicator deduplicator;
   CHECK(deduplicator.accept({"n1"}, {5}, {{1}, 7}));
   CHECK(deduplicator.accept({"n1"}, {5}, {{2}, 7}));
   CHECK(!deduplicator.accept({"n1"}, {5}, {{1}, 8}));
 }
 
-TEST_CASE("what is too old to be remembered counts as taken") {
+TEST_CASE("a request older than the window is treated as a duplicate") {
   ForwardDeduplicator deduplicator;
   for (std::uint64_t number = 2; number < ForwardDeduplicator::window_size + 10; ++number) {
     CHECK(deduplicator.accept({"n1"}, {5}, {{1}, number}));
@@ -28,14 +30,14 @@ TEST_CASE("what is too old to be remembered counts as taken") {
   CHECK(!deduplicator.accept({"n1"}, {5}, {{1}, 3}));
 }
 
-TEST_CASE("M16: a server with another directory numbers anew") {
+TEST_CASE("M16: a peer with a new storage ID may reuse numbers") {
   ForwardDeduplicator deduplicator;
   CHECK(deduplicator.accept({"n1"}, {5}, {{3}, 7}));
   CHECK(deduplicator.accept({"n1"}, {6}, {{1}, 7}));
   CHECK(!deduplicator.accept({"n1"}, {6}, {{1}, 7}));
 }
 
-TEST_CASE("K1: a late copy from the directory before is known, too") {
+TEST_CASE("K1: a late duplicate from a peer's previous storage ID is detected") {
   ForwardDeduplicator deduplicator;
   CHECK(deduplicator.accept({"n1"}, {5}, {{3}, 7}));
   CHECK(deduplicator.accept({"n1"}, {6}, {{1}, 7}));
@@ -43,7 +45,7 @@ TEST_CASE("K1: a late copy from the directory before is known, too") {
   CHECK(deduplicator.accept({"n1"}, {6}, {{1}, 8}));
 }
 
-TEST_CASE("of too many senders the one that was silent the longest is forgotten") {
+TEST_CASE("at the limit of senders the least recently active one is evicted") {
   ForwardDeduplicator deduplicator;
   CHECK(deduplicator.accept({"n1"}, {1}, {{1}, 1}));
   CHECK(deduplicator.accept({"n1"}, {2}, {{1}, 1}));

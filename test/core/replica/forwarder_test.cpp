@@ -4,10 +4,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests how a follower forwards requests to the leader and handles the replies.
+
 namespace graftd::replica {
 
 namespace {
 
+// Member n0 as a follower of n1 in term 2.
 struct ForwarderFixture : MemberFixture {
   ForwarderFixture() : MemberFixture(two_members()) { receive({2}, raft::AppendRequest{}); }
 

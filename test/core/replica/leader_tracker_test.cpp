@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the tracking of leader changes and of the loss of the leader.
+
 namespace graftd::replica {
 
 TEST_CASE_FIXTURE(MemberFixture, "an election changes the view once") {

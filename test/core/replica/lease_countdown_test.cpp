@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the leader's lease timers, in particular across leader changes.
+
 namespace graftd::replica {
 namespace {
 
@@ -27,6 +29,7 @@ struct LeaseCountdownFixture {
     }
   }
 
+  // Advances time in steps of at most 50 ms, and stops early if the lease expires.
   void run(Duration duration, bool has_quorum = true) {
     for (const Instant end = now + duration; now < end && !has_expired;) {
       now = std::min({now + 50ms, end, countdown.next_deadline().value_or(end)});
@@ -51,7 +54,7 @@ struct LeaseCountdownFixture {
 }  // namespace
 
 TEST_CASE_FIXTURE(LeaseCountdownFixture,
-                  "L2: a silent lease expires although leaders keep changing") {
+                  "L2: a lease that is not renewed expires although leaders keep changing") {
   Duration term_duration = 300ms;
   SUBCASE("three times a second") {}
   SUBCASE("twenty times a second") { term_duration = 50ms; }
@@ -67,7 +70,7 @@ TEST_CASE_FIXTURE(LeaseCountdownFixture,
 }
 
 TEST_CASE_FIXTURE(LeaseCountdownFixture,
-                  "L1: a keep-alive after a checkpoint holds under the next leader") {
+                  "L1: a keep-alive after a checkpoint remains in effect under the next leader") {
   run(5s);
   REQUIRE(leases.find(id)->deadline != Duration{});
   renew();
@@ -127,7 +130,7 @@ TEST_CASE_FIXTURE(LeaseCountdownFixture, "a holder that renews on time causes no
   CHECK(applied == Index{1});
 }
 
-TEST_CASE("a checkpoint leaves a lease alone that was granted again under the same ID") {
+TEST_CASE("a checkpoint does not affect a lease that was granted again under the same ID") {
   kv::Leases leases;
   leases.grant({9}, 6s, {20});
   leases.apply({.clock = 1s, .as_of = {19}, .deadlines = {{{9}, 2s}}});

@@ -4,10 +4,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests lease expiry and keep-alives on the leader.
+
 namespace graftd::replica {
 
 namespace {
 
+// A leader that has granted one lease with a TTL of 4 s.
 struct LessorFixture : MemberFixture {
   LessorFixture() {
     elect();

@@ -10,11 +10,13 @@
 #include <utility>
 #include <variant>
 
+// The shared fixture for testing the components of a replica one at a time.
+
 namespace graftd::replica {
 
 using namespace std::chrono_literals;
 
-// Returns the error code of a Refused outcome, or nullopt for any other outcome.
+// Returns the code of a kv::Error response, or nullopt for any other response.
 inline std::optional<kv::ErrorCode> error_code(const kv::Response& response) {
   const auto* error = std::get_if<kv::Error>(&response);
   return error != nullptr ? std::optional(error->code) : std::nullopt;
@@ -49,6 +51,7 @@ struct MemberFixture {
     return recovered;
   }
 
+  // Advances both clocks without running anything.
   void wait(Duration duration) { ctx.now = {ctx.now.mono + duration, ctx.now.wall + duration}; }
 
   // Completes log writes until Raft is idle, and applies the committed entries. Returns the result
@@ -88,13 +91,14 @@ struct MemberFixture {
     return message;
   }
 
+  // Registers `request` as a pending request with a deadline in 5 s.
   PendingId add(kv::Request request) {
     return pending.add({.request = std::move(request),
                         .received_at = ctx.now.mono,
                         .deadline = ctx.now.mono + 5s});
   }
 
-  // Returns the outcome of the latest response. Throws if there is none.
+  // Returns the body of the latest client response. Throws if there is none.
   const kv::Response& response() const { return out.responses.at(out.responses.size() - 1).body; }
 
   raft::Identity identity;

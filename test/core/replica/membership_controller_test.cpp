@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests membership changes and leadership transfer on the leader.
+
 namespace graftd::replica {
 
 namespace {
@@ -11,6 +13,7 @@ namespace {
 struct MembershipFixture : MemberFixture {
   MembershipFixture() { elect(); }
 
+  // Starts a membership change and runs the controller for three steps, committing after each.
   void change(kv::Request request) {
     membership.start_change(add(std::move(request)));
     for (int step = 0; step < 3; ++step) {

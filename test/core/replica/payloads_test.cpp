@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the encoding of the requests, responses and snapshot chunks that Raft messages carry.
+
 namespace graftd::replica {
 
 namespace {

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the table of pending requests and its indexes.
+
 namespace graftd::replica {
 
 namespace {
@@ -20,7 +22,7 @@ PendingRequest request_with_deadline(std::int64_t deadline_us) {
 
 }  // namespace
 
-TEST_CASE("a waiting request is found by what its phase is about, and only by that") {
+TEST_CASE("a pending request is found only by the lookup for its current phase") {
   PendingRequests pending;
   const PendingId pending_id = pending.add(request_with_deadline(10));
   pending.set_phase(pending_id, phase::Forwarded{{"n1"}, {{1}, 5}});
@@ -37,7 +39,7 @@ TEST_CASE("a waiting request is found by what its phase is about, and only by th
   CHECK(!pending.find_proposed({4}).has_value());
 }
 
-TEST_CASE("two requests may wait for the same index, and are found in the order they came") {
+TEST_CASE("two requests may wait for the same index and are found in order of arrival") {
   PendingRequests pending;
   const PendingId older = pending.add(request_with_deadline(10));
   const PendingId newer = pending.add(request_with_deadline(10));
@@ -48,7 +50,7 @@ TEST_CASE("two requests may wait for the same index, and are found in the order 
   CHECK(pending.find_proposed({4}) == newer);
 }
 
-TEST_CASE("what is overdue is told oldest first, and the next deadline is known") {
+TEST_CASE("expired requests are returned in deadline order, and the next deadline is reported") {
   PendingRequests pending;
   const PendingId late = pending.add(request_with_deadline(30));
   const PendingId early = pending.add(request_with_deadline(10));
@@ -58,7 +60,7 @@ TEST_CASE("what is overdue is told oldest first, and the next deadline is known"
   CHECK(pending.expired(instant_at(40)) == std::vector{early, late});
 }
 
-TEST_CASE("a write is handed out once, or as often as asked for if it is in a session") {
+TEST_CASE("a write can be extracted once, or repeatedly if it is in a session") {
   const kv::Put put{{{"key", "value"}}};
   PendingRequests pending;
   const PendingId plain = pending.add(request_with_deadline(10));
@@ -74,7 +76,7 @@ TEST_CASE("a write is handed out once, or as often as asked for if it is in a se
   CHECK(pending.bytes() == 0);
 }
 
-TEST_CASE("the bytes that wait are counted, and given back") {
+TEST_CASE("the byte count rises when a request is added and falls when it is removed") {
   PendingRequests pending;
   const PendingId pending_id = pending.add(request_with_deadline(10));
   CHECK(pending.bytes() == kv::approximate_bytes(request_with_deadline(10).request));

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests how the leader proposes writes and responds to them.
+
 namespace graftd::replica {
 
 TEST_CASE_FIXTURE(MemberFixture, "a write is answered when its entry is applied") {

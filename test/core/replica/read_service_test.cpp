@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests how reads are confirmed and served.
+
 namespace graftd::replica {
 
 namespace {
@@ -26,7 +28,7 @@ TEST_CASE_FIXTURE(ReadServiceFixture,
   CHECK(std::get<kv::GetResponse>(response()).value == "v");
 }
 
-TEST_CASE_FIXTURE(ReadServiceFixture, "a list fails at a compacted or a future revision") {
+TEST_CASE_FIXTURE(ReadServiceFixture, "a range read fails at a compacted or a future revision") {
   elect();
   execute(kv::Put{{{"k", "v"}}});
   execute(kv::CompactHistory{});

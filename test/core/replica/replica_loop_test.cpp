@@ -8,11 +8,14 @@
 #include <utility>
 #include <vector>
 
+// Tests the order in which Loop executes a replica's effects, in particular around disk writes.
+
 namespace graftd::replica {
 
 namespace {
 
-// Records what is carried out, in order; the disk is done when the test says so.
+// A replica with callbacks that record the executed effects in order. A log write completes only
+// when the test calls Loop::on_log_written().
 class LoopHarness {
  public:
   explicit LoopHarness(event::TraceLevel trace = event::TraceLevel::core)
@@ -44,7 +47,7 @@ class LoopHarness {
     return options;
   }
 
-  // Two voters, so that an election needs a message.
+  // Returns a log with two voters, so that an election requires messages.
   static RecoveredState make_recovered() {
     RecoveredState recovered = bootstrap({"n0"}, {MemberRole::voter, "h:1", "h:2", {1}, false});
     Configuration configuration;
@@ -59,9 +62,11 @@ class LoopHarness {
     return {Instant(std::chrono::milliseconds(ms)), WallInstant(std::chrono::milliseconds(ms))};
   }
 
+  // Returns and clears the space-separated record of effects. "tell" stands for emitted events and
+  // "answer" for a client response.
   std::string drain_log() { return std::exchange(log_, ""); }
 
-  // The election timer fires, n1 votes, and both have the leader's first entry.
+  // Fires the election timer, delivers the votes of n1, and commits the leader's first entry.
   void become_leader(Loop& loop);
 
   Replica replica_;
@@ -101,7 +106,7 @@ void LoopHarness::become_leader(Loop& loop) {
 
 }  // namespace
 
-TEST_CASE("V1: a vote leaves only after it is written, and is told of after that") {
+TEST_CASE("V1: a vote is sent only after it is durable, and its events are emitted after that") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   loop.step(raft::ReceivedMessage{from_peer(raft::VoteRequest{false, false, {9}, {9}}, {9})});
@@ -113,7 +118,7 @@ TEST_CASE("V1: a vote leaves only after it is written, and is told of after that
   CHECK(harness.drain_log() == "RequestVoteReply tell ");
 }
 
-TEST_CASE("what comes while the disk works waits for its own write, in order") {
+TEST_CASE("inputs that arrive during a log write wait for their own write, in order") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   loop.step(raft::ReceivedMessage{from_peer(raft::VoteRequest{false, false, {9}, {9}}, {9})});
@@ -128,7 +133,7 @@ TEST_CASE("what comes while the disk works waits for its own write, in order") {
   CHECK(harness.drain_log() == "RequestVoteReply tell ");
 }
 
-TEST_CASE("G6: an answer that promises nothing about the disk does not wait for it") {
+TEST_CASE("G6: a response that does not depend on the disk does not wait for a log write") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   loop.step(raft::ReceivedMessage{from_peer(raft::VoteRequest{false, false, {9}, {9}}, {9})});
@@ -140,7 +145,7 @@ TEST_CASE("G6: an answer that promises nothing about the disk does not wait for 
   CHECK(harness.drain_log() == "answer ");
 }
 
-TEST_CASE("D8: what is told while the disk is full has a limit, and the rest is a gap") {
+TEST_CASE("D8: events buffered while the disk is full are limited, and the rest become a gap") {
   LoopHarness harness;
   std::vector<event::Event> emitted;
   Callbacks callbacks = harness.callbacks();
@@ -164,7 +169,7 @@ TEST_CASE("D8: what is told while the disk is full has a limit, and the rest is 
   CHECK(gap->to == emitted.back().seq - 1);
 }
 
-TEST_CASE("the tick is set for the replica's deadline, and set again when that moves") {
+TEST_CASE("the tick is scheduled for the replica's deadline and rescheduled when that changes") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   CHECK(harness.tick_at_ == harness.replica_.deadline());
@@ -179,7 +184,7 @@ TEST_CASE("the tick is set for the replica's deadline, and set again when that m
   CHECK(harness.tick_at_ > LoopHarness::timestamps_at(harness.now_ms_).mono);
 }
 
-TEST_CASE("what a client asks while it is being answered is answered too") {
+TEST_CASE("a request submitted from a response callback also gets a response") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   const auto submit = [&](std::uint64_t id) {
@@ -195,7 +200,7 @@ TEST_CASE("what a client asks while it is being answered is answered too") {
   CHECK(harness.drain_log() == "answer ");
 }
 
-TEST_CASE("what a batch proposes and asks reaches a peer in one message") {
+TEST_CASE("the writes and reads of one batch reach a peer in one message") {
   LoopHarness harness;
   std::vector<raft::AppendRequest> sent;
   Callbacks callbacks = harness.callbacks();
@@ -222,7 +227,7 @@ TEST_CASE("what a batch proposes and asks reaches a peer in one message") {
   CHECK(sent[0].round == 1);
 }
 
-TEST_CASE("a read alone asks for a flush, and for a round") {
+TEST_CASE("a read by itself schedules a flush and starts a heartbeat round") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   harness.become_leader(loop);
@@ -233,7 +238,7 @@ TEST_CASE("a read alone asks for a flush, and for a round") {
   CHECK(harness.drain_log() == "AppendEntries ");
 }
 
-TEST_CASE("what is sent at the end of a batch is caused by what was asked in it") {
+TEST_CASE("a message sent at the end of a batch has the batch's request as its cause") {
   LoopHarness harness(event::TraceLevel::full);
   std::vector<event::Event> emitted;
   Callbacks callbacks = harness.callbacks();

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <vector>
 
+// Tests a complete Replica through step().
+
 namespace graftd::replica {
 
 TEST_CASE("a cluster of one elects itself, writes and reads") {
@@ -25,7 +27,7 @@ TEST_CASE("a cluster of one elects itself, writes and reads") {
   CHECK(std::get<kv::GetResponse>(get.responses[0].body).mod_revision == Revision{2});
 }
 
-TEST_CASE("only the answer to a write is told with a place in the log") {
+TEST_CASE("only the trace event for the response to a write has a log index") {
   Options options;
   options.trace = event::TraceLevel::full;
   TestServer server(bootstrap({"n0"}, voter_at("h:1")), options);
@@ -43,7 +45,7 @@ TEST_CASE("only the answer to a write is told with a place in the log") {
   CHECK(traced_response_index(kv::TransferRequest{NodeId{"n0"}}) == Index{});
 }
 
-TEST_CASE("V1: a sole voter does not lead before its vote is on the disk") {
+TEST_CASE("V1: a sole voter does not become leader before its vote is durable") {
   Replica replica(make_identity("n0"), {}, bootstrap({"n0"}, voter_at("h:1")), start_time);
   Effects out;
   replica.step(after_start(std::chrono::seconds(2)), Tick{}, out);
@@ -55,7 +57,7 @@ TEST_CASE("V1: a sole voter does not lead before its vote is on the disk") {
   CHECK(std::get<kv::StatusResponse>(status.responses.at(0).body).role == RaftRole::candidate);
 }
 
-TEST_CASE("a request without a leader waits, and is refused as surely not done at its deadline") {
+TEST_CASE("a request without a leader waits and fails with no_quorum at its deadline") {
   TestServer server({});
   const Effects submitted =
       server.step(after_start(Duration(1)),
@@ -76,7 +78,7 @@ TEST_CASE("a server that is in no configuration never campaigns") {
   }
 }
 
-TEST_CASE("a local read is answered by anybody, at once") {
+TEST_CASE("a local read is served immediately, even without a leader") {
   TestServer server({});
   const Effects out = server.step(
       after_start(Duration(1)), client_request(1, kv::GetRequest{"k", kv::ReadConsistency::local}));
@@ -93,7 +95,8 @@ TEST_CASE("the last voter cannot be removed") {
   CHECK(std::get<kv::Error>(out.responses[0].body).code == kv::ErrorCode::conflict);
 }
 
-TEST_CASE("M7: a server that never answers stays a learner and the quorum as it was") {
+TEST_CASE(
+    "M7: a joining server that never responds stays a learner and does not affect the quorum") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   server.elect();
   const Effects join = server.step(after_start(std::chrono::seconds(3)),
@@ -105,13 +108,14 @@ TEST_CASE("M7: a server that never answers stays a learner and the quorum as it 
   CHECK(std::holds_alternative<kv::AppliedResponse>(put.responses[0].body));
   const Effects late = server.step(after_start(std::chrono::seconds(9)), Tick{});
   REQUIRE(late.responses.size() == 1);
-  // It is now a member, and will be counted when it comes: that is no refusal.
+  // The server was added as a learner and can still become a voter, so the response is not an
+  // error.
   CHECK(std::get<kv::UnknownOutcome>(late.responses[0].body)
             .message.starts_with("server n1 is now a member"));
   CHECK(server.replica().configuration().voters().size() == 1);
 }
 
-TEST_CASE("M2: who is on the way out stays a contact until its removal is committed") {
+TEST_CASE("M2: a member that is being removed stays a peer until its removal is committed") {
   RecoveredState stored = bootstrap({"n0"}, voter_at("h:1"));
   const auto add = [&stored](Configuration members) {
     const Entry& last = stored.entries.back();
@@ -135,7 +139,7 @@ TEST_CASE("M2: who is on the way out stays a contact until its removal is commit
   CHECK(server.replica().peers_to_connect() == server.replica().configuration());
 }
 
-TEST_CASE("M17: an address of another member is not taken over") {
+TEST_CASE("M17: a server cannot join with the address of another member") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   server.elect();
   const Effects join = server.step(after_start(std::chrono::seconds(3)),
@@ -144,7 +148,7 @@ TEST_CASE("M17: an address of another member is not taken over") {
   CHECK(std::get<kv::Error>(join.responses[0].body).code == kv::ErrorCode::conflict);
 }
 
-TEST_CASE("G1: requests beyond the limit are refused as busy, and nothing else is") {
+TEST_CASE("G1: only the requests beyond the pending limit are rejected as busy") {
   Options options;
   options.pending_requests_max = 2;
   Replica replica(make_identity("n0"), options, {}, start_time);
@@ -157,7 +161,7 @@ TEST_CASE("G1: requests beyond the limit are refused as busy, and nothing else i
   CHECK(std::get<kv::Error>(out.responses[0].body).code == kv::ErrorCode::busy);
 }
 
-TEST_CASE("keys, values and pairs beyond their limits are refused before anything is written") {
+TEST_CASE("a put that exceeds the limit on key size, value size or pair count is rejected") {
   Options options;
   options.key_bytes_max = 3;
   options.value_bytes_max = 3;
@@ -177,8 +181,9 @@ TEST_CASE("keys, values and pairs beyond their limits are refused before anythin
   }
 }
 
-// Of three that are started at once; far from an election.
-TEST_CASE("S16: members look one after the other whether a snapshot is due") {
+// Three members start at the same time. The Raft timeouts are so long that each member's next
+// deadline is its snapshot check.
+TEST_CASE("S16: members stagger their checks of whether a snapshot is due") {
   Options options;
   options.snapshot_interval = std::chrono::seconds(120);
   options.election_timeout = std::chrono::hours(10);
@@ -198,7 +203,7 @@ TEST_CASE("S16: members look one after the other whether a snapshot is due") {
   CHECK(due == std::vector<Instant>{start_time.mono + std::chrono::seconds(119),
                                     start_time.mono + std::chrono::seconds(39),
                                     start_time.mono + std::chrono::seconds(79)});
-  // And again after an interval, whatever the clock says that others go by.
+  // The next check is at most one interval later, even if the wall clock has jumped.
   Replica replica(make_identity("n1"), options, stored, start_time);
   const Timestamps due_time{due[1], start_time.wall + std::chrono::hours(5)};
   Effects out;

@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the trace events for client requests and responses.
+
 namespace graftd::replica {
 
 TEST_CASE("requests are traced only at the full level, with truncated values") {

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests where responses are sent and when an error becomes an unknown outcome.
+
 namespace graftd::replica {
 
 TEST_CASE_FIXTURE(MemberFixture, "the response to a forwarded request goes to its follower") {
@@ -16,16 +18,18 @@ TEST_CASE_FIXTURE(MemberFixture, "the response to a forwarded request goes to it
   CHECK(pending.size() == 0);
 }
 
-TEST_CASE_FIXTURE(MemberFixture,
-                  "K3: an error after an attempt that may have been applied becomes Unknown") {
+TEST_CASE_FIXTURE(
+    MemberFixture,
+    "K3: an error after an attempt that may have been applied becomes UnknownOutcome") {
   const PendingId pending_id = add(kv::DeleteRequest{"k"});
   pending.retry(pending_id);
   responder.respond(ctx, pending_id, kv::Error{kv::ErrorCode::busy, "busy"});
   CHECK(std::holds_alternative<kv::UnknownOutcome>(response()));
 }
 
-TEST_CASE_FIXTURE(MemberFixture,
-                  "K3: a timeout is Unknown for a proposed write and an error for a queued one") {
+TEST_CASE_FIXTURE(
+    MemberFixture,
+    "K3: a timeout is UnknownOutcome for a proposed write and an error for a queued one") {
   responder.respond_timed_out(ctx, add(kv::DeleteRequest{"k"}), false);
   CHECK(error_code(response()) == kv::ErrorCode::no_quorum);
   const PendingId proposed = add(kv::DeleteRequest{"k"});

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+// Helpers for tests that drive a single Replica.
+
 namespace graftd::replica {
 
 inline constexpr Timestamps start_time{Instant(Duration(0)), WallInstant(Duration(1'000'000))};
@@ -14,20 +16,24 @@ inline Timestamps after_start(Duration time) {
   return {start_time.mono + time, start_time.wall + time};
 }
 
+// Returns the identity of `node` in its first incarnation, with storage ID 42.
 inline raft::Identity make_identity(const std::string& node) {
   return {{"cluster"}, {node}, {42}, {1}};
 }
 
+// Returns a voter with storage ID 42 that uses `address` for both Raft and HTTP.
 inline Member voter_at(const std::string& address) {
   return {MemberRole::voter, address, address, {42}, false};
 }
 
-// A server whose disk is done with a write at once.
+// Replica n0 with a disk that completes every log write immediately.
 class TestServer {
  public:
   explicit TestServer(RecoveredState recovered, const Options& options = {})
       : replica_(make_identity("n0"), options, std::move(recovered), start_time) {}
 
+  // Processes `input`, then ends batches and completes log writes until the replica is idle.
+  // Returns the responses, messages and events of all these steps.
   Effects step(Timestamps now, Input input) {
     Effects all;
     Effects out;
@@ -49,6 +55,7 @@ class TestServer {
     return all;
   }
 
+  // Fires the election timer at start_time + 2 s, which makes a sole voter the leader.
   void elect() { step(after_start(std::chrono::seconds(2)), Tick{}); }
 
   Replica& replica() { return replica_; }
@@ -57,12 +64,14 @@ class TestServer {
   Replica replica_;
 };
 
+// Builds a client request. `deadline` is relative to start_time.
 inline ClientRequest client_request(std::uint64_t id,
                                     kv::Request request,
                                     Duration deadline = std::chrono::seconds(9)) {
   return {{id}, std::move(request), after_start(deadline).mono, ""};
 }
 
+// Submits a status request at start_time + 2 s and returns the response.
 inline kv::StatusResponse status_of(TestServer& server) {
   const Effects out =
       server.step(after_start(std::chrono::seconds(2)), client_request(999, kv::StatusRequest{}));

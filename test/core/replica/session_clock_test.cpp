@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+// Tests that jumps of the leader's wall clock do not expire client sessions.
+
 namespace graftd::replica {
 
 namespace {
@@ -12,7 +14,8 @@ namespace {
 using std::chrono::hours;
 using std::chrono::seconds;
 
-// A cluster of one, whose disk is done at once, and whose wall clock can be set.
+// A single-member cluster whose log writes complete immediately and whose wall clock can be
+// shifted.
 class ServerWithClocks {
  public:
   ServerWithClocks()
@@ -21,7 +24,7 @@ class ServerWithClocks {
     step(Tick{});
   }
 
-  // The outcome of a write in a session, a second after the one before.
+  // Advances time by one second, submits a write in the session `client`, and returns the response.
   kv::Response put(const std::string& client, std::uint64_t sequence) {
     time_ += seconds(1);
     const kv::PutRequest write{{{"k", std::to_string(sequence)}}, kv::SessionKey{client, sequence}};
@@ -64,13 +67,13 @@ bool is_applied(const kv::Response& response) {
 
 }  // namespace
 
-TEST_CASE("K6: sessions that were used a second ago outlive a leader's clock that is set forward") {
+TEST_CASE("K6: recently used sessions survive a forward jump of the leader's wall clock") {
   ServerWithClocks server;
   REQUIRE(is_applied(server.put("c1", 1)));
   REQUIRE(is_applied(server.put("c2", 1)));
   server.shift_wall_clock(hours(1));
   CHECK(is_applied(server.put("c1", 2)));
-  server.shift_wall_clock(-hours(1));  // somebody has noticed
+  server.shift_wall_clock(-hours(1));  // The operator corrects the clock.
   CHECK(is_applied(server.put("c1", 3)));
   CHECK(is_applied(server.put("c2", 2)));
 }

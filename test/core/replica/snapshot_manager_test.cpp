@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests saving local snapshots and installing received ones.
+
 namespace graftd::replica {
 
 namespace {

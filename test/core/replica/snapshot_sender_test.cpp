@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests how the leader sends a snapshot to a follower.
+
 namespace graftd::replica {
 
 namespace {

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests how watches are served from the history, parked and woken.
+
 namespace graftd::replica {
 
 namespace {

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the index that finds the watches on a key.
+
 namespace graftd::replica {
 
 TEST_CASE("a key matches the watches on itself, on its prefixes and on ranges that contain it") {

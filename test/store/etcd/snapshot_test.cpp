@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+// Tests reading etcd snapshots, using hand-built bbolt files.
+
 namespace graftd::store::etcd {
 
 namespace {
@@ -30,7 +32,7 @@ struct LeafElement {
   std::uint32_t flags = 0;
 };
 
-// A page with these pairs, as bbolt lays it out.
+// Returns a bbolt leaf page that contains `elements`.
 std::string leaf_page(const std::vector<LeafElement>& elements) {
   std::string page;
   append_little_endian(page, std::uint64_t{3});
@@ -55,7 +57,7 @@ std::string meta_page(std::uint64_t txid) {
   append_little_endian(body, std::uint32_t{2});
   append_little_endian(body, static_cast<std::uint32_t>(page_bytes));
   append_little_endian(body, std::uint32_t{0});
-  append_little_endian(body, std::uint64_t{2});  // the root
+  append_little_endian(body, std::uint64_t{2});  // The page ID of the root bucket.
   append_little_endian(body, std::uint64_t{0});
   append_little_endian(body, std::uint64_t{0});
   append_little_endian(body, std::uint64_t{3});
@@ -75,7 +77,8 @@ std::string revision_key(std::uint8_t revision, bool tombstone = false) {
          (tombstone ? "t" : "");
 }
 
-// etcd's message with one small key: created at 2, changed at `revision`, written `version` times.
+// Encodes etcd's mvccpb.KeyValue with create_revision 2 and mod_revision `revision`. All numbers
+// and lengths must be below 128.
 std::string encode_key_value(const std::string& key,
                              char revision,
                              char version,
@@ -84,6 +87,7 @@ std::string encode_key_value(const std::string& key,
          "\x20" + version + "\x2a" + static_cast<char>(value.size()) + value;
 }
 
+// Returns a snapshot in which "a" is written twice and "b" is written and then deleted.
 std::string sample_snapshot() {
   const std::string keys = leaf_page({{revision_key(2), encode_key_value("a", 2, 1, "old")},
                                       {revision_key(3), encode_key_value("b", 3, 1, "x")},
@@ -104,7 +108,7 @@ std::string read_chunks(const std::string& bytes, std::vector<kv::BackupChunk>& 
 
 }  // namespace
 
-TEST_CASE("a snapshot of etcd has the keys as they were last") {
+TEST_CASE("an etcd snapshot yields the latest version of each live key") {
   std::vector<kv::BackupChunk> chunks;
   CHECK(read_chunks(sample_snapshot(), chunks) == "");
   REQUIRE(chunks.size() == 3);
@@ -114,7 +118,7 @@ TEST_CASE("a snapshot of etcd has the keys as they were last") {
             {"a", {"new", {4}, {.create_revision = {2}, .version = 2, .lease = {}}}}});
 }
 
-TEST_CASE("whatever is changed or cut in a snapshot of etcd is noticed") {
+TEST_CASE("a corrupted etcd snapshot is rejected") {
   const std::string intact = sample_snapshot();
   for (std::size_t offset = 0; offset < intact.size(); offset += 97) {
     std::string corrupted = intact;
@@ -125,9 +129,9 @@ TEST_CASE("whatever is changed or cut in a snapshot of etcd is noticed") {
   }
 }
 
-// Without its checksum, as in a member's folder: then it may be read as something else, and nothing
-// worse.
-TEST_CASE("no file of bbolt does harm, whatever it says") {
+// The database in an etcd member's data directory has no trailing checksum. Corruption may then go
+// undetected, but must not crash the reader.
+TEST_CASE("a corrupted or truncated bbolt file never crashes the reader") {
   const std::string intact = sample_snapshot().substr(0, 3 * page_bytes);
   std::vector<kv::BackupChunk> chunks;
   CHECK(read_chunks(intact, chunks) == "");

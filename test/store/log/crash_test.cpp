@@ -8,14 +8,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+// Tests the log store with real process kills and file size limits.
+
 using namespace graftd::store::log;
 
 namespace graftd::test {
 
 namespace {
 
-// The n-th batch after a given state is always the same, so that the parent knows what the child
-// has written.
+// Returns a batch that depends only on `model` and `number`, so that the parent can reproduce what
+// the child has written.
 raft::LogWrite nth_batch(const LogModel& model, std::uint64_t number) {
   Random random(number);
   return random_write(model, random, 1500);
@@ -35,7 +37,7 @@ void make_empty_log(const std::string& path) {
   LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
 }
 
-// Writes batches for ever and reports each that is durable.
+// Writes batches forever and reports the number of each durable one to `report_fd`.
 void write_batches(const std::string& path, std::uint64_t number, int report_fd) {
   store::DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
@@ -50,7 +52,8 @@ void write_batches(const std::string& path, std::uint64_t number, int report_fd)
   }
 }
 
-// Kills the child after about `reports_max` reports; how many came in all.
+// Kills the child after `reports_max` reports. Returns the total number of reports, which can be
+// higher.
 std::uint64_t count_reports_until_kill(pid_t child, int report_fd, std::uint64_t reports_max) {
   std::uint64_t seen = 0;
   std::uint64_t number = 0;
@@ -68,7 +71,7 @@ std::uint64_t count_reports_until_kill(pid_t child, int report_fd, std::uint64_t
 
 }  // namespace
 
-TEST_CASE("what was durable when the process was killed is there, in whole batches") {
+TEST_CASE("after a kill the log contains every durable batch and no partial one") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   make_empty_log(path);
@@ -91,7 +94,7 @@ TEST_CASE("what was durable when the process was killed is there, in whole batch
       model.apply(nth_batch(model, number++));
     }
     const LogModel found = to_model(recover_log(path));
-    if (found != model) {  // killed between the write and its report
+    if (found != model) {  // The child was killed between a write and its report.
       model.apply(nth_batch(model, number++));
     }
     REQUIRE(found == model);
@@ -99,7 +102,7 @@ TEST_CASE("what was durable when the process was killed is there, in whole batch
   CHECK(number > 50);
 }
 
-TEST_CASE("each start counts, also after a crash") {
+TEST_CASE("every start increments the incarnation, also after a crash") {
   const ScratchDirectory scratch;
   make_empty_log(scratch / "data");
   for (std::uint64_t crashed_incarnation = 2; crashed_incarnation < 8; crashed_incarnation += 2) {
@@ -114,7 +117,7 @@ TEST_CASE("each start counts, also after a crash") {
   }
 }
 
-TEST_CASE("a crash during the first start leaves a directory that starts") {
+TEST_CASE("a crash during the first start leaves a usable directory") {
   const ScratchDirectory scratch;
   for (bool before_first_write : {true, false}) {
     const std::string path = scratch / (before_first_write ? "a" : "b");
@@ -130,7 +133,7 @@ TEST_CASE("a crash during the first start leaves a directory that starts") {
   }
 }
 
-TEST_CASE("D7: a write that fails ends the process, and what was durable stays") {
+TEST_CASE("D7: a failed write aborts the process and preserves the durable batches") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   make_empty_log(path);
@@ -160,7 +163,7 @@ TEST_CASE("D7: a write that fails ends the process, and what was durable stays")
   CHECK(to_model(recover_log(path)) == model);
 }
 
-TEST_CASE("D8: a start that cannot write is refused with a sentence, and a later one is not") {
+TEST_CASE("D8: a start that cannot write fails with an explanation, and a later start succeeds") {
   const ScratchDirectory scratch;
   make_empty_log(scratch / "data");
   const ChildResult child = run_in_child([&] {

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the encoding of the identity file.
+
 using namespace graftd::store::log;
 
 namespace graftd::test {
@@ -20,7 +22,7 @@ IdentityFile sample_identity_file(bool clean_shutdown) {
 
 }  // namespace
 
-TEST_CASE("a mark says what was written into it") {
+TEST_CASE("an identity file survives encoding and decoding") {
   for (bool clean_shutdown : {false, true}) {
     const auto decoded =
         decode_identity_file(encode_identity_file(sample_identity_file(clean_shutdown)));
@@ -33,7 +35,7 @@ TEST_CASE("a mark says what was written into it") {
   }
 }
 
-TEST_CASE("a mark with any byte changed, missing or added is none") {
+TEST_CASE("an identity file with a changed, missing or extra byte is rejected") {
   const std::string intact = encode_identity_file(sample_identity_file(true));
   for (std::size_t offset = 0; offset < intact.size(); ++offset) {
     std::string corrupted = intact;

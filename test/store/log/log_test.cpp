@@ -15,6 +15,8 @@
 #include <optional>
 #include <sys/stat.h>
 
+// Tests the log store in normal operation, and forcing a new cluster.
+
 using namespace graftd::store::log;
 
 namespace graftd::test {
@@ -26,6 +28,7 @@ raft::RecoveredLog reopen(const std::string& path) {
   return LogStore::open(directory, node0).release_recovered();
 }
 
+// Appends an entry with a 1 MiB payload to both `log` and `entries`.
 void write_mebibyte(LogStore& log, std::vector<Entry>& entries) {
   const Position last = entries.empty() ? Position{} : position_of(entries.back());
   const auto number = static_cast<char>(entries.size());
@@ -35,7 +38,7 @@ void write_mebibyte(LogStore& log, std::vector<Entry>& entries) {
 
 }  // namespace
 
-TEST_CASE("everything written comes back as it was") {
+TEST_CASE("entries, hard state and identity are recovered unchanged") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   raft::LogWrite write;
@@ -67,7 +70,7 @@ TEST_CASE("everything written comes back as it was") {
   CHECK(recovered.base == Position{});
 }
 
-TEST_CASE("batches of any size come back whole, however many rows go in at once") {
+TEST_CASE("batches of any size are recovered completely, however they are split into inserts") {
   const ScratchDirectory scratch;
   std::vector<Entry> all;
   {
@@ -86,7 +89,7 @@ TEST_CASE("batches of any size come back whole, however many rows go in at once"
   CHECK(reopen(scratch / "data").entries == all);
 }
 
-TEST_CASE("M16: the count of starts goes on from that of the directory before") {
+TEST_CASE("M16: the incarnation continues from that of the previous data directory") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   raft::Identity identity = new_identity("node0");
@@ -98,12 +101,13 @@ TEST_CASE("M16: the count of starts goes on from that of the directory before") 
   }
   store::DataDirectory directory(path);
   CHECK(LogStore::open(directory, node0).identity().incarnation == Incarnation{1'700'000'002});
-  // A copy of it may have been started since: the clock is ahead of those starts, too.
+  // A copy of the directory may have been started in the meantime. A minimum taken from the clock
+  // is ahead of the copy's incarnations too.
   CHECK(LogStore::open(directory, node0, {1'800'000'000}).identity().incarnation ==
         Incarnation{1'800'000'001});
 }
 
-TEST_CASE("a directory knows its own starts, and the last ones of others") {
+TEST_CASE("a directory records its own recent incarnations and the latest ones of its peers") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   const raft::PeerIncarnations peer_incarnations = {{{"node1"}, {{11}, {5}}},
@@ -128,7 +132,7 @@ TEST_CASE("a directory knows its own starts, and the last ones of others") {
   }
 }
 
-TEST_CASE("a directory that was made, but never started, starts as a new one") {
+TEST_CASE("a directory that was created but never started starts as a new one") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   {
@@ -140,7 +144,7 @@ TEST_CASE("a directory that was made, but never started, starts as a new one") {
         Incarnation{1'700'000'001});
 }
 
-TEST_CASE("what a cluster of one starts with is there from the first start on") {
+TEST_CASE("the bootstrap state of a single-member cluster is stored when the log is created") {
   const ScratchDirectory scratch;
   const raft::RecoveredLog first = replica::bootstrap(node0, Member{.role = MemberRole::voter});
   {
@@ -185,7 +189,7 @@ TEST_CASE("S18: one batch truncates, appends and votes, in this order") {
   CHECK(to_model(reopen(scratch / "data")) == model);
 }
 
-TEST_CASE("a cut behind the end removes nothing, a cut at 1 everything") {
+TEST_CASE("truncating after the end removes nothing, and truncating at 1 removes everything") {
   const ScratchDirectory scratch;
   const std::vector<Entry> entries = entries_after({}, {1}, 3);
   {
@@ -202,7 +206,7 @@ TEST_CASE("a cut behind the end removes nothing, a cut at 1 everything") {
   CHECK(reopen(scratch / "data").entries.empty());
 }
 
-TEST_CASE("random batches and restarts give what a model in memory gives") {
+TEST_CASE("random batches and restarts give the same log as an in-memory model") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   Random random(20240607);
@@ -244,7 +248,7 @@ TEST_CASE("the WAL stays small however much is written") {
   CHECK(reopen(scratch / "data").entries == entries);
 }
 
-TEST_CASE("the WAL stays smaller still when somebody tidies up between writes") {
+TEST_CASE("the WAL stays even smaller with checkpoints between writes") {
   const ScratchDirectory scratch;
   std::vector<Entry> entries;
   {
@@ -261,7 +265,7 @@ TEST_CASE("the WAL stays smaller still when somebody tidies up between writes") 
   CHECK(reopen(scratch / "data").entries == entries);
 }
 
-TEST_CASE("M17: a directory of another node is refused with both names") {
+TEST_CASE("M17: another node's directory is rejected with an error that names both nodes") {
   const ScratchDirectory scratch;
   {
     store::DataDirectory directory(scratch / "data");
@@ -276,7 +280,7 @@ TEST_CASE("M17: a directory of another node is refused with both names") {
   CHECK(read_files(scratch / "data") == before);
 }
 
-TEST_CASE("entries that do not follow the log stop the process and leave no trace") {
+TEST_CASE("entries that do not continue the log abort the process and are not stored") {
   const ScratchDirectory scratch;
   const std::vector<Entry> entries = entries_after({}, {2}, 3);
   {
@@ -305,7 +309,7 @@ TEST_CASE("entries that do not follow the log stop the process and leave no trac
   }
 }
 
-TEST_CASE("the files are for their owner alone") {
+TEST_CASE("the files are accessible only to their owner") {
   const ScratchDirectory scratch;
   const mode_t old_umask = umask(0);
   store::DataDirectory directory(scratch / "data");
@@ -327,7 +331,7 @@ TEST_CASE("the files are for their owner alone") {
 
 namespace {
 
-// A directory of cluster "old" with three entries and a vote in a later term.
+// Creates a directory of cluster "old" with three entries and a vote in a later term.
 void make_old_member(const std::string& path) {
   raft::Identity identity = new_identity("node0");
   identity.cluster = {"old"};
@@ -343,7 +347,7 @@ const Member sole_voter{.role = MemberRole::voter, .raft_address = "h:1", .http_
 
 }  // namespace
 
-TEST_CASE("a new cluster is begun with all entries, one voter, another id and a later term") {
+TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID and a later term") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   make_old_member(path);
@@ -373,7 +377,7 @@ TEST_CASE("a new cluster is begun with all entries, one voter, another id and a 
         kv::Command(kv::BumpRevision{.amount = 7}));
 }
 
-TEST_CASE("a directory without an entry begins no new cluster, and stays as it is") {
+TEST_CASE("forcing a new cluster fails on an empty log and changes nothing") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   store::DataDirectory directory(path);
@@ -386,7 +390,7 @@ TEST_CASE("a directory without an entry begins no new cluster, and stays as it i
   CHECK_THROWS_AS(LogStore::stored_node_id(empty_directory), store::StoreError);
 }
 
-TEST_CASE("a crash while a new cluster is begun leaves a directory that starts") {
+TEST_CASE("a crash while forcing a new cluster leaves a usable directory") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   make_old_member(path);

@@ -8,6 +8,8 @@
 
 #include <filesystem>
 
+// Tests that opening the log store detects corrupt, missing, stale and unrelated files.
+
 using namespace graftd::store::log;
 
 namespace graftd::test {
@@ -17,13 +19,14 @@ namespace {
 const raft::HardState stored_hard_state{{3}, NodeId{"node1"}};
 using Files = std::map<std::string, std::string>;
 
-// A log of 200 entries after an orderly stop: everything is in raft.db.
+// Creates a log of 200 entries and shuts it down cleanly, so that all data is in raft.db.
 void make_log(const std::string& path) {
   store::DataDirectory directory(path);
   LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
   log.write({.entries = entries_after({}, {3}, 200), .hard_state = stored_hard_state});
 }
 
+// Opens the log and returns the error message, or "" on success.
 std::string open_error_at(const std::string& path, raft::RecoveredLog* recovered = nullptr) {
   return store_error_of([&] {
     store::DataDirectory directory(path);
@@ -40,6 +43,7 @@ void execute_sql(const std::string& path, const std::string& sql) {
   database.checkpoint_and_truncate_wal();
 }
 
+// Checks that opening the log fails with `reason` for `file` and leaves all files unchanged.
 void check_rejected(const std::string& path, const std::string& file, const std::string& reason) {
   const Files before = read_files(path);
   const std::string message = open_error_at(path);
@@ -53,7 +57,7 @@ void check_rejected(const std::string& path, const std::string& file, const std:
 
 }  // namespace
 
-TEST_CASE("D3: a flaw in the stored rows is named, and the file stays as it is") {
+TEST_CASE("D3: a corrupt row is named in the error, and the file is left unchanged") {
   struct CorruptionCase {
     const char* sql;
     const char* message;
@@ -99,7 +103,7 @@ TEST_CASE("D3: a flaw in the stored rows is named, and the file stays as it is")
   }
 }
 
-TEST_CASE("entries with good checksums of their own must still form one chain") {
+TEST_CASE("entries with valid checksums must also form a hash chain") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const auto replace_entry = [&](Entry entry) {
@@ -115,7 +119,7 @@ TEST_CASE("entries with good checksums of their own must still form one chain") 
                  "is damaged: entry 7 does not follow from entry 6: the hash chain is broken");
 }
 
-TEST_CASE("a newer format is refused without a word about damage") {
+TEST_CASE("a newer format is rejected without being reported as corruption") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   execute_sql(scratch / "data", "PRAGMA user_version = 3");
@@ -127,7 +131,7 @@ TEST_CASE("a newer format is refused without a word about damage") {
   CHECK(read_files(scratch / "data") == before);
 }
 
-TEST_CASE("D3: any byte of raft.db that rots is found or harmless") {
+TEST_CASE("D3: a bit flip anywhere in raft.db is detected or harmless") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const Files intact = read_files(scratch / "data");
@@ -151,7 +155,7 @@ TEST_CASE("D3: any byte of raft.db that rots is found or harmless") {
   CHECK(rejected > 100);
 }
 
-TEST_CASE("D3: whole pages of raft.db that are lost, zeroed, swapped or noise are found") {
+TEST_CASE("D3: missing, zeroed, misplaced or overwritten pages of raft.db are detected") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const Files intact = read_files(scratch / "data");
@@ -182,7 +186,7 @@ TEST_CASE("D3: whole pages of raft.db that are lost, zeroed, swapped or noise ar
   }
 }
 
-TEST_CASE("a file that is gone is missed") {
+TEST_CASE("a missing file is detected") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const Files intact = read_files(scratch / "data");
@@ -199,7 +203,7 @@ TEST_CASE("a file that is gone is missed") {
   check_rejected(scratch / "data", "identity", "is missing although raft.db exists");
 }
 
-TEST_CASE("D14: a damaged mark, a foreign or old raft.db and a foreign journal are recognised") {
+TEST_CASE("D14: a corrupt identity file, a wrong or old raft.db and a stray journal are detected") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const Files intact = read_files(scratch / "data");
@@ -229,7 +233,7 @@ TEST_CASE("D14: a damaged mark, a foreign or old raft.db and a foreign journal a
                  "was not created by graftd: another program wrote to raft.db");
 }
 
-TEST_CASE("D14: an old raft.db of the same start is recognised after an orderly stop") {
+TEST_CASE("D14: an old raft.db of the same incarnation is detected after a clean shutdown") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   replace_files(scratch / "later", read_files(scratch / "data"));
@@ -245,7 +249,7 @@ TEST_CASE("D14: an old raft.db of the same start is recognised after an orderly 
                  "is an old copy: its term, vote or log differ from those recorded at shutdown");
 }
 
-TEST_CASE("D12: raft.db that another program holds open is not damaged") {
+TEST_CASE("D12: a raft.db that another program has open is not reported as corrupt") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const ChildResult child = run_in_child([&] {
@@ -262,7 +266,7 @@ TEST_CASE("D12: raft.db that another program holds open is not damaged") {
   CHECK(open_error_at(scratch / "data").empty());
 }
 
-TEST_CASE("a start that ends between raft.db and the mark does no harm") {
+TEST_CASE("a start that fails between writing raft.db and the identity file is harmless") {
   const ScratchDirectory scratch;
   const auto fail_identity_write = [&](bool is_first_start) {
     std::filesystem::create_directory(scratch / "data/identity.new");
@@ -284,7 +288,7 @@ TEST_CASE("a start that ends between raft.db and the mark does no harm") {
   CHECK(LogStore::open(directory, node0).identity().incarnation == Incarnation{3});
 }
 
-TEST_CASE("a creation that was cut short is started over") {
+TEST_CASE("an interrupted creation is started over") {
   const ScratchDirectory scratch;
   {
     store::DataDirectory directory(scratch / "data");

@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <functional>
 
+// Tests how recovery distinguishes a torn WAL tail, which is dropped, from WAL corruption.
+
 using namespace graftd::store::log;
 
 namespace graftd::test {
@@ -19,7 +21,7 @@ constexpr std::size_t frame_bytes = 24 + 4096;
 constexpr std::size_t batch_count = 6;
 using Files = std::map<std::string, std::string>;
 
-// What a kill leaves behind: six batches of five entries, all in the WAL.
+// Returns the files of a killed process: six batches of five entries, all in the WAL.
 Files crashed_log(const std::string& path) {
   run_in_child([&] {
     store::DataDirectory directory(path);
@@ -35,6 +37,8 @@ Files crashed_log(const std::string& path) {
   return read_files(path);
 }
 
+// Opens a log that consists of `files` with `wal` as its WAL. On success, sets `entries` and
+// returns "". Otherwise checks that no file was changed and returns the error message.
 std::string open_with_wal(const std::string& path,
                           Files files,
                           const std::string& wal,
@@ -55,7 +59,7 @@ std::size_t count_frames(const std::string& wal) { return (wal.size() - 32) / fr
 
 }  // namespace
 
-TEST_CASE("a WAL of zeros was never used, any other needs its header") {
+TEST_CASE("a WAL of zeros counts as unused, and any other needs a valid header") {
   CHECK(is_unused_wal(""));
   CHECK(is_unused_wal(std::string(5000, '\0')));
   CHECK_FALSE(is_unused_wal(std::string(5000, '\0') + "x"));
@@ -63,7 +67,7 @@ TEST_CASE("a WAL of zeros was never used, any other needs its header") {
   CHECK(find_wal_corruption(std::string(5000, 'x')) == "invalid write-ahead log header");
 }
 
-TEST_CASE("D4: a last transaction that a crash cut short is dropped, and nothing else") {
+TEST_CASE("D4: a torn last transaction is dropped, and all earlier ones are kept") {
   const ScratchDirectory scratch;
   const Files files = crashed_log(scratch / "data");
   const std::string& wal = files.at("raft.db-wal");
@@ -86,7 +90,7 @@ TEST_CASE("D4: a last transaction that a crash cut short is dropped, and nothing
   }
 }
 
-TEST_CASE("D3: a byte of the WAL that rots is found, except in the last transaction") {
+TEST_CASE("D3: a bit flip in the WAL is detected, except in the last transaction") {
   const ScratchDirectory scratch;
   const Files files = crashed_log(scratch / "data");
   const std::string& wal = files.at("raft.db-wal");
@@ -94,7 +98,7 @@ TEST_CASE("D3: a byte of the WAL that rots is found, except in the last transact
   Random random(3);
   std::vector<Entry> entries;
   std::size_t rejected = 0;
-  // The last transaction and the frame that ends the one before are for the next test.
+  // The next test covers the last transaction and the commit frame of the one before it.
   const std::size_t end = 32 + (count_frames(wal) - 3) * frame_bytes;
   for (std::size_t offset = 0; offset < end;
        offset += offset % frame_bytes < 56 ? 3 : 1 + random.below(800)) {
@@ -108,7 +112,7 @@ TEST_CASE("D3: a byte of the WAL that rots is found, except in the last transact
   CHECK(rejected > 100);
 }
 
-TEST_CASE("damage to the end of the WAL costs at most what looks like torn, never more") {
+TEST_CASE("corruption at the end of the WAL loses only transactions that look torn") {
   const ScratchDirectory scratch;
   const Files files = crashed_log(scratch / "data");
   const std::string& wal = files.at("raft.db-wal");
@@ -125,7 +129,7 @@ TEST_CASE("damage to the end of the WAL costs at most what looks like torn, neve
   }
 }
 
-TEST_CASE("D14: a WAL that is gone or empty is missed after a crash, but not after a stop") {
+TEST_CASE("D14: a missing or empty WAL is an error after a crash, but not after a clean shutdown") {
   const ScratchDirectory scratch;
   const Files crashed = crashed_log(scratch / "data");
   std::vector<Entry> entries;
@@ -144,7 +148,7 @@ TEST_CASE("D14: a WAL that is gone or empty is missed after a crash, but not aft
   CHECK(LogStore::open(directory, node0).release_recovered().entries.size() == batch_count * 5);
 }
 
-TEST_CASE("remainders of an earlier generation behind the end of the WAL are no damage") {
+TEST_CASE("leftover frames of an earlier WAL generation are not reported as corruption") {
   const ScratchDirectory scratch;
   const Files crashed = crashed_log(scratch / "data");
   std::vector<Entry> entries;
@@ -161,7 +165,7 @@ TEST_CASE("remainders of an earlier generation behind the end of the WAL are no 
   }
 }
 
-TEST_CASE("D4: a WAL whose first transaction is torn is not written on with what is left of it") {
+TEST_CASE("D4: a WAL whose first transaction is torn is emptied before it is reused") {
   const ScratchDirectory scratch;
   const auto crash_after = [&](const std::function<void(LogStore&)>& action) {
     const ChildResult child = run_in_child([&] {
@@ -190,8 +194,8 @@ TEST_CASE("D4: a WAL whose first transaction is torn is not written on with what
   write_file_bytes(scratch / "data/raft.db-wal", tear(wal));
   const std::string next = crash_after([](LogStore&) {});
   CHECK_FALSE(lacks_complete_transaction(next));
-  CHECK_FALSE(
-      find_wal_corruption(tear(next)).has_value());  // as if that start had been cut off, too
+  // Simulates a torn write during that start too.
+  CHECK_FALSE(find_wal_corruption(tear(next)).has_value());
 }
 
 }  // namespace graftd::test

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+// Tests reading and merging the blocks of sorted runs.
+
 using namespace graftd::store::state;
 
 namespace graftd::test {
@@ -18,7 +20,7 @@ namespace {
 
 using WriteList = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
-// A state without a store around it.
+// The tables of state.db, accessed directly without a StateStore.
 struct RunTables {
   void write_block(std::uint64_t run,
                    std::uint64_t block,
@@ -32,7 +34,8 @@ struct RunTables {
         statements, 1, {.run = run, .number = block, .writes = writes.size(), .bytes = bytes});
   }
 
-  // "key=value@index", "key-@index" for an erased one.
+  // Merges `runs` and formats each write as "key=value@revision", or "key-@revision" for a
+  // tombstone.
   std::vector<std::string> merged(const std::vector<std::uint64_t>& runs) {
     MergingIterator merge(statements, 1, runs);
     std::vector<std::string> lines;
@@ -52,7 +55,7 @@ struct RunTables {
 
 }  // namespace
 
-TEST_CASE("runs are merged in the order of their keys, and of one key the newest run counts") {
+TEST_CASE("runs are merged in key order, and the newest run wins for each key") {
   RunTables tables;
   tables.write_block(3, 0, 10, {{"a", "1"}, {"b", "1"}});
   tables.write_block(3, 1, 10, {{"d", "1"}, {"z", "1"}});
@@ -64,7 +67,7 @@ TEST_CASE("runs are merged in the order of their keys, and of one key the newest
   CHECK(tables.merged({}).empty());
 }
 
-TEST_CASE("D14: a part that was damaged since the start ends a merge") {
+TEST_CASE("D14: a block that was corrupted after startup fails the merge") {
   RunTables tables;
   tables.write_block(1, 0, 10, {{"a", "1"}});
   tables.write_block(1, 1, 10, {{"b", "1"}});
@@ -74,7 +77,7 @@ TEST_CASE("D14: a part that was damaged since the start ends a merge") {
   CHECK_THROWS_AS(merge.next(), store::CorruptionError);
 }
 
-TEST_CASE("a part that is cut short, or says what none can, cannot be read") {
+TEST_CASE("a block that is truncated or has invalid flags is rejected") {
   std::string bytes;
   append_to_block(bytes, {.key = "key", .value = "value", .revision = {300}});
   for (std::size_t size = 1; size < bytes.size(); ++size) {
@@ -83,7 +86,7 @@ TEST_CASE("a part that is cut short, or says what none can, cannot be read") {
     CHECK_THROWS_AS(reader.next(), store::CorruptionError);
   }
   std::string invalid_tag = bytes;
-  invalid_tag[6] = 4;  // neither there nor not
+  invalid_tag[6] = 4;  // An undefined flag bit.
   BlockReader reader(invalid_tag);
   CHECK_THROWS_AS(reader.next(), store::CorruptionError);
 }

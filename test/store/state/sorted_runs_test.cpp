@@ -11,6 +11,8 @@
 #include <optional>
 #include <string>
 
+// Tests how the state store saves keys in sorted runs and when it merges them.
+
 using namespace graftd::store::state;
 
 namespace graftd::test {
@@ -24,11 +26,12 @@ std::uint64_t query_count(const std::string& path, const std::string& sql) {
   return static_cast<std::uint64_t>(database.query_integer(sql));
 }
 
-// A node's life with its state: saves, steps of merges, restarts.
+// A state store and the state machine that it saves, for tests of saves, merges and restarts.
 struct StoreHarness {
   explicit StoreHarness(const std::string& directory_path)
       : path(directory_path), node(std::in_place, path), store(node->open_state()) {}
 
+  // Reopens the store and checks that it recovers `source`, which must have no unsaved changes.
   void restart() {
     store.reset();
     node.reset();
@@ -41,6 +44,7 @@ struct StoreHarness {
 
   void save() { store->write(source.drain_delta()); }
 
+  // Closes the store, runs a query that returns one integer, and restarts the store.
   std::uint64_t query(const std::string& sql) {
     store.reset();
     const std::uint64_t number = query_count(path, sql);
@@ -88,7 +92,7 @@ void write_randomly(SourceState& source, Random& random, bool with_history = fal
 
 }  // namespace
 
-TEST_CASE("D10: the state is the same before, in and after each step of a merge") {
+TEST_CASE("D10: the recovered state is the same before, during and after a merge") {
   const ScratchDirectory scratch;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     Random random(seed);
@@ -112,13 +116,13 @@ TEST_CASE("D10: the state is the same before, in and after each step of a merge"
     CHECK(harness.query(count_runs_sql) == 1);
     const std::uint64_t run_writes = harness.query(count_writes_sql);
     CHECK(run_writes > 0);
-    // Keys with large values are cells, and have their counts in the run.
+    // Large values are stored in the large_value table, but their keys and metadata are in the run.
     CHECK(run_writes <= harness.source.state.size());
     CHECK(run_writes + harness.query(count_large_values_sql) >= harness.source.state.size());
   }
 }
 
-TEST_CASE("D10: a merge of several steps, with saves and restarts between them") {
+TEST_CASE("D10: a merge of several steps survives saves and restarts between the steps") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   const std::uint64_t keys = 22'000;
@@ -143,10 +147,10 @@ TEST_CASE("D10: a merge of several steps, with saves and restarts between them")
   }
   CHECK(harness.query(count_runs_sql) == 1);
   CHECK(harness.query(count_writes_sql) ==
-        harness.source.state.size());  // large keys have their counts there
+        harness.source.state.size());  // Keys with large values have their metadata in the run.
 }
 
-TEST_CASE("a merge that finds no space goes on where it was") {
+TEST_CASE("a merge that runs out of space resumes where it stopped") {
   const ScratchDirectory scratch;
   store::DataDirectory directory(scratch / "data");
   store::Database database = create_empty_state(directory);
@@ -172,7 +176,7 @@ TEST_CASE("a merge that finds no space goes on where it was") {
   save(1, 1, long_value);
   save(2, 2, long_value);
   CHECK(runs.merge_step(2));
-  database.query_integer("PRAGMA max_page_count=1");  // as many as there are
+  database.query_integer("PRAGMA max_page_count=1");  // SQLite raises this to the current size.
   int failed = 0;
   for (int steps = 0; steps < 100 && failed < 3; ++steps) {
     try {
@@ -183,7 +187,7 @@ TEST_CASE("a merge that finds no space goes on where it was") {
     }
   }
   CHECK(failed == 3);
-  CHECK(runs.size() == 3);  // the two, and what they become
+  CHECK(runs.size() == 3);  // The two inputs and the output.
   database.query_integer("PRAGMA max_page_count=1000000");
   while (runs.merge_step(2)) {
   }
@@ -200,7 +204,7 @@ TEST_CASE("a merge that finds no space goes on where it was") {
   CHECK(found.digest() == expected.digest());
 }
 
-TEST_CASE("a large run is left alone until those after it are as large, in bytes or in writes") {
+TEST_CASE("a large run is not merged until the newer runs are as large, in bytes or in writes") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   for (int i = 0; i < 2000; ++i) {
@@ -220,7 +224,7 @@ TEST_CASE("a large run is left alone until those after it are as large, in bytes
   harness.save();
   merge();
   CHECK(harness.query(count_runs_sql) == 2);
-  CHECK(harness.query(count_writes_sql) == 2002);  // one of them keeps an erased key away
+  CHECK(harness.query(count_writes_sql) == 2002);  // One of the writes is a tombstone.
   for (int i = 1; i < 1100; ++i) {
     harness.source.apply(kv::Delete{"key" + std::to_string(i)});
   }
@@ -236,7 +240,7 @@ TEST_CASE("a large run is left alone until those after it are as large, in bytes
   CHECK(harness.query(count_writes_sql) == 1);
 }
 
-TEST_CASE("a few small runs are left alone, and 64 are merged") {
+TEST_CASE("small runs are merged only when there are 64 of them") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   for (int i = 0; i < 63; ++i) {
@@ -255,7 +259,7 @@ TEST_CASE("a few small runs are left alone, and 64 are merged") {
   CHECK(harness.query(count_writes_sql) == 64);
 }
 
-TEST_CASE("runs that have become as large as the oldest are merged with it, and take its space") {
+TEST_CASE("newer runs are merged with the oldest run once they are large enough") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   const std::string value(900, 'v');
@@ -266,7 +270,7 @@ TEST_CASE("runs that have become as large as the oldest are merged with it, and 
     }
     harness.save();
   }
-  // 3.7 MB each; those after the first have to be 32 MiB.
+  // Each run has 3.7 MB, and the runs after the first must add up to 32 MiB.
   CHECK(saves == 11);
   while (harness.store->run_maintenance()) {
   }
@@ -274,7 +278,7 @@ TEST_CASE("runs that have become as large as the oldest are merged with it, and 
   CHECK(harness.query(count_writes_sql) == 4000);
 }
 
-TEST_CASE("there are never more than 128 runs, also when nobody tidies up") {
+TEST_CASE("there are never more than 128 runs, even without maintenance") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   for (int i = 0; i < 300; ++i) {
@@ -286,7 +290,7 @@ TEST_CASE("there are never more than 128 runs, also when nobody tidies up") {
   CHECK(runs <= SortedRuns::runs_max);
 }
 
-TEST_CASE("what is large goes to the cells at once, and an older run does not come before it") {
+TEST_CASE("a large value is saved in the large_value table and overrides older runs") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   harness.source.put("key", "small");
@@ -298,14 +302,14 @@ TEST_CASE("what is large goes to the cells at once, and an older run does not co
   CHECK(harness.query(count_large_values_sql) == 1);
   while (harness.store->run_maintenance(1)) {
   }
-  CHECK(harness.query(count_writes_sql) == 2);  // "other", and the counts of "key"
+  CHECK(harness.query(count_writes_sql) == 2);  // "other" and the metadata of "key"
   CHECK(harness.query(count_large_values_sql) == 1);
   harness.source.put("key", "small again");
   harness.save();
   CHECK(harness.query(count_large_values_sql) == 0);
 }
 
-TEST_CASE("S5: what is erased goes from the cells at once, and stays away") {
+TEST_CASE("S5: a deleted key leaves the large_value table at once and does not reappear") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   harness.source.put("large", large_value);
@@ -322,7 +326,7 @@ TEST_CASE("S5: what is erased goes from the cells at once, and stays away") {
   CHECK(harness.query(count_writes_sql) == 0);
 }
 
-TEST_CASE("the runs of a state that another one replaces go with it") {
+TEST_CASE("installing a snapshot removes the runs of the replaced state") {
   const ScratchDirectory scratch;
   StoreHarness harness(scratch / "data");
   harness.source.put("old", "1");

@@ -13,9 +13,12 @@
 #include <utility>
 #include <vector>
 
+// Shared fixtures for the state store tests.
+
 namespace graftd::test {
 
-// A state machine, and the store that follows it.
+// An in-memory state machine with sessions. It produces the writes for a StateStore under test, and
+// is the expected result of recovery.
 struct SourceState {
   kv::StateMachine state;
   kv::Sessions sessions;
@@ -25,6 +28,7 @@ struct SourceState {
 
   void put(const std::string& key, const std::string& value) { apply(kv::Put{{{key, value}}}); }
 
+  // Registers a put with the sessions at the next index. Does not apply it to the state machine.
   kv::Sessions::CheckResult put_in_session(std::uint64_t sequence,
                                            const std::string& client = "client",
                                            std::uint64_t sessions_max = 10) {
@@ -32,6 +36,7 @@ struct SourceState {
     return sessions.register_write({++index}, {{client, sequence}, stamp, kv::Put{{{"k", "v"}}}});
   }
 
+  // Returns snapshot metadata for the current index, with a made-up term and log hash.
   kv::SnapshotMetadata metadata() const {
     kv::SnapshotMetadata metadata{.position = {{index}, {2}, {index * 7}},
                                   .configuration_index = {1},
@@ -42,6 +47,7 @@ struct SourceState {
     return metadata;
   }
 
+  // Returns the changes since the previous call as an incremental snapshot.
   kv::SnapshotDelta drain_delta() {
     kv::StateMachine::Unsaved unsaved = state.drain_unsaved();
     return {metadata(),
@@ -50,7 +56,8 @@ struct SourceState {
             std::move(unsaved.put_metadata)};
   }
 
-  // As a leader sends it.
+  // Returns the whole state as the chunks that a leader would send. `bytes_max` limits the size of
+  // the chunks that contain keys.
   std::vector<kv::SnapshotChunk> snapshot_chunks(std::uint64_t bytes_max) {
     std::vector<kv::SnapshotChunk> chunks;
     for (const auto& [name, bytes] : kv::collect_records(state, sessions)) {
@@ -78,7 +85,7 @@ struct SourceState {
   }
 };
 
-// A directory with an identity in its log.
+// A data directory of node0 with a log store, which provides the identity that a state store needs.
 struct NodeDirectory {
   explicit NodeDirectory(const std::string& path) : directory(path) {
     identity = new_identity("node0");
@@ -89,6 +96,7 @@ struct NodeDirectory {
     }
   }
 
+  // Opens or creates the state store. `base` is the position through which the log is compacted.
   store::state::StateStore open_state(Position base = {}) {
     return store::state::StateStore::open(directory, identity, base);
   }
@@ -97,7 +105,7 @@ struct NodeDirectory {
   raft::Identity identity;
 };
 
-// The tables of a state without a store around them.
+// Creates state.db with empty tables and opens it directly, without a StateStore.
 inline store::Database create_empty_state(store::DataDirectory& directory) {
   store::create_database(directory, "state.db", [](store::Database& database) {
     store::state::create_tables(database, node0, {1});
@@ -105,6 +113,7 @@ inline store::Database create_empty_state(store::DataDirectory& directory) {
   return store::Database(directory.real_path_of("state.db"));
 }
 
+// Checks that the recovered snapshot `found` equals `expected`.
 inline void check_matches(const kv::Snapshot& found, const SourceState& expected) {
   CHECK(found.metadata == expected.metadata());
   CHECK(found.state_machine.digest() == expected.state.digest());

@@ -13,13 +13,16 @@
 #include <filesystem>
 #include <string>
 
+// Tests the state store: incremental saves, snapshot installation and corruption detection.
+
 using namespace graftd::store::state;
 
 namespace graftd::test {
 
 namespace {
 
-// With 500 keys in two parts of a run and, the large one, in a cell; and one in a run of its own.
+// Saves two runs: one with 500 keys in two blocks, and one with a single key. The value of "key9"
+// goes to the large_value table.
 void make_state(const std::string& path, SourceState& source) {
   NodeDirectory node(path);
   StateStore store = node.open_state();
@@ -46,7 +49,7 @@ void execute_sql(const std::string& path, const std::string& sql) {
 
 }  // namespace
 
-TEST_CASE("a new state is empty, and what is saved comes back") {
+TEST_CASE("a new state is empty, and a saved state is recovered") {
   const ScratchDirectory scratch;
   SourceState source;
   {
@@ -86,7 +89,7 @@ TEST_CASE("K4: sessions are saved with the keys, in the same transaction") {
   CHECK(std::get<kv::Sessions::Duplicate>(retry).index == Index{2});
 }
 
-TEST_CASE("a save costs what has changed, not what there is") {
+TEST_CASE("the size of a save depends on the changed keys, not on the size of the state") {
   const ScratchDirectory scratch;
   SourceState source;
   make_state(scratch / "data", source);
@@ -96,7 +99,7 @@ TEST_CASE("a save costs what has changed, not what there is") {
   CHECK(store.write(source.drain_delta()) < 300);
 }
 
-TEST_CASE("a save costs the sessions that have changed, however many there are") {
+TEST_CASE("the size of a save depends on the changed sessions, not on their total number") {
   constexpr std::uint64_t sessions_max = 4000;
   const ScratchDirectory scratch;
   SourceState source;
@@ -112,15 +115,14 @@ TEST_CASE("a save costs the sessions that have changed, however many there are")
     }
     CHECK(store.write(source.drain_delta()) < 2000);
     source.put_in_session(1, "one more", sessions_max);
-    CHECK(store.write(source.drain_delta()) < 1000);  // and so one ends
+    CHECK(store.write(source.drain_delta()) < 1000);  // Includes the eviction of one session.
   }
   NodeDirectory node(scratch / "data");
   StateStore store = node.open_state();
   check_matches(store.release_recovered(), source);
 }
 
-TEST_CASE(
-    "S5, S9: a state that was sent takes the place of the one there, as a whole or not at all") {
+TEST_CASE("S5, S9: a received snapshot replaces the stored state completely or not at all") {
   const ScratchDirectory scratch;
   SourceState old;
   make_state(scratch / "data", old);
@@ -161,7 +163,7 @@ TEST_CASE(
   check_matches(store.release_recovered(), sent);
 }
 
-TEST_CASE("S10: a transfer that is begun again leaves nothing of the first one") {
+TEST_CASE("S10: a restarted snapshot transfer leaves nothing of the first attempt") {
   const ScratchDirectory scratch;
   SourceState first;
   first.put("only in the first", "x");
@@ -183,7 +185,7 @@ TEST_CASE("S10: a transfer that is begun again leaves nothing of the first one")
   check_matches(store.release_recovered(), second);
 }
 
-TEST_CASE("D10: a kill at any moment leaves the state of one save, never a mixture") {
+TEST_CASE("D10: a kill between saves leaves exactly the state of the last save") {
   const ScratchDirectory scratch;
   for (int round = 0; round < 5; ++round) {
     const std::string path = scratch / ("data" + std::to_string(round));
@@ -211,7 +213,7 @@ TEST_CASE("D10: a kill at any moment leaves the state of one save, never a mixtu
   }
 }
 
-TEST_CASE("space that deleted keys took is given back") {
+TEST_CASE("the disk space of deleted keys is released") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   NodeDirectory node(path);
@@ -234,8 +236,7 @@ TEST_CASE("space that deleted keys took is given back") {
   CHECK(std::filesystem::file_size(path + "/state.db-wal") < 40'000'000);
 }
 
-TEST_CASE(
-    "D14: a damaged, foreign, old or missing state is refused with a sentence and left alone") {
+TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and left unchanged") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   SourceState source;
@@ -304,7 +305,7 @@ TEST_CASE(
   CHECK(message.find("state.db is missing") != std::string::npos);
 }
 
-TEST_CASE("S11: the log goes on from the state, or not at all") {
+TEST_CASE("S11: the log is kept if it continues from the snapshot, and is reset otherwise") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   const std::vector<Entry> entries = entries_after({}, {2}, 10);

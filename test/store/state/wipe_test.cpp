@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests moving the stores of a diverged member into an archive directory.
+
 using namespace graftd::store::state;
 using namespace graftd;
 
@@ -18,7 +20,7 @@ void write_store_files(store::DataDirectory& directory, std::string_view content
 
 }  // namespace
 
-TEST_CASE("stores that are set aside keep their names, and make room for others") {
+TEST_CASE("archived stores keep their file names, and each archive gets a new directory") {
   const test::ScratchDirectory scratch;
   store::DataDirectory directory(scratch / "node");
   write_store_files(directory, "first");
@@ -32,7 +34,7 @@ TEST_CASE("stores that are set aside keep their names, and make room for others"
   }
 }
 
-TEST_CASE("stores that a crash left half set aside follow the others") {
+TEST_CASE("archiving that a crash interrupted is resumed in the same directory") {
   const test::ScratchDirectory scratch;
   store::DataDirectory directory(scratch / "node");
   write_store_files(directory, "old");
