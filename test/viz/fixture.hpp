@@ -10,20 +10,24 @@
 #include <string_view>
 #include <vector>
 
+// Helpers shared by the vizor tests: fixture files, and builders for log documents and events.
+
 namespace graftd::test {
 
 constexpr std::int64_t second_us = 1'000'000;
 
+// The time at which test events begin, in microseconds since the Unix epoch.
 inline constexpr std::int64_t start_us = 1'700'000'000'000'000;
 
 // Returns the contents of a file under test/fixtures. Fails the test if the file is missing.
 std::string read_fixture(const std::string& path);
 std::vector<std::string> split_lines(const std::string& text);
 
-// A line as Logstash sends it after log-pilot.
+// Returns the JSON document that Logstash sends for a log line collected by log-pilot. `offset` is
+// the line's position in the container's log file.
 std::string log_document(const std::string& node, const std::string& line, std::uint64_t offset);
 
-// A line of the event stream. `details` is the inside of "d".
+// The fields of one graftd event. `details` is the JSON text between the braces of its "d" object.
 struct EventFields {
   std::string node = "node0";
   std::uint64_t incarnation = 1;
@@ -36,10 +40,12 @@ struct EventFields {
   std::string cluster_id = "01RUN";
 };
 
+// Returns the event as one JSON line of the event stream, without a newline.
 std::string event_line(const EventFields& fields);
+// Returns event_line(fields) in parsed form. Fails the test if the line does not parse.
 viz::ingest::StoredEvent stored_event(const EventFields& fields);
 
-// Takes a body that needs no decoding.
+// Ingests `body` as if it had been posted without a Content-Encoding or a default node name.
 viz::ingest::IngestResult ingest_plain(viz::ingest::Ingester& ingester,
                                        std::string_view body,
                                        std::int64_t now_us = start_us);

@@ -4,9 +4,11 @@
 
 #include <string>
 
+// Tests zlib decompression, incrementally and in one call.
+
 namespace graftd::viz {
 
-TEST_CASE("concatenated streams are inflated from pieces of any size") {
+TEST_CASE("concatenated streams are inflated from chunks of any size") {
   // The output of each stream ends exactly at the end of a chunk.
   const std::string plain(128 << 10, 'x');
   const std::string compressed = zlib_compress(plain) + zlib_compress(plain);

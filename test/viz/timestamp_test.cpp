@@ -5,16 +5,18 @@
 #include <cstdint>
 #include <optional>
 
+// Tests parse_timestamp().
+
 using namespace graftd::viz;
 
-TEST_CASE("digits are read by their number") {
+TEST_CASE("the unit of a numeric timestamp is inferred from its number of digits") {
   CHECK(parse_timestamp("1648111501382558621") == 1648111501382558621);
   CHECK(parse_timestamp("1648111501382558") == 1648111501382558000);
   CHECK(parse_timestamp("1648111501382") == 1648111501382000000);
   CHECK(parse_timestamp("1648111501") == 1648111501000000000);
 }
 
-TEST_CASE("RFC 3339 is read with any fraction and zone") {
+TEST_CASE("RFC 3339 timestamps are parsed with any fraction and time zone") {
   constexpr std::int64_t second = 1648111501000000000;
   CHECK(parse_timestamp("2022-03-24T08:45:01Z") == second);
   CHECK(parse_timestamp("2022-03-24T08:45:01.382Z") == second + 382000000);
@@ -25,7 +27,7 @@ TEST_CASE("RFC 3339 is read with any fraction and zone") {
   CHECK(parse_timestamp("1969-12-31T23:59:59Z") == -1000000000);
 }
 
-TEST_CASE("anything else is no time") {
+TEST_CASE("malformed and out-of-range timestamps are rejected") {
   for (const char* text : {"",
                            "x",
                            "12345",

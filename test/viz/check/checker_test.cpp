@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <random>
 
+// Tests that the checker detects violations of each Raft safety property in scripted event traces.
+
 using namespace graftd::viz::check;
 
 namespace graftd::test {
@@ -17,6 +19,7 @@ const std::string append_one =
     R"("first":1,"prev":"0","entries":[{"i":1,"t":1,"h":"000000000000000b"}],"src":"leader")";
 const std::string persist_one = R"("last":1,"last_term":1,"tip":"000000000000000b")";
 
+// The leader n1 appends and persists entry 1 and replicates it to n2.
 void replicate_one(EventTrace& trace) {
   trace.emit("n1", "log.append", 1, append_one);
   trace.emit("n1", "log.persist", 1, persist_one);
@@ -26,11 +29,13 @@ void replicate_one(EventTrace& trace) {
   trace.deliver("n2", "n1", 1, "AppendEntriesReply", R"("ok":true,"match":1)");
 }
 
+// The leader n1 commits and applies entry 1.
 void commit_one(EventTrace& trace) {
   trace.emit("n1", "commit", 1, R"("from":0,"to":1,"h":"b","t":1,"by":"quorum")");
   trace.emit("n1", "apply", 1, R"("first":1,"last":1,"hs":["b"],"sm":"c")");
 }
 
+// Returns a valid trace in which n1 is elected and commits one entry.
 EventTrace write_one() {
   EventTrace trace;
   trace.start_three_nodes();
@@ -42,7 +47,7 @@ EventTrace write_one() {
 
 }  // namespace
 
-TEST_CASE("a run that follows the rules violates nothing and leaves nothing open") {
+TEST_CASE("a correct run has no violations and no unknown verdicts") {
   EventTrace trace = write_one();
   CHECK(trace.checker().verdict() == Verdict::holds);
   CHECK(trace.report("election-safety").checked() > 0);
@@ -51,7 +56,7 @@ TEST_CASE("a run that follows the rules violates nothing and leaves nothing open
   CHECK(trace.report("state-machine-safety").checked() > 0);
 }
 
-TEST_CASE("two leaders of one term violate election safety, with both as witnesses") {
+TEST_CASE("two leaders in one term violate election safety, with both events as evidence") {
   EventTrace trace = write_one();
   trace.emit("n3", "role.change", 1, R"("to":"leader","tip":"0","votes":["n3","n2"])");
   CHECK(trace.verdict("election-safety") == Verdict::violated);
@@ -60,7 +65,7 @@ TEST_CASE("two leaders of one term violate election safety, with both as witness
   CHECK(finding.evidence == std::vector<std::string>{"n1/1/6", "n3/1/2"});
 }
 
-TEST_CASE("a second vote in a term is found over a restart") {
+TEST_CASE("a second vote in one term is detected across a restart") {
   EventTrace trace = write_one();
   trace.restart("n2");
   trace.start("n2", 1, R"(,"voted_for":"n3","last":1,"last_term":1,"tip":"b")");
@@ -68,7 +73,7 @@ TEST_CASE("a second vote in a term is found over a restart") {
   CHECK(trace.verdict("durability") == Verdict::violated);
 }
 
-TEST_CASE("a leader without the votes that it counts is found") {
+TEST_CASE("a leader that did not receive the votes that it claims is detected") {
   EventTrace trace;
   trace.start_three_nodes();
   trace.emit("n1", "role.change", 1, R"("from":"follower","to":"candidate","tip":"0")");
@@ -77,47 +82,47 @@ TEST_CASE("a leader without the votes that it counts is found") {
     trace.emit("n1", "role.change", 1, became_leader);
     CHECK(trace.verdict("election-quorum") == Verdict::violated);
   }
-  SUBCASE("when it received one of an earlier term") {
+  SUBCASE("when it received a vote from an earlier term") {
     trace.deliver("n2", "n1", 0, "RequestVoteReply", R"("granted":true)");
     trace.emit("n1", "role.change", 1, became_leader);
     CHECK(trace.verdict("election-quorum") == Verdict::violated);
   }
-  SUBCASE("not when its own events may be lost") {
+  SUBCASE("the verdict is unknown if one of its events was lost") {
     trace.drop_next_event("n1");
     trace.emit("n1", "role.change", 1, became_leader);
     CHECK(trace.verdict("election-quorum") == Verdict::unknown);
   }
 }
 
-TEST_CASE("a leader that removes entries, or leaves a hole, is found") {
+TEST_CASE("a leader that truncates its log or leaves a gap in it is detected") {
   EventTrace trace = write_one();
-  SUBCASE("removes") {
+  SUBCASE("truncation") {
     trace.emit("n1", "log.truncate", 1, R"("from":1,"old_last":1,"new_tip":"0")");
     CHECK(trace.verdict("leader-append-only") == Verdict::violated);
     CHECK(trace.verdict("monotonic") == Verdict::violated);
   }
-  SUBCASE("leaves a hole") {
+  SUBCASE("gap") {
     trace.emit("n1", "log.append", 1, R"("first":3,"prev":"b","entries":[{"i":3,"t":1,"h":"d"}])");
     CHECK(trace.verdict("leader-append-only") == Verdict::violated);
   }
 }
 
-TEST_CASE("two entries of one index and term violate log matching") {
+TEST_CASE("two different entries with the same index and term violate log matching") {
   EventTrace trace = write_one();
   trace.emit("n3", "log.append", 1, R"("first":1,"prev":"0","entries":[{"i":1,"t":1,"h":"e"}])");
   CHECK(trace.verdict("log-matching") == Verdict::violated);
   CHECK(trace.verdict("state-machine-safety") == Verdict::holds);
 }
 
-TEST_CASE("a leader that lacks a committed entry is found, whoever is told of first") {
+TEST_CASE("a leader that lacks a committed entry is detected in either event order") {
   EventTrace trace;
   trace.start_three_nodes();
   const std::string elected = R"("to":"leader","last":0,"tip":"0","votes":["n3","n2"])";
-  SUBCASE("the commit first") {
+  SUBCASE("the commit comes first") {
     trace = write_one();
     trace.emit("n3", "role.change", 2, elected);
   }
-  SUBCASE("the leader first") {
+  SUBCASE("the election comes first") {
     trace.emit("n3", "role.change", 2, elected);
     trace.elect_n1();
     replicate_one(trace);
@@ -126,13 +131,13 @@ TEST_CASE("a leader that lacks a committed entry is found, whoever is told of fi
   CHECK(trace.verdict("leader-completeness") == Verdict::violated);
 }
 
-TEST_CASE("an entry of an older term is not committed by counting") {
+TEST_CASE("committing an entry of an older term by counting replicas is a violation") {
   EventTrace trace = write_one();
   trace.emit("n1", "commit", 2, R"("from":1,"to":2,"h":"d","t":1,"by":"quorum")");
   CHECK(trace.verdict("commit-rule") == Verdict::violated);
 }
 
-TEST_CASE("what is committed is on the disks of a majority") {
+TEST_CASE("a committed entry must be persisted on a majority") {
   EventTrace trace;
   trace.start_three_nodes();
   trace.elect_n1();
@@ -141,21 +146,21 @@ TEST_CASE("what is committed is on the disks of a majority") {
   const auto acknowledge = [&] {
     trace.deliver("n2", "n1", 1, "AppendEntriesReply", R"("ok":true,"match":1)");
   };
-  SUBCASE("of two only one") {
+  SUBCASE("an entry on only one of three disks is a violation") {
     commit_one(trace);
     CHECK(trace.verdict("commit-quorum") == Verdict::violated);
   }
-  SUBCASE("a later one does not count") {
+  SUBCASE("an acknowledgment after the commit does not count") {
     commit_one(trace);
     acknowledge();
     CHECK(trace.verdict("commit-quorum") == Verdict::violated);
   }
-  SUBCASE("who has it may have told nothing") {
+  SUBCASE("an acknowledgment suffices without the follower's log.persist event") {
     acknowledge();
     commit_one(trace);
     CHECK(trace.verdict("commit-quorum") == Verdict::holds);
   }
-  SUBCASE("an acknowledgement may be lost") {
+  SUBCASE("the verdict is unknown if the acknowledgment's event may have been lost") {
     trace.drop_next_event("n1");
     trace.emit("n1", "node.stat", 1, R"("commit":0)");
     commit_one(trace);
@@ -163,7 +168,7 @@ TEST_CASE("what is committed is on the disks of a majority") {
   }
 }
 
-TEST_CASE("a follower commits only what its leader showed it to match") {
+TEST_CASE("a follower may commit only entries that are known to match the leader's log") {
   EventTrace trace = write_one();
   const std::string heartbeat =
       R"("id":"n1.1.7","from":"n1","kind":"AppendEntries","mterm":1,"prev_index":0,"n":0,)"
@@ -174,7 +179,7 @@ TEST_CASE("a follower commits only what its leader showed it to match") {
   CHECK(trace.verdict("commit-verified") == Verdict::violated);
 }
 
-TEST_CASE("a follower that acknowledges entries of another leader is found") {
+TEST_CASE("a follower that acknowledges entries from another leader is detected") {
   EventTrace trace;
   trace.start_three_nodes();
   trace.elect_n1();
@@ -191,27 +196,27 @@ TEST_CASE("a follower that acknowledges entries of another leader is found") {
                1,
                R"("id":"n2.1.9","to":"n1","kind":"AppendEntriesReply","ok":true,"match":)" + match);
   };
-  SUBCASE("what was shown to match") {
+  SUBCASE("acknowledging the matched prefix is valid") {
     acknowledge("0");
     CHECK(trace.verdict("commit-verified") == Verdict::holds);
     CHECK(trace.report("commit-verified").checked() == 1);
   }
-  SUBCASE("what follows it here") {
+  SUBCASE("acknowledging an entry beyond the matched prefix is a violation") {
     acknowledge("1");
     CHECK(trace.verdict("persist-before-reply") == Verdict::holds);
     CHECK(trace.verdict("commit-verified") == Verdict::violated);
   }
 }
 
-TEST_CASE("an answer leaves after the disk has what it promises") {
+TEST_CASE("a follower must persist entries before it acknowledges them") {
   EventTrace trace = write_one();
-  SUBCASE("an entry that is not there yet") {
+  SUBCASE("the acknowledged entry is not persisted yet") {
     trace.emit("n2",
                "msg.send",
                1,
                R"("id":"n2.1.11","to":"n1","kind":"AppendEntriesReply","ok":true,"match":2)");
   }
-  SUBCASE("an acknowledgement that a restart has forgotten") {
+  SUBCASE("the acknowledged entry is missing after a restart") {
     trace.emit("n2",
                "msg.send",
                1,
@@ -227,18 +232,18 @@ TEST_CASE("an answer leaves after the disk has what it promises") {
   CHECK(trace.verdict("persist-before-reply") == Verdict::violated);
 }
 
-TEST_CASE("a server comes back with what it had") {
+TEST_CASE("a restarted member must still have its persisted state") {
   EventTrace trace = write_one();
   trace.restart("n2");
-  SUBCASE("its entries") {
+  SUBCASE("losing entries is a violation") {
     trace.start("n2", 1, R"(,"voted_for":"n1","last":0,"last_term":0,"tip":"0")");
     CHECK(trace.verdict("durability") == Verdict::violated);
   }
-  SUBCASE("its term") {
+  SUBCASE("losing the term is a violation") {
     trace.start("n2", 0, R"(,"last":1,"last_term":1,"tip":"b")");
     CHECK(trace.verdict("durability") == Verdict::violated);
   }
-  SUBCASE("or it is another one, when its directory was emptied") {
+  SUBCASE("a member with a new storage ID may start empty") {
     trace.emit("n2",
                "node.start",
                0,
@@ -248,32 +253,32 @@ TEST_CASE("a server comes back with what it had") {
   }
 }
 
-TEST_CASE("different states after the same entries are found") {
+TEST_CASE("different state hashes after the same entries are detected") {
   EventTrace trace = write_one();
   trace.emit("n2", "commit", 1, R"("from":0,"to":1,"h":"b","t":1,"by":"leader")");
   trace.emit("n2", "apply", 1, R"("first":1,"last":1,"hs":["b"],"sm":"d")");
   CHECK(trace.verdict("state-machine-safety") == Verdict::violated);
 }
 
-TEST_CASE("a snapshot that is not what others had is found") {
+TEST_CASE("an installed snapshot must match the other members' log and state") {
   EventTrace trace = write_one();
   const char* snapshot = R"("index":1,"term":1,"tip":"b","sm":"c","from":"n1")";
-  SUBCASE("the right one") {
+  SUBCASE("a matching snapshot") {
     trace.emit("n3", "snap.install", 1, snapshot);
     CHECK(trace.verdict("snapshots") == Verdict::holds);
     CHECK(trace.report("snapshots").checked() == 1);
   }
-  SUBCASE("another state") {
+  SUBCASE("a different state hash") {
     trace.emit("n3", "snap.install", 1, R"("index":1,"term":1,"tip":"b","sm":"d","from":"n1")");
     CHECK(trace.verdict("snapshots") == Verdict::violated);
   }
-  SUBCASE("another log") {
+  SUBCASE("a different log hash") {
     trace.emit("n3", "snap.install", 1, R"("index":1,"term":1,"tip":"e","sm":"c","from":"n1")");
     CHECK(trace.verdict("snapshots") == Verdict::violated);
   }
 }
 
-TEST_CASE("the membership changes one voter at a time, after a commit of the own term") {
+TEST_CASE("membership changes one voter at a time, after a commit in the leader's term") {
   EventTrace trace;
   trace.start_three_nodes();
   trace.elect_n1();
@@ -285,30 +290,30 @@ TEST_CASE("the membership changes one voter at a time, after a commit of the own
                R"("index":2,"kind":"add","phase":"appended","voters":[)" + voters +
                    R"(],"old_voters":["n1","n2","n3"])");
   };
-  SUBCASE("one, after a commit") {
+  SUBCASE("one voter, after a commit") {
     commit_one(trace);
     change_voters(R"("n1","n2","n3","n4")");
     CHECK(trace.verdict("membership") == Verdict::holds);
   }
-  SUBCASE("two at once") {
+  SUBCASE("two voters at once") {
     commit_one(trace);
     change_voters(R"("n1","n2","n3","n4","n5")");
     CHECK(trace.verdict("membership") == Verdict::violated);
   }
-  SUBCASE("a second one before the first is committed") {
+  SUBCASE("a second change before the first is committed") {
     commit_one(trace);
     change_voters(R"("n1","n2","n3","n4")");
     change_voters(R"("n1","n2","n3")");
     CHECK(trace.verdict("membership") == Verdict::violated);
   }
-  SUBCASE("before a commit of the own term") {
+  SUBCASE("a change before the leader has committed an entry in its term") {
     trace.emit("n1", "commit", 1, R"("from":0,"to":1,"h":"b","t":1,"by":"leader")");
     change_voters(R"("n1","n2","n3","n4")");
     CHECK(trace.verdict("membership") == Verdict::violated);
   }
 }
 
-TEST_CASE("a message that nobody sent, or sent later, is found") {
+TEST_CASE("a message that is received but never sent, or sent later, is detected") {
   EventTrace trace = write_one();
   const auto receive = [&](const std::string& number) {
     trace.emit("n2",
@@ -330,7 +335,7 @@ TEST_CASE("a message that nobody sent, or sent later, is found") {
     trace.emit("n1", "msg.send", 1, R"("id":"n1.1.6","to":"n2","kind":"TimeoutNow")");
     CHECK(trace.verdict("causality") == Verdict::violated);
   }
-  SUBCASE("perhaps sent") {
+  SUBCASE("the send event may have been lost") {
     trace.drop_next_event("n1");
     trace.emit("n1", "msg.send", 1, R"("id":"n1.1.9","to":"n2","kind":"TimeoutNow")");
     receive("7");
@@ -356,7 +361,7 @@ TEST_CASE("the order of lines in a file does not matter") {
   }
 }
 
-TEST_CASE("the verdicts are told as JSON and as a table") {
+TEST_CASE("verdicts are rendered as JSON and as a table") {
   EventTrace trace = write_one();
   trace.emit("n3", "role.change", 1, R"("to":"leader","tip":"0","votes":["n3","n2"])");
   const std::string json = render_json(trace.checker(), 42);

@@ -5,12 +5,15 @@
 
 #include <algorithm>
 
+// Tests the linearizability check of client histories recorded as op.invoke and op.return events.
+
 using namespace graftd::viz::check;
 
 namespace graftd::test {
 namespace {
 
-// Clients of a key k that holds "a", one of which has called for "b".
+// A client history for the key "k": operation 1 has written "a", and operation 2, a put of "b", is
+// in flight.
 struct Clients {
   Clients() {
     invoke("1", R"("kind":"put","val":"a","vlen":1)");
@@ -35,9 +38,9 @@ struct Clients {
 
 }  // namespace
 
-TEST_CASE("reads that no order explains violate linearizability") {
+TEST_CASE("reads that no sequential order explains violate linearizability") {
   Clients clients;
-  SUBCASE("while a write is under way, old and new may be read") {
+  SUBCASE("the old and then the new value may be read while a write is in flight") {
     clients.invoke("3", R"("kind":"get")");
     clients.complete("3", R"("status":"ok","val":"a","vlen":1)");
     clients.invoke("4", R"("kind":"get")");
@@ -46,7 +49,7 @@ TEST_CASE("reads that no order explains violate linearizability") {
     CHECK(clients.verdict() == Verdict::holds);
     CHECK(clients.checked() > 0);
   }
-  SUBCASE("but not the old one after the new one") {
+  SUBCASE("the old value must not be read after the new one") {
     clients.invoke("3", R"("kind":"get")");
     clients.complete("3", R"("status":"ok","val":"b","vlen":1)");
     clients.invoke("4", R"("kind":"get")");
@@ -54,13 +57,13 @@ TEST_CASE("reads that no order explains violate linearizability") {
     clients.complete("2", R"("status":"ok")");
     CHECK(clients.verdict() == Verdict::violated);
   }
-  SUBCASE("and not what was refused") {
+  SUBCASE("the value of a rejected write must not be read") {
     clients.complete("2", R"("status":"refused")");
     clients.invoke("3", R"("kind":"get")");
     clients.complete("3", R"("status":"ok","val":"b","vlen":1)");
     CHECK(clients.verdict() == Verdict::violated);
   }
-  SUBCASE("of two writes called at once, the one whose client hears first may be the later one") {
+  SUBCASE("of two concurrent writes, the one that returns first may take effect last") {
     clients.trace.reuse_timestamp();
     clients.invoke("3", R"("kind":"put","val":"c","vlen":1)");
     clients.complete("2", R"("status":"ok")");
@@ -71,9 +74,9 @@ TEST_CASE("reads that no order explains violate linearizability") {
   }
 }
 
-TEST_CASE("a write of unknown outcome may come later") {
+TEST_CASE("a write with an unknown outcome may take effect later") {
   Clients clients;
-  SUBCASE("after what was read") {
+  SUBCASE("after a read of the old value") {
     clients.complete("2", R"("status":"unknown")");
     clients.invoke("3", R"("kind":"get")");
     clients.complete("3", R"("status":"ok","val":"a","vlen":1)");
@@ -81,7 +84,7 @@ TEST_CASE("a write of unknown outcome may come later") {
     clients.complete("4", R"("status":"ok","val":"b","vlen":1)");
     CHECK(clients.verdict() == Verdict::holds);
   }
-  SUBCASE("a write that has been under way for too long to search may come later, too") {
+  SUBCASE("a write that is in flight for too long to search is treated as unknown") {
     for (int i = 0; i < 600; ++i) {
       clients.invoke("r" + std::to_string(i), R"("kind":"get")");
       clients.complete("r" + std::to_string(i), R"("status":"ok","val":"a","vlen":1)");
@@ -92,7 +95,7 @@ TEST_CASE("a write of unknown outcome may come later") {
     CHECK(clients.verdict() == Verdict::holds);
     CHECK(clients.checked() > 100);
   }
-  SUBCASE("of very many writes of unknown outcome each may come later") {
+  SUBCASE("each of many writes with an unknown outcome may take effect") {
     clients.complete("2", R"("status":"ok")");
     for (int i = 0; i < 200; ++i) {
       const std::string op = "u" + std::to_string(i);
@@ -104,13 +107,13 @@ TEST_CASE("a write of unknown outcome may come later") {
     clients.invoke("4", R"("kind":"get")");
     clients.complete("4", R"("status":"missing")");
     SUBCASE("") { CHECK(clients.verdict() == Verdict::holds); }
-    SUBCASE("but nothing else") {
+    SUBCASE("but an overwritten value must not reappear") {
       clients.invoke("5", R"("kind":"get")");
       clients.complete("5", R"("status":"ok","val":"a","vlen":1)");
       CHECK(clients.verdict() == Verdict::violated);
     }
   }
-  SUBCASE("a write that was under way when events were lost may come later") {
+  SUBCASE("a write that was in flight when events were lost may take effect later") {
     clients.trace.drop_next_event("client");
     clients.invoke("3", R"("kind":"put","val":"c","vlen":1)");
     clients.complete("3", R"("status":"ok")");
@@ -120,7 +123,7 @@ TEST_CASE("a write of unknown outcome may come later") {
   }
 }
 
-TEST_CASE("operations of two clients with one name are told apart") {
+TEST_CASE("operations with the same ID in different client incarnations are distinguished") {
   Clients clients;
   clients.complete("2", R"("status":"unknown")");
   clients.trace.restart("client");
@@ -133,7 +136,7 @@ TEST_CASE("operations of two clients with one name are told apart") {
   CHECK(clients.verdict() == Verdict::holds);
 }
 
-TEST_CASE("two clients with one name at the same time are both heard") {
+TEST_CASE("concurrent clients with the same name are both tracked") {
   Checker checker;
   std::int64_t mono_us = 0;
   const auto emit = [&](std::uint64_t client, std::uint64_t seq, auto body) {
@@ -149,7 +152,8 @@ TEST_CASE("two clients with one name at the same time are both heard") {
   emit(1, 2, Return{"", "1", "ok", ""});
   emit(1, 3, Invoke{"", "2", "put", "k", "new"});
   emit(1, 4, Return{"", "2", "ok", ""});
-  // More of them than are followed; those two still speak.
+  // Add more clients than the checker can track. Client 1 stays active; client 2 returns
+  // afterwards.
   for (std::uint64_t other = 3; other < 3 + 2 * ReorderBuffer::nodes_max; ++other) {
     emit(other, 1, Invoke{"", "1", "get", "k", ""});
     emit(other, 2, Return{"", "1", "ok", "new"});
@@ -158,8 +162,8 @@ TEST_CASE("two clients with one name at the same time are both heard") {
   }
   std::string read_value = "new";
   Verdict expected = Verdict::holds;
-  SUBCASE("what the first one wrote is known") {}
-  SUBCASE("an old value is a violation") {
+  SUBCASE("reading the first client's last write is valid") {}
+  SUBCASE("reading an old value is a violation") {
     read_value = "old";
     expected = Verdict::violated;
   }
@@ -170,15 +174,15 @@ TEST_CASE("two clients with one name at the same time are both heard") {
   CHECK(property->report.verdict() == expected);
 }
 
-TEST_CASE("of what is not recorded nothing is known") {
+TEST_CASE("the verdict is unknown if the history is incomplete") {
   Clients clients;
-  SUBCASE("of a value that no recorded client wrote nothing is known") {
+  SUBCASE("a read returns a value that no recorded client wrote") {
     clients.complete("2", R"("status":"ok")");
     clients.invoke("3", R"("kind":"get")");
     clients.complete("3", R"("status":"ok","val":"z","vlen":1)");
     CHECK(clients.verdict() == Verdict::unknown);
   }
-  SUBCASE("times on another machine are compared with none") {
+  SUBCASE("timestamps from another machine's clock are not compared") {
     clients.complete("2", R"("status":"ok")");
     clients.invoke("3", R"("kind":"put","val":"c","vlen":1,"clock":"elsewhere")");
     clients.complete("3", R"("status":"ok","clock":"elsewhere")");
@@ -188,7 +192,7 @@ TEST_CASE("of what is not recorded nothing is known") {
   }
 }
 
-TEST_CASE("what a client tells too late is of unknown outcome") {
+TEST_CASE("an operation whose events arrive too late makes the verdict unknown") {
   Checker checker;
   std::int64_t now_us = 0;
   const auto emit =
@@ -217,7 +221,7 @@ TEST_CASE("what a client tells too late is of unknown outcome") {
   const auto property = std::ranges::find(checker.properties(), "linearizability", &Property::name);
   CHECK(property->report.verdict() == Verdict::unknown);
   CHECK(property->report.violations() == 0);
-  CHECK(property->report.unknowns() == 2);  // two events
+  CHECK(property->report.unknowns() == 2);  // One for each late event.
 }
 
 }  // namespace graftd::test

@@ -10,46 +10,52 @@
 
 namespace graftd::test {
 
-// Event lines of a few servers, numbered and stamped one after the other, and what the checker
-// makes of them.
+// Builds the event lines of a scripted cluster and runs the checker on them. Each event gets its
+// node's next sequence number and a timestamp 1 us after the previous event.
 class EventTrace {
  public:
-  // `details` is the inside of "d".
+  // Returns the next event of `node` as a JSON line, without adding it to `lines`. `details` is the
+  // JSON text between the braces of its "d" object.
   std::string format_line(const std::string& node,
                           const std::string& type,
                           std::uint64_t term,
                           const std::string& details);
-  // The same, kept.
+  // Formats the next event of `node` with format_line() and appends it to `lines`.
   void emit(const std::string& node,
             const std::string& type,
             std::uint64_t term,
             const std::string& details);
 
-  // A message of `kind` that one node tells to have sent and the other one to have received.
+  // Emits a msg.send event on `from` and the matching msg.recv event on `to`. `extra_fields` is
+  // added to the details of both.
   void deliver(const std::string& from,
                const std::string& to,
                std::uint64_t term,
                const std::string& kind,
                const std::string& extra_fields);
 
-  // The next event is told in the microsecond of the one before.
+  // Gives the next event the same timestamp as the previous one.
   void reuse_timestamp() { --time_us_; }
 
-  // The next event of this node is lost.
+  // Skips a sequence number of `node`, so that the checker sees a lost event.
   void drop_next_event(const std::string& node) { ++nodes_[node].seq; }
 
-  // The node begins anew: its events are numbered from 1 again.
+  // Begins a new incarnation of `node`, whose sequence numbers restart at 1. Emits no event.
   void restart(const std::string& node);
 
-  // n1, n2 and n3 start with an empty log and vote for each other.
+  // Starts n1, n2 and n3 as the voters of one cluster, with empty logs.
   void start_three_nodes();
+  // Emits node.start. `extra_fields` is appended to the "restored" object and must begin with a
+  // comma.
   void start(const std::string& node, std::uint64_t term, const std::string& extra_fields);
-  // n1 wins term 1 with the vote of n2.
+  // Emits the events of n1 winning term 1 with the vote of n2.
   void elect_n1();
 
-  // All lines, checked as a file.
+  // Returns the report of checker() for the named property. Throws if there is no such property.
   const viz::check::Report& report(const std::string& property);
   viz::check::Verdict verdict(const std::string& property);
+  // Checks `lines` as a recording on the first call and returns the same checker on later calls, so
+  // events emitted after the first call are ignored.
   const viz::check::Checker& checker();
 
   std::vector<std::string> lines;

@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <string>
 
-// A run that follows the rules, of which not everything is told, or not as it was: the verdict is
-// that it holds or that it is not known.
+// Tests that the checker reports no violation for a correct run whose events are incomplete or
+// misleading. The verdict must be "holds" or "unknown".
 
 using namespace graftd::viz::check;
 
@@ -22,6 +22,7 @@ std::string append_details(int index, int term = 1) {
          R"(,"t":)" + std::to_string(term) + R"(,"h":"b)" + number + R"("}])";
 }
 
+// Emits the events of n1 replicating the entry at `index` to n2 and of both committing it.
 void commit_entry(EventTrace& trace, int index) {
   const std::string number = std::to_string(index);
   const std::string previous = std::to_string(index - 1);
@@ -39,6 +40,7 @@ void commit_entry(EventTrace& trace, int index) {
   trace.emit("n2", "commit", 1, commit + "\"leader\"");
 }
 
+// Returns a correct run with four committed entries and a restart of n2.
 EventTrace valid_trace() {
   EventTrace trace;
   trace.start_three_nodes();
@@ -61,7 +63,7 @@ void check_nothing_violated(EventTrace& trace) {
 
 }  // namespace
 
-TEST_CASE("whatever is lost, nothing is violated") {
+TEST_CASE("lost events never cause a violation") {
   const std::size_t count = valid_trace().lines.size();
   REQUIRE(valid_trace().checker().verdict() == Verdict::holds);
   for (std::size_t from = 0; from < count; ++from) {
@@ -76,7 +78,7 @@ TEST_CASE("whatever is lost, nothing is violated") {
   }
 }
 
-TEST_CASE("a clock that is an hour off violates nothing") {
+TEST_CASE("a clock that is off by an hour causes no violation") {
   for (const char* node : {"n1", "n2"}) {
     EventTrace trace = valid_trace();
     for (std::string& line : trace.lines) {
@@ -90,7 +92,7 @@ TEST_CASE("a clock that is an hour off violates nothing") {
   }
 }
 
-TEST_CASE("a copy of a server that tells under its numbers violates nothing") {
+TEST_CASE("a cloned member that reuses the original's sequence numbers causes no violation") {
   EventTrace trace = valid_trace();
   const std::size_t original_size = trace.lines.size();
   EventTrace copy;
@@ -104,7 +106,7 @@ TEST_CASE("a copy of a server that tells under its numbers violates nothing") {
   check_nothing_violated(trace);
 }
 
-TEST_CASE("another cluster under the same names is checked from its beginning") {
+TEST_CASE("a new cluster with the same member names is checked from scratch") {
   EventTrace trace = valid_trace();
   for (std::string line : EventTrace(valid_trace()).lines) {
     line.replace(line.find("\"run\":\"r\""), 9, "\"run\":\"s\"");
@@ -116,7 +118,7 @@ TEST_CASE("another cluster under the same names is checked from its beginning") 
   CHECK(trace.report("commit-quorum").checked() == 4);
 }
 
-TEST_CASE("a backup of all disks that is put back takes the cluster to an earlier time") {
+TEST_CASE("restoring all disks from a backup resets the checked history, restoring one does not") {
   const auto verdict_after_restore = [](std::size_t disks) {
     EventTrace trace = valid_trace();
     for (std::size_t i = 0; i < disks; ++i) {
@@ -136,7 +138,7 @@ TEST_CASE("a backup of all disks that is put back takes the cluster to an earlie
   CHECK(verdict_after_restore(1) == Verdict::violated);
 }
 
-TEST_CASE("who joins after a recovery copies a change of many voters") {
+TEST_CASE("a follower may replicate a recovery's configuration that removes several voters") {
   EventTrace trace = valid_trace();
   trace.emit("n3",
              "config.change",

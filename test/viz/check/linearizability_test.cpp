@@ -13,6 +13,9 @@
 #include <sstream>
 #include <string>
 
+// Tests check_linearizability() on handwritten and generated histories, and against the verdicts of
+// Porcupine.
+
 namespace graftd::viz::check {
 
 namespace {
@@ -28,11 +31,11 @@ Operation write_op(std::string value, std::uint64_t from, std::optional<std::uin
   return {.kind = Kind::write, .value = std::move(value), .called = from, .returned = to};
 }
 
-// ---- Jepsen's lines: "INFO  jepsen.util - 3	:invoke	:write	2" ----
+// ---- Parser for Jepsen logs: "INFO  jepsen.util - 3 :invoke :write 2" ----
 
 struct JepsenHistory {
   std::vector<Operation> operations;
-  std::map<std::string, std::size_t> pending;  // by process
+  std::map<std::string, std::size_t> pending;  // From process to index in `operations`.
   std::uint64_t time = 0;
 };
 
@@ -72,7 +75,7 @@ void complete(JepsenHistory& history,
   Operation& operation = history.operations[found.mapped()];
   const bool failed = type == "fail";
   if (operation.kind == Kind::read && failed) {
-    return;  // it says nothing
+    return;  // A failed read carries no information.
   }
   operation.returned = history.time;
   operation.succeeded = !failed;
@@ -100,7 +103,10 @@ std::vector<Operation> parse_jepsen(const std::filesystem::path& file) {
   return history.operations;
 }
 
-// ---- the key-value histories: {:process 0, :type :invoke, :f :append, :key "0", :value "x"} ----
+// ---- Parser for Porcupine's key-value histories ----
+//
+// Returns the operations per key. Each line has the form
+// {:process 0, :type :invoke, :f :append, :key "0", :value "x"}.
 
 std::map<std::string, std::vector<Operation>> parse_key_values(const std::filesystem::path& file) {
   static const std::regex pattern(
@@ -126,7 +132,7 @@ std::map<std::string, std::vector<Operation>> parse_key_values(const std::filesy
       if (operation.kind == Kind::read) {
         operation.value = std::string(match[6]);
         if (operation.value->empty()) {
-          operation.value.reset();  // that store knows no missing keys
+          operation.value.reset();  // These histories return "" for a missing key.
         }
       }
     }
@@ -146,21 +152,21 @@ bool all_linearizable(const std::filesystem::path& file) {
 
 }  // namespace
 
-TEST_CASE("nothing happened: linearizable") { CHECK(check_linearizability({}) == yes); }
+TEST_CASE("an empty history is linearizable") { CHECK(check_linearizability({}) == yes); }
 
-TEST_CASE("a read sees the write that ended before it, and no older value") {
+TEST_CASE("a read sees the last write that completed before it, and no older value") {
   CHECK(check_linearizability({write_op("a", 1, 2), read_op("a", 3, 4)}) == yes);
   CHECK(check_linearizability({write_op("a", 1, 2), read_op({}, 3, 4)}) == no);
   CHECK(check_linearizability({write_op("a", 1, 2), write_op("b", 3, 4), read_op("a", 5, 6)}) ==
         no);
 }
 
-TEST_CASE("a read that overlaps a write may see either value, but time does not go back") {
+TEST_CASE("a read that overlaps a write may see either value, but not the old after the new") {
   CHECK(check_linearizability({write_op("a", 1, 6), read_op({}, 2, 3), read_op("a", 4, 5)}) == yes);
   CHECK(check_linearizability({write_op("a", 1, 6), read_op("a", 2, 3), read_op({}, 4, 5)}) == no);
 }
 
-TEST_CASE("a write without an answer may take effect late, or never, but only once") {
+TEST_CASE("a write without a response may take effect late or never, but only once") {
   const Operation lost = write_op("a", 1, {});
   CHECK(check_linearizability({lost, read_op({}, 2, 3), read_op("a", 4, 5)}) == yes);
   CHECK(check_linearizability({lost, read_op({}, 2, 3)}) == yes);
@@ -171,17 +177,17 @@ TEST_CASE("a write without an answer may take effect late, or never, but only on
                                read_op("a", 8, 9)}) == no);
 }
 
-TEST_CASE("nobody reads what nobody wrote") {
+TEST_CASE("reading a value that was never written is not linearizable") {
   CHECK(check_linearizability({read_op("a", 1, 2)}) == no);
 }
 
-TEST_CASE("an erased key is missing") {
+TEST_CASE("a deleted key reads as missing") {
   const Operation delete_op{.kind = Kind::remove, .called = 3, .returned = 4};
   CHECK(check_linearizability({write_op("a", 1, 2), delete_op, read_op({}, 5, 6)}) == yes);
   CHECK(check_linearizability({write_op("a", 1, 2), delete_op, read_op("a", 5, 6)}) == no);
 }
 
-TEST_CASE("a search that takes too long says that it does not know") {
+TEST_CASE("a search that exceeds its limit is undecided") {
   std::vector<Operation> operations;
   for (std::uint64_t i = 0; i < 30; ++i) {
     operations.push_back(write_op(std::to_string(i), i, 1000 + i));
@@ -190,7 +196,7 @@ TEST_CASE("a search that takes too long says that it does not know") {
   CHECK(check_linearizability(operations, 1000) == undecided);
 }
 
-TEST_CASE("writes that nobody answered and nobody read do not lengthen the search") {
+TEST_CASE("writes without a response whose values are never read do not lengthen the search") {
   std::vector<Operation> operations;
   for (std::uint64_t i = 0; i < 64; ++i) {
     operations.push_back(write_op("lost" + std::to_string(i), i, std::nullopt));
@@ -204,14 +210,14 @@ TEST_CASE("writes that nobody answered and nobody read do not lengthen the searc
 
 namespace {
 
-// Clients at one key, each with one operation after another; each takes effect at some time between
-// its call and its return, so that there is an order.
+// Returns a linearizable history of one key, in which each client performs `count` sequential
+// operations. Each operation takes effect at a random time between its call and its return.
 std::vector<Operation> contended_history(std::uint64_t clients,
                                          std::uint64_t count,
                                          std::uint64_t seed) {
   Random random(seed);
   std::vector<Operation> operations;
-  std::vector<std::pair<std::uint64_t, std::size_t>> effects;  // when, and of which
+  std::vector<std::pair<std::uint64_t, std::size_t>> effects;  // (effect time, operation index)
   for (std::uint64_t client = 0; client < clients; ++client) {
     std::uint64_t time = random.below(1000);
     for (std::uint64_t i = 0; i < count; ++i) {
@@ -243,7 +249,8 @@ std::vector<Operation> contended_history(std::uint64_t clients,
   return operations;
 }
 
-// A read overlooks the second of three appends. False: it saw fewer.
+// Removes the second written value from the result of a read. Returns false, changing nothing, if
+// the read saw fewer than three values.
 bool drop_second_append(Operation& operation) {
   std::string& value = *operation.value;
   const std::size_t second = value.find('y') + 1;
@@ -257,7 +264,7 @@ bool drop_second_append(Operation& operation) {
 
 }  // namespace
 
-TEST_CASE("fifty clients who append, read and write at one key are decided") {
+TEST_CASE("a history of 50 clients that append, read and write one key gets a verdict") {
   int corrupted = 0;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
@@ -274,7 +281,7 @@ TEST_CASE("fifty clients who append, read and write at one key are decided") {
   CHECK(corrupted > 5);
 }
 
-TEST_CASE("Porcupine's verdicts on the Jepsen histories of etcd") {
+TEST_CASE("verdicts match Porcupine's on the Jepsen histories of etcd") {
   const auto porcupine = test::oracle_directory_or_skip("porcupine");
   if (!porcupine) {
     return;
@@ -290,7 +297,7 @@ TEST_CASE("Porcupine's verdicts on the Jepsen histories of etcd") {
   CHECK(checked > 50);
 }
 
-TEST_CASE("Porcupine's verdicts on the key-value histories") {
+TEST_CASE("verdicts match Porcupine's on the key-value histories") {
   const auto porcupine = test::oracle_directory_or_skip("porcupine");
   if (!porcupine) {
     return;

@@ -7,17 +7,17 @@
 
 #include <algorithm>
 
-// Events as they come, and not in the order of their clocks as from a file.
+// Tests the checker on live events, which arrive out of clock order, unlike those of a recording.
 
 using namespace graftd::viz::check;
 
 namespace graftd::test {
 namespace {
 
-TEST_CASE("voters who tell little and late leave no doubt of what a leader was acknowledged") {
+TEST_CASE("the commit quorum is verified even if the voters' events are sparse and late") {
   EventTrace trace;
   trace.start_three_nodes();
-  // Of those at trace level core, who do not tell what is on their disks.
+  // The followers run at trace level "core", which does not report what they have persisted.
   std::vector<std::string> late = {trace.lines[1], trace.lines[2]};
   for (std::string& line : late) {
     line.replace(line.find("full"), 4, "core");

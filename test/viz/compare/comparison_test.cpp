@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+// Tests the comparison of two recorded runs.
+
 using namespace graftd::viz::compare;
 
 namespace graftd::test {
@@ -22,7 +24,8 @@ std::string trace_text(const EventTrace& trace) {
   return text;
 }
 
-// n1 leads term 1 and two entries are applied, the second of which has this hash.
+// Returns a trace in which n1 leads term 1 and applies two entries. `second_hash` is the log hash
+// of the second entry.
 EventTrace make_trace(const std::string& second_hash) {
   EventTrace trace;
   trace.start_three_nodes();
@@ -65,9 +68,10 @@ TEST_CASE("a run is the same as itself") {
   CHECK(find_row(comparison, "p50 latency").left == "2.5 ms");
 }
 
-TEST_CASE("the first entry that differs is told with its events, clocks are not a difference") {
+TEST_CASE("the first differing entry is reported with its events, and timestamps are ignored") {
   const EventTrace left = make_trace("00000000000000bb");
-  EventTrace later;  // everything is told later, and n3 says something more
+  // Skip 100 events of n3, so that this trace has later timestamps and other sequence numbers.
+  EventTrace later;
   for (int i = 0; i < 100; ++i) {
     later.format_line("n3", "node.stat", 0, "");
   }
@@ -85,7 +89,7 @@ TEST_CASE("the first entry that differs is told with its events, clocks are not 
   CHECK(row.right_id.starts_with("n1/1/"));
 }
 
-TEST_CASE("a history that goes on differs from one that ends") {
+TEST_CASE("a longer history differs from its prefix") {
   const EventTrace left = make_trace("00000000000000bb");
   EventTrace longer = make_trace("00000000000000bb");
   longer.emit("n1", "role.change", 2, R"("from":"leader","to":"follower")");
@@ -103,7 +107,7 @@ TEST_CASE("a history that goes on differs from one that ends") {
   CHECK(find_row(comparison, "index 1 committed").same);
 }
 
-TEST_CASE("a comparison is told as a table and as JSON") {
+TEST_CASE("a comparison is rendered as a table and as JSON") {
   const EventTrace left = make_trace("00000000000000bb");
   const EventTrace right = make_trace("00000000000000cc");
   const Comparison comparison = compare(left, right);
@@ -123,7 +127,7 @@ TEST_CASE("a comparison is told as a table and as JSON") {
   }
 }
 
-TEST_CASE("runs without a leader or an event are compared all the same") {
+TEST_CASE("runs without a leader or without events can be compared") {
   EventTrace trace;
   trace.start_three_nodes();
   const Comparison comparison = compare(trace, EventTrace());

@@ -7,13 +7,15 @@
 
 #include <string>
 
+// Tests how ClusterView derives the cluster's state from events, and the health JSON built from it.
+
 using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// Applies events of one cluster; numbers them by node.
+// Applies events of one cluster to a ClusterView, assigning sequence numbers per node.
 class ViewFixture {
  public:
   ViewFixture& emit(const std::string& node,
@@ -27,7 +29,7 @@ class ViewFixture {
     return *this;
   }
 
-  // As a story tells it in which the nodes are so.
+  // Returns the health JSON, given a timeline with this title and these member states.
   boost::json::value health(std::vector<std::string> title,
                             const viz::timeline::MemberStates& nodes) const {
     viz::timeline::Timeline timeline{.members = {"node0", "node1", "node2"},
@@ -60,7 +62,7 @@ constexpr const char* became_leader = R"("from":"candidate","to":"leader","last"
 
 }  // namespace
 
-TEST_CASE("the verdict has the words of the story, and the figures") {
+TEST_CASE("the health summary combines the timeline's title with the cluster's counts") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 3, became_leader)
       .emit("node1", "leader.seen", 3, R"("leader":"node0")");
@@ -74,7 +76,7 @@ TEST_CASE("the verdict has the words of the story, and the figures") {
   CHECK(cluster.view.nodes().at("node0").commit_index == 15);
 }
 
-TEST_CASE("who is gone by the story is not up, however lately it reported") {
+TEST_CASE("a node that the timeline shows as down is not up, even if it reported recently") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 3, became_leader);
   const auto state = cluster.health({"node0 is down."}, {{down}, {follower}, {follower}});
@@ -83,12 +85,12 @@ TEST_CASE("who is gone by the story is not up, however lately it reported") {
   CHECK(state.at("leader").is_null());
 }
 
-TEST_CASE("before anybody reports the story says so alone") {
+TEST_CASE("before any node reports, the health summary is only the timeline's title") {
   CHECK(ViewFixture().health({"Nothing has happened here yet."}, {}).at("verdict").at("text") ==
         "Nothing has happened here yet.");
 }
 
-TEST_CASE("a node that reports nothing is silent, one that said so has stopped") {
+TEST_CASE("a node without recent events is silent, and one that emitted node.stop is stopped") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 3, became_leader).emit("node1", "node.stop", 3);
   cluster.now_us += ClusterView::silence_timeout_us;
@@ -98,7 +100,7 @@ TEST_CASE("a node that reports nothing is silent, one that said so has stopped")
   CHECK(liveness_of(cluster.view.nodes().at("node2"), cluster.now_us) == Liveness::up);
 }
 
-TEST_CASE("of two that believe to lead the one with the higher term does") {
+TEST_CASE("if two nodes claim leadership, the one with the higher term is the leader") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 4, became_leader)
       .emit("node1", "role.change", 3, became_leader);
@@ -116,7 +118,7 @@ TEST_CASE("two leaders in one term are a violation") {
   CHECK(cluster.view.violations().size() == 1);
 }
 
-TEST_CASE("another life of the cluster begins its terms anew") {
+TEST_CASE("leaders of the same term in different clusters are not a violation") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 3, became_leader);
   viz::ingest::StoredEvent event = stored_event({.node = "node1",
@@ -129,7 +131,7 @@ TEST_CASE("another life of the cluster begins its terms anew") {
   CHECK(cluster.view.violations().empty());
 }
 
-TEST_CASE("who has not come over from an earlier life is forgotten when it tells no more") {
+TEST_CASE("a node of the previous cluster is evicted once it is silent") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node2", "role.change", 9, became_leader);
   const auto emit_in_new_cluster = [&](const char* node) {
@@ -146,7 +148,7 @@ TEST_CASE("who has not come over from an earlier life is forgotten when it tells
   CHECK(max_over_nodes(cluster.view, &NodeState::term) == 2);
 }
 
-TEST_CASE("a vote holds for its term") {
+TEST_CASE("a vote lasts for its term, and a pre-vote does not replace it") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node1", "vote", 5, R"("for":"node2","term":5,"granted":true)");
   CHECK(cluster.view.nodes().at("node1").vote == "node2");
@@ -156,7 +158,7 @@ TEST_CASE("a vote holds for its term") {
   CHECK(cluster.view.nodes().at("node1").vote.empty());
 }
 
-TEST_CASE("the log of a node grows and shrinks") {
+TEST_CASE("log events update a node's last and applied indexes") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node1", "log.append", 5, R"("first":7,"entries":[{},{}])");
   CHECK(cluster.view.nodes().at("node1").last_index == 8);
@@ -168,7 +170,7 @@ TEST_CASE("the log of a node grows and shrinks") {
   CHECK(cluster.view.nodes().at("node1").applied_index == 6);
 }
 
-TEST_CASE("who sends entries leads, and who takes them follows") {
+TEST_CASE("the sender of AppendEntries is the leader, and the receiver follows it") {
   ViewFixture cluster;
   cluster.emit("node0", "msg.send", 4, R"("to":"node1","kind":"AppendEntries","hb":true)");
   cluster.emit("node1", "msg.recv", 4, R"("from":"node0","kind":"AppendEntries","verdict":"ok")");
@@ -189,7 +191,7 @@ TEST_CASE("an old event does not change a newer state") {
   CHECK(cluster.view.nodes().at("node0").term == 3);
 }
 
-TEST_CASE("faults are open from begin to end") {
+TEST_CASE("a fault is active from fault.begin until fault.end") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 3, became_leader);
   cluster.emit("chaos",
@@ -209,7 +211,7 @@ TEST_CASE("faults are open from begin to end") {
   CHECK(cluster.view.faults().empty());
 }
 
-TEST_CASE("a fault that a node and its maker tell of is one, with names for addresses") {
+TEST_CASE("a fault reported by a node and by the injector is shown once, with node names") {
   ViewFixture cluster;
   cluster.emit("node0", "node.start", 0, R"("http":"10.0.0.1:11000","raft":"10.0.0.1:12000")");
   cluster.emit("node1", "node.start", 0, R"("http":"10.0.0.2:11000","raft":"10.0.0.2:12000")");
@@ -235,7 +237,7 @@ TEST_CASE("a fault that a node and its maker tell of is one, with names for addr
                  0,
                  injector_first ? by_node : by_injector);
     CHECK(descriptions() == "node1 partitioned from node0;");
-    // One of another node may have the same name.
+    // A different fault on another node may have the same ID.
     cluster.emit(
         "node0", "fault.begin", 0, R"("id":"f1","kind":"delay","params":{"delay_us":"9"})");
     CHECK(cluster.view.faults().size() == 2);
@@ -245,7 +247,7 @@ TEST_CASE("a fault that a node and its maker tell of is one, with names for addr
   }
 }
 
-TEST_CASE("a fault that its maker and its node tell of is one") {
+TEST_CASE("reports of one fault by the injector and by its node are merged") {
   ViewFixture cluster = three_nodes();
   const auto emit_from_injector = [&](const std::string& type, const std::string& node) {
     cluster.emit(
@@ -261,7 +263,7 @@ TEST_CASE("a fault that its maker and its node tell of is one") {
     }
     return text;
   };
-  SUBCASE("whoever tells it first") {
+  SUBCASE("regardless of which report arrives first") {
     emit_from_node("fault.begin", "node1");
     emit_from_injector("fault.begin", "node1");
     CHECK(describe_faults() == "isolate node1 node1 partitioned;");
@@ -274,7 +276,7 @@ TEST_CASE("a fault that its maker and its node tell of is one") {
     emit_from_injector("fault.end", "node1");
     CHECK(describe_faults().empty());
   }
-  SUBCASE("one of the same name on another node is another") {
+  SUBCASE("a fault with the same ID on another node is a separate fault") {
     emit_from_node("fault.begin", "node1");
     emit_from_injector("fault.begin", "node1");
     emit_from_node("fault.begin", "node2");
@@ -283,14 +285,14 @@ TEST_CASE("a fault that its maker and its node tell of is one") {
     emit_from_injector("fault.end", "node1");
     CHECK(describe_faults() == "isolate node2 node2 partitioned;");
   }
-  SUBCASE("it ends with the process that carries it out") {
+  SUBCASE("an in-process fault ends when its node restarts") {
     emit_from_node("fault.begin", "node1");
     cluster.emit("node1", "node.start", 3);
     CHECK(describe_faults().empty());
   }
 }
 
-TEST_CASE("a server that was removed is shown as long as it tells something") {
+TEST_CASE("a removed member is shown until it stops") {
   ViewFixture cluster = three_nodes();
   const auto configure = [&](int index, const std::string& voters) {
     cluster.emit("node0",
@@ -303,18 +305,18 @@ TEST_CASE("a server that was removed is shown as long as it tells something") {
   CHECK(cluster.view.nodes().contains("node2"));
   cluster.emit("node2", "node.stop", 3);
   CHECK_FALSE(cluster.view.nodes().contains("node2"));
-  SUBCASE("an old entry changes nothing") {
+  SUBCASE("an older configuration entry is ignored") {
     configure(5, R"("node0","node2")");
     cluster.emit("node1", "node.stop", 3);
     CHECK(cluster.view.nodes().contains("node1"));
   }
-  SUBCASE("a member that has stopped stays") {
+  SUBCASE("a stopped member that was not removed is still shown") {
     cluster.emit("node1", "node.stop", 3);
     CHECK(cluster.view.nodes().contains("node1"));
   }
 }
 
-TEST_CASE("the state has the fields the page reads") {
+TEST_CASE("the health JSON has the fields that the web UI reads") {
   ViewFixture cluster = three_nodes();
   cluster.emit("node0", "role.change", 3, became_leader);
   const auto state = parse(health_json(cluster.view, start_us)).as_object();

@@ -13,6 +13,8 @@
 #include <set>
 #include <string>
 
+// Tests EventLog's keyframes and the messages that a Subscriber sends to a UI client.
+
 using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
@@ -44,7 +46,7 @@ viz::ingest::StoredEvent random_event(Random& random, std::uint64_t number) {
   return stored_event(line);
 }
 
-// Fills a record; the events are applied in order, 100 us apart.
+// Adds `count` pseudo-random events, 100 us apart, and flushes them from the reorder buffer.
 void fill(EventLog& event_log, std::uint64_t count, std::uint64_t first_seq = 1) {
   Random random(3);
   for (std::uint64_t i = first_seq; i < first_seq + count; ++i) {
@@ -56,6 +58,7 @@ void fill(EventLog& event_log, std::uint64_t count, std::uint64_t first_seq = 1)
                           5'000'000);
 }
 
+// Passes `hello` to the subscriber and returns its welcome message.
 boost::json::object send_hello(viz::server::Subscriber& subscriber, const std::string& hello) {
   const auto welcome = subscriber.handle_hello(hello, start_us);
   REQUIRE(welcome);
@@ -102,7 +105,7 @@ TEST_CASE("a keyframe equals the replay of all events before it") {
   CHECK(health_json(replayed, 0) == health_json(event_log.view(), 0));
 }
 
-TEST_CASE("a page that joins gets the state and the last two thousand events") {
+TEST_CASE("a new client receives a keyframe and the last 2,000 events") {
   EventLog event_log;
   fill(event_log, 9000);
   const std::uint64_t next = event_log.journal().next();
@@ -119,7 +122,7 @@ TEST_CASE("a page that joins gets the state and the last two thousand events") {
   CHECK(welcome.at("keyframe").at("nodes").as_object().size() == 3);
 }
 
-TEST_CASE("a page gets every event once, in bounded messages, the state with the last") {
+TEST_CASE("a client receives each event once, in bounded messages, with the state in the last") {
   EventLog event_log;
   fill(event_log, 9000);
   viz::server::Subscriber subscriber(event_log, "r");
@@ -147,7 +150,7 @@ TEST_CASE("a page gets every event once, in bounded messages, the state with the
   CHECK(expected == event_log.journal().next());
 }
 
-TEST_CASE("a message comes at most every 16 ms") {
+TEST_CASE("messages are sent at most every 16 ms") {
   EventLog event_log;
   fill(event_log, 10);
   viz::server::Subscriber subscriber(event_log, "r");
@@ -159,7 +162,7 @@ TEST_CASE("a message comes at most every 16 ms") {
   CHECK(subscriber.next_message("{}", "", start_us + viz::server::Subscriber::message_interval_us));
 }
 
-TEST_CASE("the lag is that of what came since the page did") {
+TEST_CASE("the reported lag ignores events from before the client connected") {
   EventLog event_log;
   fill(event_log, 10);
   viz::server::Subscriber subscriber(event_log, "r");
@@ -176,7 +179,7 @@ TEST_CASE("the lag is that of what came since the page did") {
   CHECK(lag_ms() > 3'000'000);
 }
 
-TEST_CASE("a page that comes back goes on where it was") {
+TEST_CASE("a client that reconnects resumes after its last event") {
   EventLog event_log;
   fill(event_log, 100);
   viz::server::Subscriber subscriber(event_log, "r");
@@ -185,7 +188,7 @@ TEST_CASE("a page that comes back goes on where it was") {
   CHECK(welcome.at("keyframe").is_null());
 }
 
-TEST_CASE("a page that comes back from another record starts anew") {
+TEST_CASE("a client with another run ID or an invalid position restarts from a keyframe") {
   EventLog event_log;
   fill(event_log, 9000);
   for (const char* hello : {R"({"type":"hello","run":"old","after":41})",
@@ -207,7 +210,7 @@ TEST_CASE("a page that comes back from another record starts anew") {
   }
 }
 
-TEST_CASE("a page of another record gets the state also where there are no events yet") {
+TEST_CASE("a client with another run ID receives a keyframe even if the event log is empty") {
   const EventLog event_log;
   viz::server::Subscriber subscriber(event_log, "new");
   const auto welcome = send_hello(subscriber, R"({"type":"hello","run":"old","after":12})");
@@ -216,7 +219,7 @@ TEST_CASE("a page of another record gets the state also where there are no event
   CHECK(welcome.at("keyframe").at("nodes").as_object().empty());
 }
 
-TEST_CASE("a page that comes back after events were dropped gets a keyframe") {
+TEST_CASE("a client that reconnects after its next events were evicted receives a keyframe") {
   EventLog event_log({.events_max = 3000, .bytes_max = 1 << 26});
   fill(event_log, 8000);
   viz::server::Subscriber subscriber(event_log, "r");
@@ -226,7 +229,7 @@ TEST_CASE("a page that comes back after events were dropped gets a keyframe") {
   CHECK(welcome.at("keyframe").is_object());
 }
 
-TEST_CASE("a page that is too far behind gets a summary and goes on near the end" *
+TEST_CASE("a client that lags too far receives a summary and skips to recent events" *
           doctest::test_suite("slow")) {
   EventLog event_log;
   fill(event_log, 100);
@@ -247,7 +250,7 @@ TEST_CASE("a page that is too far behind gets a summary and goes on near the end
   CHECK(next.at("from") == skip.at("to"));
 }
 
-TEST_CASE("when nothing flows a changed state is told, four times a second at most") {
+TEST_CASE("without new events, a changed state is sent at most four times per second") {
   EventLog event_log;
   viz::server::Subscriber subscriber(event_log, "r");
   send_hello(subscriber, R"({"type":"hello"})");
@@ -260,7 +263,7 @@ TEST_CASE("when nothing flows a changed state is told, four times a second at mo
       "{\"a\":2}", "", start_us + 10 * viz::server::Subscriber::health_interval_us));
 }
 
-TEST_CASE("a page says hello or nothing is said to it") {
+TEST_CASE("a client receives nothing until it sends a hello") {
   EventLog event_log;
   fill(event_log, 10);
   viz::server::Subscriber subscriber(event_log, "r");

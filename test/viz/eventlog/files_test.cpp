@@ -15,6 +15,8 @@
 #include <sys/resource.h>
 #include <vector>
 
+// Tests storing events on disk (EventFiles), restoring them, and replaying recordings.
+
 using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
@@ -25,6 +27,7 @@ namespace fs = std::filesystem;
 
 constexpr std::uint64_t all_bytes = std::uint64_t{1} << 30;
 
+// A temporary directory that is removed on destruction.
 struct Directory {
   Directory() {
     std::string pattern = (fs::temp_directory_path() / "event-files-XXXXXX").string();
@@ -51,7 +54,7 @@ struct Directory {
   std::string path;
 };
 
-// "time node document" of all that is kept.
+// Returns the stored lines, each formatted as "TIME NODE DOCUMENT".
 std::vector<std::string> stored_lines(const EventFiles& files,
                                       std::uint64_t bytes_max = all_bytes) {
   std::vector<std::string> lines;
@@ -62,7 +65,8 @@ std::vector<std::string> stored_lines(const EventFiles& files,
   return lines;
 }
 
-// No file may grow beyond this; the process is told by an error, as by a disk that is full.
+// Simulates a full disk: while this object exists, a write that would grow a file beyond `bytes`
+// fails with an error (RLIMIT_FSIZE, with SIGXFSZ ignored).
 class FullDisk {
  public:
   explicit FullDisk(rlim_t bytes) {
@@ -85,13 +89,14 @@ class FullDisk {
   void (*saved_handler_)(int) = nullptr;
 };
 
-// Of each event in the record's order: its node, and its time after the start.
+// The node of a replayed event, and its time relative to start_us.
 struct ReplayedEvent {
   std::string node;
   std::int64_t offset_us = 0;
   bool operator==(const ReplayedEvent&) const = default;
 };
 
+// Replays a recording and returns its events in the order of the event log.
 std::vector<ReplayedEvent> replayed_events(const std::string& lines) {
   EventLog event_log;
   replay_recording(lines, event_log);
@@ -107,7 +112,7 @@ std::vector<ReplayedEvent> replayed_events(const std::string& lines) {
   return events;
 }
 
-// The clock of b is an hour ahead.
+// The offset by which the clock of node "b" is ahead in skewed_line().
 constexpr std::int64_t hour_us = 3'600'000'000;
 
 std::string skewed_line(const std::string& node, std::uint64_t seq, std::int64_t offset_us) {
@@ -115,7 +120,7 @@ std::string skewed_line(const std::string& node, std::uint64_t seq, std::int64_t
   return event_line({.node = node, .seq = seq, .hlc_us = start_us + offset_us + skew_us});
 }
 
-// As a record that has put its events in order tells them.
+// Adds the "n" and "at" fields that an event log assigns when it orders an event.
 std::string numbered_line(std::string line, std::uint64_t number, std::int64_t offset_us) {
   line.resize(line.rfind('}'));
   return line + ",\"n\":" + std::to_string(number) +
@@ -124,7 +129,7 @@ std::string numbered_line(std::string line, std::uint64_t number, std::int64_t o
 
 }  // namespace
 
-TEST_CASE("what was kept comes back in its order, with its times and names") {
+TEST_CASE("stored lines are read back in order, with their times and node names") {
   const Directory directory;
   {
     EventFiles files({.directory = directory.path});
@@ -142,7 +147,7 @@ TEST_CASE("what was kept comes back in its order, with its times and names") {
   CHECK(reopened.bytes() == fs::file_size(directory.files().at(0)));
 }
 
-TEST_CASE("a vizor that ends goes on in a new file, also when the clock went back") {
+TEST_CASE("each restart begins a new file, and order is kept even if the clock went back") {
   const Directory directory;
   for (const std::int64_t now_us : {100, 50, 60}) {
     EventFiles files({.directory = directory.path});
@@ -154,14 +159,14 @@ TEST_CASE("a vizor that ends goes on in a new file, also when the clock went bac
   CHECK(stored_lines(reopened) == std::vector<std::string>{"100  100", "50  50", "60  60"});
 }
 
-TEST_CASE("beyond the limit of bytes whole files go, the oldest first") {
+TEST_CASE("beyond the size limit, whole files are deleted, oldest first") {
   const Directory directory;
   EventFiles files({.directory = directory.path, .file_bytes_max = 1000, .bytes_max = 4000});
   const std::string document = "\"" + std::string(198, 'x') + "\"";
   for (std::int64_t i = 0; i < 100; ++i) {
     files.append(document, "", i);
     files.flush(i);
-    // The file that is written is not counted out while it grows.
+    // The total may exceed the limit by the size of the file that is being written.
     CHECK(files.bytes() <= 4000 + 1300);
   }
   files.close(100);
@@ -174,7 +179,7 @@ TEST_CASE("beyond the limit of bytes whole files go, the oldest first") {
   CHECK(stored_lines(files, 1500).back() == lines.back());
 }
 
-TEST_CASE("what is too old goes, but not a file that holds something younger") {
+TEST_CASE("expired files are deleted, but not a file that may contain newer lines") {
   const Directory directory;
   EventFiles files(
       {.directory = directory.path, .file_bytes_max = 1, .age_us_max = 10 * second_us});
@@ -187,7 +192,7 @@ TEST_CASE("what is too old goes, but not a file that holds something younger") {
   CHECK(lines.front() == "18000000  18");
 }
 
-TEST_CASE("a line that was being written when vizor was killed costs only itself") {
+TEST_CASE("a torn last line loses only that line") {
   const Directory directory;
   {
     EventFiles files({.directory = directory.path});
@@ -203,7 +208,7 @@ TEST_CASE("a line that was being written when vizor was killed costs only itself
   CHECK(viz::eventlog::restore(reopened, all_bytes, ingester, event_log) == 1);
 }
 
-TEST_CASE("two vizors do not keep their records in one directory") {
+TEST_CASE("a second vizor cannot use the same directory") {
   const Directory directory;
   const EventFiles files({.directory = directory.path});
   CHECK_THROWS_WITH_AS(EventFiles({.directory = directory.path}),
@@ -211,13 +216,13 @@ TEST_CASE("two vizors do not keep their records in one directory") {
                        std::runtime_error);
 }
 
-TEST_CASE("a directory that cannot be used is named") {
+TEST_CASE("the error for an unusable directory names the directory") {
   CHECK_THROWS_WITH_AS(EventFiles({.directory = "/dev/null/x"}),
                        doctest::Contains("cannot create the directory /dev/null/x"),
                        std::runtime_error);
 }
 
-TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten when it is over") {
+TEST_CASE("a full disk drops the lines that do not fit, is logged once, and is recovered from") {
   const Directory directory;
   std::vector<std::string> log_lines;
   EventFiles files({.directory = directory.path, .logger = [&](const viz::LogNotice& notice) {
@@ -239,12 +244,12 @@ TEST_CASE("a full disk costs what does not fit, is told once, and is forgotten w
   files.close(6);
   REQUIRE(log_lines.size() == 2);
   CHECK(log_lines[1].ends_with(" lost_lines=3"));
-  // Nothing is left of the line that was cut off.
+  // The partially written line has been removed.
   CHECK(stored_lines(files) ==
         std::vector<std::string>{"0  " + document, "1  " + document, "6  \"after\""});
 }
 
-TEST_CASE("what follows lines that found no file says again whose it is and when it came") {
+TEST_CASE("the first line stored after a write failure still has its node name and time") {
   const Directory directory;
   EventFiles files({.directory = directory.path});
   fs::remove_all(directory.path);
@@ -257,7 +262,7 @@ TEST_CASE("what follows lines that found no file says again whose it is and when
   CHECK(stored_lines(files) == std::vector<std::string>{"5 node7 \"kept\""});
 }
 
-TEST_CASE("a restored record is what it was, and knows what comes again") {
+TEST_CASE("a restored event log equals the original and detects duplicates") {
   const Directory directory;
   std::vector<std::string> bodies;
   for (std::uint64_t seq = 1; seq <= 40; ++seq) {
@@ -302,16 +307,16 @@ TEST_CASE("a restored record is what it was, and knows what comes again") {
   }
 }
 
-TEST_CASE("recorded events are shown in the order of their clocks") {
+TEST_CASE("recorded events are replayed in the order of their hybrid logical clocks") {
   const std::string lines = skewed_line("b", 1, 1) + "\n" + skewed_line("a", 1, 2) + "\n";
   CHECK(replayed_events(lines) == std::vector<ReplayedEvent>{{"a", 2}, {"b", hour_us + 1}});
 }
 
-TEST_CASE("events that were put in order already keep it, and their times") {
+TEST_CASE("events that an event log has already numbered keep their order and times") {
   const std::string first = numbered_line(skewed_line("b", 1, 1), 7, 1);
   const std::string second = numbered_line(skewed_line("a", 1, 2), 9, 2);
   CHECK(replayed_events(first + second) == std::vector<ReplayedEvent>{{"b", 1}, {"a", 2}});
-  SUBCASE("but not where two such records were joined") {
+  SUBCASE("unless two such recordings were concatenated") {
     const std::string other = numbered_line(skewed_line("a", 2, 3), 8, 3);
     CHECK(replayed_events(first + second + other).front() == ReplayedEvent{"a", 2});
   }

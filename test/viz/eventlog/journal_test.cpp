@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+// Tests Journal: size limits, compression, keyframes, search and histograms.
+
 using namespace graftd::viz::eventlog;
 
 TEST_CASE("events are numbered from 0") {
@@ -21,7 +23,7 @@ TEST_CASE("events are numbered from 0") {
   CHECK(journal.at(1).arrived_us == 6);
 }
 
-TEST_CASE("beyond the limit of events the oldest are dropped") {
+TEST_CASE("beyond the event limit, the oldest events are evicted") {
   Journal journal({.events_max = 10, .bytes_max = 1 << 20});
   for (int i = 0; i < 25; ++i) {
     journal.append(std::to_string(i), "log", 0);
@@ -31,7 +33,7 @@ TEST_CASE("beyond the limit of events the oldest are dropped") {
   CHECK(journal.at(15).json == "15");
 }
 
-TEST_CASE("beyond the limit of bytes the oldest are dropped, but never the newest") {
+TEST_CASE("beyond the byte limit, the oldest events are evicted, but never the newest") {
   Journal journal({.events_max = 1000, .bytes_max = 10'000});
   for (int i = 0; i < 100; ++i) {
     journal.append(std::string(900, 'x'), "log", 0);
@@ -44,7 +46,7 @@ TEST_CASE("beyond the limit of bytes the oldest are dropped, but never the newes
   CHECK(journal.bytes() <= 10'000);
 }
 
-TEST_CASE("what is old is kept packed and reads as before") {
+TEST_CASE("old events are compressed and read back unchanged") {
   Journal journal;
   const auto event_text = [](std::uint64_t number) {
     return "{\"n\":" + std::to_string(number) + ",\"text\":\"n" + std::to_string(number % 3) +
@@ -61,7 +63,7 @@ TEST_CASE("what is old is kept packed and reads as before") {
     REQUIRE(journal.at(number).arrived_us == static_cast<std::int64_t>(number) * 7);
     REQUIRE(journal.arrived_us(number) == static_cast<std::int64_t>(number) * 7);
   }
-  // From block to block and back, as several readers do.
+  // Alternate between distant blocks, as several readers would.
   for (std::uint64_t number = 0; number < count / 2; number += 41) {
     REQUIRE(journal.at(number).json == event_text(number));
     REQUIRE(journal.at(count - 1 - number).json == event_text(count - 1 - number));
@@ -70,7 +72,7 @@ TEST_CASE("what is old is kept packed and reads as before") {
   CHECK(journal.bytes() < plain_bytes / 3);
 }
 
-TEST_CASE("a journal that drops its oldest events reads the rest as before") {
+TEST_CASE("eviction leaves the remaining events readable") {
   Journal journal({.events_max = 1000, .bytes_max = 60'000});
   for (std::uint64_t number = 0; number < 20'000; ++number) {
     journal.append(std::string(number % 50, 'x') + std::to_string(number), "log", 0);
@@ -82,7 +84,7 @@ TEST_CASE("a journal that drops its oldest events reads the rest as before") {
   CHECK(journal.next() - journal.first() > 500);
 }
 
-TEST_CASE("keyframes stand at every 1,024th event and go with their events") {
+TEST_CASE("keyframes are taken every 1,024 events and evicted with their events") {
   Journal journal({.events_max = 3000, .bytes_max = 1 << 24});
   CHECK(journal.find_keyframe(0) == nullptr);
   for (int i = 0; i < 5000; ++i) {
@@ -98,7 +100,7 @@ TEST_CASE("keyframes stand at every 1,024th event and go with their events") {
   CHECK(journal.find_keyframe(2000)->number == 2048);
 }
 
-TEST_CASE("types are counted over a range, and there are only so many") {
+TEST_CASE("events are counted by type over a range, and the number of types is limited") {
   Journal journal;
   for (std::size_t i = 0; i < 300; ++i) {
     journal.append("x", "type" + std::to_string(i), 0);
@@ -117,7 +119,7 @@ constexpr std::size_t unlimited_bytes = 1 << 30;
 
 }  // namespace
 
-TEST_CASE("a text is found wherever it stands, in either case") {
+TEST_CASE("search finds a substring at any position, ignoring case") {
   Journal journal;
   for (const char* event : {"a vote for Node1", "an append", "VOTE", "vot", "xvotex"}) {
     journal.append(event, "log", 0);
@@ -131,7 +133,7 @@ TEST_CASE("a text is found wherever it stands, in either case") {
   CHECK(search(journal, "vote", 77, 100, unlimited_bytes).next == 5);
 }
 
-TEST_CASE("a search that stops early says where to go on, and misses nothing") {
+TEST_CASE("a search that stops early returns where to resume and misses nothing") {
   Journal journal({.events_max = 90, .bytes_max = 1 << 20});
   for (int i = 0; i < 100; ++i) {
     journal.append(std::string(100, 'x') + (i % 7 == 0 ? "needle" : ""), "log", 0);
@@ -153,7 +155,7 @@ TEST_CASE("a search that stops early says where to go on, and misses nothing") {
   CHECK(numbers.front() == 14);
 }
 
-TEST_CASE("a search backwards finds the same, the nearest first, in parts too") {
+TEST_CASE("a backward search finds the same events, nearest first, and can be resumed") {
   Journal journal({.events_max = 90, .bytes_max = 1 << 20});
   for (int i = 0; i < 100; ++i) {
     journal.append(std::string(100, 'x') + (i % 7 == 0 ? "Needle" : ""), "log", 0);
@@ -176,13 +178,13 @@ TEST_CASE("a search backwards finds the same, the nearest first, in parts too") 
         std::vector<std::uint64_t>{98});
 }
 
-TEST_CASE("the last of a rare type is found at once, however much came since") {
+TEST_CASE("a search by type skips events of other types without scanning them") {
   Journal journal({.events_max = 9000, .bytes_max = 1 << 23});
   for (int i = 0; i < 10'000; ++i) {
     const bool is_rare = i == 1500 || i == 2000 || i == 2001;
     journal.append(is_rare ? "a put" : std::string(100, 'x'), is_rare ? "put" : "message", 0);
   }
-  constexpr std::size_t limited_bytes = 300'000;  // bytes of more than 700,000
+  constexpr std::size_t limited_bytes = 300'000;  // The events total more than 700,000 bytes.
   const SearchResult result =
       search_backward(journal, "put", journal.next(), 8, limited_bytes, "put");
   CHECK(result.numbers == std::vector<std::uint64_t>{2001, 2000, 1500});
@@ -194,21 +196,21 @@ TEST_CASE("the last of a rare type is found at once, however much came since") {
         journal.first());
 }
 
-TEST_CASE("a search for a rare type unpacks no more blocks than it may") {
+TEST_CASE("a search for a rare type counts decompressed blocks against its byte limit") {
   Journal journal;
   for (int i = 0; i < 20'000; ++i) {
     journal.append(std::string(100, 'x'), i % 500 == 0 ? "rare" : "message", 0);
   }
   const SearchResult result =
       search_backward(journal, "needle", journal.next(), 8, 300'000, "rare");
-  CHECK(result.next == 20'000 - 5 * 500);  // 64 KiB each
+  CHECK(result.next == 20'000 - 5 * 500);  // Five blocks, charged at 64 KiB each.
 }
 
-TEST_CASE("a histogram of all has the whole record, and says where each bin begins") {
+TEST_CASE("a full histogram covers all events and gives the first event number of each bin") {
   Journal journal;
   CHECK(build_full_histogram(journal, 10).bins.empty());
   for (int i = 0; i < 100; ++i) {
-    // Nothing for a long time, in the middle.
+    // Leave a gap of 400 s in the middle.
     journal.append("x", "vote", (i < 50 ? i : i + 400) * graftd::test::second_us);
   }
   const Histogram histogram = build_full_histogram(journal, 10);
@@ -225,7 +227,7 @@ TEST_CASE("a histogram of all has the whole record, and says where each bin begi
   CHECK(histogram.begin_us <= 0);
 }
 
-TEST_CASE("a histogram counts only what the record still has") {
+TEST_CASE("a histogram does not count evicted events") {
   Journal journal({.events_max = 90, .bytes_max = 1 << 20});
   for (int i = 0; i < 100; ++i) {
     journal.append("x", "vote", i);
@@ -258,7 +260,7 @@ TEST_CASE("a histogram counts types over time, up to the newest event") {
   CHECK(last.bins[0].at("append") == 8);
 }
 
-TEST_CASE("an event that arrived later than the newest one counts with the newest") {
+TEST_CASE("an event with an out-of-order arrival time is counted in the newest bin") {
   Journal journal;
   journal.append("x", "vote", 9 * graftd::test::second_us);
   journal.append("x", "vote", 1 * graftd::test::second_us);

@@ -12,6 +12,8 @@
 #include <tuple>
 #include <vector>
 
+// Tests ReorderBuffer, which orders the events of several nodes, and GapDetector.
+
 using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
@@ -38,13 +40,15 @@ bool in_order(const std::vector<viz::ingest::StoredEvent>& events) {
   });
 }
 
+// An event and the time at which it reaches vizor.
 struct Arrival {
   std::int64_t at_us = 0;
   viz::ingest::StoredEvent event;
 };
 
-// Three nodes with clocks apart by `skew_us` that send to each other: hybrid clocks, each event
-// under way for up to 40 ms, batches of one node in their order.
+// Simulates 2 s of events from three nodes whose wall clocks are `skew_us` apart. If `connected`,
+// the nodes exchange hybrid logical clocks. Each event takes up to 40 ms to reach vizor, and the
+// events of one node arrive in order. The result is sorted by arrival time.
 std::vector<Arrival> simulate(Random& random, std::int64_t skew_us, bool connected) {
   std::vector<Arrival> arrivals;
   std::map<int, Hlc> clocks;
@@ -71,6 +75,7 @@ std::vector<Arrival> simulate(Random& random, std::int64_t skew_us, bool connect
   return arrivals;
 }
 
+// Passes `arrivals` through a ReorderBuffer that is drained every 8 ms, and returns its output.
 std::vector<viz::ingest::StoredEvent> replay(const std::vector<Arrival>& arrivals) {
   ReorderBuffer buffer;
   std::vector<viz::ingest::StoredEvent> out;
@@ -87,14 +92,14 @@ std::vector<viz::ingest::StoredEvent> replay(const std::vector<Arrival>& arrival
 
 }  // namespace
 
-TEST_CASE("events of skewed clocks that talk leave in causal order, none late") {
+TEST_CASE("events of connected nodes with skewed clocks are released in causal order, none late") {
   Random random(11);
   for (const std::int64_t skew_us : {0, 3'000, 500'000}) {
     CAPTURE(skew_us);
     const auto arrivals = simulate(random, skew_us, true);
     const auto out = replay(arrivals);
     CHECK(out.size() == arrivals.size());
-    // The first half second is needed to learn how far the clocks are apart.
+    // Skip the first 700 ms, in which the buffer is still estimating the clock skew.
     const auto after_warmup =
         std::find_if(out.begin(), out.end(), [](const viz::ingest::StoredEvent& event) {
           return event.time_ns > (start_us + 700'000) * 1000;
@@ -106,7 +111,7 @@ TEST_CASE("events of skewed clocks that talk leave in causal order, none late") 
   }
 }
 
-TEST_CASE("clocks that are apart and do not talk make nobody late either") {
+TEST_CASE("few events of disconnected nodes with skewed clocks are marked late") {
   Random random(12);
   const auto out = replay(simulate(random, 400'000, false));
   const auto late =
@@ -116,7 +121,7 @@ TEST_CASE("clocks that are apart and do not talk make nobody late either") {
   CHECK(in_order(rest));
 }
 
-TEST_CASE("an event settles as soon as every live node has passed it") {
+TEST_CASE("an event is released as soon as every live node has reached its timestamp") {
   ReorderBuffer buffer;
   buffer.add(event_at("a", 1, start_us), start_us);
   buffer.add(event_at("b", 1, start_us + 10), start_us);
@@ -126,7 +131,7 @@ TEST_CASE("an event settles as soon as every live node has passed it") {
   CHECK(buffer.pending() == 1);
 }
 
-TEST_CASE("a node that says nothing holds others up for 50 ms at most") {
+TEST_CASE("an idle node delays the events of other nodes by at most 50 ms") {
   ReorderBuffer buffer;
   buffer.add(event_at("b", 1, start_us), start_us);
   drain(buffer, start_us);
@@ -135,7 +140,7 @@ TEST_CASE("a node that says nothing holds others up for 50 ms at most") {
   CHECK(drain(buffer, start_us + 1000 + ReorderBuffer::hold_us).size() == 1);
 }
 
-TEST_CASE("a silent node is not waited for") {
+TEST_CASE("a node that has been silent for the liveness timeout delays no events") {
   ReorderBuffer buffer;
   buffer.add(event_at("b", 1, start_us), start_us);
   const std::int64_t later = start_us + ReorderBuffer::liveness_timeout_us;
@@ -143,7 +148,7 @@ TEST_CASE("a silent node is not waited for") {
   CHECK(drain(buffer, later).size() == 2);
 }
 
-TEST_CASE("an event whose place has passed is marked late and not lost") {
+TEST_CASE("an event older than one already released is marked late and not lost") {
   ReorderBuffer buffer;
   buffer.add(event_at("a", 1, start_us), start_us);
   buffer.add(event_at("b", 1, start_us), start_us);
@@ -156,7 +161,7 @@ TEST_CASE("an event whose place has passed is marked late and not lost") {
   CHECK(out[0].late);
 }
 
-TEST_CASE("a clock an hour ahead does not make the others late") {
+TEST_CASE("a clock that is an hour ahead does not make the events of other nodes late") {
   ReorderBuffer buffer;
   const std::int64_t hour_us = 3'600'000'000;
   std::vector<viz::ingest::StoredEvent> out;
@@ -172,7 +177,7 @@ TEST_CASE("a clock an hour ahead does not make the others late") {
   CHECK(out.size() > 800);
 }
 
-TEST_CASE("what waits is bounded") {
+TEST_CASE("the number of buffered events is limited") {
   ReorderBuffer buffer;
   buffer.add(event_at("slow", 1, start_us), start_us);
   std::vector<viz::ingest::StoredEvent> out;
@@ -187,7 +192,7 @@ TEST_CASE("what waits is bounded") {
   CHECK(in_order(out));
 }
 
-TEST_CASE("a hole in the numbers of a node is told with its exact range") {
+TEST_CASE("a gap in a node's sequence numbers is reported with its exact range") {
   GapDetector detector;
   CHECK(detector.detect(event_at("node1", 30, start_us)).empty());
   const auto gap_events = detector.detect(event_at("node1", 43, start_us));
@@ -200,7 +205,7 @@ TEST_CASE("a hole in the numbers of a node is told with its exact range") {
   CHECK(detector.detect(event_at("node1", 40, start_us)).empty());
 }
 
-TEST_CASE("a loss that the node told itself is not told again") {
+TEST_CASE("a gap that the node reported itself is not reported again") {
   GapDetector detector;
   detector.detect(event_at("n", 10, start_us));
   detector.record_reported_drop(stored_event(
@@ -211,7 +216,7 @@ TEST_CASE("a loss that the node told itself is not told again") {
   CHECK(gap_events[1].description == "n: 1 event lost (21 to 21)");
 }
 
-TEST_CASE("a new incarnation begins with 1") {
+TEST_CASE("sequence numbers restart at 1 in a new incarnation") {
   GapDetector detector;
   detector.detect(event_at("n", 10, start_us));
   const auto gap_events = detector.detect(stored_event({.node = "n", .incarnation = 2, .seq = 3}));
@@ -220,7 +225,7 @@ TEST_CASE("a new incarnation begins with 1") {
   CHECK(detector.detect(event_at("n", 12, start_us)).empty());
 }
 
-TEST_CASE("absurd numbers make one gap and no endless loop") {
+TEST_CASE("a huge sequence number produces one gap and no endless loop") {
   GapDetector detector;
   detector.detect(event_at("n", 1, start_us));
   viz::ingest::StoredEvent event = event_at("n", 2, start_us);

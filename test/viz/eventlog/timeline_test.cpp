@@ -6,6 +6,8 @@
 #include <map>
 #include <string>
 
+// Tests the timeline and the health summary that an EventLog derives from its events.
+
 using namespace graftd::viz::eventlog;
 using namespace graftd;
 using namespace graftd::test;
@@ -14,8 +16,8 @@ namespace {
 
 constexpr std::int64_t ms = 1000;
 
-// Three nodes that report once a second to a record; the clock on vizor's wall is `behind_us`
-// behind theirs.
+// Three nodes that emit events into an EventLog, with node0 as the leader. The nodes' clocks are
+// `skew_us` ahead of vizor's.
 struct ReportingCluster {
   explicit ReportingCluster(std::int64_t clock_skew_us = 0) : skew_us(clock_skew_us) {
     for (const char* node : {"node0", "node1", "node2"}) {
@@ -37,6 +39,8 @@ struct ReportingCluster {
                   now_us);
   }
 
+  // Advances time by at least `us`. Every node except `down_node` emits node.stat about once per
+  // second.
   void advance(std::int64_t us, const std::string& down_node = "") {
     for (const std::int64_t until_us = now_us + us; now_us < until_us;) {
       now_us += 1000 * ms - 3 * ms;
@@ -66,7 +70,7 @@ struct ReportingCluster {
 
 }  // namespace
 
-TEST_CASE("what the others say of a killed node counts at once") {
+TEST_CASE("a killed node is shown as down as soon as its peers report refused connections") {
   ReportingCluster cluster;
   cluster.advance(3000 * ms);
   CHECK(cluster.title() == "All is well. node0 is the leader.");
@@ -83,7 +87,7 @@ TEST_CASE("what the others say of a killed node counts at once") {
   CHECK(state.at("leader").is_null());
 }
 
-TEST_CASE("silence is counted by the clocks of the nodes, whatever vizor's shows") {
+TEST_CASE("silence is measured with the nodes' clocks, regardless of vizor's clock") {
   for (const std::int64_t skew_us : {std::int64_t{0}, 3'600'000 * ms, -3'600'000 * ms}) {
     CAPTURE(skew_us);
     ReportingCluster cluster(skew_us);
@@ -94,7 +98,7 @@ TEST_CASE("silence is counted by the clocks of the nodes, whatever vizor's shows
   }
 }
 
-TEST_CASE("a record that has ended tells no silence") {
+TEST_CASE("nodes are not reported as silent after a replay has finished") {
   EventLog event_log;
   std::uint64_t seq = 0;
   for (const char* node : {"node0", "node1", "node2"}) {
@@ -115,7 +119,7 @@ TEST_CASE("a record that has ended tells no silence") {
         "All was well. node1 was the leader · 3 of 3 up · 0 committed");
 }
 
-TEST_CASE("log lines of another program tell who leads, and what is new in them once") {
+TEST_CASE("third-party log lines identify the leader, and repeated lines do not change it") {
   viz::ingest::Ingester ingester;
   EventLog event_log;
   std::int64_t now_us = start_us;

@@ -1,4 +1,4 @@
-// Whatever is in a file, it neither ends nor stalls the program.
+// Tests that corrupt or arbitrary input neither crashes nor hangs the log analyzer.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -13,7 +13,7 @@ using namespace graftd::test;
 
 namespace {
 
-// Does one thing to a text that happens to logs, or that nobody would think of.
+// Applies one random corruption to `text`: truncation, deletion, duplication, or garbage bytes.
 void corrupt(std::string& text, std::mt19937& random) {
   const auto random_below = [&](std::size_t limit) {
     return limit == 0 ? 0 : std::uniform_int_distribution<std::size_t>(0, limit - 1)(random);
@@ -60,7 +60,7 @@ std::vector<LogFile> all_recorded_logs() {
 
 }  // namespace
 
-TEST_CASE("spoiled logs are read to their end, and their lines counted") {
+TEST_CASE("corrupted logs are read to the end and their lines are counted") {
   constexpr int seeds = 300;
   const std::vector<LogFile> logs = all_recorded_logs();
   for (int seed = 0; seed < seeds; ++seed) {
@@ -79,7 +79,7 @@ TEST_CASE("spoiled logs are read to their end, and their lines counted") {
   }
 }
 
-TEST_CASE("what is no log is counted, and is nobody's") {
+TEST_CASE("input that is not a log is counted as unparsed and yields no observations") {
   std::string noise;
   std::mt19937 random(1);
   for (int i = 0; i < 100'000; ++i) {
@@ -96,7 +96,7 @@ TEST_CASE("what is no log is counted, and is nobody's") {
   CHECK(analysis.timeline.incidents.empty());
 }
 
-TEST_CASE("a line whose end is missing takes the next one with it, and no other") {
+TEST_CASE("concatenated JSON lines are split, and a truncated line affects no other line") {
   const std::string line =
       R"({"level":"info","ts":"2026-12-18T21:17:38.431Z","msg":"3b6b became leader at term 3"})";
   const Analysis analysis =

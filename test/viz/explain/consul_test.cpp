@@ -1,5 +1,5 @@
-// What Consul and Vault write when little of it is there: in syslog without time and level, or by
-// one server only.
+// Tests sparse Consul and Vault logs: syslog lines without their own timestamp and level, and logs
+// from only one server.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -14,6 +14,7 @@ namespace {
 
 using Titles = std::vector<std::string>;
 
+// Returns the incident titles, oldest first, without the first election.
 Titles titles(const Analysis& analysis) {
   Titles titles;
   for (const auto& incident : analysis.timeline.incidents) {
@@ -24,7 +25,7 @@ Titles titles(const Analysis& analysis) {
   return titles;
 }
 
-// "03:00:00 raft: election won" of consul1.
+// Formats lines such as "03:00:00 raft: election won" as Consul's syslog output on `host`.
 std::string syslog_text(const std::string& host, const std::vector<std::string>& lines) {
   std::string log;
   for (const std::string& line : lines) {
@@ -33,6 +34,7 @@ std::string syslog_text(const std::string& host, const std::vector<std::string>&
   return log;
 }
 
+// Formats lines that begin with "HH:MM:SS.mmm" as hclog text, inserting `module` after the time.
 std::string text_log(const std::string& module, const std::vector<std::string>& lines) {
   std::string log;
   for (const std::string& line : lines) {
@@ -46,7 +48,7 @@ const std::string initial_configuration =
     "{Suffrage:Voter ID:id2 Address:10.0.0.2:8300} {Suffrage:Voter ID:id3 "
     "Address:10.0.0.3:8300}]\"";
 
-// The server at 10.0.0.1 is elected at once.
+// Returns the log of the server at 10.0.0.1, which wins its first election.
 std::vector<std::string> leader_log() {
   return {"03:00:00.278 " + initial_configuration,
           "03:00:06.001 raft: entering candidate state: node=\"Node at 10.0.0.1:8300 [Candidate]\" "
@@ -58,7 +60,7 @@ std::vector<std::string> leader_log() {
 
 }  // namespace
 
-TEST_CASE("Consul in syslog leaves out time and level, and tells the same") {
+TEST_CASE("Consul's syslog lines are understood without their timestamp and level") {
   const std::string consul1_log = syslog_text(
       "consul1",
       {"03:00:00 agent.server." + initial_configuration,
@@ -84,7 +86,7 @@ TEST_CASE("Consul in syslog leaves out time and level, and tells the same") {
 }
 
 // hashicorp/consul#4084
-TEST_CASE("a leader that others went on following did not stop when one of them missed it") {
+TEST_CASE("a leader that other servers still follow is not reported as stopped") {
   const std::string log =
       syslog_text(
           "c27",
@@ -112,7 +114,7 @@ TEST_CASE("a leader that others went on following did not stop when one of them 
             .find("c15 and c19 refused.") != std::string::npos);
 }
 
-TEST_CASE("a server that is only told who leads tells of another leader, and of no duration") {
+TEST_CASE("a log that only announces new leaders yields a leader change without a duration") {
   const Analysis analysis =
       analyze_logs({{"consul3.log",
                      text_log("agent.server",
@@ -126,7 +128,7 @@ TEST_CASE("a server that is only told who leads tells of another leader, and of 
 }
 
 // hashicorp/vault#8162
-TEST_CASE("a leader alone tells whom it does not reach any more") {
+TEST_CASE("the leader's log alone shows which follower became unreachable") {
   const Analysis analysis = analyze_logs(
       {{"vault-0.log",
         text_log("storage.",
@@ -140,7 +142,7 @@ TEST_CASE("a leader alone tells whom it does not reach any more") {
         Titles{"10.42.1.58:8201 was unreachable. vault-0 remained the leader."});
 }
 
-TEST_CASE("a follower was down from when its leader lost it, and not from its next start on") {
+TEST_CASE("a follower's downtime begins when the leader loses contact, not at its restart") {
   std::vector<std::string> leader = leader_log();
   leader.insert(
       leader.end(),

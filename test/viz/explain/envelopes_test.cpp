@@ -1,4 +1,5 @@
-// The same logs as kubectl, docker, journald and others hand them out tell the same.
+// Tests that logs yield the same observations when kubectl, Docker, journald or another tool has
+// wrapped their lines, and when they are gzipped or a clock is wrong.
 #include "core/json_writer.hpp"
 #include "test/viz/explain/fixture.hpp"
 #include "test/viz/fixture.hpp"
@@ -18,7 +19,8 @@ using namespace graftd::test;
 
 namespace {
 
-// A member's line in another form. `time`: when it was written, "2026-12-18T21:17:37.350Z".
+// Wraps a member's log line in an envelope. `time` is the line's timestamp, for example
+// "2026-12-18T21:17:37.350Z".
 using WrapLine = std::function<std::string(
     const std::string& member, const std::string& time, const std::string& line)>;
 
@@ -38,7 +40,8 @@ std::string quoted(const std::string& text) {
   return out;
 }
 
-// All members in one file, one after the other, as `kubectl logs -l` does it.
+// Returns one file with the wrapped logs of all members in sequence, as `kubectl logs -l` prints
+// them.
 std::vector<LogFile> wrapped_logs(const std::string& run, const WrapLine& wrap) {
   LogFile all{"all.log", ""};
   for (const LogFile& file : recorded_logs(run)) {
@@ -73,11 +76,11 @@ struct EnvelopeFormat {
 
 const std::vector<EnvelopeFormat>& envelope_formats() {
   static const std::vector<EnvelopeFormat> all = {
-      {"as they are, one after the other", [](auto&, auto&, auto& line) { return line + "\n"; }},
+      {"plain lines, concatenated", [](auto&, auto&, auto& line) { return line + "\n"; }},
       {"kubectl logs --prefix",
        [](auto& member, auto&, auto& line) { return "[pod/" + member + "/etcd] " + line + "\n"; }},
       {"stern", [](auto& member, auto&, auto& line) { return member + " etcd " + line + "\n"; }},
-      {"docker compose logs, in colours",
+      {"docker compose logs, with colors",
        [](auto& member, auto&, auto& line) {
          return "\x1b[36m" + member + "  |\x1b[0m " + line + "\n";
        }},
@@ -86,14 +89,14 @@ const std::vector<EnvelopeFormat>& envelope_formats() {
          return "{\"log\":" + quoted(line + "\n") + R"(,"stream":"stderr","time":")" + time +
                 "\"}\n";
        }},
-      {"docker's json-file, long lines in pieces",
+      {"docker's json-file, with split lines",
        [](auto&, auto& time, auto& line) {
          const std::string end = R"(,"stream":"stderr","time":")" + time + "\"}\n";
          return "{\"log\":" + quoted(line.substr(0, 99)) + end +
                 "{\"log\":" + quoted(line.substr(std::min<std::size_t>(99, line.size())) + "\n") +
                 end;
        }},
-      {"CRI, long lines in pieces",
+      {"CRI, with split lines",
        [](auto&, auto& time, auto& line) {
          return time + " stderr P " + line.substr(0, 99) + "\n" + time + " stderr F " +
                 line.substr(std::min<std::size_t>(99, line.size())) + "\n";
@@ -115,18 +118,18 @@ const std::vector<EnvelopeFormat>& envelope_formats() {
        }},
       {"grep -Hn",
        [](auto& member, auto&, auto& line) { return member + ".log:17:" + line + "\n"; }},
-      {"pasted as a quotation, by Windows",
+      {"quoted with > and CRLF line endings",
        [](auto&, auto&, auto& line) { return "  > " + line + "\r\n"; }}};
   return all;
 }
 
 }  // namespace
 
-TEST_CASE("whatever was put around log lines, they tell the same") {
+TEST_CASE("logs yield the same observations in every envelope format") {
   for (const std::string& run : recorded_runs()) {
     const std::vector<LogFile> plain = recorded_logs(run);
     if (plain.front().text.find("\"ts\"") == std::string::npos) {
-      continue;  // those without times that can be put around them
+      continue;  // These logs have no "ts" field to copy into an envelope.
     }
     CAPTURE(run);
     const std::vector<std::string> original = describe_observations(analyze_logs(plain));
@@ -140,7 +143,7 @@ TEST_CASE("whatever was put around log lines, they tell the same") {
   }
 }
 
-TEST_CASE("packed files are read, also when their end is missing") {
+TEST_CASE("gzipped files are read, even if they are truncated") {
   for (const std::string& run : recorded_runs()) {
     CAPTURE(run);
     std::vector<LogFile> files = recorded_logs(run);
@@ -156,7 +159,7 @@ TEST_CASE("packed files are read, also when their end is missing") {
   }
 }
 
-TEST_CASE("a clock that is hours off, and one that is by seconds, are put right by an election") {
+TEST_CASE("clock skew is corrected using the timestamps of an election") {
   for (const std::string& run : recorded_runs()) {
     std::vector<LogFile> files = recorded_logs(run);
     if (run != "slow-disk" && run != "leader-killed") {

@@ -1,4 +1,4 @@
-// What people paste into reports about etcd. The lines are as theirs, shorter and with other names.
+// Tests log excerpts from public etcd bug reports, shortened and with different member names.
 #include "test/viz/explain/fixture.hpp"
 #include "viz/explain/summary.hpp"
 
@@ -22,7 +22,7 @@ std::string etcd_line(const std::string& time_of_day,
          fields + "}\n";
 }
 
-// Of the stream that the member reads from.
+// Returns the line that a member logs when its inbound stream from `peer` times out.
 std::string stream_timeout_line(const std::string& time_of_day, const std::string& peer) {
   return etcd_line(time_of_day,
                    "lost TCP streaming connection with remote peer",
@@ -34,7 +34,7 @@ std::string peer_active_line(const std::string& time_of_day, const std::string& 
   return etcd_line(time_of_day, "peer became active", R"(,"peer-id":")" + peer + "\"");
 }
 
-// The oldest first.
+// Returns the incident titles, oldest first.
 Titles titles(const std::vector<LogFile>& files) {
   Titles titles;
   for (const viz::timeline::Incident& incident : analyze_logs(files).timeline.incidents) {
@@ -47,7 +47,7 @@ bool contains_text(const std::string& text, const std::string& needle) {
   return text.find(needle) != std::string::npos;
 }
 
-// What is said of the logs as a whole.
+// Returns the summary and the invariant report for a single log.
 std::string summarize_log(const std::string& log) {
   LogAnalyzer analyzer({.now_us = log_now_us});
   analyzer.open_file("a.log");
@@ -59,9 +59,9 @@ std::string summarize_log(const std::string& log) {
 
 }  // namespace
 
-// With "election = 5000ms" (etcd-io/etcd#8780, #10594) members stand for election after 5 to 10 s.
-// A silent stream is given up after 5 s.
-TEST_CASE("members that wait long for a leader did not stand still") {
+// With "election = 5000ms" (etcd-io/etcd#8780, #10594), members campaign after 5 to 10 s, whereas
+// an idle stream times out after 5 s.
+TEST_CASE("members with a long election timeout are not reported as paused") {
   const std::string a = etcd_line("09:50:00.000", "raft.node: aa elected leader cc at term 7") +
                         stream_timeout_line("10:00:05.000", "cc") +
                         etcd_line("10:00:07.300", "aa became candidate at term 8") +
@@ -81,9 +81,9 @@ TEST_CASE("members that wait long for a leader did not stand still") {
   CHECK(incident.no_writes_us.value_or(0) > 7'000'000);
 }
 
-// A majority was paused with SIGSTOP. The leader wakes first, finds the requests for votes that
-// waited for it, and tells of the silences one by one.
-TEST_CASE("when the leader and another member stand still, no write is confirmed meanwhile") {
+// Two of three members were paused with SIGSTOP. The leader resumes first, receives the queued vote
+// requests, and logs the timeouts of its peers one by one.
+TEST_CASE("pausing the leader and one follower is reported as a loss of quorum") {
   const std::string late_fields =
       R"(,"to":"aa","heartbeat-interval":"100ms","exceeded-duration":"4.88s")";
   const std::string a =
@@ -123,7 +123,7 @@ TEST_CASE("when the leader and another member stand still, no write is confirmed
 }
 
 // patroni/patroni#1347
-TEST_CASE("a stuck write, or one silent peer, does not say that a process stood still") {
+TEST_CASE("a write timeout or one silent peer does not imply that the member was paused") {
   const std::string follower_line =
       etcd_line("10:00:00.000", "raft.node: aa elected leader bb at term 3");
   const std::string stuck_fields =
@@ -145,7 +145,7 @@ TEST_CASE("a stuck write, or one silent peer, does not say that a process stood 
 }
 
 // etcd-io/etcd#5550
-TEST_CASE("a member that was removed says so when it ends") {
+TEST_CASE("a removed member's exit is reported with its reason") {
   const Titles expected_titles = {
       "a exited: the member has been permanently removed from the cluster."};
   CHECK(titles({{"a.log",
@@ -161,7 +161,7 @@ TEST_CASE("a member that was removed says so when it ends") {
 }
 
 // etcd-io/etcd#10817
-TEST_CASE("a journal tells no level, and the last words of a process are known without it") {
+TEST_CASE("a fatal error is recognized in journald output, which has no log level") {
   const std::string prefix = "Jun 13 01:31:30 node-1 etcd[16743]: ";
   const std::string message =
       "tocommit(5588980) is out of range [lastIndex(3)]. Was the raft log corrupted, truncated, or "
@@ -171,7 +171,7 @@ TEST_CASE("a journal tells no level, and the last words of a process are known w
 }
 
 // etcd-io/etcd#12610
-TEST_CASE("the times of a single log stay as they are in it") {
+TEST_CASE("the timestamps of a single log are not corrected") {
   const std::string log =
       "2021-01-08 11:38:38.185483 W | rafthttp: the clock difference against peer bb is too high "
       "[11.05122708s > 1s] (prober \"ROUND_TRIPPER_RAFT_MESSAGE\")\n"
@@ -184,7 +184,7 @@ TEST_CASE("the times of a single log stay as they are in it") {
 }
 
 // etcd-io/etcd#10000
-TEST_CASE("of the rules that were looked at, those that were broken are named") {
+TEST_CASE("the invariant report names the violated invariants separately") {
   const std::string checks =
       summarize_log(etcd_line("10:00:00.000", "aa became candidate at term 5") +
                     etcd_line("13:00:00.000", "aa became candidate at term 4"));

@@ -1,4 +1,4 @@
-// Logs as people paste them: they begin late, some are missing, and clocks differ.
+// Tests logs as users paste them: they begin late, some members are missing, and clocks differ.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -40,7 +40,7 @@ std::string startup_lines(const std::string& time_of_day,
          excerpt_line(time_of_day, id + " switched to configuration voters=(170 187 204)");
 }
 
-// What is told of all but the beginning, the oldest first.
+// Returns the incident titles, oldest first, without the first election.
 std::vector<std::string> excerpt_titles(const std::vector<LogFile>& files) {
   std::vector<std::string> result;
   for (const viz::timeline::Incident& incident : analyze_logs(files).timeline.incidents) {
@@ -61,7 +61,7 @@ std::vector<std::string> kinds(const std::vector<LogFile>& files) {
   return kinds;
 }
 
-// Without the lines before this time of day.
+// Removes the lines before `time_of_day` ("HH:MM:SS"), and any file that becomes empty.
 std::vector<LogFile> lines_since(std::vector<LogFile> files, const std::string& time_of_day) {
   for (LogFile& file : files) {
     std::string rest;
@@ -82,7 +82,7 @@ using Titles = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("logs that begin after the founding tell the same incidents") {
+TEST_CASE("logs that begin after bootstrap yield the same kinds of incident") {
   const std::vector<std::pair<std::string, std::string>> start_times = {
       {"follower-restarted", "21:17:55"},
       {"leader-killed", "21:17:36"},
@@ -102,7 +102,7 @@ TEST_CASE("logs that begin after the founding tell the same incidents") {
   }
 }
 
-TEST_CASE("a clock is put right by connections when no election does it") {
+TEST_CASE("clock skew is corrected using connection events if there is no election") {
   for (const std::string& run : recorded_runs()) {
     if (run != "follower-restarted") {
       continue;
@@ -117,7 +117,7 @@ TEST_CASE("a clock is put right by connections when no election does it") {
   }
 }
 
-TEST_CASE("a connection that is reset after a partition is no end of a process") {
+TEST_CASE("a connection reset after a partition is not reported as a process exit") {
   const std::string reset =
       "failed to write bb on stream Message (write tcp 10.9.0.10:2380->"
       "10.9.0.11:35686: write: connection reset by peer)";
@@ -128,7 +128,7 @@ TEST_CASE("a connection that is reset after a partition is no end of a process")
   CHECK(excerpt_titles({{"a.log", log}}).empty());
 }
 
-TEST_CASE("members that begin anew without a farewell were down, and nobody knows since when") {
+TEST_CASE("members that restart without a shutdown message were down for an unknown time") {
   const std::string restored_state = "term: 2, commit: 12, applied: 0, lastindex: 13, lastterm: 2";
   const auto log = [&](const std::string& id, const std::string& time_of_day) {
     return startup_lines(
@@ -150,7 +150,7 @@ TEST_CASE("members that begin anew without a farewell were down, and nobody know
         Titles{"b was restarted. aa remained the leader."});
 }
 
-TEST_CASE("a full database is one incident, until the alarm is lifted") {
+TEST_CASE("a full database is one incident that lasts until the alarm is disarmed") {
   const std::string alarm_fields = R"(,"alarm":"NOSPACE","from":"cc")";
   const std::string raised = excerpt_line("19:14:07.677", "alarm raised", alarm_fields);
   const std::string identifying_line = excerpt_line("19:14:00.000", "cc became follower at term 2");
@@ -165,7 +165,7 @@ TEST_CASE("a full database is one incident, until the alarm is lifted") {
         Titles{"The database was full. New data was rejected for 12 s."});
 }
 
-TEST_CASE("lines of several members in one file that name nobody are nobody's") {
+TEST_CASE("in a file shared by several members, lines without a member ID are not attributed") {
   const std::string text =
       "2026-12-18 21:18:38.000001 I | etcdmain: etcd Version: 3.4.23\n"
       "2026-12-18 21:18:38.000002 I | etcdmain: etcd Version: 3.4.23\n"

@@ -24,6 +24,7 @@ std::string join_names(const std::vector<std::string>& names) {
 
 std::string format_number(auto value) { return std::to_string(static_cast<std::uint64_t>(value)); }
 
+// Formats an observation's body for describe_observations(). Enumerators appear as numbers.
 struct BodyFormatter {
   std::string operator()(const Started& body) const {
     return "started " + format_number(body.had_data) + " " + join_names(body.voters);

@@ -10,7 +10,7 @@
 
 namespace graftd::test {
 
-// A log as somebody has it.
+// An input file for the log analyzer, held in memory.
 struct LogFile {
   std::string name;
   std::string text;
@@ -18,6 +18,7 @@ struct LogFile {
 
 inline constexpr std::int64_t log_now_us = 1'797'800'000'000'000;  // 2026-12-20T20:53:20Z
 
+// The results of running the log analyzer over a set of files.
 struct Analysis {
   viz::explain::ParseStats stats;
   std::vector<viz::timeline::Observation> observations;
@@ -26,14 +27,16 @@ struct Analysis {
   std::uint64_t violations = 0;
 };
 
+// Analyzes `files` with log_now_us as the current time.
 Analysis analyze_logs(const std::vector<LogFile>& files);
 
-// Without where they stand: "21:17:37.350 node0 t3 leader ...", to compare one way of writing logs
-// with another.
+// Returns one line per observation, such as "2026-12-18T21:17:37.350Z node0 t3 follows node1". File
+// names and line numbers are omitted, so that different formats of the same log compare equal.
 std::vector<std::string> describe_observations(const Analysis& analysis);
 
-// The runs that were recorded with real members of etcd; empty, with a loud line, without them.
+// Returns the names of the recordings of real etcd clusters in test/fixtures/etcd-logs.
 std::vector<std::string> recorded_runs();
+// Returns the member logs of the recording `run`, beginning with node0.log.
 std::vector<LogFile> recorded_logs(const std::string& run);
 
 }  // namespace graftd::test

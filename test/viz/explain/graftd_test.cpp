@@ -1,5 +1,6 @@
-// What nodes of graftd write for people. The lines are of real nodes: node0 was killed at 35.528,
-// node1 and node0 at 41.123, and node2 was told to end at 49.174.
+// Tests the analysis of graftd's own operator log. The lines come from a real cluster in which
+// node0 was killed at 35.528, node1 and node0 were killed at 41.123, and node2 was shut down at
+// 49.174.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -98,7 +99,7 @@ std::string as_json(const std::vector<OperatorLogLine>& lines) {
 
 }  // namespace
 
-TEST_CASE("the log of a node of graftd tells who led, who was lost, and who was told to end") {
+TEST_CASE("a graftd log shows leader changes, stopped nodes and shutdowns") {
   const Analysis analysis = analyze_logs({{"node2.err", as_text(node2)}});
   CHECK(analysis.stats.unparsed == 0);
   CHECK(analysis.stats.programs.contains("graftd"));
@@ -112,12 +113,12 @@ TEST_CASE("the log of a node of graftd tells who led, who was lost, and who was 
   CHECK(incidents_text.find("leader-shutdown: node2 was shut down. ") != std::string::npos);
 }
 
-TEST_CASE("with -log-format json it is the same") {
+TEST_CASE("-log-format json yields the same observations as the text format") {
   CHECK(describe_observations(analyze_logs({{"node2.err", as_json(node2)}})) ==
         describe_observations(analyze_logs({{"node2.err", as_text(node2)}})));
 }
 
-TEST_CASE("a log of graftd tells who founded the cluster, and no duration that it does not know") {
+TEST_CASE("a graftd log shows which node bootstrapped the cluster, and no unknown durations") {
   const std::string log =
       "2026-12-21T12:28:16.679Z node0 info: bootstrapping cluster from -peers quorum=2/3\n"
       "2026-12-21T12:28:16.701Z node0 info: started graftd version=0.1.0 mode=bootstrap\n"

@@ -1,5 +1,5 @@
-// What Consul, Nomad and Vault write in reports that people made public: of several years, with
-// addresses that say nothing.
+// Tests log excerpts from public Consul, Nomad and Vault bug reports. They cover the formats of
+// several years, and addresses that do not identify a server.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -22,7 +22,7 @@ Strings kinds(const Analysis& analysis) {
   return kinds;
 }
 
-// "18:27:09 [ERR] raft: ..." of one day.
+// Returns a log in which each line, such as "18:27:09 [ERR] raft: ...", is prefixed with `day`.
 std::string dated_log(const std::string& day, const Strings& lines) {
   std::string log;
   for (const std::string& line : lines) {
@@ -31,7 +31,8 @@ std::string dated_log(const std::string& day, const Strings& lines) {
   return log;
 }
 
-// Servers of Vault that were not told their own address.
+// Returns the log of a Vault server in a three-server cluster: its initial configuration, then
+// `lines`.
 std::string vault_log(const Strings& lines) {
   const std::string configuration_line =
       "10:00:00.000Z [INFO]  storage.raft: initial configuration: index=90 "
@@ -44,7 +45,7 @@ std::string vault_log(const Strings& lines) {
 }  // namespace
 
 // hashicorp/vault-helm#40
-TEST_CASE("servers of Vault that all call themselves [::]:8201 are told apart") {
+TEST_CASE("Vault servers that all log their address as [::]:8201 are distinguished") {
   const std::string old_leader = vault_log(
       {"10:00:08.000Z [INFO]  storage.raft: entering candidate state: node=\"Node at [::]:8201 "
        "[Candidate]\" term=7",
@@ -74,7 +75,7 @@ TEST_CASE("servers of Vault that all call themselves [::]:8201 are told apart") 
 }
 
 // hashicorp/consul#1674
-TEST_CASE("the words of 2015 tell who brought a newer term") {
+TEST_CASE("a leader deposed by a newer term is recognized in the 2015 format") {
   const std::string log =
       dated_log("2016/02/02 ",
                 {"18:27:09 [WARN] raft: Rejecting vote from 10.0.0.1:8300 since we have a leader: "
@@ -87,7 +88,7 @@ TEST_CASE("the words of 2015 tell who brought a newer term") {
   CHECK(kinds(analyze_logs({{"b.log", log}})) == Strings{"leader-deposed"});
 }
 
-TEST_CASE("a follower of 2015 that names no leader has not lost it") {
+TEST_CASE("in the 2015 format, a follower line without a leader does not mean leader loss") {
   const std::string leader =
       dated_log("2016/02/02 ",
                 {"18:20:02 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state",
@@ -106,7 +107,7 @@ TEST_CASE("a follower of 2015 that names no leader has not lost it") {
 }
 
 // hashicorp/nomad#1120
-TEST_CASE("addresses that were blotted out are not one server") {
+TEST_CASE("identical redacted addresses are not treated as one server") {
   const std::string log =
       dated_log("2016/04/22 ",
                 {"23:45:11 [ERR] raft: peer x.x.x.x:4647 has newer term, stopping replication",
@@ -115,7 +116,7 @@ TEST_CASE("addresses that were blotted out are not one server") {
 }
 
 // hashicorp/nomad#6676
-TEST_CASE("Nomad of 2019 names its library within the message") {
+TEST_CASE("the 2019 Nomad format, with the module name inside the message, is parsed") {
   const auto log = [](const std::string& module) {
     return dated_log(
         "2019-11-11T15:23:",
@@ -131,7 +132,7 @@ TEST_CASE("Nomad of 2019 names its library within the message") {
   CHECK(analysis.stats.programs.contains("Nomad"));
 }
 
-TEST_CASE("a server of before 2020 that caught a signal was told to end") {
+TEST_CASE("in the pre-2020 format, a caught signal is reported as a shutdown") {
   const std::string log = dated_log(
       "2019/05/10 ",
       {"20:02:30 [INFO] raft: Node at 10.0.0.1:8300 [Candidate] entering Candidate state in term 2",

@@ -1,4 +1,4 @@
-// What Consul, Nomad and Vault write, of today and of before 2020.
+// Tests the current and the pre-2020 log formats of Consul, Nomad and Vault.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -20,7 +20,7 @@ const std::vector<std::string> expected = {"2026-12-18T21:00:00.000Z a t0 starte
                                            "2026-12-18T21:00:20.000Z a t7 role 0 why 2 ",
                                            "2026-12-18T21:00:21.000Z a t0 connection c 0 1"};
 
-// "10.0.0.1:8300" is a server called "a" in the files, "10.0.0.2:8300" is b.
+// Replaces the addresses "10.0.0.1:8300" to "10.0.0.3:8300" with the names "a" to "c".
 std::vector<std::string> replace_addresses(std::vector<std::string> lines) {
   for (std::string& line : lines) {
     for (const char* name : {"1a", "2b", "3c"}) {
@@ -35,7 +35,7 @@ std::vector<std::string> replace_addresses(std::vector<std::string> lines) {
 
 }  // namespace
 
-TEST_CASE("a server of Consul is followed through an election and the loss of its majority") {
+TEST_CASE("a Consul log yields the observations of an election and a loss of quorum") {
   const std::string log =
       "2026-12-18T21:00:00.000Z [INFO]  agent.server.raft: initial configuration: "
       "index=120 servers=\"[{Suffrage:Voter ID:id-a Address:10.0.0.1:8300} "
@@ -68,13 +68,13 @@ TEST_CASE("a server of Consul is followed through an election and the loss of it
   std::vector<std::string> lines = replace_addresses(describe_observations(analysis));
   for (std::string& line : lines) {
     if (const std::size_t at = line.find("20.500Z"); at != std::string::npos) {
-      line.replace(at, 7, "20.000Z");  // the words of before 2020 know no more
+      line.replace(at, 7, "20.000Z");  // The pre-2020 format has only whole seconds.
     }
   }
   CHECK(lines == expected);
 }
 
-TEST_CASE("the prose of before 2020 says the same") {
+TEST_CASE("the pre-2020 format yields the same observations") {
   const std::string log =
       "2026/12/18 21:00:00 [INFO] raft: Initial configuration (index=120): "
       "[{Suffrage:Voter ID:id-a Address:10.0.0.1:8300} {Suffrage:Voter ID:id-b "
@@ -99,13 +99,13 @@ TEST_CASE("the prose of before 2020 says the same") {
   CHECK(analysis.stats.unparsed == 0);
   CHECK(analysis.stats.assumed_utc);
   std::vector<std::string> lines = replace_addresses(describe_observations(analysis));
-  std::sort(lines.begin(), lines.end());  // within one second their order is open
+  std::sort(lines.begin(), lines.end());  // The order within one second is unspecified.
   std::vector<std::string> sorted = expected;
   std::sort(sorted.begin(), sorted.end());
   CHECK(lines == sorted);
 }
 
-TEST_CASE("a log of Vault as JSON says the same as its text") {
+TEST_CASE("Vault's JSON and text formats yield the same observations") {
   const Analysis text =
       analyze_logs({{"a.log",
                      "2026-12-18T21:00:10.000Z [INFO]  storage.raft: entering candidate state: "

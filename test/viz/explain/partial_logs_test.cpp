@@ -1,4 +1,4 @@
-// Logs of one member, pieces of logs, the same log twice, and logs of several clusters.
+// Tests logs of a single member, partial logs, duplicate logs, and logs of several clusters.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -15,6 +15,7 @@ namespace {
 
 using Titles = std::vector<std::string>;
 
+// Returns the incident titles, oldest first, without the first election.
 Titles partial_titles(const std::vector<LogFile>& files) {
   Titles result;
   for (const auto& incident : analyze_logs(files).timeline.incidents) {
@@ -39,31 +40,31 @@ void drop_lines_before(std::string& text, const std::string& needle) {
 
 }  // namespace
 
-TEST_CASE("who joins tells of no election: its cluster was led before") {
+TEST_CASE("a member that joins a cluster with a leader does not imply an election") {
   std::vector<LogFile> files = recorded_logs("member-changed");
   const Titles expected_titles = {"node3 joined.", "node3 was removed on request."};
   CHECK(partial_titles({files.at(3)}) == expected_titles);
   for (LogFile& file : files) {
-    drop_lines_before(file.text, "17239015190271179031");  // the first list with node3
+    drop_lines_before(file.text, "17239015190271179031");  // The first configuration with node3.
   }
   CHECK(partial_titles(files) == expected_titles);
 }
 
-TEST_CASE("one loss of a leader is told once when only one member tells it") {
+TEST_CASE("one leader loss is one incident when only one member's log is available") {
   const std::vector<LogFile> files = recorded_logs("leader-paused");
   CHECK(partial_titles({files.at(1)}) ==
         Titles{"node1 lost its leader 127.0.0.10:26380. 127.0.0.12:26580 "
                "took over after 1.3 to 2.3 s."});
 }
 
-TEST_CASE("a candidate that was refused got an answer") {
+TEST_CASE("a candidate whose vote requests were rejected is not reported as unanswered") {
   const std::vector<LogFile> files = recorded_logs("slow-disk");
   const std::string incident_text =
       graftd::viz::timeline::to_text(analyze_logs({files.at(0)}).timeline.incidents.front());
   CHECK(incident_text.find("Two more elections failed.\n") != std::string::npos);
 }
 
-TEST_CASE("the same log twice tells nothing twice") {
+TEST_CASE("duplicate log files yield no duplicate observations") {
   for (const std::string& name : recorded_runs()) {
     const std::vector<LogFile> files = recorded_logs(name);
     std::vector<LogFile> twice = files;
@@ -73,7 +74,7 @@ TEST_CASE("the same log twice tells nothing twice") {
   }
 }
 
-TEST_CASE("of the logs of two clusters one is told, and no rule is broken by both") {
+TEST_CASE("with logs of two clusters, one cluster is analyzed and no invariant is violated") {
   std::vector<LogFile> files = recorded_logs("leader-killed");
   const Titles expected_titles = partial_titles(recorded_logs("follower-restarted"));
   for (LogFile& file : recorded_logs("follower-restarted")) {
@@ -83,7 +84,7 @@ TEST_CASE("of the logs of two clusters one is told, and no rule is broken by bot
   CHECK(partial_titles(files).size() == expected_titles.size());
 }
 
-TEST_CASE("a log in two pieces that begin in the same second is of no member that began anew") {
+TEST_CASE("a log rotated within its first second is not mistaken for a restart") {
   const std::vector<LogFile> files = recorded_logs("leader-paused");
   std::vector<LogFile> rotated = files;
   const std::string& full_log = files.at(1).text;
@@ -96,7 +97,7 @@ TEST_CASE("a log in two pieces that begin in the same second is of no member tha
 }
 
 // etcd-io/etcd#9668
-TEST_CASE("an election is told by who voted in it") {
+TEST_CASE("an election is inferred from a voter's log alone") {
   const std::string log =
       "Apr 29 10:17:53 k8s-0 etcd[1224]: 134af6e5d3e35861 became follower at term 12254\n"
       "Apr 29 10:17:53 k8s-0 etcd[1224]: 134af6e5d3e35861 [logterm: 12251, index: 153343045, vote: "
@@ -106,7 +107,7 @@ TEST_CASE("an election is told by who voted in it") {
   CHECK(partial_titles({{"k8s.log", log}}) == Titles{"2a0965170762fd09 was elected."});
 }
 
-TEST_CASE("clocks are put right by what is left of an election, and by a member that came back") {
+TEST_CASE("clock skew is corrected from a partial election and from a member's restart") {
   for (const auto& test_case : std::vector<std::pair<std::string, std::string>>{
            {"slow-disk", "21:18:49"}, {"follower-restarted", "21:17:56"}}) {
     const std::string& name = test_case.first;

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+// Tests RecordSpool, which merges runs of log records by time and spills them to disk.
+
 using namespace graftd::viz::explain;
 
 namespace {
@@ -19,6 +21,8 @@ LogRecord record_at(std::int64_t logged_us, MemberKey source) {
   return record;
 }
 
+// Returns the merged timestamps, with the clock of source 2 shifted by the given amount. Also
+// checks that each record's text is intact.
 std::vector<std::int64_t> merged_times(RecordSpool& spool, std::int64_t second_source_shift_us) {
   std::vector<std::int64_t> times;
   spool.for_each([&](MemberKey source) { return source == 2 ? second_source_shift_us : 0; },
@@ -33,7 +37,7 @@ std::vector<std::int64_t> merged_times(RecordSpool& spool, std::int64_t second_s
 
 }  // namespace
 
-TEST_CASE("runs are merged by time, also when most of them had to go to a file") {
+TEST_CASE("runs are merged by time, even if most records were spilled to a file") {
   constexpr std::int64_t count = 20'000;
   constexpr std::size_t memory_max = 256 << 10;
   RecordSpool spool(memory_max);
@@ -49,13 +53,13 @@ TEST_CASE("runs are merged by time, also when most of them had to go to a file")
   for (std::size_t i = 0; i < times.size(); ++i) {
     REQUIRE(times[i] == static_cast<std::int64_t>(i));
   }
-  // A clock that is behind: the second one's come later than they say.
+  // Correct a slow clock: the records of the second source happened later than logged.
   const std::vector<std::int64_t> shifted = merged_times(spool, 1001);
   CHECK(std::is_sorted(shifted.begin(), shifted.end()));
   CHECK(shifted.back() == 2 * count + 1000);
 }
 
-TEST_CASE("more runs than there may be share the last one") {
+TEST_CASE("runs beyond the limit share the last run") {
   RecordSpool spool;
   std::uint32_t last = 0;
   for (std::size_t i = 0; i < RecordSpool::runs_max + 10; ++i) {

@@ -1,4 +1,5 @@
-// The stories of recorded runs of etcd against what was done to its members.
+// Compares the timelines of recorded etcd clusters with the faults that were actually injected, as
+// listed in each recording's truth.json.
 #include "test/viz/explain/fixture.hpp"
 #include "test/viz/fixture.hpp"
 #include "viz/timeline/timeline.hpp"
@@ -38,7 +39,7 @@ bool is_bootstrap(const viz::timeline::Incident& incident) {
   return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
 
-// What was done, and the kinds of incident that it may be told as.
+// An action in truth.json, and the incident kinds that are acceptable for it.
 struct Action {
   std::string description;
   std::vector<std::string> kinds;
@@ -63,7 +64,7 @@ const Action* find_action(const json::object& performed) {
   return found == known_actions().end() ? nullptr : &*found;
 }
 
-// The incident that tells of it: of this kind, about this member, at this time.
+// Returns the incident whose kind, member and start time match the `performed` action, or null.
 const viz::timeline::Incident* find_incident(const viz::timeline::Timeline& timeline,
                                              const json::object& performed,
                                              const Action& action) {
@@ -78,7 +79,8 @@ const viz::timeline::Incident* find_incident(const viz::timeline::Timeline& time
   return found == timeline.incidents.end() ? nullptr : &*found;
 }
 
-// A member that was started again is back in some incident.
+// Returns true if an incident has a recovery step for the member and time of the `performed`
+// restart.
 bool reports_recovery(const viz::timeline::Timeline& timeline, const json::object& performed) {
   return std::any_of(
       timeline.incidents.begin(),
@@ -93,6 +95,7 @@ bool reports_recovery(const viz::timeline::Timeline& timeline, const json::objec
       });
 }
 
+// Checks that every action has its incident, and that there are no others apart from the bootstrap.
 void check_actions(const viz::timeline::Timeline& timeline, const json::object& truth) {
   std::size_t expected = 0;
   for (const json::value& value : truth.at("done").as_array()) {
@@ -111,7 +114,7 @@ void check_actions(const viz::timeline::Timeline& timeline, const json::object& 
   CHECK(static_cast<std::size_t>(reported) == expected);
 }
 
-// Who led after the first one, and in which term.
+// Checks that every leader after the first appears in an incident with the correct term.
 void check_leaders(const viz::timeline::Timeline& timeline, const json::object& truth) {
   const json::array& leaders = truth.at("leaders").as_array();
   for (std::size_t i = 1; i < leaders.size(); ++i) {
@@ -125,7 +128,8 @@ void check_leaders(const viz::timeline::Timeline& timeline, const json::object& 
   }
 }
 
-// Small writes were tried every 100 ms, and waited up to 500 ms.
+// Compares the reported write downtime with the measured one. The tolerances reflect the
+// measurement, which attempted a small write every 100 ms with a timeout of 500 ms.
 void check_impact(const viz::timeline::Timeline& timeline, const json::object& truth) {
   std::int64_t measured_ms = 0;
   for (const json::value& gap : truth.at("no_write_succeeded").as_array()) {
@@ -141,7 +145,7 @@ void check_impact(const viz::timeline::Timeline& timeline, const json::object& t
 
 }  // namespace
 
-TEST_CASE("explain tells what was done to real members of etcd, and nothing else") {
+TEST_CASE("explain reports exactly the faults that were injected into real etcd clusters") {
   for (const std::string& run : recorded_runs()) {
     CAPTURE(run);
     const json::value truth = parse(read_fixture("etcd-logs/" + run + "/truth.json"));

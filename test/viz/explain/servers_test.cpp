@@ -1,5 +1,5 @@
-// What happened to clusters of hashicorp/raft, as their logs tell it. The lines are of real servers
-// of version 1.1.2; what was done to them stands at each case.
+// Tests the incidents derived from hashicorp/raft logs. The lines come from real servers of version
+// 1.1.2; the comment on each test describes the injected fault.
 #include "test/viz/explain/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -12,7 +12,7 @@ using namespace graftd::test;
 
 namespace {
 
-// All but how it began.
+// Returns the incident titles, oldest first, without the first election.
 std::vector<std::string> server_titles(const Analysis& analysis) {
   std::vector<std::string> result;
   for (auto it = analysis.timeline.incidents.rbegin(); it != analysis.timeline.incidents.rend();
@@ -24,7 +24,8 @@ std::vector<std::string> server_titles(const Analysis& analysis) {
   return result;
 }
 
-// "34.747 WARN heartbeat timeout ...": the second within 19:21, the level, and the rest.
+// Formats lines such as "34.747 WARN heartbeat timeout ..." (seconds after 19:21, level, message)
+// as hclog text.
 std::string text_log(const std::vector<std::string>& lines) {
   std::string log;
   for (const std::string& line : lines) {
@@ -37,6 +38,7 @@ std::string text_log(const std::vector<std::string>& lines) {
   return log;
 }
 
+// Formats lines of the form "SS.mmm FIELDS" (seconds after 19:22, JSON fields) as hclog JSON.
 std::string json_log(const std::vector<std::string>& lines) {
   std::string log;
   for (const std::string& line : lines) {
@@ -54,7 +56,7 @@ const std::string configuration_message = "INFO initial configuration: index=1 s
 }  // namespace
 
 // c was killed at 33.623.
-TEST_CASE("the log of the server that took over names the leader that was killed") {
+TEST_CASE("the new leader's log alone identifies the leader that was killed") {
   const std::string log = text_log(
       {"27.323 " + configuration_message,
        "27.324 INFO entering follower state: follower=\"Node at 10.9.0.11:8300 [Follower]\" "
@@ -74,8 +76,8 @@ TEST_CASE("the log of the server that took over names the leader that was killed
         std::vector<std::string>{"10.9.0.12:8300 stopped. b took over after 2.1 s."});
 }
 
-// Nothing was done but that the others were not reached for a moment.
-TEST_CASE("a leader that heard too few did not stand still, and is elected again") {
+// The only fault is that the leader briefly cannot reach the other servers.
+TEST_CASE("a leader that lost quorum and was reelected is not reported as paused") {
   const std::string log = text_log(
       {"55.220 WARN failed to contact: server-id=srv-b time=501.213801ms",
        "55.301 WARN failed to contact: server-id=srv-c time=520.110011ms",
@@ -92,8 +94,8 @@ TEST_CASE("a leader that heard too few did not stand still, and is elected again
             "a lost contact with the other nodes. a was elected again after 2.1 s."});
 }
 
-// c was stopped from 04.953 to 10.959. As JSON, nobody says who it is.
-TEST_CASE("servers that never say their address are told apart, and a leader that stood still") {
+// c was paused from 04.953 to 10.959. In the JSON format, no server logs its own address.
+TEST_CASE("servers that never log their address are identified, and a paused leader is found") {
   const std::string configuration =
       R"("@message":"initial configuration","index":1,"servers":)" + servers;
   const std::string heartbeat_timeout =

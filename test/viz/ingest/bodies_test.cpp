@@ -1,4 +1,5 @@
-// Bodies as a whole: arrays, lines, gzip, pieces, and bytes that nobody would send.
+// Tests the ingestion of whole request bodies: JSON arrays, NDJSON, gzip, lines that a collector
+// has split, and fuzzed input.
 
 #include "core/random.hpp"
 #include "test/viz/fixture.hpp"
@@ -52,7 +53,7 @@ using Texts = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("a body is taken apart into its values") {
+TEST_CASE("a body is split into its JSON values") {
   CHECK(split_body("") == Texts{});
   CHECK(split_body(" \r\n") == Texts{});
   CHECK(split_body("[]") == Texts{});
@@ -63,14 +64,14 @@ TEST_CASE("a body is taken apart into its values") {
   CHECK(split_body("{\n \"a\": 1\n}") == Texts{"{\n \"a\": 1\n}"});
 }
 
-TEST_CASE("one broken line costs no other") {
+TEST_CASE("a malformed line does not affect other lines") {
   CHECK(split_body("{}\n{\"a\":\n{}\n") == Texts{"{}", "{\"a\":", "{}"});
   CHECK(split_body("words\n{}") == Texts{"words", "{}"});
   const Texts oversized = split_body("{\"a\":\"" + std::string(2000, 'x') + "\"}\n{}");
   CHECK(oversized == Texts{"too long", "{}"});
 }
 
-TEST_CASE("nothing at all is told apart from an empty array") {
+TEST_CASE("an empty body is distinguished from an empty array") {
   Ingester ingester;
   CHECK(ingest_plain(ingester, "").empty);
   CHECK(ingest_plain(ingester, " \n ").empty);
@@ -79,7 +80,7 @@ TEST_CASE("nothing at all is told apart from an empty array") {
   CHECK(array.accepted + array.duplicate + array.malformed == 0);
 }
 
-TEST_CASE("what is no event is counted as malformed") {
+TEST_CASE("a value that is not an event is counted as malformed") {
   Ingester ingester;
   for (const char* body :
        {"hello", "{", "}", "[1,2]", "\"x\"", "{\"a\":1}", "null", "[[]]", "{\"message\":5}"}) {
@@ -102,7 +103,7 @@ TEST_CASE("nesting is limited") {
   CHECK(inside.events[0].origin == Origin::text);
 }
 
-TEST_CASE("a gzip body is read by its header or by its first bytes") {
+TEST_CASE("a gzip body is recognized by its Content-Encoding or its magic bytes") {
   const std::string body = log_document("node0", "hello", 1);
   Ingester ingester;
   CHECK(ingester.ingest_body(gzip(body), "gzip", "", start_us).accepted == 1);
@@ -118,7 +119,7 @@ TEST_CASE("a gzip body is read by its header or by its first bytes") {
   CHECK(ingester.ingest_body("", "gzip", "", start_us).empty);
 }
 
-TEST_CASE("a gzip body that is broken, or too large inside, is malformed") {
+TEST_CASE("a gzip body that is corrupt or inflates beyond the limit is rejected") {
   Ingester ingester;
   std::string broken = gzip(log_document("node0", "hello", 1));
   CHECK(ingester.ingest_body(broken.substr(0, broken.size() - 9), "gzip", "", start_us).malformed ==
@@ -130,7 +131,7 @@ TEST_CASE("a gzip body that is broken, or too large inside, is malformed") {
   CHECK(viz::gunzip(gzip(std::string(100'000, 'x')), 100'000)->size() == 100'000);
 }
 
-TEST_CASE("a few bytes of gzip do not become work for seconds") {
+TEST_CASE("a gzip bomb is rejected without ingesting anything") {
   Ingester ingester;
   const std::string bomb = gzip(std::string(40 << 20, '{'));
   REQUIRE(bomb.size() < 50'000);
@@ -141,7 +142,7 @@ TEST_CASE("a few bytes of gzip do not become work for seconds") {
   CHECK_FALSE(rejected.empty);
 }
 
-TEST_CASE("a body of too many lines is read up to the limit, in parts") {
+TEST_CASE("a body with too many lines is ingested in batches up to the limit") {
   Ingester ingester;
   std::string body;
   for (std::size_t i = 0; i <= body_lines_max; ++i) {
@@ -159,7 +160,7 @@ TEST_CASE("a body of too many lines is read up to the limit, in parts") {
   CHECK(ingest_plain(ingester, body).too_large_error.empty());
 }
 
-TEST_CASE("a line does not become more events than a collector joins") {
+TEST_CASE("a joined message is split into at most joined_lines_max events") {
   Ingester ingester;
   const auto count_events = [&](std::size_t lines) {
     std::string joined;
@@ -172,7 +173,7 @@ TEST_CASE("a line does not become more events than a collector joins") {
   CHECK(count_events(joined_lines_max + 1) == 1);
 }
 
-TEST_CASE("the pieces of a long line are joined, also three of them") {
+TEST_CASE("a long line that was split into three fragments is reassembled") {
   const std::string line =
       "{\"@message\":\"long\",\"@module\":\"store\",\"x\":\"" + std::string(40'000, 'v') + "\"}";
   Ingester ingester;
@@ -183,7 +184,7 @@ TEST_CASE("the pieces of a long line are joined, also three of them") {
   CHECK(last.events[0].message == "long");
 }
 
-TEST_CASE("a piece whose rest never comes is given out as text after a second") {
+TEST_CASE("an incomplete line is emitted as text after one second") {
   const std::string line = "{\"@message\":\"" + std::string(16384, 'v');
   Ingester ingester;
   ingest_plain(ingester, log_document("n", line.substr(0, 16384), 1), start_us);
@@ -194,7 +195,7 @@ TEST_CASE("a piece whose rest never comes is given out as text after a second") 
   CHECK(parse(events[0].json).at("d").at("truncated_json") == true);
 }
 
-TEST_CASE("a whole object does not join a piece that waits") {
+TEST_CASE("a complete JSON object is not appended to a pending fragment") {
   Ingester ingester;
   ingest_plain(ingester, log_document("n", "{\"@message\":\"" + std::string(16371, 'v'), 1));
   const IngestResult next =
@@ -203,7 +204,7 @@ TEST_CASE("a whole object does not join a piece that waits") {
   CHECK(next.events[1].message == "whole");
 }
 
-TEST_CASE("pieces that wait are bounded in number") {
+TEST_CASE("the number of incomplete lines is limited") {
   LineReassembler reassembler;
   std::vector<LogDocument> out;
   for (std::size_t i = 0; i <= LineReassembler::lines_max; ++i) {
@@ -215,7 +216,7 @@ TEST_CASE("pieces that wait are bounded in number") {
   CHECK(reassembler.pending_count() == 1);
 }
 
-TEST_CASE("the memory of what came is bounded and forgets the oldest") {
+TEST_CASE("duplicate detection uses bounded memory and evicts the oldest entries") {
   SeenHashes seen(100);
   for (std::uint64_t i = 0; i < 1000; ++i) {
     CHECK(seen.insert(i));
@@ -237,7 +238,7 @@ TEST_CASE("the memory of what came is bounded and forgets the oldest") {
   CHECK(window.insert(6));
 }
 
-TEST_CASE("a batch of 40 MiB is taken whole") {
+TEST_CASE("a 40 MiB batch is ingested completely") {
   std::string body = "[";
   std::uint64_t count = 0;
   while (body.size() < (std::size_t{40} << 20)) {
@@ -249,7 +250,7 @@ TEST_CASE("a batch of 40 MiB is taken whole") {
   CHECK(ingest_plain(ingester, body + "]").accepted == count);
 }
 
-TEST_CASE("ten thousand mutated documents neither crash it nor stop it") {
+TEST_CASE("10,000 mutated documents neither crash nor stall the ingester") {
   std::vector<std::string> seeds = {log_document("node0", event_line({}), 1),
                                     event_line({.type = "log.append", .details = "\"first\":1"}),
                                     gzip(log_document("node0", "x", 2)),

@@ -7,6 +7,8 @@
 
 #include <string>
 
+// Tests the deduplication of lines that reach vizor through more than one ingest path.
+
 using namespace graftd::viz::ingest;
 using namespace graftd;
 using namespace graftd::test;
@@ -15,7 +17,7 @@ namespace {
 
 const std::string long_id(64, 'a');
 
-// The same line as log-pilot sends it and as the engine does.
+// Returns the document that log-pilot sends for `line` of the test container.
 std::string from_file(const std::string& line, std::uint64_t offset) {
   return R"({"@timestamp":"2026-11-23T06:49:32.685Z","docker_container":"web","stream":"stdout",)"
          R"("source":"/host/var/lib/docker/containers/)" +
@@ -23,6 +25,8 @@ std::string from_file(const std::string& line, std::uint64_t offset) {
          R"(,"message":")" + line + "\"}";
 }
 
+// Returns the document that vizor's Docker collector produces for `line` of the same container.
+// `nanoseconds` holds the six digits that follow the milliseconds.
 std::string from_docker(const std::string& line, const std::string& nanoseconds) {
   return R"({"message":")" + line + R"(","node":"web","container_id":")" + long_id +
          R"(","stream":"stdout","@timestamp":"2026-11-23T06:49:32.685)" + nanoseconds +
@@ -31,7 +35,7 @@ std::string from_docker(const std::string& line, const std::string& nanoseconds)
 
 }  // namespace
 
-TEST_CASE("the n-th of equal lines on one way is the n-th on every other") {
+TEST_CASE("the nth occurrence of a line on one path matches the nth on every other path") {
   CrossPathDeduplicator deduplicator(100);
   CHECK(deduplicator.insert(1, IngestPath::docker));
   CHECK(deduplicator.insert(1, IngestPath::docker));
@@ -42,7 +46,7 @@ TEST_CASE("the n-th of equal lines on one way is the n-th on every other") {
   CHECK(deduplicator.insert(2, IngestPath::file));
 }
 
-TEST_CASE("the memory of ways is bounded and forgets the oldest") {
+TEST_CASE("cross-path deduplication uses bounded memory and evicts the oldest keys") {
   CrossPathDeduplicator deduplicator(10);
   CHECK(deduplicator.insert(0, IngestPath::docker));
   for (std::uint64_t key = 1; key <= 10; ++key) {
@@ -55,19 +59,19 @@ TEST_CASE("the memory of ways is bounded and forgets the oldest") {
   CHECK(deduplicator.insert(0, IngestPath::other));
 }
 
-TEST_CASE("a line of a container over log-pilot and over the engine is shown once") {
+TEST_CASE("a line received from both log-pilot and the Docker daemon is accepted once") {
   Ingester ingester;
   CHECK(ingest_plain(ingester, from_docker("hello", "165000")).accepted == 1);
   CHECK(ingest_plain(ingester, from_file("hello", 100)).duplicate == 1);
-  // Logstash sends again what was not answered in time.
+  // Logstash resends a document if the response does not arrive in time.
   CHECK(ingest_plain(ingester, from_file("hello", 100)).duplicate == 1);
-  // Another line with the same words in the same millisecond.
+  // This is a second line with the same text in the same millisecond.
   CHECK(ingest_plain(ingester, from_file("hello", 200)).accepted == 1);
   CHECK(ingest_plain(ingester, from_docker("hello", "165001")).duplicate == 1);
   CHECK(ingest_plain(ingester, from_docker("hello", "165002")).accepted == 1);
 }
 
-TEST_CASE("a node's event that was pushed is not shown again from its log") {
+TEST_CASE("an event that a node pushed is a duplicate when it also appears in the node's log") {
   Ingester ingester;
   const std::string event = event_line({.node = "node0", .seq = 7});
   CHECK(ingest_plain(ingester, event).accepted == 1);

@@ -7,6 +7,8 @@
 
 #include <string>
 
+// Tests the one-line, human-readable descriptions of events.
+
 using namespace graftd::viz::ingest;
 using namespace graftd;
 using namespace graftd::test;
@@ -23,7 +25,7 @@ std::string description_of(const std::string& node,
 
 }  // namespace
 
-TEST_CASE("clients say what they call and hear") {
+TEST_CASE("client events describe the call and its result") {
   CHECK(description_of("client3", "op.invoke", R"("op":"7","kind":"put","key":"k","val":"v")") ==
         "client3 calls put k = v");
   CHECK(description_of("client3", "op.invoke", R"("op":"8","kind":"get","key":"k")") ==
@@ -34,20 +36,20 @@ TEST_CASE("clients say what they call and hear") {
         "client3 receives unknown");
 }
 
-TEST_CASE("a read asks first, and is confirmed by names") {
+TEST_CASE("read.index describes the leadership check, then names the voters that confirmed it") {
   CHECK(description_of("n1", "read.index", R"("index":9,"acks":[])") ==
         "n1 confirms its leadership for a read at 9");
   CHECK(description_of("n1", "read.index", R"("index":9,"acks":["n2","n3"])") ==
         "n1 may read at 9: n2, n3 confirmed it");
 }
 
-TEST_CASE("what is not told is a question mark, and an unknown type is named") {
+TEST_CASE("a missing field is shown as a question mark, and an unknown type by its name") {
   CHECK(description_of("n1", "op.return", "") == "n1 receives ?");
   CHECK(description_of("n1", "read.index", "") == "n1 confirms its leadership for a read at ?");
   CHECK(description_of("n1", "new.thing", "") == "n1 emits new.thing");
 }
 
-TEST_CASE("what snapshots do is told, and times are as exact as people need them") {
+TEST_CASE("snapshot events are described, and durations have a human-readable precision") {
   CHECK(description_of("n1", "snap.begin", R"("index":9)") == "n1 begins a snapshot up to 9");
   CHECK(description_of("n1", "snap.end", R"("index":9,"us":1234)") ==
         "n1 completes a snapshot up to 9, after 1.2 ms");
@@ -63,7 +65,7 @@ TEST_CASE("what snapshots do is told, and times are as exact as people need them
         "n1 responds ok in 12.3 s");
 }
 
-TEST_CASE("entries and the answers to them are told by what they say, not by their kind") {
+TEST_CASE("AppendEntries and its replies are described by their content, not their kind") {
   CHECK(description_of(
             "n1", "msg.send", R"("to":"n2","kind":"AppendEntries","n":1,"prev_index":9)") ==
         "n1 sends to n2: 1 entry after 9");
@@ -75,7 +77,7 @@ TEST_CASE("entries and the answers to them are told by what they say, not by the
         "n1 receives from n2: rejects entries, retry from 3");
 }
 
-TEST_CASE("a fault is told with whom it is done to, and how much") {
+TEST_CASE("a fault's description includes its targets and parameters") {
   const auto fault = [](const std::string& kind, const std::string& params) {
     return description_of(
         "chaos", "fault.begin", "\"kind\":\"" + kind + "\",\"params\":{" + params + "}");

@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+// Tests the JSON encoding of graftd events, and that vizor parses the encoded lines.
+
 using namespace graftd::viz::ingest;
 using namespace graftd;
 using namespace graftd::test;
@@ -34,11 +36,13 @@ std::string encode_line(const event::Event& event) {
   return out;
 }
 
+// Returns a default-constructed body of every event type.
 template <std::size_t... Indexes>
 std::vector<event::Body> all_bodies(std::index_sequence<Indexes...>) {
   return {event::Body(std::in_place_index<Indexes>)...};
 }
 
+// Returns `bytes` bytes of deterministic binary data.
 std::string noise(std::size_t bytes) {
   std::string text;
   for (std::size_t i = 0; i < bytes; ++i) {
@@ -53,7 +57,7 @@ bool is_printable(const std::string& line) {
 
 }  // namespace
 
-TEST_CASE("a line holds the envelope of events.md") {
+TEST_CASE("a line has the envelope fields of docs/reference/events.md") {
   const std::string line =
       encode_line(event_with(event::RoleChange{.from = "candidate",
                                                .to = "leader",
@@ -83,7 +87,7 @@ TEST_CASE("a line holds the envelope of events.md") {
   CHECK(d.at("votes") == boost::json::array{"node0", "node2"});
 }
 
-TEST_CASE("a message has the same name where it is sent, received and dropped") {
+TEST_CASE("a message has the same ID in its send, receive and drop events") {
   const auto id_in = [](event::Body body) {
     return parse(encode_line(event_with(std::move(body)))).as_object().at("d").at("id");
   };
@@ -94,7 +98,7 @@ TEST_CASE("a message has the same name where it is sent, received and dropped") 
   CHECK(id_in(event::MessageSend{.from = {"a\"b"}, .id = id}) == "a\"b.3.1234567");
 }
 
-TEST_CASE("every type of event comes back as what it was") {
+TEST_CASE("every event type survives encoding and parsing") {
   const auto bodies = all_bodies(std::make_index_sequence<std::variant_size_v<event::Body>>());
   for (const event::Body& body : bodies) {
     const event::Event event = event_with(body);
@@ -116,7 +120,7 @@ TEST_CASE("every type of event comes back as what it was") {
   }
 }
 
-TEST_CASE("a cause of 0 and empty texts are left out") {
+TEST_CASE("a cause of 0 and empty strings are omitted") {
   event::Event event = event_with(event::LeaderSeen{});
   event.cause = 0;
   const auto value = parse(encode_line(event)).as_object();
@@ -124,7 +128,7 @@ TEST_CASE("a cause of 0 and empty texts are left out") {
   CHECK(value.at("d").as_object().empty());
 }
 
-TEST_CASE("only printable ASCII leaves, and it reads back as the same text") {
+TEST_CASE("a line contains only printable ASCII and decodes to the original text") {
   const std::string text = "q\" b\\ t\t n\n \x01 caf\xc3\xa9 \xe6\x9d\xb1 \xf0\x9f\x97\xbc <>&";
   const std::string line = encode_line(event_with(event::LogLine{
       .level = "info", .module = "node", .message = text, .fields = {{"k\xc3\xa9", text}}}));
@@ -134,7 +138,7 @@ TEST_CASE("only printable ASCII leaves, and it reads back as the same text") {
   CHECK(std::string_view(d.at("kv").as_object().at("k\xc3\xa9").as_string()) == text);
 }
 
-TEST_CASE("a byte that is no UTF-8 becomes U+FFFD") {
+TEST_CASE("an invalid UTF-8 byte becomes U+FFFD") {
   const std::string line = encode_line(event_with(
       event::LogLine{.level = "info", .module = "node", .message = "a\xff\xc3 b\xed\xa0\x80"}));
   CHECK(is_printable(line));
@@ -142,7 +146,7 @@ TEST_CASE("a byte that is no UTF-8 becomes U+FFFD") {
   CHECK(std::string_view(d.at("msg").as_string()) == "a\ufffd\ufffd b\ufffd\ufffd\ufffd");
 }
 
-TEST_CASE("a value is cut to 128 bytes between characters, and its length is told") {
+TEST_CASE("a value is truncated to 128 bytes at a character boundary and keeps its full length") {
   std::string value;
   while (value.size() < 300) {
     value += "\xe6\x9d\xb1";
@@ -154,7 +158,7 @@ TEST_CASE("a value is cut to 128 bytes between characters, and its length is tol
   CHECK(d.at("vlen") == 9000);
 }
 
-TEST_CASE("every line is shorter than 16,384 bytes, and one that was shortened says so") {
+TEST_CASE("every line is shorter than 16,384 bytes, and a truncated line is flagged") {
   event::LogAppend append{.first = {1}};
   for (std::uint64_t i = 0; i < 2000; ++i) {
     append.entries.push_back({.index = {i + 1},
@@ -185,7 +189,7 @@ TEST_CASE("every line is shorter than 16,384 bytes, and one that was shortened s
   CHECK(apply_details.at("hs").as_array().size() >= 500);
 }
 
-TEST_CASE("five hundred applied entries are told without a cut when they fit") {
+TEST_CASE("the hashes of 500 applied entries fit in one line without truncation") {
   event::Apply apply{.first = {1}, .last = {500}};
   apply.log_hashes.resize(500);
   const auto value = parse(encode_line(event_with(apply))).as_object();

@@ -4,6 +4,8 @@
 
 #include <string>
 
+// Tests the parsing of hashicorp/raft log messages, servers and configurations.
+
 namespace graftd::viz::ingest {
 
 TEST_CASE("every hashicorp/raft message is identified by its own text") {

@@ -8,13 +8,15 @@
 
 #include <string>
 
+// Tests how roles, terms and indexes are inferred from the hclog output of hashicorp/raft.
+
 using namespace graftd::viz::ingest;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// The log of one node of the seed, as Logstash sends it, in batches.
+// Returns the recorded log of one node of the original Go demo as one Logstash batch.
 std::string logstash_batch(const std::string& node) {
   std::string body = "[";
   std::uint64_t offset = 0;
@@ -26,7 +28,7 @@ std::string logstash_batch(const std::string& node) {
   return body + "]";
 }
 
-// Two servers of hashicorp/raft, "a" and "b", that say one line after the other.
+// Feeds hashicorp/raft log lines, 1 ms apart, through an Ingester into an EventLog.
 struct HclogFixture {
   void add_line(const std::string& node,
                 const std::string& message,
@@ -58,7 +60,7 @@ std::string health_text(const viz::eventlog::EventLog& event_log, std::int64_t n
 
 }  // namespace
 
-TEST_CASE("the logs of three nodes of the seed give three nodes with role and term") {
+TEST_CASE("the three logs of the original Go demo yield three nodes with roles and terms") {
   Ingester ingester;
   viz::eventlog::EventLog event_log;
   for (const char* node : {"node0", "node1", "node2"}) {
@@ -73,7 +75,7 @@ TEST_CASE("the logs of three nodes of the seed give three nodes with role and te
   for (const auto& entry : nodes) {
     const std::string& name = entry.first;
     const viz::eventlog::NodeState& node = entry.second;
-    CAPTURE(name);  // clang 14 captures no structured binding
+    CAPTURE(name);  // clang 14 cannot capture a structured binding.
     CHECK(node.term == 2);
     CHECK(node.inferred);
     CHECK(node.leader == "node0");
@@ -88,7 +90,7 @@ TEST_CASE("the logs of three nodes of the seed give three nodes with role and te
         "Writes are unavailable. 3 of 3 nodes are down · 0 of 3 up · 6 committed");
 }
 
-TEST_CASE("while the seed runs, its leader is named") {
+TEST_CASE("the leader of the running Go demo is identified") {
   Ingester ingester;
   viz::eventlog::EventLog event_log;
   for (const char* line : {R"({"@message":"entering candidate state","@module":"raft",)"
@@ -105,7 +107,7 @@ TEST_CASE("while the seed runs, its leader is named") {
         "All is well. node2 is the leader · 1 of 1 up · 0 committed");
 }
 
-TEST_CASE("what was read between the lines is marked as inferred") {
+TEST_CASE("state that is derived from a log message is marked as inferred") {
   Ingester ingester;
   const auto result = ingester.ingest_body(
       R"({"@message":"entering follower state","@module":"raft","leader":"10.0.0.1:12000"})",
@@ -117,8 +119,8 @@ TEST_CASE("what was read between the lines is marked as inferred") {
   CHECK(object.at("inferred").at("leader") == "10.0.0.1:12000");
 }
 
-TEST_CASE("Consul's lines tell who leads, since which term, and how far a snapshot goes") {
-  // As hclog writes them for hashicorp/raft 1.7, where ids are no names.
+TEST_CASE("Consul's log yields the leader, its term and the snapshot index") {
+  // Lines in the hclog format of hashicorp/raft 1.7, where server IDs differ from node names.
   const auto line = [](const std::string& message, int second, const std::string& fields) {
     return R"({"@level":"debug","@message":")" + message +
            R"(","@module":"agent.server.raft","@timestamp":"2023-11-14T22:13:)" +
@@ -165,7 +167,7 @@ TEST_CASE("Consul's lines tell who leads, since which term, and how far a snapsh
         "All is well. consul1 is the leader · 3 of 3 up · 8192 committed");
 }
 
-TEST_CASE("a record that begins in the middle shows who leads by what only a leader says") {
+TEST_CASE("in a partial log, messages that only a leader writes identify the leader") {
   Ingester ingester;
   const auto change_of = [&](const std::string& message) {
     const std::string text =
@@ -175,12 +177,12 @@ TEST_CASE("a record that begins in the middle shows who leads by what only a lea
   CHECK(change_of("failed to contact").role == "leader");
   CHECK(change_of("updating configuration").leader == "vault1");
   CHECK(change_of("added peer, starting replication").role == "leader");
-  // Said by what still runs when the leader has stepped down.
+  // Replication goroutines may still log these messages after the leader has stepped down.
   CHECK_FALSE(change_of("failed to heartbeat to").role);
   CHECK_FALSE(change_of("aborting pipeline replication").role);
 }
 
-TEST_CASE("a snapshot takes nothing back of what is known to be applied") {
+TEST_CASE("a snapshot does not lower the known commit and applied indexes") {
   Ingester ingester;
   viz::eventlog::EventLog event_log;
   for (const char* line :
@@ -195,7 +197,7 @@ TEST_CASE("a snapshot takes nothing back of what is known to be applied") {
   CHECK(event_log.view().nodes().at("node2").applied_index == 9);
 }
 
-TEST_CASE("a log in which nothing is written for hours is no node that is gone") {
+TEST_CASE("a node whose log is idle for hours is not considered down") {
   HclogFixture logs;
   logs.add_line("a", "entering candidate state", R"("term":2)");
   logs.add_line("a", "entering leader state");
@@ -204,7 +206,7 @@ TEST_CASE("a log in which nothing is written for hours is no node that is gone")
         "All is well. a is the leader · 1 of 1 up · 0 committed");
 }
 
-TEST_CASE("what a log says of another node is an event of that node") {
+TEST_CASE("a log line about another node becomes an event of that node") {
   HclogFixture logs;
   logs.add_line("b", "entering follower state", R"("leader":"")");
   logs.add_line("a", "entering candidate state", R"("term":2)");
@@ -216,14 +218,14 @@ TEST_CASE("what a log says of another node is an event of that node") {
     CHECK(logs.last_event().at("type") == "vote");
     CHECK(logs.last_event().at("text") == "b voted for a in term 2, according to a");
     logs.add_line("a", "vote granted", R"("from":"b","term":2,"tally":2)");
-    CHECK(logs.event_log.journal().next() == before + 3);  // the second time it is no news
+    CHECK(logs.event_log.journal().next() == before + 3);  // The repeat adds no vote event.
   }
-  SUBCASE("that it follows") {
+  SUBCASE("pipelined replication means that the peer is a follower") {
     logs.add_line("a", "pipelining replication", R"("peer":{"ID":"b","Address":"10.0.0.2:1"})");
     CHECK(logs.node("b").leader == "a");
     CHECK(logs.last_event().at("d").at("leader") == "a");
   }
-  SUBCASE("that nobody listens at its address, until it says something itself") {
+  SUBCASE("a refused connection marks the peer as stopped until it logs again") {
     const std::string refused = R"("peer":"b","error":"dial tcp 10.0.0.2:1: connection refused")";
     logs.add_line("a", "failed to heartbeat to", refused);
     CHECK(logs.node("b").stopped);
@@ -231,18 +233,18 @@ TEST_CASE("what a log says of another node is an event of that node") {
     logs.add_line("b", "initial configuration");
     CHECK_FALSE(logs.node("b").stopped);
   }
-  SUBCASE("but not that a message to it was lost") {
+  SUBCASE("a timeout does not mark the peer as stopped") {
     logs.add_line("a", "failed to heartbeat to", R"("peer":"b","error":"i/o timeout")");
     CHECK_FALSE(logs.node("b").stopped);
     CHECK(logs.event_log.journal().next() == before + 1);
   }
-  SUBCASE("an id that is nobody's name makes no node") {
+  SUBCASE("an ID that matches no node name creates no node") {
     logs.add_line("a", "vote granted", R"("from":"7a1b","term":2,"tally":2)");
     CHECK(logs.event_log.view().nodes().size() == 2);
   }
 }
 
-TEST_CASE("a log line has the type and the fields of the event that tells the same") {
+TEST_CASE("a log line gets the type and fields of the equivalent graftd event") {
   HclogFixture logs;
   logs.add_line("a", "entering candidate state", R"("term":2)");
   logs.add_line("a", "entering leader state");
@@ -268,7 +270,7 @@ TEST_CASE("a log line has the type and the fields of the event that tells the sa
   logs.add_line("a", "failed to contact", R"("error":"why","server-id":"b","time":"1s")");
   CHECK(logs.last_event().at("type") == "log");
   CHECK(logs.last_event().at("text") == "a: failed to contact: server-id=b time=1s error=why");
-  // A start takes nothing back of what is known.
+  // A restart does not reset the known term and commit index.
   logs.add_line("a", "initial configuration");
   CHECK(logs.last_event().at("type") == "node.start");
   CHECK(logs.last_event().at("inferred").at("term") == 2);

@@ -10,7 +10,8 @@
 #include <string>
 #include <vector>
 
-// The reference vectors, each understood as it says, and the shapes that they leave out.
+// Tests ingestion against the reference documents in test/fixtures/pipeline/vectors.jsonl, and
+// against document formats that they do not cover.
 
 using namespace graftd::viz::ingest;
 using namespace graftd;
@@ -23,6 +24,7 @@ namespace json = boost::json;
 constexpr const char* container_id =
     "4e6dca76f3e38fb8b39631e9bb3a19f9150cc82b1dab84f71d4622a08db20bfb";
 
+// Ingests `body` with a new Ingester and returns its event. Fails unless there is exactly one.
 StoredEvent only_event(const std::string& body) {
   Ingester ingester;
   const IngestResult result = ingest_plain(ingester, body);
@@ -52,6 +54,7 @@ void check_details(const StoredEvent& event, const json::object& expect) {
   }
 }
 
+// Compares `event` with one "expect" entry of a reference document.
 void check_event(const StoredEvent& event, const json::object& expect, const json::object& body) {
   for (const auto& [name, value] : expect) {
     if (name == "node") {
@@ -73,6 +76,8 @@ void check_event(const StoredEvent& event, const json::object& expect, const jso
   check_details(event, expect);
 }
 
+// Compares the counts and the event order of a batch with the "expect" entry of a reference
+// document.
 void check_batch(const IngestResult& result, const json::object& expect) {
   if (expect.contains("counted_as")) {
     CHECK(result.malformed == 1);
@@ -98,7 +103,7 @@ void check_batch(const IngestResult& result, const json::object& expect) {
 
 }  // namespace
 
-TEST_CASE("Consul's lines have no caller") {
+TEST_CASE("Consul's lines have no caller field") {
   const auto event =
       only_event(R"({"@level":"error","@message":"failed to restore snapshot",)"
                  R"("@module":"agent.server.raft","@timestamp":"2023-10-04T14:17:40.200037Z",)"
@@ -110,7 +115,7 @@ TEST_CASE("Consul's lines have no caller") {
   CHECK(event.time_ns == 1696429060200037000);
 }
 
-TEST_CASE("Vault's times have a zone and its values quotes") {
+TEST_CASE("Vault's timestamps with a zone offset and values with quotes are parsed") {
   const auto event =
       only_event(R"({"message":"{\"@level\":\"info\",\"@message\":\"entering candidate state\",)"
                  R"(\"@module\":\"storage.raft\",)"
@@ -123,7 +128,7 @@ TEST_CASE("Vault's times have a zone and its values quotes") {
   CHECK(event.change.term == 5U);
 }
 
-TEST_CASE("Filebeat 8 and Logstash 8 send objects where strings were") {
+TEST_CASE("the nested objects of Filebeat 8 and Logstash 8 are parsed") {
   const auto event =
       only_event(R"({"@timestamp":"2026-11-23T06:56:08.394123456Z",)"
                  R"("event":{"original":"plain words"},"log":{"offset":77,)"
@@ -134,11 +139,11 @@ TEST_CASE("Filebeat 8 and Logstash 8 send objects where strings were") {
   CHECK(event.time_ns % 1'000'000'000 == 394123456);
 }
 
-TEST_CASE("keys with dots are read as paths") {
+TEST_CASE("keys with dots are treated as paths") {
   CHECK(only_event(R"({"message":"x","container.name":"a1"})").node == "a1");
 }
 
-TEST_CASE("keys of hclog at the root need no message") {
+TEST_CASE("hclog keys at the top level are parsed without a message field") {
   const auto event =
       only_event(R"({"@level":"info","@message":"entering leader state","@module":"raft",)"
                  R"("@timestamp":"1648111508385558621","leader":{},"node":"node1","offset":3,)"
@@ -150,7 +155,7 @@ TEST_CASE("keys of hclog at the root need no message") {
   CHECK_FALSE(parse(event.json).at("d").at("kv").as_object().contains("offset"));
 }
 
-TEST_CASE("a document without a name goes by its container") {
+TEST_CASE("a document without a node name is named after its container") {
   const std::string source =
       std::string("/var/lib/docker/containers/") + container_id + "/" + container_id + "-json.log";
   CHECK(only_event("{\"message\":\"x\",\"source\":\"" + source + "\"}").node == "4e6dca76f3e3");
@@ -162,7 +167,7 @@ TEST_CASE("a document without a name goes by its container") {
         "node7");
 }
 
-TEST_CASE("one key has many types in real logs") {
+TEST_CASE("a field may have any JSON type") {
   for (const char* field : {R"("peer":"node2")",
                             R"("peer":{"Suffrage":0,"ID":"node2","Address":"a:1"})",
                             R"("peer":null)",
@@ -185,13 +190,13 @@ TEST_CASE("one key has many types in real logs") {
   }
 }
 
-TEST_CASE("terminal remnants are stripped in front of a line and nowhere else") {
+TEST_CASE("terminal control sequences are stripped only at the start of a line") {
   CHECK(only_event(R"({"message":"^C^C^Z^\\^Cdone ^C\r"})").message == "done ^C");
   CHECK(only_event("{\"message\":\"\\u001b[1;31mred\\u001b[0m\"}").message == "red\x1b[0m");
   CHECK(only_event(R"({"message":"^D kept"})").message == "^D kept");
 }
 
-TEST_CASE("an event of our own inside a document is that event, and the pushed one its duplicate") {
+TEST_CASE("a graftd event inside a document is unwrapped, and its pushed copy is a duplicate") {
   Ingester ingester;
   const std::string line = event_line({.node = "node0", .seq = 5});
   const IngestResult through_docker =
@@ -205,14 +210,14 @@ TEST_CASE("an event of our own inside a document is that event, and the pushed o
   CHECK(ingest_plain(ingester, log_document("graftd-node0-1", line, 2)).duplicate == 1);
 }
 
-TEST_CASE("an event of a newer version is kept as it is") {
+TEST_CASE("an event of a newer version is kept unchanged") {
   const auto event =
       only_event(R"({"v":9,"node":"n","inc":1,"seq":1,"type":"future.thing","d":{"x":1}})");
   CHECK(event.type == "future.thing");
   CHECK(event.description == "n emits future.thing");
 }
 
-TEST_CASE("members beyond the limit are refused and counted") {
+TEST_CASE("members beyond the limit are rejected and counted") {
   Ingester ingester;
   std::string body;
   for (int i = 0; i < 20; ++i) {
@@ -224,7 +229,7 @@ TEST_CASE("members beyond the limit are refused and counted") {
   CHECK(ingest_plain(ingester, R"({"message":"text","node":"other"})").accepted == 1);
 }
 
-TEST_CASE("invented members that say no more give way to real ones") {
+TEST_CASE("at the member limit, a silent member is evicted for a new one") {
   Ingester ingester;
   const auto ingest_from = [&](int number, std::int64_t now_us) {
     return ingester.ingest_body(
@@ -238,7 +243,7 @@ TEST_CASE("invented members that say no more give way to real ones") {
   CHECK(ingest_from(18, Ingester::evict_after_us).rejected == 1);
 }
 
-TEST_CASE("every reference document is understood as it says") {
+TEST_CASE("every reference document yields its expected events") {
   Ingester ingester;
   std::size_t checked = 0;
   for (const std::string& line : split_lines(read_fixture("pipeline/vectors.jsonl"))) {
@@ -266,7 +271,7 @@ TEST_CASE("every reference document is understood as it says") {
   CHECK(checked > 0);
 }
 
-TEST_CASE("every reference document that comes again is a duplicate") {
+TEST_CASE("every reference document is a duplicate when it is sent again") {
   Ingester ingester;
   for (const std::string& line : split_lines(read_fixture("pipeline/vectors.jsonl"))) {
     const json::object vector = parse(line).as_object();

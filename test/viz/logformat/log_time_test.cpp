@@ -8,13 +8,15 @@
 #include <string>
 #include <string_view>
 
+// Tests the parsing of timestamps and durations in log lines.
+
 using namespace graftd::viz::logformat;
 
 namespace {
 
 constexpr std::int64_t log_now_us = 1'797'800'000'000'000;  // 2026-12-20T20:53:20Z
 
-// "2026-12-18T21:17:37.350Z"
+// Formats `us` like "2026-12-18T21:17:37.350Z".
 std::string time_text(std::int64_t us) {
   const std::time_t seconds = us / us_per_s;
   std::array<char, 32> text{};
@@ -23,7 +25,8 @@ std::string time_text(std::int64_t us) {
   return text.data() + std::string(3 - ms.size(), '0') + ms + "Z";
 }
 
-// What is read, and what is left.
+// Parses a leading timestamp and returns "TIME[ zoned][ coarse]|REST", or "nothing|REST" on
+// failure.
 std::string describe_parsed_time(std::string_view text) {
   const auto parsed = consume_time(text);
   return parsed ? time_text(parsed->us) + (parsed->has_zone ? " zoned" : "") +
@@ -33,7 +36,7 @@ std::string describe_parsed_time(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("times are read with any number of digits, with a zone and without") {
+TEST_CASE("timestamps are parsed with any precision, with or without a time zone") {
   CHECK(describe_parsed_time("2026-12-18T21:18:06.912345678Z x") ==
         "2026-12-18T21:18:06.912Z zoned| x");
   CHECK(describe_parsed_time("2026-12-18T21:18:06.9+0800") == "2026-12-18T13:18:06.900Z zoned|");
@@ -47,7 +50,7 @@ TEST_CASE("times are read with any number of digits, with a zone and without") {
   CHECK(describe_parsed_time("2026-12-18T21:18") == "nothing|2026-12-18T21:18");
 }
 
-TEST_CASE("a time without a year is of the last year in which it was") {
+TEST_CASE("a timestamp without a year gets the most recent year in which that date occurred") {
   std::string_view text = "Dec 18 21:18:06 host";
   CHECK(time_text(consume_yearless_time(text, log_now_us)->us) == "2026-12-18T21:18:06.000Z");
   text = "Dec 28 21:18:06 host";
@@ -58,7 +61,7 @@ TEST_CASE("a time without a year is of the last year in which it was") {
   CHECK(time_text(consume_yearless_time(text, log_now_us)->us) == "2024-02-29T01:18:06.000Z");
 }
 
-TEST_CASE("durations are read as Go writes them") {
+TEST_CASE("durations are parsed in Go's format") {
   CHECK(parse_duration_us("1.600548937s") == 1'600'549);
   CHECK(parse_duration_us("1m2.5s") == 62'500'000);
   CHECK(parse_duration_us("350.2ms") == 350'200);
@@ -69,7 +72,7 @@ TEST_CASE("durations are read as Go writes them") {
   CHECK_FALSE(parse_duration_us("1e300h"));
 }
 
-TEST_CASE("a local time is put right by the time around it, and keeps its digits") {
+TEST_CASE("a local time takes its zone from the envelope's timestamp and keeps its precision") {
   const LogTime outer{.us = 1'000'000'000'000, .resolution_us = 1, .has_zone = true};
   const LogTime local{.us = outer.us - 7 * 3600 * us_per_s - 1500, .resolution_us = 1};
   CHECK(reconcile_times(local, outer)->us == outer.us - 1500);

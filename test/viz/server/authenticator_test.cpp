@@ -13,11 +13,15 @@
 #include <map>
 #include <set>
 
+// Tests vizor's tokens, login sessions, per-route permissions and audit log.
+
 using namespace graftd::viz::server;
 
 namespace graftd::test {
 namespace {
 
+// A temporary token file with the tokens "ada" (view), "bob" (command) and "logs" (ingest). The
+// secret of each is "secret-NAME".
 struct TokenFile {
   TokenFile() {
     write(line("ada", Permission::view) + line("bob", Permission::command) +
@@ -35,7 +39,9 @@ struct TokenFile {
   std::string path = std::filesystem::temp_directory_path() / ("graftd-" + net::random_secret());
 };
 
+// An Authenticator that reads the TokenFile and collects its log output in `log_lines`.
 struct AuthenticatorFixture : TokenFile {
+  // Logs in as `name` and returns a request that carries the session cookie among other cookies.
   http::Request logged_in_request(const std::string& name) {
     const std::string cookie =
         authenticator.log_in({.remote = "10.0.0.1:5"}, "secret-" + name).value();
@@ -67,6 +73,7 @@ unsigned request_status(const TestServer& server, const Route& route, const std:
   return status_of(client.read_response(true));
 }
 
+// Logs in as `name` and returns the session's Cookie header line.
 std::string login_cookie(const TestServer& server, const std::string& name) {
   const std::string response = server.post("/login", "token=+secret-" + name);
   REQUIRE(contains(response, "; Secure; HttpOnly; SameSite=Strict\r\n"));
@@ -74,7 +81,7 @@ std::string login_cookie(const TestServer& server, const std::string& name) {
   return response.substr(begin, response.find(';', begin) - begin);
 }
 
-// Headers, and what each of them opens.
+// Returns valid and invalid credential header lines, each with the permissions that it grants.
 std::map<std::string, std::set<Permission>> credentials_for(const TestServer& server) {
   const std::string bearer = "Authorization: Bearer ";
   const std::string basic = "Authorization: Basic ";
@@ -95,7 +102,7 @@ std::map<std::string, std::set<Permission>> credentials_for(const TestServer& se
           {login_cookie(server, "bob"), {Permission::view, Permission::command}}};
 }
 
-TEST_CASE("a route needs the right to look, but for these") {
+TEST_CASE("every route requires the view permission, with these exceptions") {
   std::map<Permission, std::string> paths;
   for (const Route& route : all_routes()) {
     paths[route.permission] += " " + std::string(route.path);
@@ -109,7 +116,7 @@ TEST_CASE("a route needs the right to look, but for these") {
   }
 }
 
-TEST_CASE("every route answers who has its right as an open vizor does, and refuses the others") {
+TEST_CASE("every route serves authorized clients as it does without auth, and denies others") {
   const TokenFile file;
   const auto run_command = [](const CommandLine&) { return CommandResult(); };
   const TestServer without_auth({.run_command = run_command});
@@ -131,7 +138,7 @@ TEST_CASE("every route answers who has its right as an open vizor does, and refu
 }
 
 TEST_CASE_FIXTURE(AuthenticatorFixture,
-                  "a member's certificate sends events, and no certificate does more") {
+                  "a member certificate permits ingestion, and no certificate permits more") {
   for (const Route& route : all_routes()) {
     for (const bool is_member : {false, true}) {
       const http::Request request{.peer_identity = std::make_shared<net::PeerIdentity>(
@@ -143,28 +150,28 @@ TEST_CASE_FIXTURE(AuthenticatorFixture,
   }
 }
 
-TEST_CASE("a revoked token ends its WebSocket") {
+TEST_CASE("revoking a token closes its WebSocket") {
   const TokenFile file;
   const TestServer server({.token_file = file.path});
   RawClient ui_client(server.port);
   ui_client.send(format_request(find_route("/ws"), login_cookie(server, "ada")));
   REQUIRE(status_of(ui_client.read_response(true)) == 101);
   file.write("");
-  CHECK(ui_client.receive(1) == "\x88");  // the frame that closes
+  CHECK(ui_client.receive(1) == "\x88");  // the first byte of a close frame
 }
 
-TEST_CASE_FIXTURE(AuthenticatorFixture, "a login ends") {
+TEST_CASE_FIXTURE(AuthenticatorFixture, "a login session becomes invalid") {
   const http::Request ada = logged_in_request("ada");
   authenticator.tick(0);
   REQUIRE(authenticator.authenticate(ada).name == "ada");
   std::int64_t now_us = Authenticator::reload_interval_us;
-  SUBCASE("when it is told to") { authenticator.log_out(ada); }
-  SUBCASE("in time") { now_us = Authenticator::session_ttl_us; }
-  SUBCASE("with a new token of that name") {
+  SUBCASE("on logout") { authenticator.log_out(ada); }
+  SUBCASE("when its TTL expires") { now_us = Authenticator::session_ttl_us; }
+  SUBCASE("when its token is replaced by one with the same name") {
     write(format_token_line({"ada", Permission::view, net::sha256("x")}));
   }
-  SUBCASE("with the file") { std::filesystem::remove(path); }
-  SUBCASE("when its token has too many, which ends nobody else's") {
+  SUBCASE("when the token file is deleted") { std::filesystem::remove(path); }
+  SUBCASE("when its token has too many sessions, without affecting other tokens") {
     const http::Request bob = logged_in_request("bob");
     for (std::size_t i = 0; i < 2 * Authenticator::sessions_per_token_max; ++i) {
       logged_in_request("ada");
@@ -176,7 +183,7 @@ TEST_CASE_FIXTURE(AuthenticatorFixture, "a login ends") {
 }
 
 TEST_CASE_FIXTURE(AuthenticatorFixture,
-                  "a wrong line is told by its number, and the others count") {
+                  "an invalid token line is logged by line number, and valid lines still apply") {
   write("# people\nbob view secret-bob\n" + line("ada", Permission::view));
   authenticator.tick(Authenticator::reload_interval_us);
   CHECK(log_lines.back().ends_with(" line=2 hint=use NAME PERMISSION SHA256"));
@@ -185,7 +192,7 @@ TEST_CASE_FIXTURE(AuthenticatorFixture,
   CHECK_FALSE(authenticator.log_in({}, "secret-bob"));
 }
 
-TEST_CASE_FIXTURE(AuthenticatorFixture, "a flood of refusals is counted, and hides no login") {
+TEST_CASE_FIXTURE(AuthenticatorFixture, "a flood of denials is summarized and hides no login") {
   log_lines.clear();
   for (int i = 0; i < 1000; ++i) {
     authenticator.log_in({.remote = "10.0.0.9:5"}, "guess");

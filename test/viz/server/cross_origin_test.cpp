@@ -4,11 +4,13 @@
 
 #include <string>
 
+// Tests the Origin and Host checks that protect vizor against CSRF and DNS rebinding.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
 
-TEST_CASE("a page of another site gets nothing from any path of vizor") {
+TEST_CASE("cross-origin browser requests are rejected on every path") {
   Options options;
   options.run_command = [](const CommandLine&) { return CommandResult{}; };
   const TestServer server(options);
@@ -42,7 +44,7 @@ TEST_CASE("a page of another site gets nothing from any path of vizor") {
   CHECK(status_for("POST /log", "Host: vizor.prod.example:8090\r\n") == 204);
 }
 
-TEST_CASE("a page under a foreign name cannot connect, one under a name that was given can") {
+TEST_CASE("a WebSocket is accepted for a configured host name and rejected for an unknown one") {
   Options options;
   options.hosts = {"vizor.example"};
   const TestServer server(options);

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+// Tests POST /api/explain, which analyzes uploaded log files.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
@@ -17,7 +19,7 @@ namespace {
 
 constexpr const char* form_type = "multipart/form-data; boundary=----x7";
 
-// As a browser's FormData sends files.
+// Encodes (file name, contents) pairs as a multipart body, as a browser's FormData does.
 std::string multipart_body(const std::vector<std::pair<std::string, std::string>>& files) {
   std::string body;
   for (const auto& [name, bytes] : files) {
@@ -48,7 +50,7 @@ std::string post_explain(const TestServer& server,
 
 }  // namespace
 
-TEST_CASE("a form is taken apart into its files") {
+TEST_CASE("a multipart form is split into its files") {
   const std::string body = multipart_body({{"a.log", "one\r\n"}, {"b.log", ""}});
   const auto files = parse_multipart_files(form_type, body);
   REQUIRE(files);
@@ -61,7 +63,7 @@ TEST_CASE("a form is taken apart into its files") {
   CHECK_FALSE(parse_multipart_files("text/plain", body));
 }
 
-TEST_CASE("dropped logs are answered with their story, and then their events") {
+TEST_CASE("the response to uploaded logs contains their timeline, followed by their events") {
   const TestServer server;
   const std::string response = post_explain(server, multipart_body({{"node0.log", log_text}}));
   REQUIRE(status_of(response) == 200);
@@ -81,9 +83,9 @@ TEST_CASE("dropped logs are answered with their story, and then their events") {
   CHECK(event.at("text") == "node0: 3b6b became leader at term 3");
 }
 
-TEST_CASE("the same files have one story, on the page and in a terminal") {
+TEST_CASE("the same files yield the same timeline in the web UI and on the command line") {
   std::vector<std::pair<std::string, std::string>> files = {{"node0.log", log_text}};
-  SUBCASE("lines that say nothing have no say in it, whatever their time") {
+  SUBCASE("irrelevant lines do not affect the timeline, whatever their timestamps") {
     files.front().second =
         etcd_line(9, "noise") + log_text + etcd_line(0, "noise") + etcd_line(7, "noise");
   }
@@ -109,7 +111,7 @@ TEST_CASE("the same files have one story, on the page and in a terminal") {
   CHECK(explain_files(uploads, 1'797'800'000'000'000).find(expected_json) != std::string::npos);
 }
 
-TEST_CASE("the rules that logs can carry are told as vizor's own checks") {
+TEST_CASE("invariants checked on logs are reported in the format of vizor's own checks") {
   const std::string graftd_event =
       R"({"v":1,"run":"a","node":"n0","inc":1,"seq":1,"hlc":[1797800000000000,0],"wall":1797800000)"
       R"(000000,"type":"role.change","term":2,"mod":"raft","lvl":"info","d":{"from":"candidate",)"
@@ -126,7 +128,7 @@ TEST_CASE("the rules that logs can carry are told as vizor's own checks") {
   CHECK(checks_for(graftd_event + "\n").size() > 5);
 }
 
-TEST_CASE("what is no log is answered with a sentence that says so") {
+TEST_CASE("an upload without recognized log lines is rejected with an explanation") {
   const TestServer server;
   for (const char* text : {"", "hello\n"}) {
     const std::string response = post_explain(server, multipart_body({{"notes.txt", text}}));
@@ -136,7 +138,7 @@ TEST_CASE("what is no log is answered with a sentence that says so") {
   }
 }
 
-TEST_CASE("what is no form, and pages of others, are refused") {
+TEST_CASE("invalid forms, GET requests and cross-origin requests are rejected") {
   const TestServer server;
   CHECK(status_of(post_explain(server, "hello")) == 400);
   CHECK(status_of(post_explain(server, multipart_body({}))) == 400);

@@ -14,7 +14,8 @@
 
 namespace graftd::test {
 
-// A vizor on a free port, with a thread of its own.
+// A vizor server that listens on a free loopback port and runs on its own thread. get() and post()
+// open a new connection and return the raw HTTP response.
 class TestServer {
  public:
   explicit TestServer(viz::server::Options options = {}) {
@@ -54,7 +55,8 @@ class TestServer {
   std::optional<viz::server::Server> server_;
 };
 
-// Events of a node, all of now.
+// Returns `count` event lines of `node`, numbered from `first_seq` and stamped with the current
+// time.
 inline std::string event_batch(const std::string& node,
                                std::uint64_t first_seq,
                                std::uint64_t count) {
@@ -71,7 +73,7 @@ inline std::string event_batch(const std::string& node,
   return body;
 }
 
-// Asks until the record holds so many events.
+// Polls /api/status until the event log has received `count` events. Returns false after 10 s.
 inline bool wait_for_events(const TestServer& server, std::int64_t count) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   while (std::chrono::steady_clock::now() < deadline) {

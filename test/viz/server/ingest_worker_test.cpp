@@ -9,13 +9,16 @@
 #include <future>
 #include <string>
 
+// Tests the queue limits and the scheduling of IngestWorker.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// Holds the worker up inside a body until it is let go.
+// Blocks the worker in the middle of a body. wait_once() serves as the worker's clock; its first
+// call sets `entered` and waits for `released`.
 struct Barrier {
   std::promise<void> entered;
   std::promise<void> released;
@@ -42,11 +45,11 @@ std::string long_body() {
 
 }  // namespace
 
-TEST_CASE("a queue that is full takes nothing more until a body is done") {
+TEST_CASE("a full queue rejects new bodies") {
   Barrier barrier;
   std::promise<std::uint64_t> first;
   std::promise<std::uint64_t> second;
-  // Declared last: its thread ends before what it uses.
+  // Declared last so that its thread is joined before the objects that it uses are destroyed.
   IngestWorker worker(
       {.bodies_max = 2, .bytes_max = 1000},
       run_inline,
@@ -66,7 +69,7 @@ TEST_CASE("a queue that is full takes nothing more until a body is done") {
   CHECK(second.get_future().get() == 1);
 }
 
-TEST_CASE("the bytes that wait are bounded, but one large body is taken") {
+TEST_CASE("queued bytes are limited, but an empty queue accepts one oversized body") {
   Barrier barrier;
   std::promise<void> done;
   IngestWorker worker(
@@ -80,7 +83,7 @@ TEST_CASE("the bytes that wait are bounded, but one large body is taken") {
   done.get_future().wait();
 }
 
-TEST_CASE("a short body does not wait for the end of a long one") {
+TEST_CASE("a short body overtakes a long preemptible one") {
   Barrier barrier;
   std::promise<void> all_done;
   std::string order;
@@ -110,7 +113,7 @@ TEST_CASE("a short body does not wait for the end of a long one") {
   CHECK(order == "abcL");
 }
 
-TEST_CASE("a sender that keeps an order is not overtaken") {
+TEST_CASE("a body that is not preemptible is not overtaken") {
   Barrier barrier;
   std::promise<void> all_done;
   std::string order;

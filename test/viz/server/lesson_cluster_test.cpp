@@ -7,13 +7,15 @@
 #include <memory>
 #include <string>
 
+// Tests how the server connects the web UI to the simulated cluster of the lessons.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// Has one lesson, tells one event, and repeats what it is commanded.
+// A LessonCluster that offers one lesson, emits one event and echoes every command.
 class FakeLessonCluster final : public LessonCluster {
  public:
   explicit FakeLessonCluster(const viz::sources::Env& env) {
@@ -37,7 +39,7 @@ Options with_lessons() {
 
 }  // namespace
 
-TEST_CASE("pages command the cluster of the lessons, and its events come into the record") {
+TEST_CASE("commands reach the lesson cluster, and its events reach the event log") {
   const TestServer server(with_lessons());
   CHECK(wait_for_events(server, 1));
   CHECK(body_of(server.get("/api/lessons")) == R"({"lessons":[{"id":"one"}]})"
@@ -47,7 +49,7 @@ TEST_CASE("pages command the cluster of the lessons, and its events come into th
   CHECK(status_of(server.get("/api/command")) == 405);
 }
 
-TEST_CASE("without lessons vizor says how to begin them, and takes no commands") {
+TEST_CASE("without lessons, vizor explains how to start them and rejects commands") {
   const TestServer server;
   CHECK(body_of(server.get("/api/lessons")).find("graftd vizor lessons") != std::string::npos);
   CHECK(status_of(server.post("/api/command", R"({"action":"add"})")) == 403);

@@ -16,6 +16,8 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests vizor's HTTP and WebSocket endpoints against a running server.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
@@ -24,7 +26,7 @@ namespace {
 
 namespace json = boost::json;
 
-// A page as far as the server can tell: greets and reads texts.
+// A minimal WebSocket client that stands in for the web UI. It sends `hello` on connecting.
 class TestUiClient {
  public:
   explicit TestUiClient(std::uint16_t port,
@@ -37,13 +39,14 @@ class TestUiClient {
     send(hello);
   }
 
+  // Sends one text frame with an all-zero mask. Requires: `text` is shorter than 126 bytes.
   void send(const std::string& text) {
     std::string frame = "\x81";
     frame += static_cast<char>(0x80 | text.size());
     client_.send(frame + std::string(4, '\0') + text);
   }
 
-  // The next message, its fragments joined.
+  // Returns the next message, reassembled from its fragments. Skips control frames.
   json::object receive() {
     std::string text;
     bool is_final = false;
@@ -69,7 +72,7 @@ class TestUiClient {
     return parse(text).as_object();
   }
 
-  // Reads until `count` events came; their numbers and texts.
+  // Reads until at least `count` events have arrived and returns each as "NUMBER TEXT".
   std::vector<std::string> receive_events(std::size_t count) {
     std::vector<std::string> texts;
     while (texts.size() < count) {
@@ -86,8 +89,8 @@ class TestUiClient {
     return texts;
   }
 
-  unsigned status = 0;
-  json::value state;
+  unsigned status = 0;  // The HTTP status of the upgrade response.
+  json::value state;    // The "state" field of the latest events message.
 
  private:
   RawClient client_;
@@ -95,7 +98,7 @@ class TestUiClient {
 
 }  // namespace
 
-TEST_CASE("a body is answered with what became of it") {
+TEST_CASE("an ingest response counts the accepted, duplicate and malformed documents") {
   const TestServer server;
   const std::string document = log_document("node0", "hello", 1);
   const std::string first = server.post("/log", document);
@@ -112,7 +115,7 @@ TEST_CASE("a body is answered with what became of it") {
   CHECK(wait_for_events(server, 4));
 }
 
-TEST_CASE("only POST brings events") {
+TEST_CASE("the ingest endpoints accept only POST") {
   const TestServer server;
   for (const char* path : {"/log", "/ingest"}) {
     const std::string response = server.get(path);
@@ -121,7 +124,7 @@ TEST_CASE("only POST brings events") {
   }
 }
 
-TEST_CASE("two requests that come at once are answered in turn") {
+TEST_CASE("pipelined requests are answered in order") {
   const TestServer server;
   RawClient client(server.port);
   client.send(TestServer::post_request("/log", log_document("node0", "a", 1)) +
@@ -130,14 +133,14 @@ TEST_CASE("two requests that come at once are answered in turn") {
   CHECK(contains(client.read_response(), "\"duplicate\":1"));
 }
 
-TEST_CASE("a client that stalls after its headers holds up nobody") {
+TEST_CASE("a client that stalls after its headers does not block other clients") {
   const TestServer server;
   RawClient stalled(server.port);
   stalled.send("POST /log HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{");
   CHECK(status_of(server.post("/log", "[]")) == 200);
 }
 
-TEST_CASE("a full queue says 429, and what waits is still taken") {
+TEST_CASE("a full queue responds with 429, and queued bodies are still ingested") {
   Options options;
   options.queue = {.bodies_max = 1, .bytes_max = 1 << 20};
   const TestServer server(options);
@@ -161,7 +164,7 @@ TEST_CASE("a full queue says 429, and what waits is still taken") {
   CHECK(rejected);
 }
 
-TEST_CASE("every page sees every event, in the same order") {
+TEST_CASE("every UI client receives every event in the same order") {
   const TestServer server;
   server.post("/ingest", event_batch("node0", 1, 10));
   REQUIRE(wait_for_events(server, 10));
@@ -187,7 +190,7 @@ TEST_CASE("every page sees every event, in the same order") {
   CHECK(first_client.state.at("nodes").as_object().size() == 3);
 }
 
-TEST_CASE("a page gets the story at once, and then what changed") {
+TEST_CASE("a UI client receives the timeline on connecting, and deltas afterwards") {
   const TestServer server;
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const std::int64_t now_us = std::chrono::duration_cast<std::chrono::microseconds>(now).count();
@@ -216,7 +219,7 @@ TEST_CASE("a page gets the story at once, and then what changed") {
   CHECK(delta.at("leaders").as_array().back().at("leader") == "node1");
 }
 
-TEST_CASE("a page that does not read holds up no other") {
+TEST_CASE("a UI client that does not read does not block other clients") {
   const TestServer server;
   const TestUiClient stalled(server.port);
   TestUiClient reader(server.port);
@@ -227,7 +230,7 @@ TEST_CASE("a page that does not read holds up no other") {
   CHECK(reader.receive_events(10'000).size() == 10'000);
 }
 
-TEST_CASE("pages beyond the limit are told so") {
+TEST_CASE("a UI client beyond the limit receives an error") {
   Options options;
   options.ui_clients_max = 1;
   const TestServer server(options);
@@ -238,7 +241,7 @@ TEST_CASE("pages beyond the limit are told so") {
   CHECK(error.at("type") == "error");
 }
 
-TEST_CASE("history is served in bounded parts") {
+TEST_CASE("/api/events serves past events in pages of limited size") {
   const TestServer server;
   server.post("/ingest", event_batch("node0", 1, 50));
   REQUIRE(wait_for_events(server, 50));
@@ -252,14 +255,14 @@ TEST_CASE("history is served in bounded parts") {
   CHECK(status_of(server.get("/api/nothing")) == 404);
 }
 
-TEST_CASE("status, metrics and livez tell how it is") {
+TEST_CASE("/api/status, /metrics and /livez report the state of an idle server") {
   const TestServer server;
   CHECK(contains(body_of(server.get("/api/status")), "Nothing has happened here yet"));
   CHECK(contains(body_of(server.get("/metrics")), "graftd_vizor_events_total 0"));
   CHECK(body_of(server.get("/livez")) == "ok\n");
 }
 
-TEST_CASE("pages of other sites read nothing") {
+TEST_CASE("cross-origin and DNS-rebinding requests cannot read data") {
   const TestServer server;
   CHECK(status_of(server.get("/api/status", "Origin: http://evil.example\r\n")) == 403);
   CHECK(status_of(server.get("/api/status", "Origin: http://localhost\r\n")) == 200);
@@ -274,7 +277,7 @@ TEST_CASE("pages of other sites read nothing") {
   CHECK(status_of(socket.read_response()) == 403);
 }
 
-TEST_CASE("the page comes with its protection and is not sent twice") {
+TEST_CASE("the web UI is served with security headers and supports ETag revalidation") {
   const TestServer server;
   const std::string response = server.get("/");
   CHECK(status_of(response) == 200);
@@ -284,7 +287,7 @@ TEST_CASE("the page comes with its protection and is not sent twice") {
   CHECK(contains(response, "no-referrer"));
   CHECK(contains(response, "frame-ancestors 'none'"));
   CHECK(contains(response, "Cross-Origin-Resource-Policy: same-origin"));
-  // It costs the first paint a new process.
+  // This header would delay the first paint, because it makes the browser start a new process.
   CHECK_FALSE(contains(response, "Cross-Origin-Opener-Policy"));
   const std::size_t at = response.find("ETag: ") + 6;
   const std::string etag = response.substr(at, response.find('\r', at) - at);
@@ -294,13 +297,14 @@ TEST_CASE("the page comes with its protection and is not sent twice") {
   CHECK(status_of(server.get("/nothing")) == 404);
 }
 
-// What a browser downloads before it shows the first screen. The rest comes when it is opened.
+// Returns true for the files that a browser needs for the first screen. The other files load on
+// demand.
 bool is_initial_asset(std::string_view path) {
   return path == "/index.html" || path == "/style.css" || path == "/app.js" || path == "/shared.js";
 }
 
-// U4 of the page's goals: 45,000 bytes for the first screen, as a browser downloads it.
-TEST_CASE("the page is sent compressed, its first screen small, and plain to those who ask so") {
+// Requirement U4 (docs/internals/web-ui.md): the first screen downloads at most 45,000 bytes.
+TEST_CASE("assets are sent gzipped only if the client accepts it, and the first screen is small") {
   const TestServer server;
   std::size_t total = 0;
   int files = 0;
@@ -324,7 +328,7 @@ TEST_CASE("the page is sent compressed, its first screen small, and plain to tho
   CHECK(total <= 45'000);
 }
 
-TEST_CASE("with a directory the page is read from it, and nothing beside it") {
+TEST_CASE("assets are served from the configured directory, and never from outside it") {
   Options options;
   options.assets_directory = source_directory() / "viz/server";
   const TestServer server(options);
@@ -336,7 +340,7 @@ TEST_CASE("with a directory the page is read from it, and nothing beside it") {
   }
 }
 
-TEST_CASE("the record is searched and counted on the server") {
+TEST_CASE("/api/search and /api/histogram query the event log") {
   const TestServer server;
   server.post("/ingest", event_batch("node0", 1, 20));
   server.post("/ingest", event_batch("other7", 1, 3));
@@ -373,7 +377,7 @@ TEST_CASE("the record is searched and counted on the server") {
   }
 }
 
-TEST_CASE("what the record was compared with is told as it was given") {
+TEST_CASE("/api/compare returns the configured comparison, or a hint if there is none") {
   const TestServer without_comparison;
   CHECK(body_of(without_comparison.get("/api/compare")).find("replay RUN -compare OTHER") !=
         std::string::npos);
@@ -384,7 +388,7 @@ TEST_CASE("what the record was compared with is told as it was given") {
   CHECK(body_of(server.get("/api/compare")) == options.comparison_json + "\n");
 }
 
-TEST_CASE("a vizor that is started again shows what it showed") {
+TEST_CASE("a restarted vizor restores its stored events and detects their duplicates") {
   const std::string directory =
       (std::filesystem::temp_directory_path() / ("vizor-store-" + std::to_string(::getpid())))
           .string();

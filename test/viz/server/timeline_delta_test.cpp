@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+// Tests the incremental timeline updates for UI clients, and the /api/story endpoint.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
@@ -28,6 +30,7 @@ viz::timeline::Timeline make_timeline(std::int64_t now_us,
           .healthy_periods = {}};
 }
 
+// Checks the fixed fields of a timeline message and returns the IDs of its incidents.
 std::vector<std::string> ids_in(const std::string& message) {
   const auto timeline_json = parse(message).as_object();
   CHECK(timeline_json.at("type") == "story");
@@ -42,7 +45,7 @@ std::vector<std::string> ids_in(const std::string& message) {
 
 }  // namespace
 
-TEST_CASE("a page that knows nothing gets the newest incidents, whatever their age") {
+TEST_CASE("a new client receives the newest incidents, regardless of their age") {
   std::vector<viz::timeline::Incident> incidents;
   for (int i = 0; i < 30; ++i) {
     incidents.push_back(make_incident("node0/1/" + std::to_string(100 - i), "It stopped."));
@@ -55,7 +58,7 @@ TEST_CASE("a page that knows nothing gets the newest incidents, whatever their a
   CHECK(incident_ids.front() == "node0/1/100");
 }
 
-TEST_CASE("then it gets what is new or changed, in one message however rarely it looks") {
+TEST_CASE("a client receives all incidents added or changed since its version in one message") {
   TimelineDelta delta;
   delta.update(
       make_timeline(1, {make_incident("b", "It stopped."), make_incident("a", "It stopped.")}));
@@ -70,7 +73,7 @@ TEST_CASE("then it gets what is new or changed, in one message however rarely it
   CHECK(ids_in(delta.message_since(delta.version())).empty());
 }
 
-TEST_CASE("that time goes by is no news, unless a text reads differently") {
+TEST_CASE("the passage of time creates a new version only if a text changes") {
   TimelineDelta delta;
   delta.update(make_timeline(1'000'000, {}));
   const std::uint64_t known_version = delta.version();
@@ -82,7 +85,7 @@ TEST_CASE("that time goes by is no news, unless a text reads differently") {
   CHECK(delta.version() > known_version);
 }
 
-TEST_CASE("an incident that became part of another one is gone") {
+TEST_CASE("an incident that was merged into another is reported as removed") {
   TimelineDelta delta;
   delta.update(
       make_timeline(1, {make_incident("b", "It is away."), make_incident("a", "It stopped.")}));
@@ -93,7 +96,7 @@ TEST_CASE("an incident that became part of another one is gone") {
   CHECK(parse(delta.message_since(delta.version())).at("gone").as_array().empty());
 }
 
-TEST_CASE("the story is told to scripts, as much of it as they want") {
+TEST_CASE("/api/story returns the timeline with at most n incidents") {
   const TestServer server;
   CHECK(parse(body_of(server.get("/api/story"))).at("incidents").as_array().empty());
   server.post("/ingest",

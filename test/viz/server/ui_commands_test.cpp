@@ -9,13 +9,15 @@
 #include <variant>
 #include <vector>
 
+// Tests how commands from the web UI are validated, translated to command lines and run.
+
 using namespace graftd::viz::server;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// What would be carried out.
+// Provides server options whose run_command records each command line instead of running it.
 class CommandRecorder {
  public:
   Options options() {
@@ -39,6 +41,7 @@ class CommandRecorder {
   std::vector<CommandLine> lines_;
 };
 
+// Returns a view of the nodes given as (name, HTTP address) pairs.
 viz::eventlog::ClusterView view_of_nodes(
     const std::vector<std::pair<std::string, std::string>>& nodes) {
   viz::eventlog::ClusterView view;
@@ -58,7 +61,7 @@ viz::eventlog::ClusterView two_nodes() {
 
 bool accept_any(const std::string& /*address*/) { return true; }
 
-// The line, its words joined; the status of a refusal.
+// Returns the command line for `body` joined by spaces, or the HTTP status if `body` is rejected.
 std::string parse_command(const std::string& body,
                           const viz::eventlog::ClusterView& view,
                           const CommandTargets& targets = {.configured = {},
@@ -80,7 +83,7 @@ const std::string start_event =
 
 }  // namespace
 
-TEST_CASE("each command of a page is a line of graftd chaos or graftd client") {
+TEST_CASE("each UI command maps to a graftd chaos or graftd client command line") {
   const viz::eventlog::ClusterView view = two_nodes();
   CHECK(parse_command(R"({"action":"kill","node":"n1"})", view) ==
         "chaos kill -on node:127.0.0.1:11000");
@@ -100,7 +103,7 @@ TEST_CASE("each command of a page is a line of graftd chaos or graftd client") {
         "client -endpoints 127.0.0.1:11000,[::1]:11001 put user kj");
 }
 
-TEST_CASE("what a page writes is taken as it was typed: no flag, no file, no standard input") {
+TEST_CASE("keys and values from the UI are never interpreted as flags, files or stdin") {
   const viz::eventlog::ClusterView view = view_of_nodes({{"n1", "127.0.0.1:11000"}});
   CHECK(parse_command(R"({"action":"put","key":"a","value":"@/etc/passwd"})", view) ==
         "client -endpoints 127.0.0.1:11000 put a @@/etc/passwd");
@@ -112,7 +115,7 @@ TEST_CASE("what a page writes is taken as it was typed: no flag, no file, no sta
                       view) == "400");
 }
 
-TEST_CASE("a command that cannot be meant is refused") {
+TEST_CASE("an invalid command is rejected") {
   const viz::eventlog::ClusterView view = two_nodes();
   for (const char* body : {"",
                            "[]",
@@ -127,7 +130,7 @@ TEST_CASE("a command that cannot be meant is refused") {
                            R"({"action":"delay","node":"n1","time":"-for"})"}) {
     CHECK_MESSAGE(parse_command(body, view) == "400", body);
   }
-  // Events come from anybody who can post them.
+  // Node addresses are untrusted: any client that can post events can set them.
   const viz::eventlog::ClusterView malformed =
       view_of_nodes({{"n1", "-x y"}, {"n2", ""}, {"n3", "http://a/b?c"}});
   CHECK(parse_command(R"({"action":"kill","node":"n1"})", malformed) == "400");
@@ -135,7 +138,7 @@ TEST_CASE("a command that cannot be meant is refused") {
   CHECK(parse_command(R"({"action":"put","key":"a","value":"b"})", malformed) == "400");
 }
 
-TEST_CASE("an event never decides where a page's command goes") {
+TEST_CASE("an event cannot direct a UI command to an unverified address") {
   const viz::eventlog::ClusterView view =
       view_of_nodes({{"forged", "10.6.6.6:80"}, {"n1", "127.0.0.1:11000"}, {"n2", "n2:11000"}});
   const std::string put = R"({"action":"put","key":"user","value":"kj"})";
@@ -153,14 +156,14 @@ TEST_CASE("an event never decides where a page's command goes") {
   CHECK(parse_command(put, view, {}) == "400");
 }
 
-TEST_CASE("a vizor without -allow-chaos takes no commands, and says how it would") {
+TEST_CASE("without -allow-chaos, commands are rejected with a hint") {
   const TestServer server;
   const std::string response = server.post("/api/command", R"({"action":"kill","node":"n1"})");
   CHECK(status_of(response) == 403);
   CHECK(response.find("-allow-chaos") != std::string::npos);
 }
 
-TEST_CASE("a vizor with -allow-chaos carries out what its page commands, and shows the line") {
+TEST_CASE("with -allow-chaos, a UI command runs and the response shows its command line") {
   CommandRecorder recorder;
   const TestServer server(recorder.options());
   CHECK(status_of(server.post("/ingest", start_event + "\n")) == 200);
@@ -175,7 +178,7 @@ TEST_CASE("a vizor with -allow-chaos carries out what its page commands, and sho
   CHECK(status_of(server.post("/api/command", "{}")) == 400);
 }
 
-TEST_CASE("pages of other sites command nothing") {
+TEST_CASE("cross-origin and DNS-rebinding requests cannot run commands") {
   CommandRecorder recorder;
   const TestServer server(recorder.options());
   CHECK(status_of(server.post("/ingest", start_event + "\n")) == 200);
@@ -191,7 +194,8 @@ TEST_CASE("pages of other sites command nothing") {
   RawClient rebound(server.port);
   rebound.send("POST /api/command HTTP/1.1\r\nHost: rebound.example\r\n" + rest);
   CHECK(status_of(rebound.read_response()) == 421);
-  // A name without a dot may read, but somebody in the network may have made it point here.
+  // A host name without a dot is allowed for reads but not for commands, because an attacker on the
+  // local network could make that name resolve to vizor.
   RawClient dotless(server.port);
   dotless.send("POST /api/command HTTP/1.1\r\nHost: vizor\r\nOrigin: http://vizor\r\n" + rest);
   CHECK(status_of(dotless.read_response()) == 421);

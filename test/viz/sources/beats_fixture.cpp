@@ -26,7 +26,7 @@ std::string beats_document(std::uint32_t sequence, std::string_view json) {
 std::string beats_compressed(std::string_view frames) {
   uLongf size = ::compressBound(static_cast<uLong>(frames.size()));
   std::string compressed(size, '\0');
-  constexpr int level = 3;  // what Filebeat uses
+  constexpr int level = 3;  // Filebeat's compression level
   REQUIRE(::compress2(reinterpret_cast<Bytef*>(compressed.data()),
                       &size,
                       reinterpret_cast<const Bytef*>(frames.data()),

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+// Tests BeatsReader, the parser of the Lumberjack v2 protocol that Filebeat uses.
+
 using namespace graftd::viz::sources;
 using namespace graftd::test;
 
@@ -40,7 +42,7 @@ bool mentions(const std::string& error, const std::string& needle) {
 
 }  // namespace
 
-TEST_CASE("windows, documents and compressed frames are read however they are cut") {
+TEST_CASE("window, document and compressed frames are parsed from chunks of any size") {
   const std::string inside = beats_document(2, R"({"b":2})") + beats_document(3, R"({"c":3})");
   const std::string bytes = beats_window(3) + beats_document(1, R"({"a":1})") +
                             beats_compressed(inside) + beats_window(0) + beats_window(1) +
@@ -59,7 +61,7 @@ TEST_CASE("windows, documents and compressed frames are read however they are cu
   }
 }
 
-TEST_CASE("a window as Filebeat sends it, byte by byte") {
+TEST_CASE("a window in Filebeat's wire format is parsed byte by byte") {
   // 2W 00000001 2J 00000001 00000002 {}
   const std::string bytes(
       "2W\0\0\0\1"
@@ -69,7 +71,7 @@ TEST_CASE("a window as Filebeat sends it, byte by byte") {
   CHECK(result.frames == std::vector<BeatsFrame>{BeatsWindow{1}, BeatsDocument{1, "{}"}});
 }
 
-TEST_CASE("what is hostile or of another protocol ends with a sentence") {
+TEST_CASE("malicious input and other protocols fail with a descriptive error") {
   CHECK(mentions(parse_error_of("GET / HTTP/1.1\r\n\r\n"), "not in the Lumberjack protocol"));
   CHECK(mentions(parse_error_of("\x16\x03\x01\x02"), "not in the Lumberjack protocol"));
   CHECK(mentions(parse_error_of(std::string("1D\0\0\0\1\0\0\0\1", 10)), "version 1"));
@@ -81,7 +83,7 @@ TEST_CASE("what is hostile or of another protocol ends with a sentence") {
   CHECK(mentions(parse_error_of("2C" + std::string("\0\0\0\5", 4) + "hello"), "corrupt"));
 }
 
-TEST_CASE("a compressed frame holds whole frames, and no compressed ones") {
+TEST_CASE("a compressed frame must contain only complete, uncompressed frames") {
   CHECK(mentions(parse_error_of(beats_compressed(beats_document(1, "{}").substr(0, 9))),
                  "in the middle"));
   CHECK(mentions(parse_error_of(beats_compressed(beats_compressed(beats_document(1, "{}")))),
@@ -89,13 +91,13 @@ TEST_CASE("a compressed frame holds whole frames, and no compressed ones") {
   CHECK(parse_error_of(beats_compressed("")).empty());
 }
 
-TEST_CASE("a small frame that would become huge is refused") {
+TEST_CASE("a compression bomb is rejected") {
   const std::string bomb = beats_compressed(std::string(BeatsReader::inflated_bytes_max + 1, '2'));
   CHECK(bomb.size() < 1 << 20);
   CHECK(mentions(parse_error_of(bomb), "too large"));
 }
 
-TEST_CASE("limits hold at their edge") {
+TEST_CASE("the window and frame size limits are exact") {
   CHECK(parse_error_of(beats_window(BeatsReader::window_max)).empty());
   CHECK_FALSE(parse_error_of(beats_window(BeatsReader::window_max + 1)).empty());
   const std::string largest(BeatsReader::frame_bytes_max, ' ');

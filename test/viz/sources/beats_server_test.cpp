@@ -16,13 +16,15 @@
 #include <thread>
 #include <vector>
 
+// Tests BeatsServer over TCP: delivery, acknowledgments, backpressure and limits.
+
 using namespace graftd::viz::sources;
 using namespace graftd;
 using namespace graftd::test;
 
 namespace {
 
-// A server with a thread of its own; what it hands on is kept.
+// Runs a BeatsServer on its own thread and collects the delivered documents and the log output.
 class Receiver {
  public:
   explicit Receiver(std::size_t connections_max = 32) {
@@ -56,7 +58,7 @@ class Receiver {
     return log_text_;
   }
 
-  // What was handed over but not read yet is read now.
+  // Runs the `done` callbacks that were withheld because of `defer_completion`.
   void complete_pending() {
     boost::asio::post(thread_.loop(), [this] {
       for (auto& done : std::exchange(pending_callbacks_, {})) {
@@ -66,7 +68,9 @@ class Receiver {
   }
 
   std::uint16_t port = 0;
+  // The number of deliveries that will still be rejected, as if the ingest queue were full.
   std::atomic<int> rejections_left = 0;
+  // While true, deliveries do not complete until complete_pending() is called.
   std::atomic<bool> defer_completion = false;
 
  private:
@@ -97,7 +101,7 @@ class Receiver {
 
 }  // namespace
 
-TEST_CASE("a window is handed on and acknowledged") {
+TEST_CASE("a window is delivered and acknowledged") {
   Receiver receiver;
   RawClient agent(receiver.port);
   agent.send(beats_window(2) +
@@ -106,7 +110,7 @@ TEST_CASE("a window is handed on and acknowledged") {
   CHECK(receiver.documents() == "{\"a\":1}\n{ \"b\":2}\n");
 }
 
-TEST_CASE("windows that come at once are answered in turn, an empty one at once") {
+TEST_CASE("pipelined windows are acknowledged in order, and an empty one immediately") {
   Receiver receiver;
   RawClient agent(receiver.port);
   agent.send(beats_window(0) + beats_window(1) + beats_document(1, "{}") + beats_window(2) +
@@ -114,19 +118,19 @@ TEST_CASE("windows that come at once are answered in turn, an empty one at once"
   CHECK(agent.receive(18) == beats_ack(0) + beats_ack(1) + beats_ack(2));
 }
 
-TEST_CASE("nothing is acknowledged before it was read, and the agent hears that vizor lives" *
+TEST_CASE("documents are acknowledged only after ingestion, with keep-alives until then" *
           doctest::test_suite("slow")) {
   Receiver receiver;
   receiver.defer_completion = true;
   RawClient agent(receiver.port);
   agent.send(beats_window(1) + beats_document(1, "{}"));
-  CHECK(agent.receive(6) == beats_ack(0));  // the sign of life, after 3 s
+  CHECK(agent.receive(6) == beats_ack(0));  // The keep-alive, sent after 3 s.
   receiver.defer_completion = false;
   receiver.complete_pending();
   CHECK(agent.receive(6) == beats_ack(1));
 }
 
-TEST_CASE("without room at vizor the documents wait and are not lost") {
+TEST_CASE("delivery is retried while the ingest queue is full") {
   Receiver receiver;
   receiver.rejections_left = 3;
   RawClient agent(receiver.port);
@@ -135,7 +139,7 @@ TEST_CASE("without room at vizor the documents wait and are not lost") {
   CHECK(receiver.documents() == "{\"a\":1}\n");
 }
 
-TEST_CASE("a large window is handed on in parts, each acknowledged") {
+TEST_CASE("a large window is delivered in batches, and each batch is acknowledged") {
   Receiver receiver;
   RawClient agent(receiver.port);
   const std::string large = "{\"m\":\"" + std::string(400'000, 'x') + "\"}";
@@ -150,7 +154,7 @@ TEST_CASE("a large window is handed on in parts, each acknowledged") {
   CHECK(receiver.documents().size() == 8 * (large.size() + 1));
 }
 
-TEST_CASE("what breaks the protocol is cut off with a sentence") {
+TEST_CASE("a protocol violation closes the connection and is logged") {
   for (const std::string& bytes :
        {std::string("GET / HTTP/1.1\r\n\r\n"),
         beats_document(1, "{}"),
@@ -166,7 +170,7 @@ TEST_CASE("what breaks the protocol is cut off with a sentence") {
   }
 }
 
-TEST_CASE("connections beyond the limit are closed, and places become free again") {
+TEST_CASE("connections beyond the limit are closed, and a closed connection frees its slot") {
   Receiver receiver(1);
   {
     RawClient first(receiver.port);

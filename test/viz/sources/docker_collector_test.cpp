@@ -17,6 +17,8 @@
 #include <string>
 #include <vector>
 
+// Tests DockerCollector against a fake Docker daemon.
+
 using namespace graftd::viz::sources;
 using namespace graftd;
 using namespace graftd::test;
@@ -27,7 +29,7 @@ const std::string container_a(64, 'a');
 const std::string container_b(64, 'b');
 const std::string container_c(64, 'c');
 
-// Follows an engine and keeps what it hands on.
+// Runs a DockerCollector against a FakeDocker and collects the delivered lines and the log output.
 class DockerFixture {
  public:
   explicit DockerFixture(const FakeDocker& docker,
@@ -55,7 +57,7 @@ class DockerFixture {
                                }});
   }
 
-  // Runs until the condition holds; false when it does not in time.
+  // Runs the event loop until `condition` is true. Returns false after 20 s.
   bool run_until(const std::function<bool()>& condition) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
     while (!condition() && std::chrono::steady_clock::now() < deadline) {
@@ -69,9 +71,9 @@ class DockerFixture {
     return run_until([&] { return lines.size() >= count; });
   }
 
-  std::vector<std::string> lines;  // "node stream text"
+  std::vector<std::string> lines;  // Each is "NODE STREAM TEXT".
   std::string log_text;
-  std::size_t rejections_left = 0;
+  std::size_t rejections_left = 0;  // Deliveries still to reject, as if the queue were full.
 
  private:
   bool deliver(const std::string& documents, std::function<void()> done) {
@@ -96,7 +98,7 @@ using Lines = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("labelled containers are followed, each in its own framing") {
+TEST_CASE("labeled containers are followed, with or without a TTY") {
   FakeDocker docker;
   docker.add_container(container_a, {.name = "node0"});
   docker.add_container(container_b, {.name = "node1", .tty = true});
@@ -117,7 +119,7 @@ TEST_CASE("labelled containers are followed, each in its own framing") {
   }
 }
 
-TEST_CASE("chunks and frames need not meet, and long lines are whole") {
+TEST_CASE("frames may span HTTP chunks, and long lines are reassembled") {
   for (const std::size_t chunk_size : {1UL, 7UL, 5000UL}) {
     FakeDocker docker;
     docker.set_chunk_size(chunk_size);
@@ -132,13 +134,14 @@ TEST_CASE("chunks and frames need not meet, and long lines are whole") {
   }
 }
 
-TEST_CASE("a log that breaks off in the middle of a frame loses and repeats nothing") {
+TEST_CASE("a log stream that breaks in the middle of a frame loses and repeats no lines") {
   FakeDocker docker;
   docker.break_logs_after(3000);
   docker.add_container(container_a, {.name = "node0"});
   Lines expected;
   for (int i = 0; i < 100; ++i) {
-    // Two lines a moment, and every other moment a step back of some microseconds.
+    // Pairs of lines share a timestamp, except that in every other pair the second line is 5 us
+    // older.
     const std::int64_t time_ns = start_ns + i / 2 * 150'000'000LL - (i % 4 == 3 ? 5000 : 0);
     docker.write_log(container_a, time_ns, "line " + std::to_string(i) + "\n");
     expected.push_back("node0 stdout line " + std::to_string(i));
@@ -149,7 +152,7 @@ TEST_CASE("a log that breaks off in the middle of a frame loses and repeats noth
   CHECK(docker.requests().size() > 4);
 }
 
-TEST_CASE("an engine that goes away and comes back costs nothing" * doctest::test_suite("slow")) {
+TEST_CASE("a daemon restart loses and repeats no lines" * doctest::test_suite("slow")) {
   FakeDocker docker;
   docker.add_container(container_a, {.name = "node0"});
   docker.add_container(container_b, {.name = "node1", .tty = true});
@@ -177,7 +180,7 @@ TEST_CASE("an engine that goes away and comes back costs nothing" * doctest::tes
   CHECK(fixture.log_text.find("restart vizor") == fixture.log_text.rfind("restart vizor"));
 }
 
-TEST_CASE("a container that starts again goes on where it was") {
+TEST_CASE("the log of a restarted container is resumed where it ended") {
   FakeDocker docker;
   docker.add_container(container_a, {.name = "node0"});
   docker.write_log(container_a, start_ns, "first run\n");
@@ -197,7 +200,7 @@ TEST_CASE("a container that starts again goes on where it was") {
   CHECK(fixture.lines.size() == 4);
 }
 
-TEST_CASE("a container whose start the engine did not tell is found by listing") {
+TEST_CASE("a container whose start event was missed is found by periodic listing") {
   FakeDocker docker;
   docker.mute_events();
   DockerFixture fixture(docker,
@@ -208,7 +211,7 @@ TEST_CASE("a container whose start the engine did not tell is found by listing")
   REQUIRE(fixture.wait_for_lines(1));
 }
 
-TEST_CASE("the past of all containers comes in the order of time") {
+TEST_CASE("the backlogs of all containers are merged by time") {
   FakeDocker docker;
   for (const auto& [id, name] : {std::pair(container_a, "node0"),
                                  std::pair(container_b, "node1"),
@@ -227,7 +230,7 @@ TEST_CASE("the past of all containers comes in the order of time") {
   }
 }
 
-TEST_CASE("what cannot be followed is told once") {
+TEST_CASE("a container whose log cannot be read is reported once") {
   FakeDocker docker;
   docker.add_container(container_a,
                        {.name = "node0",
@@ -245,7 +248,7 @@ TEST_CASE("what cannot be followed is told once") {
   CHECK(fixture.log_text.find(message) == fixture.log_text.rfind(message));
 }
 
-TEST_CASE("an engine of a version that does not fit is named") {
+TEST_CASE("an incompatible API version is logged, and collection starts once it is compatible") {
   FakeDocker docker;
   docker.set_version("1.70", "1.60");
   DockerFixture fixture(docker);
@@ -257,7 +260,7 @@ TEST_CASE("an engine of a version that does not fit is named") {
   REQUIRE(fixture.wait_for_lines(1));
 }
 
-TEST_CASE("containers beyond the limit are left out, and that is said") {
+TEST_CASE("containers beyond the limit are skipped and logged until a slot is free") {
   FakeDocker docker;
   docker.add_container(container_a, {.name = "node0"});
   docker.add_container(container_b, {.name = "node1"});

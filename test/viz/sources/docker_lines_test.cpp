@@ -7,6 +7,9 @@
 #include <string>
 #include <vector>
 
+// Tests DockerLogParser, which splits a container's log stream into lines, and DockerLogCursor,
+// which skips the lines that a reopened stream repeats.
+
 using namespace graftd::viz::sources;
 using namespace graftd;
 using namespace graftd::test;
@@ -22,7 +25,7 @@ std::vector<std::string> texts(const std::vector<DockerLine>& lines) {
   return out;
 }
 
-// All of it in pieces of `size` bytes.
+// Feeds `bytes` to a new parser in chunks of `chunk_size` bytes and returns the complete lines.
 std::vector<DockerLine> parse_in_chunks(bool tty,
                                         const std::string& bytes,
                                         std::size_t chunk_size) {
@@ -41,7 +44,7 @@ DockerLine line_at(std::int64_t time_ns, const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("a frame is read as the engine documents it") {
+TEST_CASE("a frame in Docker's documented format is parsed") {
   const std::string bytes =
       std::string("\x01\0\0\0\0\0\0\x25", 8) + "2026-11-23T06:49:32.685165000Z hello\n";
   const auto lines = parse_in_chunks(false, bytes, bytes.size());
@@ -52,7 +55,7 @@ TEST_CASE("a frame is read as the engine documents it") {
                                .text = "hello"});
 }
 
-TEST_CASE("frames are told apart however the bytes are cut") {
+TEST_CASE("frames are parsed from chunks of any size") {
   std::string bytes = docker_frame(1, start_ns, "one\n") + docker_frame(2, start_ns + 1, "two\n") +
                       docker_frame(0, start_ns + 2, "three\n") +
                       docker_frame(1, start_ns + 3, "\n");
@@ -62,7 +65,7 @@ TEST_CASE("frames are told apart however the bytes are cut") {
   }
 }
 
-TEST_CASE("the pieces of a long line are put together") {
+TEST_CASE("the fragments of a long line are reassembled") {
   const std::string first(16384, 'a');
   const std::string second(16384, 'b');
   const std::string bytes = docker_frame(1, start_ns, first) +
@@ -75,7 +78,7 @@ TEST_CASE("the pieces of a long line are put together") {
   CHECK(lines[1].time_ns == start_ns);
 }
 
-TEST_CASE("a line without an end is told before the next run's first line, or at the end") {
+TEST_CASE("an unterminated line is emitted before a line with a new timestamp, or by finish()") {
   DockerLogParser parser(false);
   std::vector<DockerLine> lines;
   CHECK(parser.feed(docker_frame(1, start_ns, "killed in mid-se"), lines).empty());
@@ -88,7 +91,7 @@ TEST_CASE("a line without an end is told before the next run's first line, or at
   CHECK(texts(lines) == std::vector<std::string>{"stderr last words"});
 }
 
-TEST_CASE("what is no log ends with a sentence") {
+TEST_CASE("an invalid log stream fails with a descriptive error") {
   const auto error_for = [](const std::string& bytes) {
     DockerLogParser parser(false);
     std::vector<DockerLine> lines;
@@ -102,7 +105,7 @@ TEST_CASE("what is no log ends with a sentence") {
         "the engine reported: disk is broken");
 }
 
-TEST_CASE("a line that never ends is cut at the limit") {
+TEST_CASE("an overlong line is truncated at the limit") {
   DockerLogParser parser(false);
   std::vector<DockerLine> lines;
   const std::string chunk(16384, 'x');
@@ -114,7 +117,7 @@ TEST_CASE("a line that never ends is cut at the limit") {
   CHECK(lines[0].text.size() == DockerLogParser::line_bytes_max);
 }
 
-TEST_CASE("with a terminal lines are bare and end with a carriage return") {
+TEST_CASE("with a TTY, lines have no frames and end with CRLF") {
   const std::string bytes = docker_timestamp(start_ns) + " hello\r\n" +
                             docker_timestamp(start_ns + 1) + " ^Cbye\r\n" +
                             docker_timestamp(start_ns + 2) + " no end";
@@ -130,9 +133,9 @@ TEST_CASE("with a terminal lines are bare and end with a carriage return") {
   }
 }
 
-TEST_CASE("with a terminal the times inside of a long line are taken out") {
+TEST_CASE("with a TTY, the timestamps inside a long line are removed") {
   const std::string first(16384, 'a');
-  const std::string second(16381, 'b');  // the cut went through a character
+  const std::string second(16381, 'b');  // Shorter, as when the split falls in a character.
   const std::string bytes = docker_timestamp(start_ns) + " " + first + docker_timestamp(start_ns) +
                             " " + second + docker_timestamp(start_ns) + " c\r\n";
   const auto lines = parse_in_chunks(true, bytes, 1000);
@@ -140,7 +143,7 @@ TEST_CASE("with a terminal the times inside of a long line are taken out") {
   CHECK(lines[0].text == first + second + "c");
 }
 
-TEST_CASE("with a terminal a line that never ends is cut and the next one is whole") {
+TEST_CASE("with a TTY, an overlong line is truncated and the next line is intact") {
   const std::string bytes = docker_timestamp(start_ns) + " " + std::string(3 << 20, 'x') + "\r\n" +
                             docker_timestamp(start_ns + 1) + " next\r\n";
   const auto lines = parse_in_chunks(true, bytes, 16384);
@@ -149,14 +152,14 @@ TEST_CASE("with a terminal a line that never ends is cut and the next one is who
   CHECK(lines[1].text == "next");
 }
 
-TEST_CASE("what a reopened log repeats is told from what is new") {
+TEST_CASE("lines repeated by a reopened stream are distinguished from new lines") {
   DockerLogCursor cursor;
   CHECK(cursor.since() == "0");
   cursor.start_stream();
   CHECK(cursor.record_if_new(line_at(start_ns, "a")));
   CHECK(cursor.record_if_new(line_at(start_ns + 2'000'000'000, "b")));
-  CHECK(cursor.record_if_new(line_at(start_ns + 2'000'000'000, "b")));  // twice, and both count
-  // stdout and stderr overtake each other by microseconds.
+  CHECK(cursor.record_if_new(line_at(start_ns + 2'000'000'000, "b")));  // Equal lines are both new.
+  // The timestamps of stdout and stderr can be out of order by a few microseconds.
   CHECK(cursor.record_if_new(line_at(start_ns + 1'999'999'000, "c")));
   CHECK(cursor.since() == "1700000001.900000000");
   cursor.start_stream();
@@ -167,13 +170,14 @@ TEST_CASE("what a reopened log repeats is told from what is new") {
   CHECK(cursor.record_if_new(line_at(start_ns + 2'000'000'001, "d")));
 }
 
-TEST_CASE("the memory of what was read is bounded") {
+TEST_CASE("the cursor remembers a limited number of lines") {
   DockerLogCursor cursor;
   const std::int64_t count = DockerLogCursor::lines_max + 100;
   for (std::int64_t i = 0; i < count; ++i) {
     CHECK(cursor.record_if_new(line_at(start_ns + i, "x")));
   }
-  // All fall into a tenth of a second, so the oldest are not asked for again.
+  // All lines are within the 100 ms that a reopened stream normally repeats, so since() must
+  // exclude the evicted ones.
   CHECK(cursor.since() == "1700000000.000000100");
   cursor.start_stream();
   for (std::int64_t i = 100; i < count; ++i) {

@@ -4,6 +4,8 @@
 
 #include <string>
 
+// Tests the parsing of Docker API responses and the selection of containers.
+
 using namespace graftd::viz::sources;
 using namespace graftd::viz;
 
@@ -13,7 +15,7 @@ std::string version_response(const std::string& max_version, const std::string& 
   return R"({"ApiVersion":")" + max_version + R"(","MinAPIVersion":")" + min_version + R"("})";
 }
 
-// What is said of a container with these labels and variables, as JSON.
+// Parses an inspect response with these labels and environment variables, both given as JSON.
 InspectedContainer inspect(const std::string& labels,
                            const std::string& variables = "[]",
                            const ContainerSelector& selector = {}) {
@@ -28,7 +30,7 @@ InspectedContainer inspect(const std::string& labels,
 
 }  // namespace
 
-TEST_CASE("the version is the newest that both know") {
+TEST_CASE("the newest API version that both sides support is chosen") {
   struct VersionCase {
     const char* max_version;
     const char* min_version;
@@ -46,7 +48,7 @@ TEST_CASE("the version is the newest that both know") {
   }
 }
 
-TEST_CASE("an engine too old or too new is named with both numbers") {
+TEST_CASE("the error for a daemon that is too old or too new includes both versions") {
   const std::string too_old = negotiate_version(version_response("1.23", "1.12")).error;
   CHECK(too_old.find("1.23") != std::string::npos);
   CHECK(too_old.find("1.24") != std::string::npos);
@@ -58,7 +60,7 @@ TEST_CASE("an engine too old or too new is named with both numbers") {
   }
 }
 
-TEST_CASE("labels and variables select as log-pilot does") {
+TEST_CASE("labels and environment variables select containers as in log-pilot") {
   const InspectedContainer labeled = inspect(R"({"aliyun.logs.catalina":"stdout"})");
   CHECK(labeled.selected);
   CHECK(labeled.topic == "catalina");
@@ -72,11 +74,11 @@ TEST_CASE("labels and variables select as log-pilot does") {
   CHECK_FALSE(inspect("null", "null").selected);
   CHECK(inspect(R"({"acme.logs.x":"stdout"})", "[]", {.label_prefix = "acme"}).selected);
   CHECK(inspect("{}", "[]", {.all = true}).selected);
-  // Two matching labels are one container.
+  // With two matching labels, the first one determines the topic.
   CHECK(inspect(R"({"aliyun.logs.a":"stdout","aliyun.logs.b":"stdout"})").topic == "a");
 }
 
-TEST_CASE("a service of Compose goes by its own name") {
+TEST_CASE("a Compose container is named after its service") {
   CHECK(inspect(R"({"com.docker.compose.service":"web",)"
                 R"("com.docker.compose.container-number":"1"})")
             .name == "web");
@@ -85,7 +87,7 @@ TEST_CASE("a service of Compose goes by its own name") {
             .name == "web-2");
 }
 
-TEST_CASE("a list is read leniently") {
+TEST_CASE("a container list is parsed leniently") {
   const auto list = parse_container_list(
       R"([{"Id":"abc","Names":["/node0"]},{"Id":"def","Names":null},{"no":"id"},7])");
   REQUIRE(list);
@@ -96,7 +98,7 @@ TEST_CASE("a list is read leniently") {
   CHECK_FALSE(parse_container_list("nonsense"));
 }
 
-TEST_CASE("what the engine complains about is passed on") {
+TEST_CASE("the daemon's error message is extracted from JSON or plain text") {
   CHECK(parse_error_message(R"({"message":"no such container"})") == "no such container");
   CHECK(parse_error_message("plain words") == "plain words");
 }

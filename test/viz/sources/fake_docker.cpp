@@ -45,7 +45,7 @@ std::string extract_after(const std::string& text,
   return text.substr(begin, text.find_first_of(terminators, begin) - begin);
 }
 
-// "1700000001.900000000"
+// Returns the `since` parameter of `query`, such as "1700000001.900000000", in nanoseconds.
 std::int64_t parse_since_ns(const std::string& query) {
   const std::size_t at = query.find("since=");
   const std::string text = query.substr(at + 6);
@@ -248,7 +248,7 @@ void FakeDocker::send_log(int socket, const std::string& id, std::int64_t since_
     }
     const LogChunk chunk = found->second.log[next++];
     const bool tty = found->second.container.tty;
-    // As the engine does it: after the first line that is new enough all count.
+    // Like Docker, send every line after the first that satisfies `since`, even an older one.
     reached_since = reached_since || chunk.time_ns >= since_ns;
     if (!reached_since) {
       continue;

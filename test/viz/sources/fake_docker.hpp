@@ -13,8 +13,9 @@
 
 namespace graftd::test {
 
-// A container engine on a Unix socket, as far as its readers can tell: versions, lists, events and
-// logs with `since` and `follow`. What goes wrong with real ones can be ordered.
+// A fake Docker daemon on a Unix socket. It serves the version, container list, inspect, event and
+// log endpoints (logs honor `since` and always follow), and can simulate the failures of a real
+// daemon. The test may call any method while clients are connected.
 class FakeDocker {
  public:
   struct Container {
@@ -23,7 +24,7 @@ class FakeDocker {
     bool tty = false;
     bool running = true;
     int start_count = 1;
-    // Instead of a log: this status and message.
+    // If not 0, log requests fail with this HTTP status and `error_message`.
     unsigned error_status = 0;
     std::string error_message;
   };
@@ -35,8 +36,8 @@ class FakeDocker {
 
   std::string socket() const { return path_; }
 
-  // Everything below may be called at any time.
   void add_container(const std::string& id, Container container);
+  // Appends `text` to the container's log. `stream` is 1 for stdout and 2 for stderr.
   void write_log(const std::string& id,
                  std::int64_t time_ns,
                  const std::string& text,
@@ -44,18 +45,21 @@ class FakeDocker {
   void stop_container(const std::string& id);
   void start_container(const std::string& id);
   void remove_container(const std::string& id);
-  // The engine goes away with all connections, and comes back with what it stored.
+  // Closes all connections and removes the socket. The containers and their logs are kept.
   void stop();
+  // Listens again after stop().
   void start();
 
+  // Sets the range of API versions that /version reports.
   void set_version(const std::string& max_version, const std::string& min_version);
-  // No event is sent: readers must find out by listing.
+  // Stops sending container events, so that clients notice changes only by listing the containers.
   void mute_events();
-  // Each log breaks off after so many bytes, wherever that is; 0: never.
+  // Makes each new log response break off after `bytes` bytes, even within a frame. 0 means never.
   void break_logs_after(std::size_t bytes);
-  // Size of the chunks of HTTP.
+  // Sets the maximum size of the HTTP chunks in streamed responses.
   void set_chunk_size(std::size_t bytes);
 
+  // Returns the targets (path and query) of all requests so far, oldest first.
   std::vector<std::string> requests() const;
 
  private:
@@ -82,6 +86,8 @@ class FakeDocker {
   void send_log(int socket, const std::string& id, std::int64_t since_ns);
   std::string list_json() const;
   std::string inspect_json(const std::string& id) const;
+  // Sends `bytes` as HTTP chunks and subtracts them from `budget`. Returns false if the budget runs
+  // out or the connection fails.
   bool send_chunks(int socket, const std::string& bytes, std::size_t& budget);
   void emit_event(const std::string& action);
 
@@ -105,10 +111,13 @@ class FakeDocker {
 
 inline constexpr std::int64_t start_ns = 1'700'000'000'000'000'000;
 
-// "2023-11-14T22:13:20.000000001Z", always with nine digits, as the engine writes it.
+// Formats `time_ns` as Docker does, always with nine fractional digits:
+// "2023-11-14T22:13:20.000000001Z".
 std::string docker_timestamp(std::int64_t time_ns);
-// One frame of a log without a terminal, with and without a time.
+// Returns one frame of the log of a container without a TTY, with `text` prefixed by its timestamp.
+// `type` is the stream: 1 for stdout, 2 for stderr.
 std::string docker_frame(int type, std::int64_t time_ns, std::string_view text);
+// Returns one Docker log frame of stream `type` that carries `payload` without a timestamp.
 std::string raw_docker_frame(int type, std::string_view payload);
 
 }  // namespace graftd::test

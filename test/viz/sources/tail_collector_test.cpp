@@ -17,19 +17,21 @@
 #include <utility>
 #include <vector>
 
+// Tests TailCollector, which follows log files, and the documents that it builds from their lines.
+
 namespace {
 
 namespace files = std::filesystem;
 
 constexpr std::int64_t now_us = 1'700'000'000'000'000;
 
-// A line of so many milliseconds ago.
+// Returns a JSON log line written `ago_ms` milliseconds before now_us. Its message is that number.
 std::string line(int ago_ms) {
   return R"({"@message":")" + std::to_string(ago_ms) + R"(","@timestamp":")" +
          std::to_string(now_us - ago_ms * 1000) + "\"}\n";
 }
 
-// Files that are followed, and what is handed on of them.
+// Runs a TailCollector on the files "a" and "b" in a temporary directory and collects its output.
 class TailFixture {
  public:
   TailFixture() {
@@ -45,7 +47,8 @@ class TailFixture {
     std::ofstream(path(name), std::ios::app) << text;
   }
 
-  // Runs until so many documents have come; the words of their lines.
+  // Runs until `count` documents have been delivered, or for 10 s. Returns their messages, each
+  // followed by a space.
   std::string follow(std::size_t count) {
     TailCollector collector(loop_,
                             {{path("a"), "a"}, {path("b"), "b"}},
@@ -66,7 +69,7 @@ class TailFixture {
     return messages();
   }
 
-  int rejections_left = 0;
+  int rejections_left = 0;  // Deliveries still to reject, as if the ingest queue were full.
 
  private:
   bool deliver(const std::string& documents, std::function<void()> done) {
@@ -96,14 +99,14 @@ class TailFixture {
 
 }  // namespace
 
-TEST_CASE("the past of several files comes in the order of time") {
+TEST_CASE("the backlogs of several files are merged by time") {
   TailFixture logs;
   logs.write("a", line(50) + line(30) + line(10));
   logs.write("b", line(40) + line(20));
   CHECK(logs.follow(5) == "50 40 30 20 10 ");
 }
 
-TEST_CASE("while there is no room nothing is lost, nor handed on twice") {
+TEST_CASE("rejected deliveries are retried without losing or repeating lines") {
   TailFixture logs;
   std::string text;
   std::string expected;
@@ -114,7 +117,7 @@ TEST_CASE("while there is no room nothing is lost, nor handed on twice") {
   logs.write("b", text);
   logs.rejections_left = 5;
   const bool all_received = logs.follow(20'000) == expected;
-  CHECK(all_received);  // without printing them
+  CHECK(all_received);  // Checked as a bool so that a failure does not print both strings.
 }
 
 using namespace graftd::viz::sources;
@@ -130,6 +133,8 @@ std::string hclog(const std::string& message, const std::string& time) {
          time + "\"}";
 }
 
+// Ingests `lines` as the contents of node0's log file, read an hour after start_us, and returns the
+// events.
 std::vector<viz::ingest::StoredEvent> ingest_lines(const std::vector<TailLine>& lines,
                                                    viz::ingest::Ingester& ingester,
                                                    std::uint64_t generation = 0) {
@@ -143,7 +148,7 @@ std::vector<viz::ingest::StoredEvent> ingest_lines(const std::vector<TailLine>& 
 
 }  // namespace
 
-TEST_CASE("a line's own time is found, of hclog and of the event stream") {
+TEST_CASE("the timestamp is extracted from hclog lines and from graftd events") {
   CHECK(parse_line_time_ns(hclog("x", "2023-11-14T22:13:20.000001Z")) == start_us * 1000 + 1000);
   CHECK(parse_line_time_ns(R"({"@timestamp": "1700000000000000001"})") == start_us * 1000 + 1);
   CHECK(parse_line_time_ns(event_line({})) == start_us * 1000);
@@ -152,7 +157,7 @@ TEST_CASE("a line's own time is found, of hclog and of the event stream") {
   CHECK_FALSE(parse_line_time_ns(R"({"wall":)"));
 }
 
-TEST_CASE("lines of a file are events of its node, native ones of their own") {
+TEST_CASE("log lines belong to the file's node, but graftd events keep their own node") {
   viz::ingest::Ingester ingester;
   const auto events = ingest_lines({{hclog("entering leader state", "2023-11-14T22:13:20Z"), 0},
                                     {event_line({.node = "n7"}), 200}},
@@ -165,7 +170,7 @@ TEST_CASE("lines of a file are events of its node, native ones of their own") {
   CHECK(events[1].origin == viz::ingest::Origin::native);
 }
 
-TEST_CASE("a line without a time stands where it was written, not where it was read") {
+TEST_CASE("a line without a timestamp takes that of a neighboring line, not the time of reading") {
   viz::ingest::Ingester ingester;
   const auto events = ingest_lines({{"==> banner", 0},
                                     {hclog("x", "2023-11-14T22:13:20Z"), 11},
@@ -179,7 +184,7 @@ TEST_CASE("a line without a time stands where it was written, not where it was r
   CHECK(ingest_lines({{"panic: nothing", 0}}, other).at(0).time_ns == later_us * 1000);
 }
 
-TEST_CASE("a file that is read again brings nothing new, unless it began anew") {
+TEST_CASE("rereading a file yields only duplicates, except untimed lines of a new generation") {
   viz::ingest::Ingester ingester;
   const std::vector<TailLine> lines{{"==> banner", 0}, {hclog("x", "2023-11-14T22:13:20Z"), 11}};
   CHECK(ingest_lines(lines, ingester).size() == 2);

@@ -13,13 +13,16 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests how TailFile follows one file through rotation, truncation and errors.
+
 using namespace graftd::viz::sources;
 
 namespace {
 
 namespace files = std::filesystem;
 
-// A followed file in a directory of its own, and what is said about it.
+// A TailFile on a file in a temporary directory. The TailFile is created by the first read(), and
+// its log output is collected in `log_text`.
 class TailedFile {
  public:
   explicit TailedFile(std::uint64_t backlog_bytes_max = 1 << 20)
@@ -36,7 +39,7 @@ class TailedFile {
     std::ofstream(path(), std::ios::binary | mode) << text;
   }
 
-  // Everything that is there now.
+  // Reads all available lines into `lines` and returns their texts, each followed by "|".
   std::string read(std::int64_t now_us = 0) {
     if (!file_) {
       file_.emplace(path(), backlog_bytes_max_, [this](const graftd::viz::LogNotice& notice) {
@@ -66,7 +69,7 @@ class TailedFile {
 
 }  // namespace
 
-TEST_CASE("what is in a file comes, and what is added, once it is a whole line") {
+TEST_CASE("existing and appended lines are returned once they are complete") {
   TailedFile log;
   log.write("one\ntwo\nthr");
   CHECK(log.read() == "one|two|");
@@ -78,7 +81,7 @@ TEST_CASE("what is in a file comes, and what is added, once it is a whole line")
   CHECK(log.log_text.empty());
 }
 
-TEST_CASE("a file that is not there is waited for") {
+TEST_CASE("a missing file is read once it appears") {
   TailedFile log;
   CHECK(log.read().empty());
   CHECK(log.read().empty());
@@ -88,7 +91,7 @@ TEST_CASE("a file that is not there is waited for") {
   CHECK(log.log_text.ends_with("file appeared file=" + log.path() + "\n"));
 }
 
-TEST_CASE("over a renaming no line is lost, nor one that is written late to the old file") {
+TEST_CASE("rotation by rename loses no line, even one written late to the old file") {
   TailedFile log;
   log.write("one\n");
   CHECK(log.read(0) == "one|");
@@ -98,7 +101,7 @@ TEST_CASE("over a renaming no line is lost, nor one that is written late to the 
   log.write("three\n");
   CHECK(log.read(0).empty());
   old_file << "two" << std::flush;
-  CHECK(log.read(TailFile::rotation_grace_us).empty());  // not quiet: it begins to wait again
+  CHECK(log.read(TailFile::rotation_grace_us).empty());  // New data restarts the grace period.
   CHECK(log.read(2 * TailFile::rotation_grace_us).starts_with("two|"));
   CHECK(log.read(2 * TailFile::rotation_grace_us) == "three|");
   CHECK(log.generation() == 1);
@@ -107,7 +110,7 @@ TEST_CASE("over a renaming no line is lost, nor one that is written late to the 
   CHECK(log.log_text.empty());
 }
 
-TEST_CASE("a file that is emptied is read from its beginning again") {
+TEST_CASE("a truncated file is read again from the beginning") {
   TailedFile log;
   log.write("one\ntorn");
   CHECK(log.read() == "one|");
@@ -118,7 +121,7 @@ TEST_CASE("a file that is emptied is read from its beginning again") {
   CHECK(log.log_text == "file was truncated; reading from the beginning file=" + log.path() + "\n");
 }
 
-TEST_CASE("a file that was emptied and is longer again is known by its beginning") {
+TEST_CASE("a file that was truncated and has grown again is detected by its first bytes") {
   TailedFile log;
   log.write("one\n");
   CHECK(log.read() == "one|");
@@ -129,7 +132,7 @@ TEST_CASE("a file that was emptied and is longer again is known by its beginning
   CHECK(log.generation() == 1);
 }
 
-TEST_CASE("a removed file that is written anew is followed on") {
+TEST_CASE("a file that is deleted and recreated is still followed") {
   TailedFile log;
   log.write("one\n");
   CHECK(log.read() == "one|");
@@ -141,7 +144,7 @@ TEST_CASE("a removed file that is written anew is followed on") {
   CHECK(log.read(2 * TailFile::rotation_grace_us) == "two|");
 }
 
-TEST_CASE("a line that is too long is cut, said once, and harms no other") {
+TEST_CASE("an overlong line is truncated, is logged once, and does not affect other lines") {
   TailedFile log(4 << 20);
   const std::string huge(TailLineSplitter::line_bytes_max + 70'000, 'x');
   log.write("one\n" + huge + "\ntwo\n" + huge + "\nthree\n");
@@ -157,7 +160,7 @@ TEST_CASE("a line that is too long is cut, said once, and harms no other") {
         "truncating long lines file=" + log.path() + " offset=4 limit_bytes=524288\n");
 }
 
-TEST_CASE("of a file that is longer than what is kept only the end is read") {
+TEST_CASE("only the end of a file that exceeds the backlog limit is read") {
   TailedFile log(10);
   log.write("one\ntwo\nthree\nfour\n");
   CHECK(log.read() == "four|");
@@ -166,7 +169,7 @@ TEST_CASE("of a file that is longer than what is kept only the end is read") {
                             log.path() + " offset=9\n");
 }
 
-TEST_CASE("what cannot be read is refused with a reason") {
+TEST_CASE("opening an unreadable path fails with the reason") {
   TailedFile log;
   const auto open_error = [&](const std::string& path) -> std::string {
     try {
@@ -184,7 +187,7 @@ TEST_CASE("what cannot be read is refused with a reason") {
         "cannot read " + log.path("loop") + ": Too many levels of symbolic links");
 }
 
-TEST_CASE("a file that is replaced by what cannot be read is tried on, and that is said once") {
+TEST_CASE("a file that becomes unreadable is retried, and the error is logged once") {
   TailedFile log;
   log.write("one\n");
   CHECK(log.read() == "one|");

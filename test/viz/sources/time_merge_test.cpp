@@ -4,6 +4,8 @@
 
 #include <string>
 
+// Tests TimeMerger, which merges the backlogs of several logs by timestamp.
+
 using namespace graftd::viz::sources;
 
 namespace {
@@ -22,7 +24,7 @@ std::string pop_all(TimeMerger& merger, std::int64_t at_us = merged_at_us) {
 
 }  // namespace
 
-TEST_CASE("the past of several logs comes in the order of time") {
+TEST_CASE("the backlogs of several logs are merged by time") {
   TimeMerger merger;
   for (const char* log : {"a", "b"}) {
     merger.open(log, merged_at_us);
@@ -30,7 +32,7 @@ TEST_CASE("the past of several logs comes in the order of time") {
   merger.push("a", ns_ago(50), "1", merged_at_us);
   merger.push("a", ns_ago(30), "3", merged_at_us);
   merger.push("a", ns_ago(10), "5", merged_at_us);
-  CHECK(pop_all(merger).empty());  // an older one of b may still come
+  CHECK(pop_all(merger).empty());  // Log b may still deliver an older line.
   merger.push("b", ns_ago(40), "2", merged_at_us);
   merger.push("b", ns_ago(20), "4", merged_at_us);
   CHECK(pop_all(merger) == "1234");
@@ -39,7 +41,7 @@ TEST_CASE("the past of several logs comes in the order of time") {
   CHECK(merger.empty());
 }
 
-TEST_CASE("a log that is in the present, or quiet, holds up nobody") {
+TEST_CASE("a log that has caught up or is idle does not block other logs") {
   TimeMerger merger;
   merger.open("a", merged_at_us);
   merger.open("b", merged_at_us);
@@ -51,7 +53,7 @@ TEST_CASE("a log that is in the present, or quiet, holds up nobody") {
   CHECK(pop_all(merger, merged_at_us + TimeMerger::idle_timeout_us) == "old");
 }
 
-TEST_CASE("the lines of one log keep their order, whatever their times") {
+TEST_CASE("the lines of one log keep their order, regardless of their timestamps") {
   TimeMerger merger;
   merger.open("a", merged_at_us);
   merger.push("a", ns_ago(10), "1", merged_at_us);
@@ -60,7 +62,7 @@ TEST_CASE("the lines of one log keep their order, whatever their times") {
   CHECK(pop_all(merger) == "12");
 }
 
-TEST_CASE("a log that runs ahead is told to wait") {
+TEST_CASE("a log that runs ahead of the others is reported as full") {
   TimeMerger merger;
   merger.open("a", merged_at_us);
   merger.open("b", merged_at_us);

@@ -2,11 +2,14 @@
 
 #include <doctest/doctest.h>
 
+// Tests how the timeline determines the cause of a leader change.
+
 namespace graftd::viz::timeline {
 
 namespace {
 
-// The others miss node0 from 10.0 s on, and elect node2 at 10.5 s. At 10.7 s node0 hears of it.
+// The followers lose contact with node0 at 10.0 s and elect node2 at 10.5 s. node0 steps down at
+// 10.7 s.
 void lose_leader_briefly(ObservationBuilder& cluster) {
   cluster.observe(10'000, "node1", 2, Following{}).observe(10'000, "node2", 2, Following{});
   cluster.campaign(10'498, "node2", 3).elect(10'500, "node2", 3, {"node1"});
@@ -15,7 +18,7 @@ void lose_leader_briefly(ObservationBuilder& cluster) {
   cluster.observe(10'701, "node0", 3, Following{"node2"});
 }
 
-// Of the last time that another leader came, or the same one in a new term.
+// Returns the title of the latest leader or quorum-loss incident, or "" if there is none.
 std::string leader_incident_title(const ObservationBuilder& cluster) {
   const Timeline timeline = cluster.builder.build_final();
   for (const Incident& incident : timeline.incidents) {
@@ -28,7 +31,7 @@ std::string leader_incident_title(const ObservationBuilder& cluster) {
 
 }  // namespace
 
-TEST_CASE("Who tells little, was missed and is back may have stood still or been cut off") {
+TEST_CASE("A brief loss of a leader that logs little may be a pause or a partition") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   lose_leader_briefly(cluster);
@@ -38,7 +41,7 @@ TEST_CASE("Who tells little, was missed and is back may have stood still or been
   CHECK(to_text(incident.cause) == "The cause is unknown. It may have been paused or partitioned.");
 }
 
-TEST_CASE("What happens to a leader after another has taken over is not why it did") {
+TEST_CASE("An exit or restart after the leader was replaced is not the cause of the change") {
   ObservationBuilder exited;
   exited.start_three_nodes().advance_to(10'000);
   lose_leader_briefly(exited);
@@ -52,7 +55,7 @@ TEST_CASE("What happens to a leader after another has taken over is not why it d
   CHECK(leader_incident_title(killed).starts_with("node0 lost leadership."));
 }
 
-TEST_CASE("A leader that is told to end says farewell when another has taken over") {
+TEST_CASE("A leadership transfer is attributed to a shutdown if the leader exits soon after") {
   const auto transfer_and_exit = [](std::int64_t exit_ms) {
     ObservationBuilder cluster;
     cluster.start_three_nodes().advance_to(10'000);
@@ -71,7 +74,7 @@ TEST_CASE("A leader that is told to end says farewell when another has taken ove
         "node0 transferred leadership to node2 on request.");
 }
 
-TEST_CASE("A successor that was asked to stand proves that the leader handed over") {
+TEST_CASE("A campaign requested by the leader implies a leadership transfer") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.observe(
@@ -82,7 +85,7 @@ TEST_CASE("A successor that was asked to stand proves that the leader handed ove
   CHECK(incident.likely);
 }
 
-TEST_CASE("A leader that hears too few says so, and not that the network is broken") {
+TEST_CASE("A leader that lost quorum is reported as such, not as a network failure") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.observe(9'000, "node2", 2, full_disk(true, "node2"));
@@ -94,7 +97,7 @@ TEST_CASE("A leader that hears too few says so, and not that the network is brok
   CHECK(leader_incident_title(cluster).starts_with("node0 lost quorum. node0 was elected again"));
 }
 
-TEST_CASE("A full disk explains a change only as long as it is full") {
+TEST_CASE("A full disk explains a leader change only while the disk is full") {
   const auto transfer = [](bool restarts) {
     ObservationBuilder cluster;
     cluster.start_three_nodes();
@@ -113,7 +116,7 @@ TEST_CASE("A full disk explains a change only as long as it is full") {
   CHECK(transfer(true) == "node0 transferred leadership to node2 on request.");
 }
 
-TEST_CASE("Who was removed and hears no leader any more does not count") {
+TEST_CASE("A removed member that has no leader does not affect the incident") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(5'000);
   cluster.observe(5'000,

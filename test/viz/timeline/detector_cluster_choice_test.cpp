@@ -2,13 +2,15 @@
 
 #include <doctest/doctest.h>
 
+// Tests which cluster the timeline follows when observations carry different cluster IDs.
+
 namespace graftd::viz::timeline {
 
 namespace {
 
 const std::vector<std::string> all_members = {"node0", "node1", "node2"};
 
-// Founds another cluster, which is a cluster of one.
+// Bootstraps a single-member cluster `cluster_id` on node0.
 void bootstrap_cluster(ObservationBuilder& cluster,
                        std::int64_t ms,
                        const std::string& cluster_id) {
@@ -28,7 +30,8 @@ void join_cluster(ObservationBuilder& cluster,
 
 using ClusterIds = std::vector<std::pair<std::string, std::string>>;
 
-// Who has nothing to say in its cluster still speaks once a second.
+// Emits Alive once per second, during the 3 s before `until_ms`, for each (member, cluster ID)
+// pair.
 void report_alive_until(ObservationBuilder& cluster,
                         std::int64_t until_ms,
                         const ClusterIds& cluster_ids) {
@@ -42,7 +45,7 @@ void report_alive_until(ObservationBuilder& cluster,
 
 }  // namespace
 
-TEST_CASE("After a fresh start, the terms and members of the old cluster do not count") {
+TEST_CASE("After a new bootstrap, the terms and members of the old cluster are ignored") {
   ObservationBuilder cluster;
   cluster.cluster_id = "old";
   cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
@@ -59,7 +62,7 @@ TEST_CASE("After a fresh start, the terms and members of the old cluster do not 
   CHECK(timeline.leaders.back().term == 2);
 }
 
-TEST_CASE("The same after a crash of all, as soon as the old ones are missed") {
+TEST_CASE("After all members crash, the new cluster is followed once the old one is silent") {
   ObservationBuilder cluster;
   cluster.cluster_id = "old";
   cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
@@ -71,7 +74,7 @@ TEST_CASE("The same after a crash of all, as soon as the old ones are missed") {
   CHECK(to_text(timeline.incidents.at(1).title) == "node0 bootstrapped the cluster.");
 }
 
-TEST_CASE("A server that founds another cluster is missed in its own, and comes back to that") {
+TEST_CASE("A member that bootstraps another cluster is down in its own until it rejoins") {
   ObservationBuilder cluster;
   cluster.cluster_id = "old";
   cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
@@ -87,7 +90,7 @@ TEST_CASE("A server that founds another cluster is missed in its own, and comes 
         "All is well. node1 is the leader.");
 }
 
-TEST_CASE("Who only stood still is missed no longer than that, in whatever cluster") {
+TEST_CASE("The old cluster is followed again when its paused members resume") {
   ObservationBuilder cluster;
   cluster.cluster_id = "old";
   cluster.start_three_nodes().advance_to(8'000).elect(8'500, "node1", 9, {"node0", "node2"});
@@ -100,7 +103,7 @@ TEST_CASE("Who only stood still is missed no longer than that, in whatever clust
         "node0 is down. node1 is the leader.");
 }
 
-TEST_CASE("The old cluster is told of again when most of its members are back") {
+TEST_CASE("The old cluster is followed again when a majority of its members restart") {
   ObservationBuilder cluster;
   cluster.cluster_id = "old";
   cluster.start_three_nodes().advance_to(8'000);
@@ -117,7 +120,7 @@ TEST_CASE("The old cluster is told of again when most of its members are back") 
         "node0 is down. node1 is the leader.");
 }
 
-TEST_CASE("Who joins the new cluster is one of its members") {
+TEST_CASE("A member that joins the new cluster belongs to it, and the other old one is absent") {
   ObservationBuilder cluster;
   cluster.cluster_id = "old";
   cluster.start_three_nodes().advance_to(8'000);

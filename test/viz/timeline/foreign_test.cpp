@@ -2,13 +2,15 @@
 
 #include <doctest/doctest.h>
 
-// Signs as they are read from the logs of other programs: some clocks tell whole seconds, silence
-// means nothing, and what is known late has begun before.
+// Tests observations inferred from third-party logs. Some timestamps have only whole seconds,
+// silence carries no information, and a condition may be logged long after it began.
 
 namespace graftd::viz::timeline {
 
 namespace {
 
+// Returns a three-member cluster of inferred observations in which `leader` wins term 2. `others`
+// are its voters; they are ignored if `leader` is node0.
 ObservationBuilder etcd_cluster(const std::string& leader, const std::vector<std::string>& others) {
   ObservationBuilder cluster;
   cluster.inferred = true;
@@ -39,7 +41,7 @@ RoleChanged step_down(RoleChanged::Reason reason, const std::string& term_source
 
 }  // namespace
 
-TEST_CASE("A slow disk is told late and is the cause all the same") {
+TEST_CASE("A slow disk is identified as the cause even though it is logged late") {
   using RejectReason = VoteCast::RejectReason;
   ObservationBuilder cluster = etcd_cluster("node2", {"node0", "node1"});
   cluster.campaign(49'520, "node0", 3);
@@ -70,7 +72,7 @@ TEST_CASE("A slow disk is told late and is the cause all the same") {
   CHECK_FALSE(cluster.builder.build_final().incidents.front().likely);
 }
 
-TEST_CASE("A process that stood still wrote nothing, then found its heartbeats late") {
+TEST_CASE("Silence followed by late heartbeats is reported as a pause") {
   ObservationBuilder cluster = etcd_cluster("node0", {});
   const Connection lost{.peer = "node0", .up = false, .loss = Connection::Loss::timeout};
   cluster.observe_in_second(
@@ -92,7 +94,7 @@ TEST_CASE("A process that stood still wrote nothing, then found its heartbeats l
         "Likely its process was suspended or starved of CPU: it logged nothing, then resumed.");
 }
 
-TEST_CASE("Two of three killed, one after the other: each has its time") {
+TEST_CASE("Two members killed one after the other each have their own downtime") {
   ObservationBuilder cluster = etcd_cluster("node2", {"node0", "node1"});
   const auto reset = Connection::Loss::reset;
   cluster.lose_connection(66'912, "node1", "node0", reset)
@@ -120,7 +122,7 @@ TEST_CASE("Two of three killed, one after the other: each has its time") {
   CHECK(to_text(timeline.incidents.at(1).title) == "node0 was down for 6 to 7 s.");
 }
 
-TEST_CASE("A killed leader whose log is missing is known by what the others say") {
+TEST_CASE("A killed leader whose log is missing is identified from the other members' logs") {
   ObservationBuilder cluster;
   cluster.inferred = true;
   cluster.observe(0, "node1", 2, Following{"node0"}).observe(0, "node2", 2, Following{"node0"});

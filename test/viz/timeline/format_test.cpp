@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+// Tests the formatting of durations, lists, counts and text with evidence links.
+
 namespace graftd::viz::timeline {
 
-TEST_CASE("Durations have as many digits as people need") {
+TEST_CASE("Durations are rounded to a human-readable precision") {
   const auto text = [](double seconds) {
     return format_duration(static_cast<std::int64_t>(seconds * 1e6));
   };
@@ -23,7 +25,7 @@ TEST_CASE("Durations have as many digits as people need") {
   CHECK(text(200'000) == "2 days");
 }
 
-TEST_CASE("Clocks that tell whole seconds leave a duration open") {
+TEST_CASE("Whole-second timestamps yield a range of durations") {
   const auto text = [](TimeRange from, TimeRange to) { return format_duration(elapsed(from, to)); };
   CHECK(text({7'915'000, 7'915'000}, {13'000'000, 14'000'000}) == "5 to 6 s");
   CHECK(text({44'700'000, 44'700'000}, {46'000'000, 47'000'000}) == "1.3 to 2.3 s");
@@ -31,7 +33,7 @@ TEST_CASE("Clocks that tell whole seconds leave a duration open") {
   CHECK(text({1'000'000, 1'000'000}, {1'036'000, 1'036'000}) == "36 ms");
 }
 
-TEST_CASE("Sentences are put together of parts that lead somewhere") {
+TEST_CASE("Messages are assembled from spans that link to evidence and terms") {
   const Text text = format_text(
       "{} leads {}.", {with_evidence("node1", {"node1/1/7", "", "node1/1/7"}), term_span(4)});
   REQUIRE(text.size() == 4);

@@ -4,9 +4,11 @@
 #include <boost/json/value.hpp>
 #include <doctest/doctest.h>
 
+// Tests the JSON encoding of timelines and incidents.
+
 namespace graftd::viz::timeline {
 
-TEST_CASE("In JSON plain text is a string, and what leads somewhere an object") {
+TEST_CASE("A plain span is encoded as a JSON string, and a span with a link as an object") {
   const Incident incident{
       .id = "node0/1/52",
       .from = {1'000'000, 1'000'000},

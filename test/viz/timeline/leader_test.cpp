@@ -2,10 +2,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests the incidents and the health summary for leader changes.
+
 namespace graftd::viz::timeline {
 
 namespace {
 
+// Returns a cluster in which node0 is killed at 10.0 s and node2 is elected 37 ms later.
 ObservationBuilder killed_leader() {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
@@ -18,7 +21,7 @@ ObservationBuilder killed_leader() {
 
 }  // namespace
 
-TEST_CASE("The first leader is told, and a leader that is only followed is no incident") {
+TEST_CASE("The first election is an incident, but an already established leader is not") {
   ObservationBuilder cluster;
   cluster.start_three_nodes();
   const Timeline timeline = cluster.build_live(5'000);
@@ -36,7 +39,7 @@ TEST_CASE("The first leader is told, and a leader that is only followed is no in
         "All is well. node0 is the leader.");
 }
 
-TEST_CASE("A leader that stopped: who took over, after how long, and what everybody was") {
+TEST_CASE("A stopped leader's incident has the successor, the downtime and the member states") {
   ObservationBuilder cluster = killed_leader();
   const Timeline right_after = cluster.build_live(10'100);
   CHECK(ObservationBuilder::title(right_after.now) == "node0 is down. node2 is the leader.");
@@ -66,7 +69,7 @@ TEST_CASE("A leader that stopped: who took over, after how long, and what everyb
         "All is well. node2 is the leader.");
 }
 
-TEST_CASE("Before anybody has won, the story says who is down and who asks for votes") {
+TEST_CASE("During an election, the health summary names the stopped leader and the candidate") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'000, "node1", "node0").lose_connection(10'001, "node2", "node0");
@@ -79,7 +82,7 @@ TEST_CASE("Before anybody has won, the story says who is down and who asks for v
   CHECK(to_text(timeline.incidents.front().title) == "node0 stopped. No leader for 36 ms.");
 }
 
-TEST_CASE("A leader that hands over does so as asked, or because it was told to end") {
+TEST_CASE("A leadership transfer is attributed to a request or to a shutdown") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.observe(10'000, "node0", 2, LeadershipTransfer{.to = "node2"});
@@ -108,7 +111,7 @@ TEST_CASE("A leader that hands over does so as asked, or because it was told to 
         "node0 was shut down. node2 took over after 5 ms.");
 }
 
-TEST_CASE("A leader that was cut off on purpose gives up, and follows when it is back") {
+TEST_CASE("A leader isolated by an injected fault steps down and returns as a follower") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   const Fault isolation{
@@ -141,7 +144,7 @@ TEST_CASE("A leader that was cut off on purpose gives up, and follows when it is
         "no other node had.\n");
 }
 
-TEST_CASE("A leader that does not know yet that another leads can confirm nothing") {
+TEST_CASE("A stale leader is reported as partitioned and unable to commit writes") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.campaign(10'600, "node1", 3).elect(10'602, "node1", 3, {"node2"});

@@ -4,11 +4,13 @@
 
 #include <random>
 
+// Tests that the timeline respects its size limits.
+
 namespace graftd::viz::timeline {
 
 namespace {
 
-// Anything that a log can say, in any order.
+// Returns an observation body of a random type that refers to the member `other`.
 Body random_body(std::mt19937& random, const std::string& other) {
   const auto random_below = [&](unsigned limit) { return random() % limit; };
   switch (random_below(12)) {
@@ -48,7 +50,7 @@ Body random_body(std::mt19937& random, const std::string& other) {
 
 }  // namespace
 
-TEST_CASE("Whatever comes, the story stays within its limits and fits together") {
+TEST_CASE("Random observations yield a consistent timeline within the limits") {
   const Limits limits{.members = 5, .incidents = 20, .steps = 8};
   std::mt19937 random(7);
   for (int round = 0; round < 20; ++round) {
@@ -82,7 +84,7 @@ TEST_CASE("Whatever comes, the story stays within its limits and fits together")
   }
 }
 
-TEST_CASE("Members that were removed make room for others") {
+TEST_CASE("Removed members do not count against the member limit") {
   ObservationBuilder cluster({.members = 3});
   cluster.start_three_nodes().advance_to(10'000);
   const std::vector<std::string> new_members = {"node0", "node1", "node3"};

@@ -1,4 +1,4 @@
-// Since when a leader is missed, and what its own words prove of that time.
+// Tests when a leader counts as lost, and what its own events reveal about the cause.
 #include "test/viz/timeline/observation_builder.hpp"
 
 #include <doctest/doctest.h>
@@ -9,7 +9,8 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-// node0 leads, and tells every message that it sends until then.
+// Returns a cluster whose leader node0 traces every message, emitting an event every 30 ms until
+// `until_ms`.
 ObservationBuilder fully_traced_leader(std::int64_t until_ms) {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000, {"node1", "node2"});
@@ -19,18 +20,20 @@ ObservationBuilder fully_traced_leader(std::int64_t until_ms) {
   return cluster;
 }
 
-// node1 misses node0 from 10.0 s on, and is elected at 10.4 s.
+// node1 loses contact with node0 at 10.0 s and is elected at 10.4 s.
 void elect_node1(ObservationBuilder& cluster) {
   cluster.observe(10'000, "node1", 2, Following{});
   cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
 }
 
+// node0 follows node1 from `ms` on and restarts 3 s later, after which it no longer traces
+// messages.
 void return_to_node1(ObservationBuilder& cluster, std::int64_t ms) {
   cluster.observe(ms, "node0", 3, Following{"node1"});
   cluster.observe(ms + 3'000, "node0", 3, Started{.had_data = true, .voters = {}});
 }
 
-// How node1 came to lead.
+// Returns the incident of the leader change to term 3, or an empty incident if there is none.
 Incident leader_change(const ObservationBuilder& cluster) {
   for (const Incident& incident : cluster.builder.build_final().incidents) {
     if (incident.kind.starts_with("leader-") && incident.term == 3) {
@@ -46,7 +49,7 @@ std::string leader_change_title(const ObservationBuilder& cluster) {
 
 }  // namespace
 
-TEST_CASE("A silence counts by what was usual then, also when the node tells less later") {
+TEST_CASE("A silence is compared with the node's event rate at the time, not its later rate") {
   ObservationBuilder cluster = fully_traced_leader(10'000);
   elect_node1(cluster);
   return_to_node1(cluster, 10'600);
@@ -55,7 +58,7 @@ TEST_CASE("A silence counts by what was usual then, also when the node tells les
         "node0 was paused for 0.60 s. node1 took over after 0.40 s.");
 }
 
-TEST_CASE("Who went on telling everything was cut off, also when it tells less later") {
+TEST_CASE("A leader that kept emitting events was partitioned, even if it emits fewer later") {
   ObservationBuilder cluster = fully_traced_leader(10'600);
   elect_node1(cluster);
   return_to_node1(cluster, 10'600);
@@ -63,12 +66,12 @@ TEST_CASE("Who went on telling everything was cut off, also when it tells less l
   CHECK(leader_change_title(cluster).starts_with("node0 lost contact with the other nodes."));
 }
 
-TEST_CASE("Who answers others and tells nothing itself waits for its disk") {
+TEST_CASE("A leader that responds to peers but emits no events has a stalled disk") {
   ObservationBuilder cluster = fully_traced_leader(9'900);
   cluster.observe(10'000, "node1", 2, Following{});
   cluster.observe(10'390, "node1", 2, VoteReplyReceived{"node0"});
   cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
-  // It is killed with all that it had to tell.
+  // node0 is killed, and the events that it had not yet emitted are lost.
   cluster.observe(16'000, "node0", 3, Started{.had_data = true, .voters = {}});
   CHECK(leader_change_title(cluster) ==
         "The disk of node0 became slow. node1 took over after 0.40 s.");
@@ -76,7 +79,7 @@ TEST_CASE("Who answers others and tells nothing itself waits for its disk") {
         "Likely a disk stall: it responded to other nodes but emitted no events.");
 }
 
-TEST_CASE("How silent a leader was as a follower does not excuse its silence") {
+TEST_CASE("A leader's silence is not compared with its earlier event rate as a follower") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000, {"node1", "node2"});
   for (std::int64_t ms = 300; ms < 8'500; ms += 400) {
@@ -93,11 +96,12 @@ TEST_CASE("How silent a leader was as a follower does not excuse its silence") {
         "node0 was paused for 0.35 s. node1 took over after 0.30 s.");
 }
 
-TEST_CASE("Members that ask for votes in vain are an incident, though nobody ever led") {
+TEST_CASE("Repeated failed elections are an incident even if there never was a leader") {
   ObservationBuilder cluster;
   cluster.inferred = true;
   cluster.campaign(10'000, "node0", 7).observe(12'000, "node0", 7, VoteRequestFailed{"node1"});
-  CHECK(cluster.builder.build_final().incidents.empty());  // one may be lost at any start
+  // One failed election is normal at startup.
+  CHECK(cluster.builder.build_final().incidents.empty());
   cluster.campaign(17'000, "node0", 8).observe(18'000, "node0", 8, VoteRejected{"node2"});
   const Incident incident = cluster.builder.build_final().incidents.at(0);
   CHECK(incident.kind == "no-leader-elected");
@@ -110,8 +114,7 @@ TEST_CASE("Members that ask for votes in vain are an incident, though nobody eve
   }
 }
 
-TEST_CASE(
-    "Who is elected proves that there was a majority, also when its voters are not known yet") {
+TEST_CASE("A won election proves that there was a quorum, even if the voters are not known yet") {
   ObservationBuilder cluster;
   cluster.observe(0, "node0", 1, Started{.had_data = false, .voters = {"node0"}});
   cluster.elect(200, "node0", 2, {});
@@ -124,7 +127,7 @@ TEST_CASE(
   CHECK(leader_change_title(cluster) == "node0 stopped. node2 took over after 51 ms.");
 }
 
-TEST_CASE("A leader is missed when a majority misses it, and not one that was cut off itself") {
+TEST_CASE("A leader is lost when a majority loses contact, not when one isolated follower does") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.observe(9'500, "node2", 2, Following{});
@@ -132,7 +135,7 @@ TEST_CASE("A leader is missed when a majority misses it, and not one that was cu
   CHECK(leader_change_title(cluster).ends_with("node1 took over after 0.40 s."));
 }
 
-TEST_CASE("A leader that failed to hand over leads on until it is missed") {
+TEST_CASE("After a failed transfer, the leader remains leader until its followers lose contact") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.observe(9'300, "node0", 2, LeadershipTransfer{.to = "node2"});
@@ -144,7 +147,7 @@ TEST_CASE("A leader that failed to hand over leads on until it is missed") {
   CHECK(leader_change_title(cluster).ends_with("node1 took over after 0.40 s."));
 }
 
-TEST_CASE("A leader is gone when somebody stands for election at its request") {
+TEST_CASE("Leadership ends when a member campaigns at the leader's request") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster
@@ -157,7 +160,7 @@ TEST_CASE("A leader is gone when somebody stands for election at its request") {
   CHECK(incident.likely);
 }
 
-TEST_CASE("A leader without space gives way, also when it is elected again itself") {
+TEST_CASE("A full disk is the cause of a transfer even if the same leader is reelected") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.observe(9'990, "node0", 2, full_disk(true, "node0"));
@@ -171,7 +174,7 @@ TEST_CASE("A leader without space gives way, also when it is elected again itsel
         "The disk of node0 is full. node0 was elected again after 0.50 s.");
 }
 
-TEST_CASE("Of many faults the newest are remembered") {
+TEST_CASE("When there are too many faults, the newest are kept") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   const auto begin_fault = [&cluster](
@@ -213,7 +216,7 @@ std::size_t count_leader_changes(const ObservationBuilder& cluster) {
 
 }  // namespace
 
-TEST_CASE("What a process still says after its farewell does not bring it back") {
+TEST_CASE("Observations logged after the shutdown message do not mark the process as running") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.observe(10'000, "node0", 2, Exited{.reason = Exited::Reason::requested, .error = {}});
@@ -224,19 +227,19 @@ TEST_CASE("What a process still says after its farewell does not bring it back")
   CHECK(count_leader_changes(cluster) == 1);
 }
 
-TEST_CASE("Who waits for a leader when it begins anew does not lead on") {
+TEST_CASE("A restarted leader that is waiting for a leader is no longer the leader") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.lose_connection(10'000, "node1", "node0").lose_connection(10'000, "node2", "node0");
-  cluster.observe(
-      10'199, "node0", 2, Following{});  // by the length of its timer, a moment too early
+  // This time is derived from the length of the election timer, so it slightly precedes the start.
+  cluster.observe(10'199, "node0", 2, Following{});
   cluster.observe(10'200, "node0", 2, Started{.had_data = true, .voters = {}});
   elect_node1(cluster);
   CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 0.40 s.");
   CHECK(count_leader_changes(cluster) == 1);
 }
 
-TEST_CASE("A process whose connections broke later had stood still before") {
+TEST_CASE("A leader whose connections break only after the election was paused") {
   ObservationBuilder cluster = fully_traced_leader(10'000);
   elect_node1(cluster);
   cluster.lose_connection(11'000, "node1", "node0", Connection::Loss::other);
@@ -244,7 +247,7 @@ TEST_CASE("A process whose connections broke later had stood still before") {
   CHECK(leader_change_title(cluster) == "node0 was paused. node1 took over after 0.40 s.");
 }
 
-TEST_CASE("A leader that gave up did so before it was started again") {
+TEST_CASE("A step-down for lost quorum remains the cause when the leader restarts later") {
   ObservationBuilder cluster = fully_traced_leader(10'000);
   cluster.observe(10'000, "node0", 2, stepped_down(RoleChanged::Reason::quorum_lost));
   cluster.observe(10'500, "node1", 2, Started{.had_data = true, .voters = {}});
@@ -253,7 +256,7 @@ TEST_CASE("A leader that gave up did so before it was started again") {
   CHECK(leader_change_title(cluster).starts_with("node0 lost contact with the other nodes."));
 }
 
-TEST_CASE("Who is elected although it was removed is removed once more") {
+TEST_CASE("A removed member that wins an election is reported as removed when it steps down") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   const MembershipChanged removal{.added = {},
@@ -273,7 +276,7 @@ TEST_CASE("Who is elected although it was removed is removed once more") {
         "node0 was removed on request. node1 took over after 0.30 s.");
 }
 
-TEST_CASE("Who hears what is confirmed has found the leader that it had missed") {
+TEST_CASE("Contact with a leader ends a follower's earlier period without one") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.observe(8'500, "node1", 2, Following{}).campaign(8'900, "node1", 2);
@@ -284,7 +287,7 @@ TEST_CASE("Who hears what is confirmed has found the leader that it had missed")
   CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 0.40 s.");
 }
 
-TEST_CASE("A majority that stood still together is one incident, with its true time") {
+TEST_CASE("A majority paused at the same time is one incident with the correct duration") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'900).advance_to(13'900, {"node2"});
   cluster.observe(10'000, "node0", 2, Paused{.duration_us = 4'000'000});
@@ -308,8 +311,8 @@ TEST_CASE("A majority that stood still together is one incident, with its true t
   CHECK(!incident.likely);
 }
 
-// kill -9 of all three: two still hear that the first one is gone.
-TEST_CASE("When all members end at once, they are one incident from then on") {
+// kill -9 of all three members: two of them still report the loss of the first before they die.
+TEST_CASE("The simultaneous crash of all members is one incident from the first lost connection") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'004, "node1", "node2").lose_connection(10'004, "node0", "node2");
@@ -329,7 +332,7 @@ TEST_CASE("When all members end at once, they are one incident from then on") {
   CHECK(resolved.no_writes_us == 7'000'000);
 }
 
-TEST_CASE("Who listens only since a moment ago knows the leader, and since when") {
+TEST_CASE("One status report per member is enough to show the leader and its time in office") {
   ObservationBuilder cluster;
   const std::vector<std::string> members = {"node0", "node1", "node2"};
   for (const std::string& member : members) {

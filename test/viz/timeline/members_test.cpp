@@ -2,9 +2,12 @@
 
 #include <doctest/doctest.h>
 
+// Tests the incidents for bootstrap, membership changes, unavailable followers and loss of quorum,
+// and the healthy periods between incidents.
+
 namespace graftd::viz::timeline {
 
-TEST_CASE("Who founded the cluster, and who joined") {
+TEST_CASE("A bootstrap and the joins that follow it are one incident") {
   ObservationBuilder cluster;
   cluster.observe(0, "node0", 1, Started{.had_data = false, .voters = {"node0"}});
   cluster.elect(900, "node0", 2, {});
@@ -33,7 +36,8 @@ TEST_CASE("Who founded the cluster, and who joined") {
 
 namespace {
 
-// As nodes of graftd tell it: all that belong to the cluster from the entry `index` on.
+// Returns a change as graftd nodes report it: the complete configuration of the log entry at
+// `index`.
 MembershipChanged membership(const std::vector<std::string>& members,
                              const std::vector<std::string>& voters,
                              std::uint64_t index) {
@@ -53,7 +57,7 @@ RoleChanged transfer_candidate() {
 
 }  // namespace
 
-TEST_CASE("Who joins later did not found the cluster: each time is the right one") {
+TEST_CASE("A member that joins later is a separate incident with its own time") {
   ObservationBuilder cluster;
   cluster.observe(0, "node0", 1, Started{.had_data = false, .voters = {"node0"}});
   cluster.elect(100, "node0", 2, {});
@@ -73,7 +77,7 @@ TEST_CASE("Who joins later did not found the cluster: each time is the right one
   CHECK(timeline.incidents.front().from.from_us == ObservationBuilder::midnight_us + 10'000'000);
 }
 
-TEST_CASE("Who was removed does not hear the leader any more, and that is right") {
+TEST_CASE("A removed member that loses contact with the leader causes no incident") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   const std::vector<std::string> three = {"node0", "node1", "node2"};
@@ -100,7 +104,7 @@ TEST_CASE("Who was removed does not hear the leader any more, and that is right"
   CHECK(timeline.leaders.at(1).from_us == ObservationBuilder::midnight_us + 19'000'000);
 }
 
-TEST_CASE("Members that are told as a list: only what is new counts, and old lists do not") {
+TEST_CASE("Only differences between member lists count, and older lists are ignored") {
   ObservationBuilder cluster;
   cluster.start_three_nodes();
   const auto make_membership =
@@ -129,7 +133,7 @@ TEST_CASE("Members that are told as a list: only what is new counts, and old lis
   CHECK(ObservationBuilder::title(timeline.now) == "All is well. node0 is the leader.");
 }
 
-TEST_CASE("A follower that was down cost nothing") {
+TEST_CASE("A follower that was down does not affect writes") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'000, "node0", "node1").lose_connection(10'000, "node2", "node1");
@@ -144,7 +148,7 @@ TEST_CASE("A follower that was down cost nothing") {
   CHECK(outage.kind == "follower-unavailable");
 }
 
-TEST_CASE("When a majority is down, nothing can be confirmed") {
+TEST_CASE("Writes are unavailable while a majority is down") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'000, "node0", "node1").lose_connection(11'000, "node0", "node2");
@@ -168,7 +172,7 @@ TEST_CASE("When a majority is down, nothing can be confirmed") {
   CHECK(timeline.incidents.front().leader == "node0");
 }
 
-TEST_CASE("Who goes away while too few are left is counted, too") {
+TEST_CASE("A member that fails during a loss of quorum is added to the incident") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'000, "node0", "node1").lose_connection(11'000, "node0", "node2");
@@ -184,7 +188,7 @@ TEST_CASE("Who goes away while too few are left is counted, too") {
             .starts_with("All three nodes are down."));
 }
 
-TEST_CASE("Who was cut off does not say since when the leader is missing") {
+TEST_CASE("A partitioned follower does not determine the start of a later leader change") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'000, "node1", "node0", Connection::Loss::timeout);
@@ -200,7 +204,7 @@ TEST_CASE("Who was cut off does not say since when the leader is missing") {
   CHECK(timeline.incidents.front().from.from_us == ObservationBuilder::midnight_us + 19'000'000);
 }
 
-TEST_CASE("What clients saw tells what an incident cost, and how a quiet stretch was") {
+TEST_CASE("Client latencies describe the impact of an incident and each healthy period") {
   ObservationBuilder cluster;
   cluster.start_three_nodes();
   for (int i = 0; i < 240; ++i) {
@@ -219,7 +223,7 @@ TEST_CASE("What clients saw tells what an incident cost, and how a quiet stretch
         "No incidents for 9.8 s. 240 writes, p50 latency 2 ms.");
 }
 
-TEST_CASE("One write is no half of several") {
+TEST_CASE("A single write is reported with its latency instead of a p50") {
   ObservationBuilder cluster;
   cluster.start_three_nodes()
       .observe(2'000, "", 0, ClientWrite{.duration_us = 4'000})
@@ -228,7 +232,7 @@ TEST_CASE("One write is no half of several") {
             .ends_with("One write, latency 4 ms."));
 }
 
-TEST_CASE("Quiet stretches lie between the incidents, and who led is told as a line") {
+TEST_CASE("Healthy periods lie between incidents, and leadership periods are contiguous") {
   ObservationBuilder cluster;
   cluster.start_three_nodes();
   cluster.advance_to(75'000).observe(75'000, "node0", 2, LeadershipTransfer{.to = "node1"});

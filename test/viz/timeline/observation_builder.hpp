@@ -13,6 +13,7 @@ inline RoleChanged role_change(Role role, RoleChanged::Reason reason) {
   return {.role = role, .reason = reason, .votes = {}, .term_source = {}};
 }
 
+// Returns the fault observation for a member's disk becoming full (`active`) or recovering.
 inline Fault full_disk(bool active, const std::string& member) {
   return {.active = active,
           .id = "disk-space of " + member,
@@ -21,7 +22,7 @@ inline Fault full_disk(bool active, const std::string& member) {
           .members = {member}};
 }
 
-// Signs of a cluster, as a test tells them: at so many milliseconds after midnight.
+// Feeds scripted observations to a timeline Builder. Times in ms and s count from midnight_us.
 class ObservationBuilder {
  public:
   static constexpr std::int64_t midnight_us = 1'797'552'000'000'000;
@@ -44,7 +45,8 @@ class ObservationBuilder {
     return *this;
   }
 
-  // By a clock that tells whole seconds.
+  // Adds an inferred observation from a log with whole-second timestamps, which happened at some
+  // time within second `at_s`.
   ObservationBuilder& observe_in_second(std::int64_t at_s,
                                         const std::string& member,
                                         std::uint64_t term,
@@ -60,7 +62,7 @@ class ObservationBuilder {
     return *this;
   }
 
-  // Nodes that have nothing to say still speak once a second.
+  // Emits Alive for each of `members` once per second up to `until_ms`, as idle graftd nodes do.
   ObservationBuilder& advance_to(std::int64_t until_ms,
                                  const std::vector<std::string>& members = {
                                      "node0", "node1", "node2"}) {
@@ -72,7 +74,7 @@ class ObservationBuilder {
     return *this;
   }
 
-  // node0 leads term 2 after 0.2 s; the others follow it.
+  // Starts node0, node1 and node2 at time 0. node0 wins term 2 at 0.2 s, and the others follow it.
   ObservationBuilder& start_three_nodes() {
     const std::vector<std::string> all = {"node0", "node1", "node2"};
     for (const std::string& member : all) {
@@ -87,6 +89,8 @@ class ObservationBuilder {
         ms, member, term, RoleChanged{.role = Role::candidate, .votes = {}, .term_source = {}});
   }
 
+  // Makes `member` the leader of `term` with its own vote and those of `voters`, which follow it 1
+  // ms later.
   ObservationBuilder& elect(std::int64_t ms,
                             const std::string& member,
                             std::uint64_t term,
@@ -100,6 +104,7 @@ class ObservationBuilder {
     return *this;
   }
 
+  // Records that `member` has lost its connection to `peer`.
   ObservationBuilder& lose_connection(std::int64_t ms,
                                       const std::string& member,
                                       const std::string& peer,
@@ -109,7 +114,7 @@ class ObservationBuilder {
 
   Timeline build_live(std::int64_t ms) const { return builder.build_live(midnight_us + ms * 1000); }
 
-  // The newest incident of the record, as text.
+  // Returns the newest incident of the final timeline as text, or "" if there is none.
   std::string last_incident_text() const { return format_last_incident(builder.build_final()); }
 
   static std::string format_last_incident(const Timeline& timeline) {
@@ -125,8 +130,8 @@ class ObservationBuilder {
   }
 
   Builder builder;
-  bool inferred = false;
-  std::string cluster_id;
+  bool inferred = false;   // Copied into each observation that observe() adds.
+  std::string cluster_id;  // Copied into each observation that observe() adds.
 
  private:
   std::uint64_t observation_count_ = 0;

@@ -5,10 +5,13 @@
 
 #include <string>
 
+// Tests the conversion of graftd events to timeline observations.
+
 namespace graftd::viz::timeline {
 
 namespace {
 
+// Returns the observation for an event that `node` emitted at 5 s in term 4.
 std::optional<Observation> observe_event(const std::string& type,
                                          const std::string& details,
                                          const std::string& node = "node1") {
@@ -30,7 +33,7 @@ Expected parse_body(const std::string& type, const std::string& details) {
 
 }  // namespace
 
-TEST_CASE("An event says who, when, in which cluster and term, and where its proof is") {
+TEST_CASE("An observation has the event's member, time, cluster, term and ID as evidence") {
   const std::optional<Observation> observation =
       observe_event("leader.seen", R"("leader":"node0")");
   REQUIRE(observation);
@@ -42,7 +45,7 @@ TEST_CASE("An event says who, when, in which cluster and term, and where its pro
   CHECK(std::get<Following>(observation->body).leader == "node0");
 }
 
-TEST_CASE("What was before it was told says nothing of the term of then") {
+TEST_CASE("An observation that is dated before its event has no term") {
   const std::optional<Observation> slow = observe_event("node.stat", R"("sync_us_max":121410)");
   REQUIRE(slow);
   CHECK(std::get<SlowDisk>(slow->body).duration_us == 121'410);
@@ -50,14 +53,14 @@ TEST_CASE("What was before it was told says nothing of the term of then") {
   CHECK(slow->term == 0);
 }
 
-TEST_CASE("Who did not run says so when it runs again, and it began so long ago") {
+TEST_CASE("A node.stall event is dated back to the beginning of the pause") {
   const std::optional<Observation> paused = observe_event("node.stall", R"("us":4000000)");
   REQUIRE(paused);
   CHECK(std::get<Paused>(paused->body).duration_us == 4'000'000);
   CHECK(paused->when == TimeRange{1'000'000, 1'000'000});
 }
 
-TEST_CASE("A node says again and again whom it follows, for who has only begun to listen") {
+TEST_CASE("node.stat repeats the leader and the voters for consumers that connect late") {
   const auto following = parse_body<Following>(
       "node.stat", R"("sync_us_max":90,"leader":"a","leader_us":700,"voters":["a","b"])");
   CHECK(following.leader == "a");
@@ -65,7 +68,7 @@ TEST_CASE("A node says again and again whom it follows, for who has only begun t
   CHECK(following.voters == std::vector<std::string>{"a", "b"});
 }
 
-TEST_CASE("Events of nodes become signs") {
+TEST_CASE("Node events are converted to the corresponding observations") {
   const auto role = parse_body<RoleChanged>(
       "role.change", R"("from":"candidate","to":"leader","why":"election-won","votes":["a","b"])");
   CHECK(role.role == Role::leader);
@@ -87,7 +90,7 @@ TEST_CASE("Events of nodes become signs") {
       std::holds_alternative<Alive>(observe_event("config.change", R"("phase":"appended")")->body));
 }
 
-TEST_CASE("A follower whose timer fires has heard nobody since it was set") {
+TEST_CASE("An election timeout means that the follower has had no leader since the timer was set") {
   const std::optional<Observation> observation =
       observe_event("timer.fire", R"("timer":"election","waited_us":600000)");
   REQUIRE(observation);
@@ -95,12 +98,12 @@ TEST_CASE("A follower whose timer fires has heard nobody since it was set") {
   CHECK(std::get<Following>(observation->body).leader.empty());
 }
 
-TEST_CASE("A voter that answers was alive, whatever it answers") {
+TEST_CASE("A vote reply shows that the voter was alive, even if the vote was denied") {
   const std::string reply = R"("from":"node0","kind":"PreVoteReply","mterm":2,"granted":false)";
   CHECK(parse_body<VoteReplyReceived>("msg.recv", reply).from == "node0");
 }
 
-TEST_CASE("Faults are done to members, whoever tells of them") {
+TEST_CASE("A fault names its target members, whether the injector or the node reports it") {
   const std::optional<Observation> injected =
       observe_event("fault.begin",
                     R"("id":"f1","kind":"partition","params":{"node":"node2","peer":"*"})",
@@ -115,7 +118,7 @@ TEST_CASE("Faults are done to members, whoever tells of them") {
   CHECK(parse_body<Fault>("fault.end", R"("id":"f1","kind":"partition")").active == false);
 }
 
-TEST_CASE("What a client waited for is a write when it has a place in the log") {
+TEST_CASE("client.resp yields a ClientWrite, except for reads and forwarded requests") {
   const auto write = parse_body<ClientWrite>(
       "client.resp", R"("op":"op.node1.3.7","status":"ok","index":9,"us":3300)");
   CHECK(write.duration_us == 3300);
@@ -126,7 +129,7 @@ TEST_CASE("What a client waited for is a write when it has a place in the log") 
           ->body));
 }
 
-TEST_CASE("Broken events are no signs, and end nothing") {
+TEST_CASE("Malformed and client events yield no observation, and unknown types are accepted") {
   CHECK_FALSE(observe_event("role.change", R"("to":7)"));
   CHECK_FALSE(observe_event("trace.gap", R"("from":9,"to":3)"));
   CHECK_FALSE(observe_event("op.invoke", R"("kind":"put")", "client"));

@@ -1,11 +1,11 @@
-// How long something lasted, and to which incident it belongs.
+// Tests the start times and durations in incidents, and which incident an observation belongs to.
 #include "test/viz/timeline/observation_builder.hpp"
 
 #include <doctest/doctest.h>
 
 namespace graftd::viz::timeline {
 
-TEST_CASE("A leader stood still from when it was missed until it spoke again") {
+TEST_CASE("A leader's pause lasts from the loss of contact until its next event") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.advance_to(18'000, {"node1", "node2"});
@@ -16,7 +16,7 @@ TEST_CASE("A leader stood still from when it was missed until it spoke again") {
             "node0 was paused for 9.0 s. node1 took over after 0.50 s.") != std::string::npos);
 }
 
-TEST_CASE("Since when a follower stood still is known to a second") {
+TEST_CASE("The start of a follower's pause is known to within one second") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   cluster.advance_to(12'000, {"node0", "node1"});
@@ -26,7 +26,7 @@ TEST_CASE("Since when a follower stood still is known to a second") {
             "node2 was paused for 2.7 to 3.7 s. node0 remained the leader.") != std::string::npos);
 }
 
-TEST_CASE("An entry that was thrown away belongs to one incident") {
+TEST_CASE("A log truncation belongs to only one incident") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   const auto isolate = [&](std::int64_t ms, const std::string& id, bool active) {
@@ -43,12 +43,12 @@ TEST_CASE("An entry that was thrown away belongs to one incident") {
   cluster.observe(15'100, "node2", 2, LogTruncated{.first_index = 7, .count = 1});
   cluster.advance_to(20'000);
   const Timeline timeline = cluster.builder.build_final();
-  REQUIRE(timeline.incidents.size() == 3);  // with the first election
+  REQUIRE(timeline.incidents.size() == 3);  // including the first election
   CHECK(to_text(timeline.incidents.at(0).impact).find("truncated") != std::string::npos);
   CHECK(to_text(timeline.incidents.at(1).impact).find("truncated") == std::string::npos);
 }
 
-TEST_CASE("Without a majority the leader leads on for a moment") {
+TEST_CASE("Write downtime begins when the quorum is lost, before the leader steps down") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   for (const char* peer : {"node1", "node2"}) {
@@ -62,7 +62,7 @@ TEST_CASE("Without a majority the leader leads on for a moment") {
   CHECK(to_text(incident.impact) == "Writes have been unavailable for 4.0 s.");
 }
 
-TEST_CASE("Who joins is known by the first list that is heard") {
+TEST_CASE("A join is detected even if it is the first configuration observed") {
   ObservationBuilder cluster;
   cluster.observe(0, "node0", 2, Following{"node0"}).observe(0, "node1", 2, Following{"node0"});
   const std::vector<std::string> two = {"node0", "node1"};
