@@ -90,6 +90,8 @@ class CallChecker {
     return false;
   }
 
+  // Reports a linearizable request that saw an older revision than a response received before the
+  // request was sent. Also checks reads at past revisions against the compactions.
   void check_freshness(const KvCall& call) {
     if (is_serializable(call.request)) {
       return;
@@ -115,6 +117,7 @@ class CallChecker {
     }
   }
 
+  // Reports a successful read below the revision of a compaction that had already completed.
   void check_not_compacted(const KvCall& call, Rev requested) {
     for (const CompactCall& compaction : history_.compactions) {
       if (compaction.result == Result::ok && compaction.received < call.sent &&
@@ -129,6 +132,7 @@ class CallChecker {
     }
   }
 
+  // Returns the model's response to the request of `call` on the state at `revision`.
   pb::ResponseOp model_response(const KvCall& call, Rev revision) const {
     return execute(call.request, timeline_.state_at(revision), revision + 1, call.response)
         .response;
@@ -179,7 +183,8 @@ class CallChecker {
     return 0;
   }
 
-  // These headers come from the member's local state, so they may be old.
+  // Checks that the headers of compaction, lease and watch responses name no future revision. These
+  // headers come from the member's local state, so they may be old.
   void check_other_headers() {
     for (const CompactCall& call : history_.compactions) {
       if (call.result == Result::ok) {
@@ -202,7 +207,7 @@ class CallChecker {
     }
   }
 
-  // No key is attached to a lease at or after the header revision of its revocation.
+  // Checks that no key is attached to a lease at or after the header revision of its revocation.
   void check_revocations() {
     std::map<std::int64_t, Rev> attached_until;
     for (const auto& [revision, change] : timeline_.changes()) {

@@ -15,6 +15,7 @@ constexpr std::pair<const char*, std::size_t> minimum_counts[] = {{"writes", 50}
                                                                   {"reads at a past revision", 1},
                                                                   {"watch events", 100}};
 
+// Marks the report as inconclusive if the timeline ends early or too few items were checked.
 void check_coverage(const History& history, const Timeline& timeline, Report& report) {
   if (history.final_revision == 0) {
     report.inconclusive.emplace_back("the store did not accept a write at the end of the run");

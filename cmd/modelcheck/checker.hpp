@@ -1,5 +1,7 @@
-// The history checker of `graftd client check etcd`. It is a pure function; workload.hpp records
-// the histories.
+// The modelcheck module implements `graftd client check etcd`, which tests whether a running store
+// behaves as the etcd API specifies. The workload (workload.hpp) runs concurrent clients and
+// records a History (history.hpp). The checker in this file is a pure function from that history to
+// a Report (report.hpp).
 //
 // A general linearizability check searches for an order of the operations. The etcd API makes the
 // search unnecessary, because every response names a revision. The checker works in three steps:
@@ -17,8 +19,13 @@
 // events of acknowledged writes come from the model, not from the watches, and if all watches lose
 // another write, the reads contradict the timeline.
 //
-// Not checked: that a lease expires in time, the headers of operations inside a transaction, and
-// that a "compacted" error is justified, because another client may compact the store.
+// The workload consists of the client threads (clients.hpp), their random requests (requests.hpp),
+// the Session that records each call (session.hpp), and a small gRPC client (grpc_client.hpp).
+// watch_log.hpp splits the recorded watch streams into single watches for the checker.
+//
+// The checker does not verify that a lease expires in time, the headers of operations inside a
+// transaction, or that a "compacted" error is justified, because another client may compact the
+// store.
 #pragma once
 
 #include "cmd/modelcheck/history.hpp"
@@ -30,11 +37,18 @@
 
 namespace graftd::modelcheck {
 
-// Applies all rules. The report is inconclusive if the history is too short or has a gap.
+// Checks `history` against the model of the etcd API and returns the violations. The report is
+// inconclusive if the history is too short, if the last write failed, or if the watches missed some
+// revisions.
 Report check_history(const History& history);
 
-// Steps 2 and 3 of check_history().
+// Compares the reads of `history` with `timeline`, checks that the revisions in all response
+// headers are consistent with real time, and checks compactions and lease revocations. Adds the
+// violations and the counts of checked items to `report`. Step 2 of check_history().
 void check_calls(const History& history, const Timeline& timeline, Report& report);
+// Compares the events, progress notifications and cancellations that each of `watches` received
+// with the changes in `timeline`. Adds the violations and the counts of checked items to `report`.
+// Step 3 of check_history().
 void check_watches(const History& history,
                    const Timeline& timeline,
                    const std::vector<WatchLog>& watches,

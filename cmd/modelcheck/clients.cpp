@@ -16,9 +16,9 @@ using std::chrono::milliseconds;
 constexpr std::int64_t lease_ttl_seconds = 2;
 constexpr std::uint64_t lease_key_slots = 12;
 
-// One round sets up the two situations in which a compaction must not harm a watch: a watch on an
-// idle key that is up to date, and a watch that starts at the compacted revision. All requests of
-// a round go to one member, which the rule watch-idle-canceled requires.
+// The compaction client. Each round sets up the two situations in which a compaction must not harm
+// a watch: a watch on an idle key that is up to date, and a watch that starts at the compacted
+// revision. All requests of a round go to one member, which the rule watch-idle-canceled requires.
 class Compactor {
  public:
   Compactor(Run& run, std::size_t client_id)
@@ -49,8 +49,8 @@ class Compactor {
     session_.send_watch(request);
   }
 
-  // Receives watch responses for `time`. Returns the revision of their last event or last delete,
-  // or 0 if there is none.
+  // Receives watch responses for `time`. Returns the revision of their last event, or of their last
+  // delete if `needs_delete` is true. Returns 0 if there is no such event.
   Rev receive_for(Duration time, bool needs_delete) {
     Rev chosen = 0;
     for (const Duration end = run_.now() + time; session_.is_watching() && run_.now() < end;) {
@@ -74,6 +74,7 @@ class Compactor {
     return run_.watched < target ? 0 : target;
   }
 
+  // Compacts at `target`, and then watches and reads at `target` and at the revision before it.
   void compact(Rev target) {
     if (session_.compact(target).result != Result::ok) {
       return;

@@ -4,16 +4,26 @@
 
 #include <cstddef>
 
-// The clients that workload.hpp describes. Each function is the body of a thread. `number` is
-// unique within the run and selects the first endpoint.
+// The clients of the workload, which workload.hpp describes. Each function is the body of one
+// thread.
 namespace graftd::modelcheck {
 
-// These return when Run::is_stopping is set.
+// Sends random Range, Put, DeleteRange and Txn requests and records them in `run`, until
+// Run::is_stopping is set. `client_id` must be unique within the run; it selects the first
+// endpoint.
 void run_kv_client(Run& run, std::size_t client_id);
+// Grants leases, attaches keys to them, and renews them, revokes them or lets them expire, until
+// Run::is_stopping is set. Records the calls in `run`. `client_id` must be unique within the run;
+// it selects the first endpoint.
 void run_lease_client(Run& run, std::size_t client_id);
+// Repeatedly compacts the store at a revision that the watch clients have received, and then
+// watches and reads at and just below that revision, until Run::is_stopping is set. Records the
+// calls in `run`. `client_id` must be unique within the run; it selects the first endpoint.
 void run_compaction_client(Run& run, std::size_t client_id);
 
-// Returns when its watches have delivered Run::final_revision, or a few seconds after it was set.
+// Keeps several watches open on changing endpoints, and records their responses in `run`. Returns
+// when the watches have delivered Run::final_revision, or about eight seconds after that revision
+// was set. `client_id` must be unique within the run; it selects the first endpoint.
 void run_watch_client(Run& run, std::size_t client_id);
 
 }  // namespace graftd::modelcheck

@@ -32,6 +32,7 @@ nghttp2_nv header_field(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
+// Removes the first message from `incoming` and returns it, or returns nullopt if it is incomplete.
 std::optional<std::string> extract_message(std::string& incoming) {
   if (incoming.size() < frame_prefix_bytes) {
     return std::nullopt;

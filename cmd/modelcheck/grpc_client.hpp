@@ -15,7 +15,8 @@ struct nghttp2_session;
 
 namespace graftd::modelcheck {
 
-// The server ended a call with a status. what() is the status message.
+// Thrown by GrpcClient when the server has ended a call. what() is the gRPC status message, or else
+// the gRPC status code, HTTP status or HTTP/2 error.
 struct GrpcError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -26,37 +27,44 @@ struct GrpcError : std::runtime_error {
 class GrpcClient {
  public:
   using Deadline = tls::ClientSocket::Deadline;
+  // The HTTP/2 stream ID, which identifies one call on the connection.
   using StreamId = std::int32_t;
 
-  // Connects, with TLS if `certificates` is not null. A token is sent as etcd's clients send it.
+  // Connects to `server` by `deadline`, with TLS if `certificates` is not null. A non-empty `token`
+  // is sent with each call in the "token" metadata, as etcd's clients send it.
   GrpcClient(const HostPort& server,
              const std::shared_ptr<tls::Certificates>& certificates,
              std::string token,
              Deadline deadline);
 
-  // Starts a call. `method` is a path such as "/etcdserverpb.KV/Range".
+  // Starts a call and returns its stream, which the caller must release with close(). `method` is a
+  // path such as "/etcdserverpb.KV/Range". The request headers are not sent until the next send().
   StreamId open(const std::string& method);
 
-  // Sends one serialized message. `is_last` closes the client's side of the stream.
+  // Sends one serialized protobuf message on the open stream `id`. `is_last` closes the client's
+  // side of the stream.
   void send(StreamId id, std::string_view message, bool is_last);
 
-  // Returns the next message, or nothing at the deadline. Throws GrpcError if the call has ended.
+  // Waits for the next serialized message on the open stream `id`. Returns nullopt if none arrives
+  // by `deadline`. Throws GrpcError if the call has ended and has no more messages.
   std::optional<std::string> receive(StreamId id, Deadline deadline);
 
-  // Releases the stream, and cancels the call if the client's side is still open.
+  // Releases the stream `id`, and cancels the call if the client's side is still open. `id` is
+  // invalid afterwards.
   void close(StreamId id);
 
  private:
-  struct Callbacks;
+  struct Callbacks;  // The callbacks for nghttp2.
 
   struct Stream {
-    std::string outgoing;
-    std::string incoming;
-    std::string status;  // the best available description of why the call ended
-    bool is_half_closed = false;
-    bool has_ended = false;
+    std::string outgoing;         // Framed messages that nghttp2 has not consumed yet.
+    std::string incoming;         // Received bytes that receive() has not returned yet.
+    std::string status;           // The best available description of why the call ended.
+    bool is_half_closed = false;  // The client has queued its last message.
+    bool has_ended = false;       // The server sent a status, or the stream was closed.
   };
 
+  // Writes all pending HTTP/2 frames to the socket.
   void flush();
 
   tls::ClientSocket socket_;

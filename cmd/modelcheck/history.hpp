@@ -18,72 +18,88 @@ namespace pb = etcdserverpb;
 // A revision as the etcd API encodes it.
 using Rev = std::int64_t;
 
+// The outcome of a recorded call, as the client saw it.
 enum class Result : std::uint8_t {
   ok,
-  unknown,  // a timeout or any error not listed here: a write may take effect at any later time
-  compacted,
-  future_revision,
-  lease_not_found,
+  unknown,    // A timeout or an error not listed here. A write may take effect at any later time.
+  compacted,  // The requested revision has been compacted.
+  future_revision,  // The requested revision does not exist yet.
+  lease_not_found,  // The lease does not exist, so the request had no effect.
 };
 
+// The fields that all recorded request-response calls share. Times count from the start of the run.
 struct Call {
-  std::string endpoint;
+  std::string endpoint;  // "host:port" of the member that was called.
   Duration sent{};
-  Duration received{};
+  Duration received{};  // When the response arrived or the call failed.
   Result result = Result::ok;
-  Rev revision = 0;  // of the response header, if the result is ok
+  Rev revision = 0;  // The revision in the response header, if the result is ok.
 };
 
-// A Range, Put, DeleteRange or Txn request. No two puts of a history have the same value.
+// A recorded Range, Put, DeleteRange or Txn call. No two puts of a history have the same value.
 struct KvCall : Call {
   pb::RequestOp request;
-  pb::ResponseOp response;
+  pb::ResponseOp response;  // Meaningful only if the result is ok.
 };
 
+// A recorded Compact call.
 struct CompactCall : Call {
-  Rev target = 0;
+  Rev target = 0;  // The revision at which the client requested the compaction.
 };
 
+// A recorded LeaseGrant, LeaseKeepAlive or LeaseRevoke call.
 struct LeaseCall : Call {
   enum class Kind : std::uint8_t { grant, keep_alive, revoke };
 
   Kind kind = Kind::grant;
-  std::int64_t id = 0;
-  std::int64_t ttl_seconds = 0;  // from the response; 0 if the lease no longer exists
+  std::int64_t id = 0;  // The lease ID; 0 if a grant failed.
+  // The TTL in the response. It is 0 for a revocation, a failed call, or a lease that no longer
+  // exists.
+  std::int64_t ttl_seconds = 0;
 };
 
+// One response on a watch stream, and the time since the start of the run at which it arrived.
 struct WatchMessage {
   Duration received{};
   pb::WatchResponse response;
 };
 
-// One Watch RPC. A watch that resumes on another stream is a new watch with a start revision.
+// The record of one Watch RPC, which can carry several watches. A watch that resumes on another
+// stream is a new watch with a start revision.
 //
 // The client requests progress only after all watches of the stream have been created, because
 // etcd does not order a "created" response relative to a progress notification.
 struct WatchStream {
   std::string endpoint;
-  std::vector<pb::WatchCreateRequest> requests;  // in the order in which they were sent
-  std::deque<WatchMessage> messages;
+  std::vector<pb::WatchCreateRequest> requests;  // In the order in which they were sent.
+  std::deque<WatchMessage> messages;             // In the order in which they arrived.
   // If not 0, the member served reads at this revision for seconds while the stream stayed open,
   // so every event up to this revision is overdue.
   Rev overdue_revision = 0;
 };
 
+// All calls and watch streams that the clients of one run recorded. It is the input of
+// check_history().
 struct History {
-  std::string prefix;      // of all keys; no other client writes under it
-  Rev base_revision = 0;   // no key had the prefix at or before this revision
-  Rev final_revision = 0;  // of the write that ended the run; 0 if that write failed
+  std::string prefix;      // The prefix of all checked keys. Only this run writes under it.
+  Rev base_revision = 0;   // No key had the prefix at or before this revision.
+  Rev final_revision = 0;  // The revision of the run's last write; 0 if that write failed.
   std::deque<KvCall> kv_calls;
   std::deque<CompactCall> compactions;
   std::deque<LeaseCall> lease_calls;
   std::deque<WatchStream> streams;
 };
 
-// These functions format parts of a history for the description of a violation.
+// Formats a time since the start of the run in seconds, such as "1.250000s", for a violation
+// report.
 std::string describe(Duration time);
+// Formats the endpoint, the send time and the receive time of `call` for a violation report.
 std::string describe(const Call& call);
+// Formats the request, the endpoint and the send and receive times of `call` for a violation
+// report.
 std::string describe(const KvCall& call);
+// Formats the type and the key-value pair of each event for a violation report. Returns "no event"
+// if `events` is empty.
 std::string describe(const std::vector<const pb::Event*>& events);
 
 }  // namespace graftd::modelcheck

@@ -34,7 +34,7 @@ std::strong_ordering sort_order(const pb::RangeRequest& request,
   }
 }
 
-// A bound of 0 is no bound.
+// Returns whether `revision` is in [min, max]. A bound of 0 means no bound.
 bool within(Rev revision, Rev min, Rev max) {
   return revision >= min && (max == 0 || revision <= max);
 }

@@ -9,42 +9,53 @@
 // A sequential model of etcd 3.6's KV service. It shares no code with the server.
 namespace graftd::modelcheck {
 
-// All keys at one revision.
+// The model's contents at one revision: every key with its value and metadata.
 using State = std::map<std::string, pb::KeyValue>;
 
+// The result of executing one request on the model.
 struct Execution {
-  pb::ResponseOp response;        // without headers
-  std::vector<pb::Event> events;  // in the order of the operations, with prev_kv
+  pb::ResponseOp response;        // The expected response, without headers.
+  std::vector<pb::Event> events;  // The writes in the order of the operations, with prev_kv.
 };
 
-// Executes `request` on `state`; its writes get `revision`. The revision field of a Range is
-// ignored, so the caller passes the state at that revision. The API leaves the order of keys with
-// equal sort values open: the model orders them as `observed` does.
+// Returns the response and the events that a correct server produces for `request` on `state`. The
+// request's writes get `revision`. The revision field of a Range is ignored, so the caller passes
+// the state at that revision. The API does not specify the order of keys with equal sort values, so
+// the model orders them as in `observed`, the real server's response.
 Execution execute(const pb::RequestOp& request,
                   const State& state,
                   Rev revision,
                   const pb::ResponseOp& observed = {});
 
+// Applies a watch event to `state`: a put stores the event's key-value pair, and a delete erases
+// the key.
 void apply_event(State& state, const pb::Event& event);
 
-// Returns whether `key` is in the range that a request gives as `begin` and `end`.
+// Returns whether `key` is in the range [begin, end). As in etcd, an empty `end` selects only
+// `begin`, and an `end` of "\0" selects all keys from `begin` on.
 bool in_range(const std::string& key, const std::string& begin, const std::string& end);
 
-// Returns the end of the range of all keys with `prefix`, whose last byte must not be 0xff.
+// Returns the range_end that selects all keys with `prefix`. Requires: `prefix` is not empty, and
+// its last byte is not 0xff.
 std::string prefix_end(std::string prefix);
 
-// Returns whether the response reports a change, so that the request created a revision.
+// Returns whether `response` reports a put or a deleted key at any nesting level, which means that
+// the request created a revision.
 bool reports_write(const pb::ResponseOp& response);
 
-// Returns whether a member may answer the request from its local state.
+// Returns whether a member may serve `request` from its local state: it is a serializable Range, or
+// a Txn whose operations are all serializable Ranges.
 bool is_serializable(const pb::RequestOp& request);
 
-// Removes the headers at all levels, so that the response can be compared with the model's.
+// Returns `response` without its headers at any nesting level, so that it can be compared with the
+// model's response.
 pb::ResponseOp without_headers(pb::ResponseOp response);
 
+// Returns whether two protobuf messages of the same type have the same encoding. The messages must
+// not have map fields.
 bool equal(const google::protobuf::Message& left, const google::protobuf::Message& right);
 
-// Compares two events without their prev_kv.
+// Returns whether two watch events have the same type and key-value pair. Ignores prev_kv.
 bool same_event(const pb::Event& left, const pb::Event& right);
 
 }  // namespace graftd::modelcheck

@@ -8,9 +8,11 @@
 
 namespace graftd::modelcheck {
 
+// The overall result of a model check. `inconclusive` means that no rule was violated, but the run
+// checked too little to count as a pass.
 enum class Verdict : std::uint8_t { pass, fail, inconclusive };
 
-// The violations of one rule. Only the first few are described.
+// The violations of one rule: their total number, and descriptions of the first two.
 struct Violations {
   std::size_t count = 0;
   std::vector<std::string> examples;
@@ -18,24 +20,29 @@ struct Violations {
 
 // The result of a model check. docs/guides/command-line-client.md lists the rules.
 struct Report {
-  std::map<std::string, Violations> violations;  // by rule name
-  std::map<std::string, std::size_t> checked;    // how many items of each kind were checked
-  std::map<std::string, std::size_t> errors;     // failed requests by message; not violations
-  std::vector<std::string> inconclusive;         // reasons why the run cannot count as a pass
-  std::vector<std::string> notes;
+  std::map<std::string, Violations> violations;  // By rule name.
+  std::map<std::string, std::size_t> checked;    // How many items of each kind were checked.
+  std::map<std::string, std::size_t> errors;     // Failed requests by message; not violations.
+  std::vector<std::string> inconclusive;         // Reasons why the run cannot count as a pass.
+  std::vector<std::string> notes;                // Remarks that do not affect the verdict.
 
-  // Records a violation of `rule`. `subject` identifies the operation or the watch.
+  // Records a violation of `rule`. `subject` identifies the operation or the watch, and `expected`
+  // and `actual` describe the correct and the observed behavior.
   void add(const std::string& rule,
            const std::string& subject,
            const std::string& expected,
            const std::string& actual);
 
-  // A violation takes precedence over an inconclusive run.
+  // Returns `fail` if any rule was violated, otherwise `inconclusive` if a reason for that was
+  // recorded, otherwise `pass`.
   Verdict verdict() const;
 };
 
-// Both results end with a newline.
+// Formats `report` for a terminal: examples of the violations, the counts, the notes and the
+// verdict. The text ends with a newline.
 std::string to_text(const Report& report);
+// Formats `report` as one line with a JSON object that has the fields "verdict", "violations",
+// "checked", "errors", "inconclusive" and "notes". The text ends with a newline.
 std::string to_json(const Report& report);
 
 }  // namespace graftd::modelcheck

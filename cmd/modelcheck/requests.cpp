@@ -71,7 +71,8 @@ pb::RequestOp RequestGenerator::range(bool is_in_transaction) {
   request.set_min_create_revision(chance(8) ? recent_revision() : 0);
   request.set_max_create_revision(chance(8) ? recent_revision() : 0);
   if (chance(30)) {
-    // With a limit and the order NONE, etcd sorts only the first keys. The API does not promise it.
+    // With a limit and the order NONE, etcd sorts only the first keys. The API does not specify
+    // this behavior, so the generator avoids that combination.
     request.set_sort_order(
         static_cast<pb::RangeRequest::SortOrder>(between(request.limit() > 0 ? 1 : 0, 2)));
     request.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(between(0, 4)));
@@ -101,7 +102,7 @@ pb::RequestOp RequestGenerator::put_all() {
   return operation;
 }
 
-// A name of one letter stands for all keys of that group.
+// Returns a DeleteRange for `name`. A name of one letter stands for all keys of that group.
 pb::RequestOp RequestGenerator::remove(const std::string& name) {
   pb::RequestOp operation;
   pb::DeleteRangeRequest& request = *operation.mutable_request_delete_range();
@@ -141,7 +142,8 @@ pb::Compare RequestGenerator::compare() {
   return compare;
 }
 
-// etcd rejects a branch that writes a key twice, so each write takes its keys out of `names`.
+// Appends up to four random operations to a transaction branch. etcd rejects a branch that writes a
+// key twice, so each write removes its keys from `names`.
 void RequestGenerator::add_operations(Operations& operations,
                                       std::vector<std::string> names,
                                       int depth) {

@@ -14,28 +14,34 @@ namespace graftd::modelcheck {
 // b3 and c0 to c3. Reads and watches may cover the whole prefix.
 class RequestGenerator {
  public:
-  // `client` must be unique within a run, because it makes the values unique.
+  // `prefix` is prepended to all keys. `client` must be unique within a run, because it makes the
+  // written values unique. `seed` and `client` together seed the random choices.
   RequestGenerator(std::string prefix, std::size_t client, std::uint64_t seed);
 
-  // Returns a Range, Put, DeleteRange or Txn. Revisions in it are near `revision`, and some of its
-  // puts use `lease`.
+  // Returns a random Range, Put, DeleteRange or Txn. The revisions in the request are near
+  // `revision`, the store's latest known revision. Some puts attach their key to `lease`, unless it
+  // is 0.
   pb::RequestOp next(Rev revision, std::int64_t lease);
 
-  // Returns a watch without a start revision.
+  // Returns a request for a watch on a random key or range, with random options and no start
+  // revision.
   pb::WatchCreateRequest watch();
 
-  // Remembers the keys of a response, so that later compares have a chance to succeed.
+  // Remembers the key-value pairs of a Range response, so that the comparisons in later
+  // transactions have a chance to succeed. Ignores other responses.
   void observe(const pb::ResponseOp& response);
 
-  // Returns a put of a new value. `name` does not include the prefix.
+  // Returns a put of a unique value to the key prefix + `name`, attached to `lease` unless that is
+  // 0.
   pb::RequestOp put(const std::string& name, std::int64_t lease = 0);
 
-  // Returns a transaction that puts all twelve keys.
+  // Returns a transaction that puts unique values to all twelve keys, in random order.
   pb::RequestOp put_all();
 
+  // Returns true with a probability of `percent` percent.
   bool chance(std::uint64_t percent) { return random_.below(100) < percent; }
 
-  // Returns a number from `min` to `max`, both included.
+  // Returns a random number from `min` to `max`, inclusive.
   std::int64_t between(std::int64_t min, std::int64_t max);
 
  private:
@@ -57,10 +63,10 @@ class RequestGenerator {
   std::string prefix_;
   std::size_t client_;
   Random random_;
-  std::uint64_t values_ = 0;
-  Rev revision_ = 0;
-  std::int64_t lease_ = 0;
-  std::map<std::string, pb::KeyValue> seen_;
+  std::uint64_t values_ = 0;                  // The number of values generated so far.
+  Rev revision_ = 0;                          // The argument of the latest next().
+  std::int64_t lease_ = 0;                    // The argument of the latest next().
+  std::map<std::string, pb::KeyValue> seen_;  // The latest observed pair of each key.
 };
 
 }  // namespace graftd::modelcheck

@@ -17,7 +17,7 @@ GrpcClient::Deadline deadline_in(Duration timeout) {
   return std::chrono::steady_clock::now() + timeout;
 }
 
-// etcd's clients also identify errors by their messages.
+// Classifies an error by its message, as etcd's own clients do.
 Result result_of_error(std::string_view message) {
   if (message.ends_with("required revision has been compacted")) {
     return Result::compacted;

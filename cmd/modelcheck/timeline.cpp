@@ -10,10 +10,10 @@
 namespace graftd::modelcheck {
 namespace {
 
-// The evidence for one revision.
+// The observations of one revision: the write that was acknowledged with it, and its watch events.
 struct Evidence {
   const KvCall* acknowledged = nullptr;
-  std::vector<const pb::Event*> events;  // the longest list that a watch on the prefix received
+  std::vector<const pb::Event*> events;  // The longest list that a watch on the prefix received.
   Duration first_seen = Duration::max();
 };
 
@@ -22,6 +22,7 @@ bool watches_whole_prefix(const WatchLog& watch, const std::string& prefix) {
          watch.request->filters().empty();
 }
 
+// Returns the last revision up to which the watches on the whole prefix together left no gap.
 Rev find_horizon(const History& history, const std::vector<WatchLog>& watches) {
   std::vector<std::pair<Rev, Rev>> spans;
   for (const WatchLog& watch : watches) {
@@ -41,6 +42,7 @@ Rev find_horizon(const History& history, const std::vector<WatchLog>& watches) {
   return horizon;
 }
 
+// Implements build_timeline().
 class Replayer {
  public:
   Replayer(const History& history, Report& report) : history_(history), report_(report) {}
@@ -68,6 +70,7 @@ class Replayer {
   }
 
  private:
+  // Remembers `call` as the writer of every value that `request` may put.
   void index_values(const pb::RequestOp& request, const KvCall& call) {
     if (request.has_request_put()) {
       writer_of_value_[request.request_put().value()] = &call;
@@ -118,7 +121,7 @@ class Replayer {
     }
   }
 
-  // Takes the observed events as the truth, so that one violation does not cause many more.
+  // Returns the observed events as the change, so that one violation does not cause many more.
   Change adopt(const Evidence& evidence) const {
     Change change;
     for (const pb::Event* observed : evidence.events) {
@@ -131,6 +134,7 @@ class Replayer {
     return change;
   }
 
+  // Executes an acknowledged write on the model, and reports a response that differs.
   Change replay(Rev revision, const Evidence& evidence) {
     const KvCall& call = *evidence.acknowledged;
     Execution model = execute(call.request, state_, revision, call.response);
@@ -180,8 +184,9 @@ class Replayer {
     return adopt(evidence);
   }
 
-  // Deletes carry no unique value, so any cause that fits is accepted, even repeatedly. Choosing
-  // one cause among several would require a search.
+  // Finds the cause of a revision that has only deletes. Deletes carry no unique value, so any
+  // cause that fits is accepted, even repeatedly. Choosing one cause among several would require a
+  // search.
   void explain_deletes(Rev revision, const Evidence& evidence) {
     const std::int64_t lease = find_ended_lease(evidence);
     const bool is_revoked = std::ranges::any_of(history_.lease_calls, [&](const LeaseCall& call) {
@@ -228,8 +233,9 @@ class Replayer {
     return attached == deleted ? lease : 0;
   }
 
-  // A lease lasts for its TTL from the time at which a successful grant or keep-alive was sent.
-  // One tenth of the TTL is allowed for clocks that run at different rates.
+  // Reports a lease that expired early. A lease lasts for its TTL from the time at which a
+  // successful grant or keep-alive was sent. One tenth of the TTL is allowed for clocks that run at
+  // different rates.
   void check_expiry(std::int64_t lease, const Evidence& evidence) {
     ++report_.checked["lease expirations"];
     for (const LeaseCall& call : history_.lease_calls) {
@@ -261,8 +267,8 @@ class Replayer {
   Report& report_;
   std::map<Rev, Evidence> evidence_;
   std::map<std::string, const KvCall*> writer_of_value_;
-  std::vector<const KvCall*> unknown_;
-  std::set<const KvCall*> applied_;
+  std::vector<const KvCall*> unknown_;  // The possible writes with an unknown outcome.
+  std::set<const KvCall*> applied_;     // The calls that have been assigned a revision.
   State state_;
 };
 

@@ -11,27 +11,32 @@
 
 namespace graftd::modelcheck {
 
-// The effect of one revision on the keys under the prefix.
+// The effect of one revision on the keys under the checked prefix.
 struct Change {
-  std::vector<pb::Event> events;  // with prev_kv
-  // The request that caused the change. If it is null, as for a lease that ended, the order of the
-  // events is unspecified.
+  std::vector<pb::Event> events;  // The puts and deletes, with prev_kv.
+  // The request that caused the change, or null if none was identified, as for a lease that ended.
+  // If it is null, the order of the events is unspecified.
   const KvCall* call = nullptr;
 };
 
-// The contents of the prefix at every revision up to the horizon. A revision without a Change
-// belongs to another client of the store.
+// The contents of the checked key prefix at every revision, as reconstructed from a history. It is
+// complete up to horizon(). A revision without a Change belongs to another client of the store.
 class Timeline {
  public:
+  // Creates an empty timeline that will cover the revisions up to `horizon`.
   explicit Timeline(Rev horizon) : horizon_(horizon) {}
 
   Timeline(Timeline&&) = default;
 
-  // `revision` must be greater than that of every earlier change.
+  // Records `change` as the effect of `revision`. Requires: `revision` is greater than that of
+  // every earlier change.
   void append(Rev revision, Change change);
 
+  // Returns all keys as of `revision`, including the changes of that revision. Beyond horizon(),
+  // the result may lack writes.
   State state_at(Rev revision) const;
 
+  // Returns all changes by revision.
   const std::map<Rev, Change>& changes() const { return changes_; }
 
   // Returns the last revision up to which watches on the whole prefix left no gap. Later revisions
@@ -41,11 +46,13 @@ class Timeline {
  private:
   Rev horizon_;
   std::map<Rev, Change> changes_;
-  std::map<std::string, std::vector<const pb::Event*>> events_by_key_;  // points into changes_
+  std::map<std::string, std::vector<const pb::Event*>> events_by_key_;  // Points into changes_.
 };
 
-// Replays all writes on the model in revision order. Reports wrong responses to writes, and
-// revisions that no request and no lease explains. The result points into `history`.
+// Builds the timeline by replaying the writes of `history` on the model in revision order.
+// `watches` supply the writes with an unknown outcome and the lease expirations. Adds violations to
+// `report` for wrong responses to writes, early lease expirations, and revisions that no request
+// and no lease explains. The result points into `history`.
 Timeline build_timeline(const History& history,
                         const std::vector<WatchLog>& watches,
                         Report& report);

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+// The watch client of the workload (see clients.hpp).
+
 namespace graftd::modelcheck {
 namespace {
 
@@ -19,7 +21,7 @@ constexpr int overdue_reads = 60;
 
 // A watch that continues across streams.
 struct Subscription {
-  pb::WatchCreateRequest request;  // start_revision is the revision to resume from
+  pb::WatchCreateRequest request;  // Its start_revision is the revision to resume from.
   bool is_canceled = false;
 };
 
@@ -51,8 +53,9 @@ class WatchClient {
   }
 
  private:
-  // Future revisions are used only in the second half of the run, and distant ones only at its
-  // end. A server that lets them corrupt its headers would otherwise hide all other header bugs.
+  // Returns a random start revision for a new watch, or 0 for none. Future revisions are used only
+  // in the second half of the run, and distant ones only at its end. A server that lets them
+  // corrupt its headers would otherwise hide all other header bugs.
   Rev choose_start() {
     const std::int64_t kind = requests_.between(0, 99);
     const auto percent_done = 100 * run_.now() / run_.options.duration;
@@ -69,6 +72,7 @@ class WatchClient {
     return 0;
   }
 
+  // Opens a new stream, on which some subscriptions resume and the others are replaced by new ones.
   void open_stream() {
     // The first subscription covers the whole prefix and is never replaced.
     Subscription& everything = subscriptions_.front();
@@ -95,6 +99,7 @@ class WatchClient {
     }
   }
 
+  // Receives responses for `time`, and requests progress notifications at random intervals.
   void follow(Duration time) {
     const Duration end = run_.now() + time;
     Duration next_progress{};
@@ -174,7 +179,7 @@ class WatchClient {
   Session session_;
   RequestGenerator requests_;
   std::vector<Subscription> subscriptions_;
-  std::size_t created_ = 0;  // how many subscriptions the current stream has confirmed
+  std::size_t created_ = 0;  // How many subscriptions the current stream has confirmed.
   std::map<std::int64_t, std::size_t> index_of_id_;
 };
 

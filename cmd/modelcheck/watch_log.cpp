@@ -13,6 +13,7 @@ namespace {
 // The watch ID of a progress notification that applies to all watches of a stream.
 constexpr std::int64_t all_watches = -1;
 
+// Appends the contents of one response to the watch's deliveries, grouping the events by revision.
 void append_message(WatchLog& watch, const WatchMessage& message) {
   const pb::WatchResponse& response = message.response;
   std::vector<Delivery>& deliveries = watch.deliveries;

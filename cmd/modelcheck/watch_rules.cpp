@@ -260,7 +260,7 @@ class WatchChecker {
   const WatchLog& watch_;
   bool has_external_compaction_;
   Report& report_;
-  Rev next_;  // the revision after the last delivered event
+  Rev next_;  // The revision after the last delivered event.
   std::set<Rev> delivered_;
 };
 

@@ -12,10 +12,11 @@ namespace {
 
 constexpr std::size_t kv_clients = 9;
 constexpr std::size_t watch_clients = 3;
-// The decoded history takes about ten times as much memory.
+// Limits the encoded size of the history. The decoded history takes about ten times as much memory.
 constexpr std::size_t recorded_bytes_max = 64 << 20;
 
-// Repeats `attempt` until it succeeds, at least once per endpoint. Returns the revision, or 0.
+// Repeats `attempt` until it succeeds or the timeout has passed, but at least once per endpoint.
+// Returns the header revision of the successful call, or 0.
 template <class Attempt>
 Rev retry(const Run& run, const Attempt& attempt) {
   const Duration end = run.now() + run.options.timeout;
@@ -27,6 +28,8 @@ Rev retry(const Run& run, const Attempt& attempt) {
   return 0;
 }
 
+// Runs the client threads for the configured duration, performs the last write, and waits for the
+// watch clients to receive it.
 void run_clients(Run& run, const std::function<bool()>& is_interrupted) {
   std::size_t client_id = 0;
   std::vector<std::thread> watchers;

@@ -28,18 +28,25 @@ namespace graftd::modelcheck {}
 
 namespace graftd::modelcheck {
 
+// The parameters of run_model_check().
 struct WorkloadOptions {
-  std::vector<HostPort> endpoints;                  // at least one
-  std::shared_ptr<tls::Certificates> certificates;  // null: no TLS
-  std::string token;                                // empty: none
-  Duration duration{};
-  Duration timeout{};    // for each of the first write, the last write and the cleanup
-  bool compact = false;  // compaction affects all keys of the store
+  std::vector<HostPort> endpoints;                  // The members to test; at least one.
+  std::shared_ptr<tls::Certificates> certificates;  // Null for connections without TLS.
+  std::string token;                                // The auth token; empty if there is none.
+  Duration duration{};                              // How long the clients send requests.
+  // How long to retry each of the first write, the last write and the cleanup.
+  Duration timeout{};
+  // Whether to run the compaction client. Compaction affects all keys of the store.
+  bool compact = false;
+  // Seeds the random requests and names the key prefix, so it must differ between runs on one
+  // store.
   std::uint64_t seed = 0;
 };
 
-// Runs the workload under a new key prefix, deletes its keys, and checks the history. Polls
-// `is_interrupted` on the calling thread, and ends the workload early if it returns true.
+// Runs the workload on a live store under a new key prefix, deletes the keys, and checks the
+// recorded history against the model of the etcd API. Blocks until all of that is done. Polls
+// `is_interrupted` on the calling thread, and ends the workload early if it returns true. The
+// report is inconclusive if no endpoint accepts a write.
 Report run_model_check(const WorkloadOptions& options, const std::function<bool()>& is_interrupted);
 
 }  // namespace graftd::modelcheck

@@ -11,10 +11,14 @@
 // Helpers that run a command line on a part of graftd's command tree.
 namespace graftd {
 
+// Environment variables by name. A command sees only these, not those of the test process.
 using Variables = std::map<std::string, std::string>;
+// Adds the commands under test to the root of an empty command tree.
 using DeclareCommands = std::function<void(cli::Command& graftd)>;
 
-// Runs `words`, followed by `more`, and returns the exit code. All output goes to `out`.
+// Runs the command line `args`, followed by `extra_args`, on the tree that `declare` builds, and
+// returns the exit code. Standard input is empty, and both stdout and stderr go to `out`.
+// Exceptions, such as cli::UsageError, reach the caller.
 inline int run_command_line(const DeclareCommands& declare,
                             std::vector<std::string> args,
                             const std::vector<std::string>& extra_args,
@@ -29,7 +33,8 @@ inline int run_command_line(const DeclareCommands& declare,
   return cli::run_command(declare, args, environment, {.in = in, .out = out, .err = out});
 }
 
-// Runs `words` and returns the output.
+// Runs the command line `args` on the tree that `declare` builds, and returns stdout and stderr as
+// one string. Ignores the exit code.
 inline std::string command_output(const DeclareCommands& declare,
                                   const std::vector<std::string>& args) {
   std::ostringstream out;
@@ -37,8 +42,9 @@ inline std::string command_output(const DeclareCommands& declare,
   return out.str();
 }
 
-// Returns the options with which `graftd PROGRAM ARGUMENTS...` would run. `declare` takes the root
-// of the tree and an OptionsHandler<Options>. Throws BadUsage.
+// Returns the options with which `graftd PROGRAM ARGUMENTS...` would run, without running the
+// command. `declare` receives the root of the command tree and a cli::OptionsHandler<Options>.
+// Throws cli::UsageError if the command line is invalid.
 template <class Options, class Declare>
 Options parse_options_for(Declare declare,
                           const std::string& program,

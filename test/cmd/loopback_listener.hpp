@@ -8,12 +8,13 @@
 
 namespace graftd::chaos::testing {
 
-// Waits for connections on a free port of this machine. Whoever has it closes the socket.
+// A TCP socket that listens on a free port of 127.0.0.1. The owner must close `socket`.
 struct LoopbackListener {
   int socket = -1;
   std::uint16_t port = 0;
 };
 
+// Opens a TCP listening socket on a free port of 127.0.0.1. Fails the test on an error.
 inline LoopbackListener listen_on_loopback() {
   LoopbackListener listener;
   listener.socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);

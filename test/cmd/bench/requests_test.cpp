@@ -10,6 +10,8 @@
 #include <map>
 #include <vector>
 
+// Tests the flags, the key distributions and the HTTP requests of `graftd client bench`.
+
 namespace graftd::bench {
 namespace {
 
@@ -19,6 +21,7 @@ Options parse_bench_flags(const std::vector<std::string>& flags) {
   return parse_options_for<client::Options>(client::declare_command, "client", arguments).bench;
 }
 
+// Draws `draws` keys from `distribution`, and returns how often each key was drawn.
 std::vector<std::uint64_t> key_counts(const char* distribution, std::uint64_t keys, int draws) {
   KeyGenerator chooser(
       parse_bench_flags({"-distribution", distribution, "-keys", std::to_string(keys)}));
@@ -30,14 +33,15 @@ std::vector<std::uint64_t> key_counts(const char* distribution, std::uint64_t ke
   return counts;
 }
 
-TEST_CASE("keys are chosen as was said") {
+TEST_CASE("keys follow the chosen distribution") {
   CHECK(key_counts("sequential", 10, 25) ==
         std::vector<std::uint64_t>{3, 3, 3, 3, 3, 2, 2, 2, 2, 2});
   for (const std::uint64_t count : key_counts("uniform", 10, 10'000)) {
     CHECK(count > 850);
     CHECK(count < 1150);
   }
-  // Zipf with 0.99: the n-th key gets n^-0.99 / (sum of all); for 100 keys the sum is 5.28.
+  // With a Zipf exponent of 0.99, the n-th key has the weight n^-0.99. The weights of 100 keys add
+  // up to about 5.28.
   const std::vector<std::uint64_t> zipf = key_counts("zipf", 100, 100'000);
   CHECK(static_cast<double>(zipf[0]) == doctest::Approx(100'000 / 5.28).epsilon(0.05));
   CHECK(static_cast<double>(zipf[1]) == doctest::Approx(100'000 / 5.28 / 1.986).epsilon(0.05));
@@ -46,7 +50,7 @@ TEST_CASE("keys are chosen as was said") {
   CHECK(key_counts("zipf", 1, 10) == std::vector<std::uint64_t>{10});
 }
 
-TEST_CASE("requests for graftd are whole, and of the sizes and shares that were asked for") {
+TEST_CASE("requests for graftd are complete and have the configured size and read ratio") {
   RequestGenerator requests(
       parse_bench_flags({"-reads", "30", "-value-size", "70000", "-keys", "1", "-sessions"}), true);
   std::string text;
@@ -77,7 +81,7 @@ TEST_CASE("requests for etcd go to its JSON gateway") {
   CHECK(text.find("{\"key\":\"YmVuY2gtMA==\",\"value\":\"") != std::string::npos);
 }
 
-TEST_CASE("errors are told apart by what the server says") {
+TEST_CASE("errors are classified by the status and the server's error code") {
   CHECK(classify_error(Api::graftd, 200, "", false).empty());
   CHECK(classify_error(Api::graftd, 404, "", true).empty());
   CHECK(classify_error(Api::graftd, 404, "", false) == "404");
@@ -88,7 +92,7 @@ TEST_CASE("errors are told apart by what the server says") {
   CHECK(classify_error(Api::etcd, 404, "not JSON", true) == "404");
 }
 
-TEST_CASE("wrong flags of bench are explained, and belong to it alone") {
+TEST_CASE("invalid bench flags are rejected, and other subcommands reject bench flags") {
   CHECK_THROWS_WITH_AS(parse_bench_flags({"-connections", "0"}),
                        "-connections: 0 is not between 1 and 4096",
                        cli::UsageError);

@@ -8,6 +8,8 @@
 #include <cmath>
 #include <vector>
 
+// Tests the benchmark's latency histogram.
+
 namespace graftd::bench {
 namespace {
 
@@ -16,7 +18,7 @@ TEST_CASE("percentiles are those of the sorted values, at most 0.8 % too high") 
   LatencyHistogram latencies;
   std::vector<std::uint64_t> values;
   for (int i = 0; i < 20'000; ++i) {
-    // Of all magnitudes: up to 2^36 microseconds.
+    // The values cover all magnitudes up to 2^36 microseconds.
     values.push_back(random.next() >> (28 + random.below(36)));
     latencies.add(Duration(values.back()));
   }
@@ -34,7 +36,7 @@ TEST_CASE("percentiles are those of the sorted values, at most 0.8 % too high") 
   CHECK(latencies.max() == Duration(values.back()));
 }
 
-TEST_CASE("small times are exact, none are zero, and absurd ones are kept") {
+TEST_CASE("an empty histogram reports zero, small values are exact, and outliers are kept") {
   LatencyHistogram latencies;
   CHECK(latencies.percentile(99) == Duration(0));
   CHECK(latencies.mean() == Duration(0));

@@ -11,11 +11,14 @@
 #include <set>
 #include <thread>
 
+// Tests benchmark runs against fake HTTP servers.
+
 namespace graftd::bench {
 namespace {
 
 using namespace std::chrono_literals;
 
+// Makes a test server send the header that identifies a graftd node.
 const http::ServerOptions node_options = [] {
   http::ServerOptions options;
   options.response_headers = {{std::string(http::served_by_header), "node0"}};
@@ -34,7 +37,7 @@ Env make_env(std::initializer_list<std::uint16_t> ports, Duration timeout = 5s) 
           .on_progress = {}};
 }
 
-TEST_CASE("a run of so many requests sends each once and counts all") {
+TEST_CASE("a run with a request count sends and counts each request once") {
   int reads = 0;
   std::set<std::string> sessions;
   std::set<std::string> targets;
@@ -63,7 +66,7 @@ TEST_CASE("a run of so many requests sends each once and counts all") {
   CHECK(to_text(result).find("P99.9") != std::string::npos);
 }
 
-// Answers fast, but does nothing at all for 300 ms after 100 requests.
+// Responds immediately, except that the 100th request blocks the server for 300 ms.
 class StallingHandler {
  public:
   http::Handler handler() {
@@ -79,19 +82,20 @@ class StallingHandler {
   int requests_ = 0;
 };
 
-TEST_CASE("with a rate a stall is seen by all requests that were due in it") {
+TEST_CASE("at a fixed rate, a stall adds latency to all requests scheduled during it") {
   StallingHandler stalling;
   test::ServerThread server(node_options, stalling.handler());
   const Result result = run_benchmark(
       {.connections = 4, .rate = 1000, .duration = 1s, .warm_up = 0s}, make_env({server.port()}));
-  // About 300 of 1,000 were due while nothing moved, half of them waited longer than 150 ms.
+  // About 300 of the 1,000 requests were scheduled during the stall, and half of those waited
+  // longer than 150 ms.
   CHECK(result.writes.max() >= 300ms);
   CHECK(result.writes.percentile(90) >= 100ms);
   CHECK(result.longest_gap >= 300ms);
   CHECK(result.writes.count() + result.not_sent >= 990);
 }
 
-TEST_CASE("without a rate it is seen by the requests under way") {
+TEST_CASE("without a fixed rate, a stall adds latency only to the requests in flight") {
   StallingHandler stalling;
   test::ServerThread server(node_options, stalling.handler());
   const Result result = run_benchmark({.connections = 1, .count = 1000}, make_env({server.port()}));
@@ -100,7 +104,7 @@ TEST_CASE("without a rate it is seen by the requests under way") {
   CHECK(result.longest_gap >= 300ms);
 }
 
-TEST_CASE("errors are counted by class, and another endpoint is taken after a refusal") {
+TEST_CASE("errors are counted by class, and a refused connection causes a failover") {
   test::ServerThread healthy(node_options);
   std::uint16_t closed_port = 0;
   {
@@ -139,7 +143,7 @@ TEST_CASE("errors are counted by class, and another endpoint is taken after a re
         decltype(wrong_server.errors){{"200 from a server that is not graftd", 2}});
 }
 
-TEST_CASE("what a run has written is deleted, also when that is refused at first") {
+TEST_CASE("the keys that a run wrote are deleted, with retries after errors") {
   std::set<std::string> keys;
   int rejections_left = 3;
   test::ServerThread server(node_options,

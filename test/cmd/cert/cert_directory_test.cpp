@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests CertificateDirectory and `graftd cert`.
+
 using namespace graftd::cert;
 
 namespace graftd::test {
@@ -15,6 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 using doctest::Contains;
 
+// A temporary certificate directory with a CA, the member node0 and the client admin.
 struct CertFixture {
   CertFixture() { directories.add({member_subject("node0"), {"admin"}}, 365); }
 
@@ -26,7 +29,8 @@ struct CertFixture {
   CertificateDirectory directories{root.path};
 };
 
-TEST_CASE_FIXTURE(CertFixture, "keys are their owner's alone, and anybody has none") {
+TEST_CASE_FIXTURE(CertFixture,
+                  "only the owner can read private keys, and the anybody directory has no key") {
   for (const char* key : {"/ca.key", "/node0/tls.key", "/admin/tls.key"}) {
     CHECK(fs::status(root.path + key).permissions() == fs::perms{0600});
   }
@@ -34,14 +38,15 @@ TEST_CASE_FIXTURE(CertFixture, "keys are their owner's alone, and anybody has no
   CHECK(read_file("anybody/tls.key").empty());
 }
 
-TEST_CASE_FIXTURE(CertFixture, "who is added gets the same authority, and replaces nobody") {
+TEST_CASE_FIXTURE(CertFixture,
+                  "an added certificate uses the same CA and never replaces an existing one") {
   CHECK_THROWS_WITH(directories.add({member_subject("node1"), {"admin"}}, 9), Contains("already"));
   CHECK(read_file("node1/tls.crt").empty());
   directories.add({member_subject("node1")}, 9);
   CHECK(read_file("node1/ca.crt") == read_file("node0/ca.crt"));
 }
 
-TEST_CASE_FIXTURE(CertFixture, "a renewal says the same with another key") {
+TEST_CASE_FIXTURE(CertFixture, "a renewal keeps the subject and replaces the key") {
   const std::string node_key = read_file("node0/tls.key");
   const std::string admin_key = read_file("admin/tls.key");
   directories.renew({"node0"}, 400);
@@ -51,7 +56,7 @@ TEST_CASE_FIXTURE(CertFixture, "a renewal says the same with another key") {
   CHECK(directories.list().back().subject.hosts == member_subject("node0").hosts);
 }
 
-TEST_CASE_FIXTURE(CertFixture, "the steps to a new authority keep their order") {
+TEST_CASE_FIXTURE(CertFixture, "the steps of a CA rotation must be run in order") {
   const std::string old_issuer = directories.list().front().subject.name;
   CHECK_THROWS(directories.switch_ca(9));
   directories.trust_next_ca();
@@ -66,7 +71,7 @@ TEST_CASE_FIXTURE(CertFixture, "the steps to a new authority keep their order") 
   CHECK_NOTHROW(tls::Certificates({.directory = root.path + "/node0", .member_id = "node0"}));
 }
 
-TEST_CASE("a wrong line makes nothing") {
+TEST_CASE("an invalid command line creates no files") {
   const TempCertDirectory root;
   for (const char* argument : {"../up",
                                "anybody",

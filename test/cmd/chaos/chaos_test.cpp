@@ -11,10 +11,15 @@
 #include <string>
 #include <vector>
 
+// Tests the `graftd chaos` command line, from the arguments to the output and the exit code, on a
+// fake host.
+
 namespace graftd::chaos {
 
 namespace {
 
+// Runs `graftd chaos` on a FakeHost. Calling the object returns the exit code and stores the output
+// in `out` and `err`.
 struct Shell {
   testing::TemporaryDirectory temporary;
   testing::FakeHost host;
@@ -38,6 +43,7 @@ struct Shell {
     return code;
   }
 
+  // Returns the message of the usage error, or an empty string if the command line is valid.
   std::string usage_error(const std::vector<std::string>& arguments) {
     try {
       (*this)(arguments);
@@ -47,7 +53,8 @@ struct Shell {
     return "";
   }
 
-  // The netem command of a rehearsal.
+  // Returns the netem arguments that a dry run of `arguments` prints, or the whole output if it has
+  // no netem command.
   std::string netem_args(std::vector<std::string> arguments) {
     arguments.insert(arguments.end(), {"-dev", "eth0", "-dry-run"});
     CHECK((*this)(arguments) == 0);
@@ -59,7 +66,7 @@ struct Shell {
 
 }  // namespace
 
-TEST_CASE("the seed's test in one line") {
+TEST_CASE("the original Go demo's 10-second delay takes one command") {
   Shell shell;
   CHECK(shell({"delay", "10000ms", "-dev", "eth0"}) == 0);
   CHECK(shell.host.command_log[1] ==
@@ -67,7 +74,7 @@ TEST_CASE("the seed's test in one line") {
   CHECK(shell({"clear"}) == 0);
 }
 
-TEST_CASE("the seed's command, letter by letter") {
+TEST_CASE("-seed-compatible runs exactly the tc command of the original Go demo") {
   Shell shell;
   CHECK(shell({"delay", "10000ms", "--seed-compatible"}) == 0);
   CHECK(shell.host.command_log ==
@@ -76,7 +83,7 @@ TEST_CASE("the seed's command, letter by letter") {
   CHECK(shell.host.command_log.back() == "tc qdisc del dev eth0 root handle 8001:");
 }
 
-TEST_CASE("each fault in tc's words") {
+TEST_CASE("each traffic-shaping fault is translated to netem arguments") {
   Shell shell;
   CHECK(shell.netem_args({"delay", "200ms", "20ms", "25%"}) == "delay 200ms 20ms 25%");
   CHECK(shell.netem_args({"delay", "200ms", "20ms", "-distribution", "normal"}) ==
@@ -95,7 +102,7 @@ TEST_CASE("each fault in tc's words") {
   CHECK(shell.netem_args({"loss", "5%", "-seed", "42"}) == "loss 5% seed 42");
 }
 
-TEST_CASE("Go and GNU style are equal, before and after the words") {
+TEST_CASE("Go style and GNU style flags are equivalent, before and after operands") {
   Shell shell;
   CHECK(shell({"-dev=eth0", "delay", "--dry-run", "1s", "--to", "10.0.0.1"}) == 0);
   const std::string first = shell.out;
@@ -104,7 +111,7 @@ TEST_CASE("Go and GNU style are equal, before and after the words") {
   CHECK(testing::contains(first, "match ip dst 10.0.0.1/32"));
 }
 
-TEST_CASE("peers are names, addresses or networks, and may be several") {
+TEST_CASE("-to accepts several host names, addresses and networks") {
   Shell shell;
   shell.host.dns_records["node1"] = {{false, "10.0.0.1", 32}, {true, "fd00::1", 128}};
   CHECK(shell({"delay", "1s", "-to", "node1,10.1.0.0/16", "-to", "10.0.0.9", "-dry-run"}) == 0);
@@ -115,7 +122,7 @@ TEST_CASE("peers are names, addresses or networks, and may be several") {
   CHECK(testing::contains(shell.err, "cannot resolve node7"));
 }
 
-TEST_CASE("the device is that of the route to the peer") {
+TEST_CASE("the default device is the one that routes to the peer") {
   Shell shell;
   shell.host.stubs = {
       {.pattern = "route get 10.0.0.1", .result = {.out = R"([{"dst":"10.0.0.1","dev":"eth1"}])"}}};
@@ -123,7 +130,7 @@ TEST_CASE("the device is that of the route to the peer") {
   CHECK(testing::contains(shell.out, "tc qdisc replace dev eth1 root"));
 }
 
-TEST_CASE("partition and isolate in nft's words") {
+TEST_CASE("partition and isolate are translated to nft, iptables or tc rules") {
   Shell shell;
   CHECK(shell({"partition", "10.0.0.1", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out,
@@ -148,7 +155,7 @@ TEST_CASE("partition and isolate in nft's words") {
   CHECK(testing::contains(shell.out, "action drop"));
 }
 
-TEST_CASE("what cannot be meant is refused before anything is looked at") {
+TEST_CASE("an invalid command line is rejected before anything is changed") {
   struct Row {
     std::vector<std::string> arguments;
     std::string expected;
@@ -197,7 +204,7 @@ TEST_CASE("what cannot be meant is refused before anything is looked at") {
   }
 }
 
-TEST_CASE("exit codes tell scripts what went wrong") {
+TEST_CASE("each kind of failure has its own exit code") {
   Shell shell;
   CHECK(shell({"clear"}) == 0);
   CHECK(shell({"clear", "x"}) == 5);
@@ -223,7 +230,7 @@ TEST_CASE("exit codes tell scripts what went wrong") {
   CHECK(shell({"delay", "1s", "-dev", "eth1", "-for", "30s"}) == 130);
 }
 
-TEST_CASE("a rehearsal prints the exact commands and changes nothing") {
+TEST_CASE("a dry run prints the exact commands and changes nothing") {
   Shell shell;
   CHECK(shell({"delay", "10000ms", "-dev", "eth0", "-dry-run"}) == 0);
   CHECK(shell.out ==
@@ -237,7 +244,7 @@ TEST_CASE("a rehearsal prints the exact commands and changes nothing") {
   CHECK_FALSE(std::filesystem::exists(shell.records()));
 }
 
-TEST_CASE("-json prints one event a line") {
+TEST_CASE("-json prints one event per line") {
   Shell shell;
   CHECK(shell({"delay", "1s", "-id", "a", "-for", "30s", "-to", "10.0.0.1", "-json"}) == 0);
   std::istringstream lines(shell.out);
@@ -260,7 +267,7 @@ TEST_CASE("-json prints one event a line") {
   CHECK(events[0].at("inc") != events[1].at("inc"));
 }
 
-TEST_CASE("status tells what the kernel counted") {
+TEST_CASE("status reports the kernel's packet counters") {
   Shell shell;
   CHECK(shell({"status"}) == 0);
   CHECK(shell.out == "no active faults\n");
@@ -296,7 +303,7 @@ TEST_CASE("status finds the band of a fault among several") {
                           "b  delay 2s to 10.0.0.2 on eth0, until cleared, matched 22 packets"));
 }
 
-TEST_CASE("status reads the counters of cuts") {
+TEST_CASE("status sums the nft counters of a partition") {
   Shell shell;
   CHECK(shell({"partition", "10.0.0.1", "-id", "cut"}) == 0);
   shell.host.stubs = {{.pattern = "nft -j list table", .result = {.out = R"({"nftables":[
@@ -307,7 +314,7 @@ TEST_CASE("status reads the counters of cuts") {
   CHECK(testing::contains(shell.out, "matched 5 packets, dropped 5"));
 }
 
-TEST_CASE("doctor says what is possible and what is missing") {
+TEST_CASE("doctor reports which faults are available and what is missing") {
   Shell shell;
   CHECK(shell({"doctor"}) == 0);
   CHECK(testing::contains(shell.out, "ok  netem"));
@@ -326,7 +333,7 @@ TEST_CASE("doctor says what is possible and what is missing") {
   CHECK(boost::json::parse(shell.out).at("checks").as_array().size() > 5);
 }
 
-TEST_CASE("doctor without the right to try says so") {
+TEST_CASE("doctor reports that it lacks the permission to probe the kernel") {
   Shell shell;
   shell.host.stubs = {
       {.pattern = "lo", .result = {.termination = CommandResult::Termination::unshare_failed}}};
@@ -344,7 +351,7 @@ TEST_CASE("doctor names the package of a missing tool") {
                           "NO  nft: command not found: nft; install the package nftables"));
 }
 
-TEST_CASE("flags have twins in the environment, apart from those of a node") {
+TEST_CASE("flags are read from GRAFTD_CHAOS_ variables, and a node's variables are ignored") {
   Shell shell;
   shell.variables = {{"GRAFTD_ID", "node0"}, {"GRAFTD_CHAOS_DEV", "eth1"}};
   CHECK(shell({"delay", "1s", "-dry-run"}) == 0);

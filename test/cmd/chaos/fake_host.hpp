@@ -17,31 +17,33 @@
 
 namespace graftd::chaos::testing {
 
-// A machine that remembers the root qdisc of each device and writes down what it was told to run.
+// A Host that runs no real commands. It logs each command, tracks the root qdisc of each device,
+// and has a manual clock. Tests set the public fields to describe the machine.
 class FakeHost : public Host {
  public:
-  std::vector<std::string> command_log;  // all commands but those that only look
+  std::vector<std::string> command_log;  // All commands except read-only queries.
   std::vector<HttpRequest> http_requests;
-  HttpResponse http_response{.status = 200, .body = "{}"};
-  std::map<std::string, Qdisc> roots;
+  HttpResponse http_response{.status = 200, .body = "{}"};  // Returned for every HTTP request.
+  std::map<std::string, Qdisc> roots;                       // The root qdisc of each device.
 
-  // The first command that holds the words is answered so, once or for ever.
+  // A canned result. The first stub whose `pattern` occurs in a command line supplies the result of
+  // that command.
   struct Stub {
     std::string pattern;
     CommandResult result;
-    bool once = false;
+    bool once = false;  // If true, the stub is removed after its first use.
   };
 
   std::vector<Stub> stubs;
-  std::int64_t now = 1'000'000;
-  std::int64_t last_deadline_ms = 0;
-  WakeReason wake_reason = WakeReason::expired;
-  bool interrupt_pending = false;
+  std::int64_t now = 1'000'000;                  // In milliseconds since the epoch.
+  std::int64_t last_deadline_ms = 0;             // The argument of the latest wait_until().
+  WakeReason wake_reason = WakeReason::expired;  // Returned by wait_until().
+  bool interrupt_pending = false;                // Returned and reset by interrupted().
   bool privileged = true;
   bool containerized = true;
   std::uint64_t netns = 4026531840;
   std::vector<std::uint64_t> existing_netns = {4026531840};
-  std::vector<Process> live_processes = {{100, 1}};
+  std::vector<Process> live_processes = {{100, 1}};  // The first one is self().
   std::vector<std::string> device_names = {"eth0", "eth1", "lo"};
   std::map<std::string, std::vector<Address>> dns_records;
   int last_id = 0;
@@ -99,10 +101,10 @@ class FakeHost : public Host {
     return live_processes.back();
   }
 
-  std::function<void()> watcher;
+  std::function<void()> watcher;  // Saved by start_watcher(); the test calls it.
 
-  std::vector<Listener> listening;
-  std::vector<std::pair<std::int64_t, int>> signals;
+  std::vector<Listener> listening;                    // Returned by listeners() for every address.
+  std::vector<std::pair<std::int64_t, int>> signals;  // The PID and number of each signal sent.
 
   std::vector<Listener> listeners(const std::string&, std::uint16_t) override { return listening; }
 
@@ -132,6 +134,7 @@ class FakeHost : public Host {
   std::string random_id() override { return "f" + std::to_string(++last_id); }
 
  private:
+  // Returns the JSON output of the `tc -j -s qdisc show` command line `text`, with fixed counters.
   std::string format_qdiscs(const std::string& text) {
     std::string lines;
     for (const auto& [device, root] : roots) {
@@ -145,7 +148,10 @@ class FakeHost : public Host {
     return "[" + lines + "]";
   }
 
-  // tc qdisc replace dev D root handle H: KIND; tc qdisc del dev D root handle H:
+  // Updates `roots` for commands of these forms, and ignores all others:
+  //   tc qdisc replace dev D root handle H: KIND
+  //   tc qdisc add dev D root KIND
+  //   tc qdisc del dev D root ...
   void track_root_qdisc(const std::vector<std::string>& argv) {
     if (argv.size() < 6 || argv[0] != "tc" || argv[1] != "qdisc" || argv[5] != "root") {
       return;
@@ -160,7 +166,7 @@ class FakeHost : public Host {
   }
 };
 
-// A folder of its own, removed at the end.
+// Creates an empty temporary directory. The destructor removes it with its contents.
 class TemporaryDirectory {
  public:
   TemporaryDirectory() {
@@ -182,7 +188,7 @@ class TemporaryDirectory {
   std::filesystem::path path_;
 };
 
-// An injector on a scripted machine, for its tests.
+// An Injector on a FakeHost, with a temporary record directory and captured output.
 
 struct InjectorFixture {
   TemporaryDirectory temporary;
@@ -199,7 +205,7 @@ struct InjectorFixture {
 
   ExitCode apply(const ApplyRequest& request) { return injector().apply(request); }
 
-  // The exit code and the sentence of a refusal.
+  // Applies `request`. Returns the exit code, and the message of the Error if one was thrown.
   std::pair<ExitCode, std::string> apply_error(const ApplyRequest& request) {
     try {
       return {injector().apply(request), ""};
@@ -209,6 +215,7 @@ struct InjectorFixture {
   }
 };
 
+// Returns a request to delay all packets that leave eth0 by `time`, until the fault is cleared.
 inline ApplyRequest delay_request(const std::string& id = "7f3a",
                                   const std::string& time = "200ms") {
   return {.fault = {.id = id,
@@ -217,12 +224,14 @@ inline ApplyRequest delay_request(const std::string& id = "7f3a",
                     .mechanism = Shaping{.device = "eth0", .netem_args = {"delay", time}}}};
 }
 
+// Returns a request to delay all packets that leave eth0, for a duration of 30 seconds.
 inline ApplyRequest delay_for_30s() {
   ApplyRequest request = delay_request();
   request.duration = std::chrono::seconds(30);
   return request;
 }
 
+// Returns a request to block the packets that arrive from the IP address `peer` with the firewall.
 inline ApplyRequest partition_request(const std::string& id, const std::string& peer) {
   return {.fault = {.id = id,
                     .kind = "partition",

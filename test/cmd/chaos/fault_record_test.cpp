@@ -9,6 +9,8 @@
 #include <fstream>
 #include <string>
 
+// Tests the JSON encoding of fault records and their storage in RecordStore.
+
 namespace graftd::chaos {
 
 namespace {
@@ -49,12 +51,12 @@ void write_file(const std::filesystem::path& path, const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("a record comes back from its text as it was") {
+TEST_CASE("a record survives a round trip through JSON") {
   CHECK(parse_record(to_json(delay_record())) == delay_record());
   CHECK(parse_record(to_json(partition_record())) == partition_record());
 }
 
-TEST_CASE("what is no record is not taken for one") {
+TEST_CASE("malformed records are rejected") {
   std::string invalid_id_json = to_json(delay_record("../../etc/x"));
   for (const std::string& text : {std::string(),
                                   std::string("{}"),
@@ -67,7 +69,7 @@ TEST_CASE("what is no record is not taken for one") {
   }
 }
 
-TEST_CASE("a folder gives back what was written, the oldest first") {
+TEST_CASE("the store loads the written records, oldest first") {
   const testing::TemporaryDirectory temporary;
   const RecordStore store(temporary.path() / "deep" / "records");
   FaultRecord older = partition_record();
@@ -83,12 +85,12 @@ TEST_CASE("a folder gives back what was written, the oldest first") {
   CHECK(store.load().records.size() == 1);
 }
 
-TEST_CASE("a folder stays where it is when its user goes elsewhere") {
+TEST_CASE("the store converts a relative directory to an absolute path") {
   const RecordStore store("records");
   CHECK(store.path_of("a") == std::filesystem::current_path() / "records" / "a.json");
 }
 
-TEST_CASE("records are for their owner's eyes") {
+TEST_CASE("only the owner can access the records") {
   const testing::TemporaryDirectory temporary;
   const RecordStore store(temporary.path() / "records");
   store.write(delay_record());
@@ -98,7 +100,7 @@ TEST_CASE("records are for their owner's eyes") {
         (perms::owner_read | perms::owner_write));
 }
 
-TEST_CASE("an unreadable record is named and left alone") {
+TEST_CASE("an unreadable record is reported and not deleted") {
   const testing::TemporaryDirectory temporary;
   const RecordStore store(temporary.path());
   write_file(store.path_of("torn"), "{\"version\":1,");
@@ -109,22 +111,22 @@ TEST_CASE("an unreadable record is named and left alone") {
   CHECK(std::filesystem::exists(store.path_of("torn")));
 }
 
-TEST_CASE("a folder that is not there holds no records") {
+TEST_CASE("a missing directory has no records") {
   CHECK(RecordStore("/nowhere/at/all").load().records.empty());
 }
 
-TEST_CASE("a folder that cannot be made is explained") {
+TEST_CASE("a directory that cannot be created causes an error that mentions -records") {
   const testing::TemporaryDirectory temporary;
   write_file(temporary.path() / "file", "");
   try {
     RecordStore(temporary.path() / "file" / "records").write(delay_record());
-    FAIL("it was written");
+    FAIL("the write succeeded unexpectedly");
   } catch (const Error& error) {
     CHECK(testing::contains(error.what(), "-records"));
   }
 }
 
-TEST_CASE("an id is a plain name") {
+TEST_CASE("a fault id has 1 to 32 letters, digits, hyphens or underscores") {
   for (const char* id : {"7f3a", "a", "my-fault_2", "12345678901234567890123456789012"}) {
     CHECK(is_valid_id(id));
   }

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+// Tests how Injector applies, rolls back, clears and garbage-collects faults, on a fake host.
+
 namespace graftd::chaos {
 
 using namespace testing;
@@ -16,7 +18,7 @@ const std::string netem_missing = "Error: Specified qdisc kind is unknown.\n";
 
 }  // namespace
 
-TEST_CASE("a fault stays until it is cleared, and says how") {
+TEST_CASE("a fault stays until it is cleared, and the output shows how to clear it") {
   InjectorFixture fixture;
   CHECK(fixture.apply(delay_request()) == ExitCode::ok);
   CHECK(fixture.host.command_log.size() == 3);
@@ -35,7 +37,8 @@ TEST_CASE("the record is on disk before the first command runs") {
     const RecordStore* store = nullptr;
     std::vector<FaultRecord> records_before_first_command;
 
-    // Looking comes before; the last time that nothing was run yet is the first change.
+    // Queries are not logged, so the last call with an empty log is the first command that changes
+    // the host.
     CommandResult run(const Command& command) override {
       if (command_log.empty()) {
         records_before_first_command = store->load().records;
@@ -56,7 +59,7 @@ TEST_CASE("the record is on disk before the first command runs") {
         std::vector<std::string>{"tc qdisc del dev eth0 root handle 6a10:"});
 }
 
-TEST_CASE("a fault with a time ends by itself") {
+TEST_CASE("a fault with a duration ends automatically") {
   InjectorFixture fixture;
   CHECK(fixture.apply(delay_for_30s()) == ExitCode::ok);
   CHECK(fixture.host.last_deadline_ms == 1'030'000);
@@ -64,7 +67,7 @@ TEST_CASE("a fault with a time ends by itself") {
   CHECK(fixture.records().empty());
 }
 
-TEST_CASE("a signal ends the fault and the exit code says so") {
+TEST_CASE("a signal ends the fault with the exit code for an interruption") {
   InjectorFixture fixture;
   fixture.host.wake_reason = WakeReason::interrupted;
   CHECK(fixture.apply(delay_for_30s()) == ExitCode::interrupted);
@@ -72,7 +75,7 @@ TEST_CASE("a signal ends the fault and the exit code says so") {
   CHECK(fixture.records().empty());
 }
 
-TEST_CASE("a signal while the fault is being made undoes it") {
+TEST_CASE("a signal while the fault is being applied rolls it back") {
   InjectorFixture fixture;
   fixture.host.interrupt_pending = true;
   CHECK(fixture.apply(delay_request()) == ExitCode::interrupted);
@@ -105,7 +108,7 @@ TEST_CASE("a watcher leaves a fault alone that was changed in the meantime") {
   CHECK(fixture.host.roots["eth0"].handle == "6a11:");
 }
 
-TEST_CASE("a kernel without netem ends with its code, and what was done is undone") {
+TEST_CASE("without netem in the kernel, the fault is rolled back as unsupported") {
   InjectorFixture fixture;
   fixture.host.stubs = {{.pattern = ": netem", .result = {.exit_status = 2, .err = netem_missing}}};
   const auto [exit_code, message] = fixture.apply_error(delay_request());
@@ -117,7 +120,7 @@ TEST_CASE("a kernel without netem ends with its code, and what was done is undon
   CHECK(fixture.host.roots.empty());
 }
 
-TEST_CASE("what fails half-way for a new reason is rolled back with code 7") {
+TEST_CASE("an unrecognized failure of a later step is rolled back with exit code 7") {
   InjectorFixture fixture;
   fixture.host.stubs = {
       {.pattern = "tc filter", .result = {.exit_status = 2, .err = "Error: something new."}}};
@@ -137,7 +140,7 @@ TEST_CASE("when the undo fails too, the record stays and the manual commands are
   CHECK(fixture.records().size() == 1);
 }
 
-TEST_CASE("nothing changed, so a failing change leaves the earlier fault in force") {
+TEST_CASE("an update that fails at its first command leaves the earlier fault active") {
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.stubs = {
@@ -156,7 +159,7 @@ TEST_CASE("a classifier that the kernel lacks is replaced by the next") {
   CHECK(contains(fixture.host.command_log.back(), "u32 match u32 0 0"));
 }
 
-TEST_CASE("a kernel without any classifier is given up after three tries") {
+TEST_CASE("the fault is rolled back as unsupported if the kernel has no classifier") {
   InjectorFixture fixture;
   fixture.host.stubs = {{.pattern = "tc filter",
                          .result = {.exit_status = 2, .err = "Error: TC classifier not found."}}};
@@ -186,7 +189,7 @@ TEST_CASE("the same id on another device moves the fault") {
   CHECK(fixture.host.roots.count("eth1") == 1);
 }
 
-TEST_CASE("a foreign root qdisc is refused and survives") {
+TEST_CASE("another program's root qdisc is replaced only with -force") {
   InjectorFixture fixture;
   fixture.host.roots["eth0"] = {.kind = "tbf", .handle = "1:"};
   CHECK(fixture.apply_error(delay_request()).first == ExitCode::conflict);
@@ -197,7 +200,7 @@ TEST_CASE("a foreign root qdisc is refused and survives") {
   CHECK(fixture.apply(forced) == ExitCode::ok);
 }
 
-TEST_CASE("what is checked before: device, privilege, lo, the default route outside a container") {
+TEST_CASE("the device, the privileges, lo and the host's default route are checked first") {
   InjectorFixture fixture;
   ApplyRequest other_device = delay_request();
   std::get<Shaping>(other_device.fault.mechanism).device = "eth7";
@@ -215,7 +218,7 @@ TEST_CASE("what is checked before: device, privilege, lo, the default route outs
   CHECK(fixture.host.command_log.empty());
 }
 
-TEST_CASE("a rehearsal prints the commands and their undo and changes nothing") {
+TEST_CASE("a dry run prints the commands and the undo commands, and changes nothing") {
   InjectorFixture fixture;
   ApplyRequest request = delay_for_30s();
   request.dry_run = true;
@@ -228,7 +231,7 @@ TEST_CASE("a rehearsal prints the commands and their undo and changes nothing") 
   CHECK(contains(fixture.out.str(), "# undo:\ntc qdisc del dev eth0 root handle 6a10:\n"));
 }
 
-TEST_CASE("a rehearsal tells what would be in the way") {
+TEST_CASE("a dry run reports the checks that would fail") {
   InjectorFixture fixture;
   fixture.host.privileged = false;
   ApplyRequest request = delay_request();
@@ -238,7 +241,7 @@ TEST_CASE("a rehearsal tells what would be in the way") {
       contains(fixture.err.str(), "check: changing this machine's network requires CAP_NET_ADMIN"));
 }
 
-TEST_CASE("vizor is told the beginning and the end") {
+TEST_CASE("vizor is notified when a fault begins and ends") {
   InjectorFixture fixture;
   ApplyRequest request = delay_for_30s();
   request.vizor_url = "http://vizor:8090";
@@ -250,7 +253,7 @@ TEST_CASE("vizor is told the beginning and the end") {
   CHECK(contains(fixture.host.http_requests[1].body, "\"event\":\"fault.end\",\"id\":\"7f3a\""));
 }
 
-TEST_CASE("a vizor that does not answer is a warning") {
+TEST_CASE("an unreachable vizor causes only a warning") {
   InjectorFixture fixture;
   fixture.host.http_response = {.status = 0, .body = "connection refused"};
   ApplyRequest request = delay_request();
@@ -261,7 +264,7 @@ TEST_CASE("a vizor that does not answer is a warning") {
 
 using namespace testing;
 
-TEST_CASE("an orphan is undone by the next call") {
+TEST_CASE("a fault whose owner process has died is undone by the next command") {
   InjectorFixture fixture;
   ApplyRequest request = delay_for_30s();
   request.detach = true;
@@ -273,7 +276,7 @@ TEST_CASE("an orphan is undone by the next call") {
   CHECK(fixture.host.roots.empty());
 }
 
-TEST_CASE("gc ends what expired and keeps what is in force") {
+TEST_CASE("gc undoes expired faults and keeps active ones") {
   InjectorFixture fixture;
   fixture.apply(partition_request("stays", "10.0.0.1"));
   ApplyRequest request = delay_for_30s();
@@ -291,7 +294,7 @@ TEST_CASE("gc ends what expired and keeps what is in force") {
   CHECK(fixture.records()[0].fault.id == "stays");
 }
 
-TEST_CASE("the record of a namespace that is gone goes, that of a living one stays") {
+TEST_CASE("gc deletes another namespace's record only when that namespace is deleted") {
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.netns = 7;
@@ -304,7 +307,7 @@ TEST_CASE("the record of a namespace that is gone goes, that of a living one sta
   CHECK(fixture.host.command_log.empty());
 }
 
-TEST_CASE("an id in use in another namespace is refused") {
+TEST_CASE("an id that is in use in another namespace is rejected") {
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.netns = 7;
@@ -312,7 +315,7 @@ TEST_CASE("an id in use in another namespace is refused") {
   CHECK(fixture.apply_error(delay_request()).first == ExitCode::conflict);
 }
 
-TEST_CASE("a failing undo ends with code 8 and keeps the record") {
+TEST_CASE("a failed undo exits with code 8 and keeps the record") {
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.stubs = {
@@ -323,7 +326,7 @@ TEST_CASE("a failing undo ends with code 8 and keeps the record") {
   CHECK(fixture.records().size() == 1);
 }
 
-TEST_CASE("clearing one of two cuts keeps the other") {
+TEST_CASE("clearing one of two partitions keeps the other") {
   InjectorFixture fixture;
   fixture.apply(partition_request("a", "10.0.0.1"));
   fixture.apply(partition_request("b", "10.0.0.2"));
@@ -335,20 +338,20 @@ TEST_CASE("clearing one of two cuts keeps the other") {
         "nft 'add table inet graftd_chaos; delete table inet graftd_chaos'");
 }
 
-TEST_CASE("clearing an unknown id is refused and clears nothing") {
+TEST_CASE("clearing an unknown id fails and clears nothing") {
   InjectorFixture fixture;
   fixture.apply(partition_request("a", "10.0.0.1"));
   CHECK_THROWS_AS(fixture.injector().clear({.ids = {"a", "x"}}), Error);
   CHECK(fixture.records().size() == 1);
 }
 
-TEST_CASE("clearing where there is nothing is no failure") {
+TEST_CASE("clearing succeeds when there are no faults") {
   InjectorFixture fixture;
   CHECK(fixture.injector().clear({}) == ExitCode::ok);
   CHECK(contains(fixture.out.str(), "nothing to clear"));
 }
 
-TEST_CASE("clearing everything takes our marks without a record along, and nothing else") {
+TEST_CASE("clearing all faults also removes graftd's unrecorded leftovers, and nothing else") {
   InjectorFixture fixture;
   fixture.host.roots["eth0"] = {.kind = "prio", .handle = "6a10:"};
   fixture.host.roots["eth1"] = {.kind = "tbf", .handle = "1:"};
@@ -359,7 +362,7 @@ TEST_CASE("clearing everything takes our marks without a record along, and nothi
   CHECK(fixture.host.roots.count("eth1") == 1);
 }
 
-TEST_CASE("a device that vanished took its fault along") {
+TEST_CASE("a fault on a deleted device is cleared successfully") {
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.stubs = {{.pattern = "qdisc show",

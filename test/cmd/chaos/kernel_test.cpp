@@ -21,16 +21,18 @@
 #include <unistd.h>
 #include <vector>
 
-// The real kernel and the real tools, in a network namespace that vanishes with its process.
+// Tests `graftd chaos` with the real kernel and the real tc, ip and nft. Each test runs in a child
+// process with its own network namespace, which is destroyed when the child exits.
 namespace graftd::chaos {
 
 namespace {
 
+// Runs `graftd chaos` and shell commands in the current network namespace.
 class NetnsShell {
  public:
   NetnsShell() : directory_(std::make_unique<testing::TemporaryDirectory>()) {}
 
-  // `graftd chaos` in this namespace.
+  // Runs `graftd chaos` and returns its exit code. Stores stdout and stderr in `last_output`.
   int chaos(std::vector<std::string> arguments) {
     if (arguments.front() != "doctor") {
       arguments.insert(arguments.end(), {"-records", directory_->path().string()});
@@ -44,12 +46,13 @@ class NetnsShell {
     return code;
   }
 
-  // "" when it worked, else what it said.
+  // Runs a shell command. Returns an empty string on success, otherwise the command and its stderr.
   static std::string run(const std::string& line) {
     const CommandResult result = run_subprocess({.argv = {"sh", "-c", line}});
     return result.exit_status == 0 ? "" : line + ": " + result.err;
   }
 
+  // Runs a shell command and returns its stdout.
   static std::string output(const std::string& line) {
     return run_subprocess({.argv = {"sh", "-c", line}}).out;
   }
@@ -60,12 +63,13 @@ class NetnsShell {
   std::unique_ptr<testing::TemporaryDirectory> directory_;
 };
 
-// What a test in the namespace found wrong; it ends at the first.
+// Ends a test in the child process at its first failed expectation.
 class ExpectationFailed : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
+// Replaces CHECK in the child process, whose doctest results would not reach the parent.
 void expect(bool condition, const std::string& message) {
   if (!condition) {
     throw ExpectationFailed(message);
@@ -73,11 +77,12 @@ void expect(bool condition, const std::string& message) {
 }
 
 struct ChildResult {
-  bool entered = false;
-  std::string failure;
+  bool entered = false;  // The child created its network namespace.
+  std::string failure;   // Empty if the test passed.
 };
 
-// Runs the test in a child with a network of its own.
+// Runs `test` in a child process with a new network namespace. The child reports through a pipe:
+// "+" and the failure message, if any, or "-" if it could not create the namespace.
 ChildResult run_in_netns(const std::function<void(NetnsShell&)>& test) {
   std::array<int, 2> fds{};
   REQUIRE(::pipe(fds.data()) == 0);
@@ -105,12 +110,14 @@ ChildResult run_in_netns(const std::function<void(NetnsShell&)>& test) {
   ::close(fds[0]);
   ::waitpid(pid, nullptr, 0);
   return {.entered = text.starts_with('+'),
-          .failure = text.empty() ? "it crashed" : text.substr(1)};
+          .failure = text.empty() ? "the child process crashed" : text.substr(1)};
 }
 
-// Loud when it cannot be tried here.
+// Marks a failure message of the child as a reason to skip the test.
 constexpr std::string_view skip_prefix = "skip: ";
 
+// Runs `body` in a new network namespace. Reports the test as skipped if this machine cannot run
+// it.
 void run_kernel_test(const std::function<void(NetnsShell&)>& body) {
   const ChildResult result = run_in_netns(body);
   if (!result.entered) {
@@ -124,13 +131,14 @@ void run_kernel_test(const std::function<void(NetnsShell&)>& body) {
   CHECK(result.failure == "");
 }
 
+// Skips the rest of the test if `error`, the result of a setup command, is not empty.
 void skip_on_error(const std::string& error, const std::string& feature) {
   if (!error.empty()) {
     throw ExpectationFailed(std::string(skip_prefix) + feature + " is not possible here: " + error);
   }
 }
 
-// One datagram over lo, from one port to another; whether it arrives.
+// Sends one UDP datagram to `port` on lo, and returns whether it arrives.
 bool datagram_arrives(std::uint16_t port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -142,7 +150,8 @@ bool datagram_arrives(std::uint16_t port) {
   const bool bound = ::bind(receiver, generic, sizeof(address)) == 0;
   ::sendto(sender, "x", 1, 0, generic, sizeof(address));
   pollfd poll_fd{receiver, POLLIN, 0};
-  // Over lo a datagram is there when sendto returns; the time is for the one that must not come.
+  // On lo, a datagram is delivered before sendto() returns. The timeout matters only for a datagram
+  // that must not arrive.
   const bool arrived = bound && ::poll(&poll_fd, 1, 30) == 1;
   ::close(receiver);
   ::close(sender);
@@ -151,6 +160,7 @@ bool datagram_arrives(std::uint16_t port) {
 
 enum class ConnectResult { connected, refused, timed_out };
 
+// Listens on `port` on lo and tries to connect to it by TCP, with a timeout of 30 ms.
 ConnectResult connect_to(std::uint16_t port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -184,77 +194,78 @@ void require_nft() {
 
 }  // namespace
 
-TEST_CASE("a partition by nft stops packets, counts them, and ends without a trace") {
+TEST_CASE("an nft partition drops and counts packets, and clearing it leaves no rules") {
   run_kernel_test([](NetnsShell& shell) {
     require_nft();
-    expect(datagram_arrives(4000), "it arrives before");
+    expect(datagram_arrives(4000), "packets must arrive before the partition");
     expect(shell.chaos({"partition", "-from", "127.0.0.1", "-id", "a"}) == 0, shell.last_output);
-    expect(!datagram_arrives(4001), "it does not arrive while cut");
+    expect(!datagram_arrives(4001), "packets must not arrive during the partition");
     expect(shell.chaos({"status"}) == 0, shell.last_output);
     expect(testing::contains(shell.last_output, "matched 1 packets, dropped 1"), shell.last_output);
     expect(shell.chaos({"partition", "-from", "127.0.0.1", "-id", "a"}) == 0,
-           "the same again: " + shell.last_output);
+           "repeating the command must succeed: " + shell.last_output);
     expect(shell.chaos({"clear", "a"}) == 0, shell.last_output);
-    expect(datagram_arrives(4002), "it arrives after");
-    expect(NetnsShell::output("nft list ruleset").empty(), "nothing is left");
+    expect(datagram_arrives(4002), "packets must arrive after the partition");
+    expect(NetnsShell::output("nft list ruleset").empty(), "no nft rules may remain");
   });
 }
 
-TEST_CASE("two partitions in the kernel end one by one") {
+TEST_CASE("two partitions in the kernel are cleared independently") {
   run_kernel_test([](NetnsShell& shell) {
     require_nft();
     expect(shell.chaos({"partition", "-from", "127.0.0.1", "-id", "a"}) == 0, shell.last_output);
     expect(shell.chaos({"partition", "fd00::1", "-id", "b", "-raft"}) == 0, shell.last_output);
     expect(shell.chaos({"clear", "a"}) == 0, shell.last_output);
-    expect(datagram_arrives(4003), "it arrives after the first is cleared");
+    expect(datagram_arrives(4003), "packets must arrive after partition a is cleared");
     const std::string rules = NetnsShell::output("nft list ruleset");
     expect(testing::contains(rules, "id=b") && !testing::contains(rules, "id=a"), rules);
     expect(shell.chaos({"clear"}) == 0, shell.last_output);
-    expect(NetnsShell::output("nft list ruleset").empty(), "nothing is left");
+    expect(NetnsShell::output("nft list ruleset").empty(), "no nft rules may remain");
   });
 }
 
-TEST_CASE("isolation meets the Raft port and leaves the others alone") {
+TEST_CASE("isolate blocks the Raft port and no other") {
   run_kernel_test([](NetnsShell& shell) {
     require_nft();
-    expect(connect_to(12000) == ConnectResult::connected, "the Raft port works before");
+    expect(connect_to(12000) == ConnectResult::connected, "the Raft port must be open at first");
     expect(shell.chaos({"isolate"}) == 0, shell.last_output);
-    expect(connect_to(12000) == ConnectResult::timed_out, "the Raft port is silent");
-    expect(connect_to(11000) == ConnectResult::connected, "the HTTP port works");
+    expect(connect_to(12000) == ConnectResult::timed_out,
+           "connecting to the Raft port must time out");
+    expect(connect_to(11000) == ConnectResult::connected, "the HTTP port must stay open");
     expect(shell.chaos({"clear"}) == 0, shell.last_output);
-    expect(connect_to(12000) == ConnectResult::connected, "the Raft port works after");
+    expect(connect_to(12000) == ConnectResult::connected, "the Raft port must be open again");
   });
 }
 
-TEST_CASE("reject and reset refuse at once where drop is silent") {
+TEST_CASE("the reject and reset modes refuse connections immediately") {
   for (const std::string mode : {"reject", "reset"}) {
     CAPTURE(mode);
     run_kernel_test([mode](NetnsShell& shell) {
       require_nft();
       expect(shell.chaos({"partition", "-from", "127.0.0.1", "-port", "5000", "-mode", mode}) == 0,
              shell.last_output);
-      expect(connect_to(5000) == ConnectResult::refused, mode + " is no refusal");
+      expect(connect_to(5000) == ConnectResult::refused, mode + " must refuse the connection");
     });
   }
 }
 
-TEST_CASE("a partition with a time ends by itself in the kernel") {
+TEST_CASE("a partition with a duration is removed from the kernel automatically") {
   run_kernel_test([](NetnsShell& shell) {
     require_nft();
     expect(shell.chaos({"partition", "127.0.0.1", "-for", "10ms"}) == 0, shell.last_output);
-    expect(datagram_arrives(4004), "it arrives after");
-    expect(NetnsShell::output("nft list ruleset").empty(), "nothing is left");
+    expect(datagram_arrives(4004), "packets must arrive after the partition");
+    expect(NetnsShell::output("nft list ruleset").empty(), "no nft rules may remain");
   });
 }
 
-TEST_CASE("a partition without nf_tables' table of ours leaves foreign tables alone") {
+TEST_CASE("a partition leaves the nftables tables of other programs unchanged") {
   run_kernel_test([](NetnsShell& shell) {
     require_nft();
     skip_on_error(NetnsShell::run("nft add table inet foreign"), "a table");
     expect(shell.chaos({"partition", "10.0.0.1"}) == 0, shell.last_output);
     expect(shell.chaos({"clear"}) == 0, shell.last_output);
     expect(testing::contains(NetnsShell::output("nft list ruleset"), "table inet foreign"),
-           "the foreign table");
+           "the other program's table must remain");
   });
 }
 
@@ -264,7 +275,7 @@ TEST_CASE("a delay works in the kernel, or the missing module is named with code
     const int code = shell.chaos({"delay", "100ms", "-dev", "lo", "-force", "-id", "a"});
     if (code == 4) {
       expect(testing::contains(shell.last_output, "lacks sch_"), shell.last_output);
-      expect(!testing::contains(NetnsShell::output("tc qdisc show"), "6a1"), "nothing is left");
+      expect(!testing::contains(NetnsShell::output("tc qdisc show"), "6a1"), "no qdisc may remain");
       expect(
           shell.chaos({"status"}) == 0 && testing::contains(shell.last_output, "no active faults"),
           shell.last_output);
@@ -272,29 +283,30 @@ TEST_CASE("a delay works in the kernel, or the missing module is named with code
     }
     expect(code == 0, shell.last_output);
     expect(testing::contains(NetnsShell::output("tc qdisc show dev lo"), "delay 100ms"),
-           "netem is there");
+           "netem must be installed");
     expect(shell.chaos({"clear"}) == 0, shell.last_output);
     expect(!testing::contains(NetnsShell::output("tc qdisc show dev lo"), "netem"),
-           "netem is gone");
+           "netem must be removed");
   });
 }
 
-TEST_CASE("a foreign root qdisc in the kernel is refused and survives") {
+TEST_CASE("another program's root qdisc in the kernel causes a conflict and is kept") {
   run_kernel_test([](NetnsShell& shell) {
     skip_on_error(NetnsShell::run("ip link set lo up && tc qdisc add dev lo root handle 1: htb"),
                   "htb");
     expect(shell.chaos({"delay", "100ms", "-dev", "lo"}) == 6,
-           "lo needs force: " + shell.last_output);
+           "lo must require -force: " + shell.last_output);
     skip_on_error(NetnsShell::run("ip link add v0 type veth peer name v1"), "veth");
     skip_on_error(NetnsShell::run("tc qdisc add dev v0 root handle 1: htb"), "htb");
     expect(shell.chaos({"delay", "100ms", "-dev", "v0"}) == 6, shell.last_output);
     expect(testing::contains(shell.last_output, "`htb 1:`"), shell.last_output);
     expect(shell.chaos({"clear"}) == 0, shell.last_output);
-    expect(testing::contains(NetnsShell::output("tc qdisc show dev v0"), "htb 1:"), "htb survives");
+    expect(testing::contains(NetnsShell::output("tc qdisc show dev v0"), "htb 1:"),
+           "htb must remain");
   });
 }
 
-TEST_CASE("a cut of what arrives by tc works in the kernel, whichever classifier it has") {
+TEST_CASE("an ingress partition with tc works with whichever classifier the kernel has") {
   run_kernel_test([](NetnsShell& shell) {
     skip_on_error(NetnsShell::run("ip link set lo up"), "lo");
     skip_on_error(
@@ -312,32 +324,32 @@ TEST_CASE("a cut of what arrives by tc works in the kernel, whichever classifier
                         "-id",
                         "a"}) == 0,
            shell.last_output);
-    expect(!datagram_arrives(4005), "it does not arrive while cut");
+    expect(!datagram_arrives(4005), "packets must not arrive during the partition");
     expect(shell.chaos({"clear", "a"}) == 0, shell.last_output);
-    expect(datagram_arrives(4006), "it arrives after");
+    expect(datagram_arrives(4006), "packets must arrive after the partition");
     expect(!testing::contains(NetnsShell::output("tc qdisc show dev lo"), "clsact"),
-           "the hook is gone");
+           "the clsact qdisc must be removed");
   });
 }
 
-TEST_CASE("a foreign hook on arriving packets survives") {
+TEST_CASE("another program's clsact qdisc causes a conflict and is kept") {
   run_kernel_test([](NetnsShell& shell) {
     skip_on_error(NetnsShell::run("ip link set lo up && tc qdisc add dev lo clsact"), "clsact");
     expect(shell.chaos({"delay", "1s", "-from", "10.0.0.1", "-dev", "lo", "-force"}) == 6,
            shell.last_output);
     expect(shell.chaos({"clear"}) == 0, shell.last_output);
     expect(testing::contains(NetnsShell::output("tc qdisc show dev lo"), "clsact"),
-           "the hook survives");
+           "the clsact qdisc must remain");
   });
 }
 
-TEST_CASE("doctor tells the truth about this kernel and leaves nothing behind") {
+TEST_CASE("doctor reports this kernel's support correctly and changes nothing") {
   run_kernel_test([](NetnsShell& shell) {
     const std::string before = NetnsShell::output("tc qdisc show; ip link; nft list ruleset");
     const int code = shell.chaos({"doctor"});
     const std::string after = NetnsShell::output("tc qdisc show; ip link; nft list ruleset");
     expect(code == 0 || code == 4, shell.last_output);
-    expect(after == before, "something is left: " + after);
+    expect(after == before, "doctor changed the network: " + after);
     const bool netem = NetnsShell::run("tc qdisc add dev lo root netem").empty();
     expect(testing::contains(shell.last_output, netem ? "ok  netem" : "NO  netem"),
            shell.last_output);

@@ -17,11 +17,15 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests in-process faults (`graftd chaos -on node:...`), which a node applies to its own peer
+// connections.
+
 namespace graftd::chaos {
 
 namespace {
 
-// A node as far as faults go: answers each request on a connection of its own.
+// An HTTP server that stands in for a node's /chaos API. It records each request and sends a canned
+// response, one per connection.
 class FakeNode {
  public:
   FakeNode() {
@@ -48,13 +52,14 @@ class FakeNode {
     body_ = body;
   }
 
-  // From now on it is another server.
+  // Omits the X-Graftd-Served-By header from later responses, like a server that is not a graftd
+  // node.
   void drop_node_header() {
     const std::lock_guard lock(mutex_);
     node_header_.clear();
   }
 
-  // "PUT /chaos/links/a {...}"
+  // Returns the requests received so far, each in the form "PUT /chaos/links/a {...}".
   std::vector<std::string> requests() {
     const std::lock_guard lock(mutex_);
     return requests_;
@@ -109,6 +114,8 @@ class FakeNode {
   std::vector<std::string> requests_;
 };
 
+// Runs `graftd chaos -on node:...` against a FakeNode. Calling the object returns the exit code and
+// stores the output in `out` and `err`.
 struct NodeShell {
   struct Host : testing::FakeHost {
     HttpResponse send_http(const HttpRequest& request) override { return call_http(request); }
@@ -129,6 +136,7 @@ struct NodeShell {
     return code;
   }
 
+  // Returns the message of the usage error, or an empty string if the command line is valid.
   std::string usage_error(const std::vector<std::string>& arguments) {
     try {
       (*this)(arguments);
@@ -138,7 +146,8 @@ struct NodeShell {
     return "";
   }
 
-  // What the node was asked last.
+  // Returns the method and path of the node's latest request, followed by a space if it had no
+  // body.
   std::string last_request() {
     const std::vector<std::string> requests = node.requests();
     return requests.empty() ? "" : requests.back().substr(0, requests.back().find(" {"));
@@ -152,7 +161,7 @@ struct NodeShell {
 
 }  // namespace
 
-TEST_CASE("a delay towards a peer is put into the node") {
+TEST_CASE("a delay to a peer is sent to the node as a PUT request") {
   NodeShell shell;
   CHECK(shell({"delay", "200ms", "20ms", "-to", "node1", "-id", "a", "-rpc", "append"}) == 0);
   CHECK(shell.last_request() == "PUT /chaos/links/a");
@@ -165,7 +174,7 @@ TEST_CASE("a delay towards a peer is put into the node") {
   CHECK(shell.host.command_log.empty());
 }
 
-TEST_CASE("another server that says yes has made no fault") {
+TEST_CASE("a 200 response from a server that is not a graftd node is an error") {
   NodeShell shell;
   shell.node.drop_node_header();
   CHECK(shell({"delay", "200ms"}) == static_cast<int>(ExitCode::not_found));
@@ -173,7 +182,7 @@ TEST_CASE("another server that says yes has made no fault") {
   CHECK(testing::contains(shell.err, "is not a graftd node"));
 }
 
-TEST_CASE("loss, duplicate, reorder and partition in a node") {
+TEST_CASE("loss, duplicate, reorder, partition and isolate are sent to the node") {
   NodeShell shell;
   CHECK(shell({"loss", "30%", "-from", "node1", "-seed", "7"}) == 0);
   CHECK(shell.last_body().at("drop") == 0.3);
@@ -195,7 +204,7 @@ TEST_CASE("loss, duplicate, reorder and partition in a node") {
   CHECK(shell.last_body().at("direction") == "in");
 }
 
-TEST_CASE("a fault with a time has a ttl in the node and is taken away at its end") {
+TEST_CASE("a fault with a duration has a TTL in the node and is deleted when it ends") {
   NodeShell shell;
   CHECK(shell({"delay", "1s", "-id", "a", "-for", "30s"}) == 0);
   REQUIRE(shell.node.requests().size() == 2);
@@ -207,7 +216,7 @@ TEST_CASE("a fault with a time has a ttl in the node and is taken away at its en
   CHECK(shell.last_request() == "PUT /chaos/links/b");
 }
 
-TEST_CASE("vizor is told of the end of a fault though the command has returned") {
+TEST_CASE("with -detach, the watcher process notifies vizor of the end of the fault") {
   NodeShell shell;
   const std::string vizor = "http://" + shell.node.target().substr(5);
   CHECK(shell({"delay", "1s", "-for", "30s", "-detach", "-vizor", vizor}) == 0);
@@ -229,7 +238,7 @@ TEST_CASE("faults in a node are listed and cleared") {
   CHECK(shell.last_request() == "DELETE /chaos/links/a ");
 }
 
-TEST_CASE("a node without -chaos is explained") {
+TEST_CASE("the error for a node without -chaos names that flag") {
   NodeShell shell;
   for (const unsigned status : {403U, 404U}) {
     shell.node.set_response(status, "{}");
@@ -240,7 +249,7 @@ TEST_CASE("a node without -chaos is explained") {
   }
 }
 
-TEST_CASE("what a node refuses is passed on") {
+TEST_CASE("a node's error message is shown to the user") {
   NodeShell shell;
   shell.node.set_response(400, R"({"error":{"code":"bad_request","message":"no such peer"}})");
   CHECK(shell({"delay", "1s"}) == 2);
@@ -250,7 +259,7 @@ TEST_CASE("what a node refuses is passed on") {
   CHECK(testing::contains(shell.err, "256 faults already"));
 }
 
-TEST_CASE("a node that does not answer is explained") {
+TEST_CASE("the error for an unreachable node names its address and the cause") {
   testing::FakeHost host;
   host.http_response = {.status = 0, .body = "connection refused"};
   std::ostringstream out;
@@ -264,7 +273,7 @@ TEST_CASE("a node that does not answer is explained") {
   CHECK(testing::contains(err.str(), "cannot reach a node at localhost:11000: connection refused"));
 }
 
-TEST_CASE("what a node cannot do is refused") {
+TEST_CASE("faults that a node does not support are rejected without a request") {
   NodeShell shell;
   CHECK(testing::contains(shell.usage_error({"corrupt", "1%"}), "is a kernel-only fault"));
   CHECK(testing::contains(shell.usage_error({"rate", "1mbit"}), "is a kernel-only fault"));
@@ -278,7 +287,7 @@ TEST_CASE("what a node cannot do is refused") {
   CHECK(shell.node.requests().empty());
 }
 
-TEST_CASE("a rehearsal for a node prints the request and sends none") {
+TEST_CASE("a dry run for a node prints the request and does not send it") {
   NodeShell shell;
   CHECK(shell({"loss", "30%", "-to", "node1", "-id", "a", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out, "curl -X PUT http://127.0.0.1:"));

@@ -8,16 +8,20 @@
 #include <string>
 #include <vector>
 
-// Faults and plans in few words, for the tests of the planner.
+// Helpers that build faults and check plans in the tests of the planner.
 namespace graftd::chaos::testing {
 
+// The command that installs graftd's root prio qdisc on eth0, with a band for one fault.
 inline const std::string prio_tree =
     "tc qdisc replace dev eth0 root handle 6a10: prio bands 4 priomap 1 2 2 2 1 2 0 0 1 1 1 1 1 1 "
     "1 1";
+// The command that installs the root prio qdisc under the alternate handle, to replace `prio_tree`.
 inline const std::string second_prio_tree =
     "tc qdisc replace dev eth0 root handle 6a11: prio bands 4 priomap 1 2 2 2 1 2 0 0 1 1 1 1 1 1 "
     "1 1";
 
+// Returns a selector for the packets of `peers` (IP addresses or networks), or for all packets if
+// `peers` is empty.
 inline PacketSelector select_peers(const std::vector<std::string>& peers) {
   PacketSelector selector{.enabled = true};
   for (const std::string& peer : peers) {
@@ -26,6 +30,7 @@ inline PacketSelector select_peers(const std::vector<std::string>& peers) {
   return selector;
 }
 
+// Returns a fault that delays all packets that leave eth0 by `time`.
 inline Fault delay_fault(const std::string& time = "200ms") {
   return {.id = "7f3a",
           .kind = "delay",
@@ -33,6 +38,7 @@ inline Fault delay_fault(const std::string& time = "200ms") {
           .mechanism = Shaping{.device = "eth0", .netem_args = {"delay", time}}};
 }
 
+// Returns a fault that delays the packets from eth0 to `peers` by 200 ms.
 inline Fault delay_to(const std::vector<std::string>& peers, const std::string& id = "7f3a") {
   Fault fault = delay_fault();
   fault.id = id;
@@ -40,6 +46,7 @@ inline Fault delay_to(const std::vector<std::string>& peers, const std::string& 
   return fault;
 }
 
+// Returns a fault that delays the packets that arrive on eth0 from `peers` by 150 ms.
 inline Fault delay_from(const std::vector<std::string>& peers) {
   Fault fault = delay_fault("150ms");
   fault.egress = {};
@@ -47,8 +54,10 @@ inline Fault delay_from(const std::vector<std::string>& peers) {
   return fault;
 }
 
+// Returns the traffic-shaping parameters of `fault`, which must not be a firewall fault.
 inline Shaping& shaping(Fault& fault) { return std::get<Shaping>(fault.mechanism); }
 
+// Returns a fault that blocks the selected packets with `firewall`.
 inline Fault partition_fault(PacketSelector ingress,
                              PacketSelector egress = {},
                              Firewall firewall = Firewall::nft) {
@@ -59,10 +68,13 @@ inline Fault partition_fault(PacketSelector ingress,
           .mechanism = FirewallBlock{.firewall = firewall}};
 }
 
+// Returns the state of a device that has this root qdisc and no active faults.
 inline ObservedState with_root(const std::string& kind, const std::string& handle) {
   return {.root = {.kind = kind, .handle = handle}};
 }
 
+// Formats each step as a shell command. A probe has the prefix "? ", and a step that runs only if
+// the probe found nothing has the prefix "else ".
 inline std::vector<std::string> step_lines(const std::vector<Step>& steps) {
   std::vector<std::string> text;
   for (const Step& step : steps) {
@@ -74,6 +86,7 @@ inline std::vector<std::string> step_lines(const std::vector<Step>& steps) {
   return text;
 }
 
+// Returns the plan that applies `fault`. Fails the test if planning fails.
 inline Plan expect_plan(const Fault& fault,
                         const ObservedState& observed = {},
                         const PlanPolicy& policy = {}) {
@@ -82,6 +95,7 @@ inline Plan expect_plan(const Fault& fault,
   return std::get<Plan>(plan);
 }
 
+// Returns the error of planning `fault`. Fails the test if planning succeeds.
 inline PlanError expect_plan_error(const Fault& fault,
                                    const ObservedState& observed,
                                    const PlanPolicy& policy = {}) {
@@ -92,11 +106,14 @@ inline PlanError expect_plan_error(const Fault& fault,
 
 using Lines = std::vector<std::string>;
 
+// Checks the steps and undo steps of `plan` against lines in the format of step_lines().
 inline void check_plan(const Plan& plan, const Lines& steps, const Lines& undo) {
   CHECK(step_lines(plan.steps) == steps);
   CHECK(step_lines(plan.undo) == undo);
 }
 
+// Returns the nft script that applies `fault`. Fails the test unless the plan is one `nft -f -`
+// command.
 inline std::string planned_nft_script(const Fault& fault, const ObservedState& observed = {}) {
   const Plan plan = expect_plan(fault, observed);
   REQUIRE(plan.steps.size() == 1);

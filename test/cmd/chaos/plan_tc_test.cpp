@@ -5,11 +5,13 @@
 #include <string>
 #include <vector>
 
+// Tests the exact tc and ip commands that the planner produces for traffic-shaping faults.
+
 namespace graftd::chaos {
 
 using namespace testing;
 
-TEST_CASE("sequence 0: the seed's command is one command, letter by letter") {
+TEST_CASE("a seed-compatible delay is exactly the tc command of the original Go demo") {
   Fault fault = delay_fault("10000ms");
   shaping(fault).seed_compatible = true;
   check_plan(expect_plan(fault),
@@ -17,7 +19,7 @@ TEST_CASE("sequence 0: the seed's command is one command, letter by letter") {
              {"tc qdisc del dev eth0 root"});
 }
 
-TEST_CASE("sequence 1: a delay on a device meets IP packets only") {
+TEST_CASE("a delay on a device affects only IP packets") {
   check_plan(expect_plan(delay_fault("10s")),
              {prio_tree,
               "tc qdisc replace dev eth0 parent 6a10:4 handle 6a14: netem limit 100000 delay 10s",
@@ -25,14 +27,14 @@ TEST_CASE("sequence 1: a delay on a device meets IP packets only") {
              {"tc qdisc del dev eth0 root handle 6a10:"});
 }
 
-TEST_CASE("sequence 1: IPv6 is added only on request, since it takes neighbour discovery along") {
+TEST_CASE("IPv6 is included only on request, because that also affects neighbor discovery") {
   Fault fault = delay_fault();
   shaping(fault).include_ipv6 = true;
   CHECK(step_lines(expect_plan(fault).steps).back() ==
         "tc filter add dev eth0 parent 6a10: protocol ipv6 prio 2 matchall classid 6a10:4");
 }
 
-TEST_CASE("sequence 2: every frame of a device goes through one netem at its root") {
+TEST_CASE("an all-frames fault is one netem qdisc at the root of the device") {
   Fault fault = delay_fault();
   shaping(fault).all_frames = true;
   shaping(fault).netem_args = {"delay", "100ms", "10ms", "25%", "distribution", "normal"};
@@ -42,7 +44,7 @@ TEST_CASE("sequence 2: every frame of a device goes through one netem at its roo
              {"tc qdisc del dev eth0 root handle 6a01:"});
 }
 
-TEST_CASE("sequence 3: a delay towards one peer has one filter per address") {
+TEST_CASE("a delay to a peer has one filter per address") {
   check_plan(expect_plan(delay_to({"192.168.0.11", "fd00::11"})),
              {prio_tree,
               "tc qdisc replace dev eth0 parent 6a10:4 handle 6a14: netem limit 100000 delay 200ms",
@@ -53,7 +55,7 @@ TEST_CASE("sequence 3: a delay towards one peer has one filter per address") {
              {"tc qdisc del dev eth0 root handle 6a10:"});
 }
 
-TEST_CASE("sequence 3: one port is met in both directions of connection set-up") {
+TEST_CASE("a port is matched as both the destination port and the source port") {
   Fault fault = delay_to({"192.168.0.11"});
   fault.port = 12000;
   const Lines steps = step_lines(expect_plan(fault).steps);
@@ -66,7 +68,7 @@ TEST_CASE("sequence 3: one port is met in both directions of connection set-up")
         "192.168.0.11 src_port 12000 classid 6a10:4");
 }
 
-TEST_CASE("sequence 3: one port towards everybody needs no address") {
+TEST_CASE("a port filter for all peers has no address") {
   Fault fault = delay_fault();
   fault.port = 12000;
   CHECK(step_lines(expect_plan(fault).steps)[2] ==
@@ -74,7 +76,7 @@ TEST_CASE("sequence 3: one port towards everybody needs no address") {
         "classid 6a10:4");
 }
 
-TEST_CASE("sequence 3: a network keeps its prefix") {
+TEST_CASE("a filter for a network keeps the prefix length") {
   CHECK(contains(step_lines(expect_plan(delay_to({"10.1.0.0/16"})).steps)[2],
                  "dst 10.1.0.0/16 flowid"));
 }
@@ -103,7 +105,7 @@ TEST_CASE("without cls_matchall everything is matched by u32") {
         "tc filter add dev eth0 parent 6a10: protocol ip prio 1 u32 match u32 0 0 flowid 6a10:4");
 }
 
-TEST_CASE("different faults towards different peers get a band each") {
+TEST_CASE("different faults to different peers get one band each") {
   Fault loss = delay_to({"192.168.0.12"}, "b");
   shaping(loss).netem_args = {"loss", "5%"};
   ObservedState observed = with_root("prio", "6a10:");
@@ -123,7 +125,7 @@ TEST_CASE("different faults towards different peers get a band each") {
               "192.168.0.11/32 flowid 6a10:4"});
 }
 
-TEST_CASE("sequence 4: packets from one peer are delayed by way of ifb") {
+TEST_CASE("packets from a peer are delayed through an ifb device") {
   check_plan(expect_plan(delay_from({"192.168.0.11"})),
              {"ip link add name gc-ifb0 type ifb",
               "ip link set dev gc-ifb0 up",
@@ -134,19 +136,19 @@ TEST_CASE("sequence 4: packets from one peer are delayed by way of ifb") {
              {"tc qdisc del dev eth0 clsact", "ip link del gc-ifb0"});
 }
 
-TEST_CASE("sequence 4: all arriving packets") {
+TEST_CASE("all incoming packets are redirected with a matchall filter") {
   CHECK(step_lines(expect_plan(delay_from({})).steps)[3] ==
         "tc filter add dev eth0 ingress protocol ip prio 1 matchall action mirred egress redirect "
         "dev gc-ifb0");
 }
 
-TEST_CASE("sequence 4: an ifb device that was left over is replaced") {
+TEST_CASE("a leftover ifb device is replaced") {
   ObservedState observed;
   observed.ifb_root = Qdisc{};
   CHECK(step_lines(expect_plan(delay_from({}), observed).steps)[0] == "ip link del gc-ifb0");
 }
 
-TEST_CASE("sequence 4: changing only the queue swaps it under the alternate handle") {
+TEST_CASE("changing only the ingress netem replaces it under the alternate handle") {
   ObservedState observed;
   observed.has_clsact = true;
   observed.ifb_root = Qdisc{.kind = "netem", .handle = "6a20:"};
@@ -157,7 +159,7 @@ TEST_CASE("sequence 4: changing only the queue swaps it under the alternate hand
         Lines{"tc qdisc replace dev gc-ifb0 root handle 6a21: netem limit 100000 delay 50ms"});
 }
 
-TEST_CASE("both directions are put up one after the other and taken down in reverse") {
+TEST_CASE("a fault in both directions is undone in reverse order") {
   Fault fault = delay_to({"192.168.0.11"});
   fault.ingress = select_peers({"192.168.0.11"});
   const Plan plan = expect_plan(fault);
@@ -167,7 +169,7 @@ TEST_CASE("both directions are put up one after the other and taken down in reve
                                        "tc qdisc del dev eth0 root handle 6a10:"});
 }
 
-TEST_CASE("sequence 6: a cut by tc loses what leaves and drops what arrives") {
+TEST_CASE("a tc partition uses netem loss for egress and a drop action for ingress") {
   Fault fault = delay_to({"192.168.0.11"});
   fault.kind = "partition";
   fault.ingress = select_peers({"192.168.0.11"});
@@ -184,7 +186,7 @@ TEST_CASE("sequence 6: a cut by tc loses what leaves and drops what arrives") {
              {"tc qdisc del dev eth0 clsact", "tc qdisc del dev eth0 root handle 6a10:"});
 }
 
-TEST_CASE("sequence 7: a change builds a new tree, so that no old option stays") {
+TEST_CASE("a change builds a new qdisc tree, so that no old option remains") {
   ObservedState observed = with_root("prio", "6a10:");
   observed.active = {delay_fault("10ms")};
   check_plan(expect_plan(delay_fault("20ms"), observed),
@@ -194,7 +196,7 @@ TEST_CASE("sequence 7: a change builds a new tree, so that no old option stays")
              {"tc qdisc del dev eth0 root handle 6a11:"});
 }
 
-TEST_CASE("sequence 7: handles alternate, back and forth") {
+TEST_CASE("each change alternates between two root handles") {
   Fault fault = delay_fault();
   shaping(fault).all_frames = true;
   ObservedState observed = with_root("netem", "6a01:");
@@ -206,14 +208,14 @@ TEST_CASE("sequence 7: handles alternate, back and forth") {
   CHECK(contains(step_lines(expect_plan(delay_fault(), observed).steps)[0], "handle 6a10: prio"));
 }
 
-TEST_CASE("sequence 9: only our own root is deleted, by its handle") {
+TEST_CASE("undo deletes only graftd's own root qdisc, by its handle") {
   CHECK(step_lines(plan_undo(delay_fault(), with_root("prio", "6a11:"), {})) ==
         Lines{"tc qdisc del dev eth0 root handle 6a11:"});
   CHECK(step_lines(plan_undo(delay_fault(), with_root("tbf", "1:"), {})).empty());
   CHECK(step_lines(plan_undo(delay_fault(), with_root("noqueue", "0:"), {})).empty());
 }
 
-TEST_CASE("sequence 9: the seed's netem is deleted by the handle that the kernel gave it") {
+TEST_CASE("a seed-compatible netem is deleted by the handle that the kernel assigned") {
   Fault fault = delay_fault();
   shaping(fault).seed_compatible = true;
   CHECK(step_lines(plan_undo(fault, with_root("netem", "8001:"), {})) ==
@@ -222,7 +224,7 @@ TEST_CASE("sequence 9: the seed's netem is deleted by the handle that the kernel
   CHECK(step_lines(plan_undo(fault, with_root("prio", "6a10:"), {})).empty());
 }
 
-TEST_CASE("ending one of two faults leaves the other in force") {
+TEST_CASE("undoing one of two faults keeps the other active") {
   ObservedState observed = with_root("prio", "6a11:");
   observed.active = {delay_to({"192.168.0.11"}, "a"), delay_to({"192.168.0.12"}, "b")};
   const Lines steps = step_lines(plan_undo(observed.active[0], observed, {}));

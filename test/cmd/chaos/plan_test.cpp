@@ -5,11 +5,14 @@
 #include <string>
 #include <vector>
 
+// Tests the planner's conflict rules, and the nft and iptables commands that it produces for
+// partitions.
+
 namespace graftd::chaos {
 
 using namespace testing;
 
-TEST_CASE("a device carries 13 faults, and the fourteenth is refused") {
+TEST_CASE("a device supports 13 faults, and the fourteenth is rejected") {
   ObservedState observed = with_root("prio", "6a10:");
   for (int i = 0; i < 12; ++i) {
     const std::string number = std::to_string(i);
@@ -23,7 +26,7 @@ TEST_CASE("a device carries 13 faults, and the fourteenth is refused") {
   CHECK(contains(expect_plan_error(next, observed).message, "at most 13 faults"));
 }
 
-TEST_CASE("sequence 4: changing the peers takes the old hook down first") {
+TEST_CASE("changing the peers of an ingress fault first removes the old clsact qdisc") {
   ObservedState observed;
   observed.has_clsact = true;
   observed.ifb_root = Qdisc{.kind = "netem", .handle = "6a20:"};
@@ -35,7 +38,7 @@ TEST_CASE("sequence 4: changing the peers takes the old hook down first") {
   CHECK(steps[2] == "ip link add name gc-ifb0 type ifb");
 }
 
-TEST_CASE("a foreign root qdisc is refused, and replaced only by force") {
+TEST_CASE("another program's root qdisc is a conflict, and is replaced only with -force") {
   const ObservedState observed = with_root("tbf", "1:");
   const PlanError error = expect_plan_error(delay_fault(), observed);
   CHECK(error.exit_code == ExitCode::conflict);
@@ -45,7 +48,7 @@ TEST_CASE("a foreign root qdisc is refused, and replaced only by force") {
   CHECK(step_lines(expect_plan(delay_fault(), observed, {.force = true}).steps)[0] == prio_tree);
 }
 
-TEST_CASE("the seed's command is refused where it would silently replace a qdisc") {
+TEST_CASE("a seed-compatible fault is rejected if it would silently replace a qdisc") {
   Fault fault = delay_fault();
   shaping(fault).seed_compatible = true;
   CHECK(contains(expect_plan_error(fault, with_root("tbf", "1:")).message, "silently replace"));
@@ -53,7 +56,7 @@ TEST_CASE("the seed's command is refused where it would silently replace a qdisc
   CHECK(expect_plan(fault, with_root("fq_codel", "0:")).steps.size() == 1);
 }
 
-TEST_CASE("the seed's netem can be changed in place by its id") {
+TEST_CASE("a seed-compatible fault can be changed in place by its id") {
   Fault old = delay_fault();
   shaping(old).seed_compatible = true;
   ObservedState observed = with_root("netem", "8001:");
@@ -61,12 +64,12 @@ TEST_CASE("the seed's netem can be changed in place by its id") {
   CHECK(step_lines(expect_plan(delay_fault(), observed).steps)[0] == prio_tree);
 }
 
-TEST_CASE("our own tree without a record is replaced by a clean one") {
+TEST_CASE("graftd's own qdisc tree without a record is replaced by a new one") {
   CHECK(step_lines(expect_plan(delay_fault(), with_root("prio", "6a10:")).steps)[0] ==
         second_prio_tree);
 }
 
-TEST_CASE("a second fault on the same packets is refused with the id of the first") {
+TEST_CASE("a second fault on the same packets is rejected with the id of the first") {
   ObservedState observed = with_root("prio", "6a10:");
   observed.active = {delay_fault()};
   Fault second = delay_to({"192.168.0.11"}, "b");
@@ -98,7 +101,7 @@ TEST_CASE("faults on different devices do not conflict") {
       "tc qdisc replace dev eth1 root"));
 }
 
-TEST_CASE("every-frame and filtered faults do not share a device") {
+TEST_CASE("an all-frames fault and a filtered fault cannot share a device") {
   Fault all_frames = delay_fault();
   all_frames.id = "b";
   shaping(all_frames).all_frames = true;
@@ -107,7 +110,7 @@ TEST_CASE("every-frame and filtered faults do not share a device") {
   CHECK(contains(expect_plan_error(all_frames, observed).message, "fault 7f3a"));
 }
 
-TEST_CASE("a foreign hook on arriving packets is refused, even by force") {
+TEST_CASE("another program's clsact or ingress qdisc is a conflict, even with -force") {
   ObservedState observed;
   observed.has_clsact = true;
   CHECK(contains(expect_plan_error(delay_from({}), observed, {.force = true}).message, "`clsact`"));
@@ -116,7 +119,7 @@ TEST_CASE("a foreign hook on arriving packets is refused, even by force") {
   CHECK(contains(expect_plan_error(delay_from({}), observed).message, "`ingress`"));
 }
 
-TEST_CASE("there is one fault on arriving packets") {
+TEST_CASE("only one ingress fault can be active, even across devices") {
   ObservedState observed;
   observed.has_clsact = true;
   observed.active = {delay_from({"192.168.0.11"})};
@@ -127,7 +130,7 @@ TEST_CASE("there is one fault on arriving packets") {
   CHECK(contains(expect_plan_error(second, observed).message, "fault 7f3a"));
 }
 
-TEST_CASE("a fault that only leaves what it had on arriving packets takes the hook down") {
+TEST_CASE("removing the ingress direction from a fault deletes the clsact qdisc") {
   Fault old = delay_to({"192.168.0.11"});
   old.ingress = select_peers({"192.168.0.11"});
   ObservedState observed = with_root("prio", "6a10:");
@@ -140,7 +143,7 @@ TEST_CASE("a fault that only leaves what it had on arriving packets takes the ho
   CHECK(steps[2] == second_prio_tree);
 }
 
-TEST_CASE("a change of device or of make is no change in place") {
+TEST_CASE("a fault cannot be changed in place to another device or mechanism") {
   Fault other_device = delay_fault();
   shaping(other_device).device = "eth1";
   CHECK(can_change_in_place(delay_fault(), delay_to({"192.168.0.11"})));
@@ -152,7 +155,7 @@ TEST_CASE("a change of device or of make is no change in place") {
                                   partition_fault({.enabled = true}, {}, Firewall::iptables)));
 }
 
-TEST_CASE("our handles are 6a00: to 6aff:, the kernel's own is zero") {
+TEST_CASE("graftd's handles are 6a00: to 6aff:, and the kernel's default is 0:") {
   CHECK(is_ours({.kind = "prio", .handle = "6a10:"}));
   CHECK(is_ours({.kind = "netem", .handle = "6aff:"}));
   CHECK_FALSE(is_ours({.kind = "prio", .handle = "6a:"}));
@@ -176,14 +179,14 @@ TEST_CASE("addresses that contain each other overlap") {
   }
 }
 
-TEST_CASE("a command is printed as a shell would take it") {
+TEST_CASE("a command is printed with shell quoting") {
   CHECK(to_shell({.argv = {"nft", "a; b", "it's", ""}}) == "nft 'a; b' 'it'\\''s' ''");
   CHECK(to_shell({.argv = {"nft", "-f", "-"}, .input = "x\n"}) == "nft -f - <<'END'\nx\nEND");
 }
 
 using namespace testing;
 
-TEST_CASE("sequence 5: a node that does not hear a peer") {
+TEST_CASE("an nft partition blocks the packets from a peer") {
   CHECK(planned_nft_script(partition_fault(select_peers({"192.168.0.11"}))) ==
         R"(add table inet graftd_chaos
 delete table inet graftd_chaos
@@ -202,7 +205,7 @@ table inet graftd_chaos {
 )");
 }
 
-TEST_CASE("sequence 5: a node that cannot send to a peer") {
+TEST_CASE("an nft partition blocks the packets to a peer") {
   const std::string script =
       planned_nft_script(partition_fault({}, select_peers({"192.168.0.11"})));
   CHECK(contains(script, "set from4 { type ipv4_addr; flags interval; }"));
@@ -210,7 +213,7 @@ TEST_CASE("sequence 5: a node that cannot send to a peer") {
       contains(script, "set to4 { type ipv4_addr; flags interval; elements = { 192.168.0.11 } }"));
 }
 
-TEST_CASE("sequence 5: both ways, both families") {
+TEST_CASE("an nft partition covers both directions and both address families") {
   const PacketSelector peers = select_peers({"192.168.0.11", "10.0.0.0/8", "fd00::11"});
   const std::string script = planned_nft_script(partition_fault(peers, peers));
   CHECK(contains(script,
@@ -220,7 +223,7 @@ TEST_CASE("sequence 5: both ways, both families") {
   CHECK(contains(script, "ip6 daddr @to6 counter drop comment \"id=7f3a\""));
 }
 
-TEST_CASE("sequence 5: one port is cut in both directions of connection set-up") {
+TEST_CASE("an nft partition blocks a port as both the destination and the source port") {
   Fault fault = partition_fault(select_peers({"192.168.0.11"}));
   fault.port = 12000;
   const std::string script = planned_nft_script(fault);
@@ -228,7 +231,7 @@ TEST_CASE("sequence 5: one port is cut in both directions of connection set-up")
   CHECK(contains(script, "ip saddr @from4 tcp sport 12000 counter drop comment \"id=7f3a\"\n"));
 }
 
-TEST_CASE("sequence 5: everybody needs no set") {
+TEST_CASE("an nft partition from all peers needs no address set") {
   Fault fault = partition_fault({.enabled = true}, {.enabled = true});
   fault.port = 12000;
   const std::string script = planned_nft_script(fault);
@@ -236,7 +239,7 @@ TEST_CASE("sequence 5: everybody needs no set") {
   CHECK(contains(script, "    tcp dport 12000 counter drop comment \"id=7f3a\"\n"));
 }
 
-TEST_CASE("sequence 5: drop, reject and reset are three different faults") {
+TEST_CASE("the reject and reset modes produce different nft rules") {
   Fault fault = partition_fault(select_peers({"192.168.0.11"}));
   std::get<FirewallBlock>(fault.mechanism).mode = BlockMode::reject;
   CHECK(contains(planned_nft_script(fault), "ip saddr @from4 counter reject comment"));
@@ -245,13 +248,13 @@ TEST_CASE("sequence 5: drop, reject and reset are three different faults") {
                  "ip saddr @from4 tcp flags & rst == 0 counter reject with tcp reset comment"));
 }
 
-TEST_CASE("sequence 5: the last cut is healed by taking the table away") {
+TEST_CASE("undoing the last nft partition deletes the table") {
   check_plan(expect_plan(partition_fault(select_peers({"192.168.0.11"}))),
              step_lines(expect_plan(partition_fault(select_peers({"192.168.0.11"}))).steps),
              {"nft 'add table inet graftd_chaos; delete table inet graftd_chaos'"});
 }
 
-TEST_CASE("sequence 5: a second cut keeps the first in force, and so does its undo") {
+TEST_CASE("applying or undoing a second nft partition keeps the first active") {
   Fault second = partition_fault(select_peers({"192.168.0.12"}));
   second.id = "b";
   ObservedState observed;
@@ -263,7 +266,7 @@ TEST_CASE("sequence 5: a second cut keeps the first in force, and so does its un
         planned_nft_script(observed.active[0]));
 }
 
-TEST_CASE("sequence 5: the same id again replaces the cut") {
+TEST_CASE("an nft partition with the same id replaces the earlier one") {
   ObservedState observed;
   observed.active = {partition_fault(select_peers({"192.168.0.11"}))};
   const std::string script =
@@ -271,7 +274,7 @@ TEST_CASE("sequence 5: the same id again replaces the cut") {
   CHECK_FALSE(contains(script, "192.168.0.11"));
 }
 
-TEST_CASE("a cut by iptables tests for its hook before it inserts it") {
+TEST_CASE("an iptables partition inserts its jump rule only if the rule is missing") {
   const Fault fault = partition_fault(select_peers({"192.168.0.11"}), {}, Firewall::iptables);
   check_plan(expect_plan(fault),
              {"iptables -w 5 -N GRAFTD-CHAOS-IN",
@@ -286,7 +289,7 @@ TEST_CASE("a cut by iptables tests for its hook before it inserts it") {
               "iptables -w 5 -X GRAFTD-CHAOS-IN"});
 }
 
-TEST_CASE("a cut by iptables of one port, IPv6, outgoing, with a reset") {
+TEST_CASE("an iptables partition can reset outgoing IPv6 connections on one port") {
   Fault fault = partition_fault({}, select_peers({"fd00::11"}), Firewall::iptables);
   fault.port = 12000;
   std::get<FirewallBlock>(fault.mechanism).mode = BlockMode::reset;
@@ -299,7 +302,7 @@ TEST_CASE("a cut by iptables of one port, IPv6, outgoing, with a reset") {
       "--reject-with tcp-reset -m comment --comment id=7f3a");
 }
 
-TEST_CASE("the chains of iptables stay while another cut uses them") {
+TEST_CASE("the iptables chains remain while another partition uses them") {
   Fault other = partition_fault(select_peers({"192.168.0.12"}), {}, Firewall::iptables);
   other.id = "b";
   ObservedState observed;

@@ -15,6 +15,8 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests `graftd chaos kill`, `pause` and `resume`, which send signals to a node's process.
+
 namespace graftd::chaos {
 
 namespace {
@@ -25,6 +27,8 @@ Listener listener(const std::string& program, std::vector<std::string> argv) {
   return {.process = {.pid = 100, .start_time = 1}, .executable = program, .argv = std::move(argv)};
 }
 
+// Runs `graftd chaos` on a FakeHost on which a node with PID 100 is listening. Calling the object
+// returns the exit code and stores the output in `out` and `err`.
 struct SignalShell {
   testing::FakeHost host;
   std::string out;
@@ -45,19 +49,20 @@ struct SignalShell {
 
 }  // namespace
 
-TEST_CASE("kill, pause and resume signal the process that listens where the node takes requests") {
+TEST_CASE("kill, pause and resume signal the process that listens on the node's HTTP port") {
   SignalShell shell;
   const std::int64_t begin = shell.host.now_ms();
   CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 0);
   CHECK(testing::contains(shell.out, "killed node 127.0.0.1:11000, process 100"));
-  CHECK(shell.host.now_ms() - begin >= 5000);  // its port is never free here
+  // kill waits for the port to be released, which never happens on the fake host.
+  CHECK(shell.host.now_ms() - begin >= 5000);
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
   CHECK(testing::contains(shell.out, "undo:  graftd chaos resume -on node:127.0.0.1:11000"));
   CHECK(shell({"resume", "-on", "node:127.0.0.1:11000"}) == 0);
   CHECK(shell.host.signals == Signals{{100, SIGKILL}, {100, SIGSTOP}, {100, SIGCONT}});
 }
 
-TEST_CASE("a pause with -for ends by itself, and when it is interrupted") {
+TEST_CASE("a pause with -for resumes the node when it expires or is interrupted") {
   SignalShell shell;
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000", "-for", "5s"}) == 0);
   CHECK(shell.host.signals == Signals{{100, SIGSTOP}, {100, SIGCONT}});
@@ -67,7 +72,7 @@ TEST_CASE("a pause with -for ends by itself, and when it is interrupted") {
   CHECK(shell.host.signals == Signals{{100, SIGSTOP}, {100, SIGCONT}});
 }
 
-TEST_CASE("no other program than a node is signalled") {
+TEST_CASE("a process that is not a graftd node is not signaled") {
   SignalShell shell;
   shell.host.listening = {listener("/usr/sbin/nginx", {"nginx"})};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:80"}) == 6);
@@ -80,7 +85,7 @@ TEST_CASE("no other program than a node is signalled") {
   CHECK(shell.host.signals.empty());
 }
 
-TEST_CASE("a node under its old name and one whose file was replaced are nodes") {
+TEST_CASE("a node is recognized when run as raftnode or after its executable was replaced") {
   SignalShell shell;
   shell.host.listening = {listener("/opt/graftd", {"/usr/local/bin/raftnode", "-id", "n1"})};
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
@@ -88,7 +93,7 @@ TEST_CASE("a node under its old name and one whose file was replaced are nodes")
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
 }
 
-TEST_CASE("a process that cannot be signalled is told, and a command without a node is refused") {
+TEST_CASE("a failed signal is reported, and a command with invalid arguments is rejected") {
   SignalShell shell;
   shell.host.live_processes = {{1, 1}};
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 3);
@@ -96,7 +101,7 @@ TEST_CASE("a process that cannot be signalled is told, and a command without a n
   CHECK_THROWS_AS(shell({"kill", "node1", "-on", "node:127.0.0.1:11000"}), cli::UsageError);
 }
 
-TEST_CASE("this machine finds who listens on a port, and signals it") {
+TEST_CASE("SystemHost finds the process that listens on a port and detects reused PIDs") {
   const testing::LoopbackListener listener = testing::listen_on_loopback();
   SystemHost host([](const HttpRequest&) { return HttpResponse{}; });
   const std::vector<Listener> listeners = host.listeners("127.0.0.1", listener.port);
@@ -104,7 +109,7 @@ TEST_CASE("this machine finds who listens on a port, and signals it") {
   REQUIRE(self != listeners.end());
   CHECK(testing::contains(self->executable, "cmd_chaos_test"));
   CHECK(!self->argv.empty());
-  // 192.0.2.0/24 is nobody's (RFC 5737).
+  // 192.0.2.0/24 is reserved for documentation (RFC 5737), so it is never local.
   CHECK(host.listeners("192.0.2.1", listener.port).empty());
   ::close(listener.socket);
 
@@ -114,7 +119,8 @@ TEST_CASE("this machine finds who listens on a port, and signals it") {
     ::pause();
     ::_exit(0);
   }
-  CHECK(!host.send_signal({.pid = child, .start_time = 1}, SIGKILL));  // the number is used again
+  // The start time does not match, as if the PID had been reused by another process.
+  CHECK(!host.send_signal({.pid = child, .start_time = 1}, SIGKILL));
   ::kill(child, SIGKILL);
   int status = 0;
   CHECK(::waitpid(child, &status, 0) == child);

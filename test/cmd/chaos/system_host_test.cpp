@@ -18,6 +18,8 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests run_subprocess() and SystemHost with real processes and signals.
+
 namespace graftd::chaos {
 
 namespace {
@@ -31,7 +33,8 @@ std::string read_file(const std::filesystem::path& path) {
   return text.str();
 }
 
-// Polls, since another process does it.
+// Polls `condition`, which another process makes true, for up to ten seconds. Returns false on
+// timeout.
 template <class F>
 bool eventually(F condition) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
@@ -44,7 +47,8 @@ bool eventually(F condition) {
   return true;
 }
 
-// Tools that write down their arguments, first in PATH.
+// Puts fake tc, ip and nft scripts first in PATH. They answer JSON queries with canned output, and
+// append all other invocations to a log file.
 class FakeTools {
  public:
   FakeTools() : original_path_(std::getenv("PATH")) {
@@ -75,7 +79,7 @@ class FakeTools {
 
   RecordStore records() const { return RecordStore(directory_.path() / "records"); }
 
-  // A process that runs `graftd chaos` with these arguments.
+  // Forks a process that runs `graftd chaos` with `arguments`, and returns its PID.
   pid_t start(std::vector<std::string> arguments) const {
     arguments.insert(arguments.end(), {"-records", (directory_.path() / "records").string()});
     const pid_t pid = ::fork();
@@ -109,6 +113,7 @@ int wait_for_exit_code(pid_t pid) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+// Returns true if the process has CAP_NET_ADMIN. Otherwise reports the test as skipped.
 bool require_net_admin() {
   SystemHost host(no_http);
   if (!host.has_net_admin()) {
@@ -130,7 +135,7 @@ const std::string undo_on_lo = "tc qdisc del dev lo root handle 6a10:";
 
 }  // namespace
 
-TEST_CASE("a program is run with its arguments as they are, in English, without a shell") {
+TEST_CASE("a subprocess gets its arguments verbatim, without a shell, and in the C locale") {
   const CommandResult result = run_subprocess(
       {.argv = {"sh", "-c", "echo \"$1:$LC_ALL\"; cat", "x", "a b; $HOME"}, .input = "given"});
   CHECK(result.termination == CommandResult::Termination::exited);
@@ -138,7 +143,7 @@ TEST_CASE("a program is run with its arguments as they are, in English, without 
   CHECK(result.out == "a b; $HOME:C\ngiven");
 }
 
-TEST_CASE("status and error text of a program are told apart from its output") {
+TEST_CASE("the exit status, stdout and stderr of a subprocess are returned separately") {
   const CommandResult result =
       run_subprocess({.argv = {"sh", "-c", "echo out; echo err >&2; exit 2"}});
   CHECK(result.exit_status == 2);
@@ -146,12 +151,12 @@ TEST_CASE("status and error text of a program are told apart from its output") {
   CHECK(result.err == "err\n");
 }
 
-TEST_CASE("a program that is not there is missing, not failed") {
+TEST_CASE("a missing program is reported as not found") {
   CHECK(run_subprocess({.argv = {"graftd-no-such-tool"}}).termination ==
         CommandResult::Termination::not_found);
 }
 
-TEST_CASE("a program that hangs is stopped") {
+TEST_CASE("a subprocess that hangs is stopped at the timeout") {
   const auto begin = std::chrono::steady_clock::now();
   const CommandResult result =
       run_subprocess({.argv = {"sleep", "60"}}, {.timeout = std::chrono::milliseconds(50)});
@@ -159,14 +164,14 @@ TEST_CASE("a program that hangs is stopped") {
   CHECK(std::chrono::steady_clock::now() - begin < std::chrono::seconds(30));
 }
 
-TEST_CASE("output beyond the limit is read and forgotten") {
+TEST_CASE("output beyond the limit is read and discarded") {
   const CommandResult result = run_subprocess(
       {.argv = {"sh", "-c", "yes | head -c 200000; exit 3"}}, {.output_bytes_max = 1000});
   CHECK(result.out.size() == 1000);
   CHECK(result.exit_status == 3);
 }
 
-TEST_CASE("a process lives under its number and its start") {
+TEST_CASE("a process is identified by its PID and its start time") {
   const SystemHost host(no_http);
   const Process self = host.self();
   CHECK(self.pid == ::getpid());
@@ -176,7 +181,7 @@ TEST_CASE("a process lives under its number and its start") {
   CHECK_FALSE(host.is_alive({.pid = 1 << 30, .start_time = 1}));
 }
 
-TEST_CASE("this machine has lo and a network namespace that exists") {
+TEST_CASE("SystemHost reports this machine's devices and network namespace") {
   SystemHost host(no_http);
   CHECK_FALSE(host.devices().empty());
   CHECK(host.network_namespace() != 0);
@@ -186,7 +191,7 @@ TEST_CASE("this machine has lo and a network namespace that exists") {
   CHECK(host.random_id().size() == 4);
 }
 
-TEST_CASE("a signal waits until it is asked for") {
+TEST_CASE("a signal stays pending until interrupted() or wait_until() consumes it") {
   SystemHost host(no_http);
   CHECK_FALSE(host.interrupted());
   ::raise(SIGTERM);
@@ -198,7 +203,7 @@ TEST_CASE("a signal waits until it is asked for") {
   CHECK(host.wait_until(host.now_ms() + 60'000) == WakeReason::interrupted);
 }
 
-TEST_CASE("Ctrl-C, a stop and a hang-up undo the fault in a real process") {
+TEST_CASE("SIGINT, SIGTERM and SIGHUP undo the fault in a real process") {
   if (!require_net_admin()) {
     return;
   }
@@ -214,7 +219,7 @@ TEST_CASE("Ctrl-C, a stop and a hang-up undo the fault in a real process") {
   }
 }
 
-TEST_CASE("an injector that was killed leaves an orphan, and gc undoes it") {
+TEST_CASE("a killed injector leaves its fault active, and gc undoes it") {
   if (!require_net_admin()) {
     return;
   }
@@ -230,7 +235,7 @@ TEST_CASE("an injector that was killed leaves an orphan, and gc undoes it") {
   CHECK(tools.records().load().records.empty());
 }
 
-TEST_CASE("a watcher undoes the fault after its time, and the command returns at once") {
+TEST_CASE("with -detach, the command returns and a watcher undoes the fault when it expires") {
   if (!require_net_admin()) {
     return;
   }
@@ -242,7 +247,7 @@ TEST_CASE("a watcher undoes the fault after its time, and the command returns at
   CHECK(tools.err().empty());
 }
 
-TEST_CASE("a rehearsal with real tools on PATH runs none of them") {
+TEST_CASE("a dry run on the real host runs no command that changes anything") {
   const FakeTools tools;
   CHECK(wait_for_exit_code(tools.start(delay_with({"-dry-run"}))) == 0);
   CHECK(tools.log().empty());

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+// Tests how diagnose() interprets the errors of tc, ip, nft and iptables.
+
 namespace graftd::chaos {
 namespace {
 
@@ -18,13 +20,14 @@ Command split_command(const std::string& text) {
   return result;
 }
 
+// A failed command (the first three fields) and its expected diagnosis.
 struct Row {
   std::string command;
   int status;
   std::string err;
   ExitCode exit;
   bool harmless;
-  std::string expected;
+  std::string expected;  // A substring of the message.
 };
 
 const std::string add_netem = "tc qdisc replace dev eth0 root handle 6a01: netem delay 1ms";
@@ -207,7 +210,7 @@ const std::vector<Row> table = {
 
 }  // namespace
 
-TEST_CASE("what tc, ip, nft and iptables say is turned into a sentence and an exit code") {
+TEST_CASE("errors of tc, ip, nft and iptables are translated to a message and an exit code") {
   for (const Row& row : table) {
     CAPTURE(row.command);
     CAPTURE(row.err);
@@ -219,7 +222,7 @@ TEST_CASE("what tc, ip, nft and iptables say is turned into a sentence and an ex
   }
 }
 
-TEST_CASE("only a missing classifier asks for another one") {
+TEST_CASE("only a missing classifier causes a retry with another classifier") {
   const Command filter =
       split_command("tc filter add dev eth0 parent 6a10: prio 1 flower dst_ip 1.2.3.4");
   CHECK(diagnose(filter, {.exit_status = 2, .err = "Error: TC classifier not found."})
@@ -229,7 +232,7 @@ TEST_CASE("only a missing classifier asks for another one") {
           .classifier_missing);
 }
 
-TEST_CASE("a missing tool is answered with its package") {
+TEST_CASE("the message for a missing tool names its package") {
   const CommandResult missing{.termination = CommandResult::Termination::not_found};
   CHECK(diagnose(split_command("tc qdisc show"), missing).message.find("iproute2-tc (Alpine)") !=
         std::string::npos);
@@ -238,7 +241,7 @@ TEST_CASE("a missing tool is answered with its package") {
   CHECK(diagnose(split_command("nft -f -"), missing).exit_code == ExitCode::unsupported);
 }
 
-TEST_CASE("a tool that hangs is stopped and said to have been") {
+TEST_CASE("a tool that hangs is reported as timed out") {
   const Diagnosis diagnosis = diagnose(split_command("tc qdisc show"),
                                        {.termination = CommandResult::Termination::timed_out});
   CHECK(diagnosis.exit_code == ExitCode::rolled_back);

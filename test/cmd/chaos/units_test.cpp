@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+// Tests the parsing of times, percentages and rates, and their formatting for tc.
+
 namespace graftd::chaos {
 namespace {
 
@@ -36,7 +38,7 @@ TEST_CASE("a time is a number with a unit, or several of them") {
       {"1m30s", 90'000'000'000},
       {"1h", 3'600'000'000'000},
       {"1s500ms", 1'500'000'000},
-      // No double holds it.
+      // A double cannot represent this value exactly.
       {"9007199254.740993001s", 9'007'199'254'740'993'001}};
   for (const auto& row : table) {
     CAPTURE(row.first);
@@ -44,13 +46,13 @@ TEST_CASE("a time is a number with a unit, or several of them") {
   }
 }
 
-TEST_CASE("a bare number is refused, and nobody guesses what it meant") {
+TEST_CASE("a time without a unit is rejected") {
   CHECK(usage_error([] { parse_time("the delay", "100"); }) ==
         "the delay \"100\" needs a unit: write 100ms");
   CHECK(testing::contains(usage_error([] { parse_time("the delay", "0"); }), "needs a unit"));
 }
 
-TEST_CASE("what is no time is refused") {
+TEST_CASE("malformed times are rejected") {
   for (const std::string text :
        {"", "ms", "-5ms", "5 ms", "5x", "5sec", "1..5s", "1s5", "5MS", " 5ms", "9999999999h"}) {
     CAPTURE(text);
@@ -58,7 +60,7 @@ TEST_CASE("what is no time is refused") {
   }
 }
 
-TEST_CASE("tc is told times in its largest exact unit") {
+TEST_CASE("times are formatted for tc in the largest exact unit") {
   CHECK(format_tc_time(std::chrono::seconds(10)) == "10s");
   CHECK(format_tc_time(std::chrono::minutes(2)) == "120s");
   CHECK(format_tc_time(std::chrono::milliseconds(1500)) == "1500ms");
@@ -67,7 +69,7 @@ TEST_CASE("tc is told times in its largest exact unit") {
   CHECK(format_tc_time(Nanoseconds(0)) == "0ms");
 }
 
-TEST_CASE("a percentage is a number from 0 to 100, with or without its sign") {
+TEST_CASE("a percentage is a number from 0 to 100, with or without a percent sign") {
   CHECK(format_tc_percent(parse_percent("loss", "5%")) == "5%");
   CHECK(format_tc_percent(parse_percent("loss", "5")) == "5%");
   CHECK(format_tc_percent(parse_percent("loss", "0.05")) == "0.05%");
@@ -89,7 +91,7 @@ TEST_CASE("a rate is in bits per second") {
   CHECK(format_tc_rate(7) == "7bit");
 }
 
-TEST_CASE("kbps is refused, because it means bytes to tc and bits elsewhere") {
+TEST_CASE("kbps is rejected, because it means bytes in tc and bits elsewhere") {
   CHECK(usage_error([] { parse_rate("the rate", "100kbps"); }) ==
         "the rate \"100kbps\" is ambiguous: bps means bytes per second in tc but bits per second "
         "elsewhere; write 100kbit for bits or 800kbit for bytes");

@@ -4,12 +4,15 @@
 
 #include <deque>
 
+// Tests the retry and failover rules of ClusterClient.
+
 namespace graftd::cli {
 namespace {
 
 using namespace std::chrono_literals;
 
-// Answers from a list, each after its time; the last one for ever.
+// A fake transport and clock for ClusterClient. Each request consumes the next step and advances
+// the clock by its latency. The last step repeats forever.
 struct ScriptedCluster {
   struct Step {
     HttpResult result;
@@ -17,7 +20,7 @@ struct ScriptedCluster {
   };
 
   std::deque<Step> steps;
-  std::vector<std::string> requests;  // "host target"
+  std::vector<std::string> requests;  // "HOST METHOD PATH"
   std::vector<std::string> idempotency_keys;
   std::vector<Duration> timeouts;
   Instant now;
@@ -41,7 +44,8 @@ struct ScriptedCluster {
   }
 };
 
-// Of a proxy, or of another server.
+// Returns a response without the X-Graftd-Served-By header, as a proxy or an unrelated server sends
+// it.
 HttpResult proxy_response(unsigned code, const std::string& body = "") {
   http::Response response;
   response.status = code;
@@ -55,25 +59,28 @@ HttpResult node_response(unsigned code, const std::string& body = "") {
   return result;
 }
 
+// Returns a connection failure. `maybe_handled` means that the server may have received the
+// request.
 HttpResult transport_error(bool maybe_handled) {
   return http::ClientError{.maybe_handled = maybe_handled, .message = "gone"};
 }
 
 const std::vector<HostPort> three_endpoints = {{"a", 1}, {"b", 2}, {"c", 3}};
 
+// Sends one request to three endpoints, with a timeout of three seconds.
 CallResult send_request(ScriptedCluster& script, RequestKind effect) {
   ClusterClient client(three_endpoints, 3s, script.env(), "me");
   return client.call("PUT", "/x", "", "", effect);
 }
 
-TEST_CASE("what was surely not applied goes on to the next endpoint") {
+TEST_CASE("a request that was definitely not applied is retried on the next endpoint") {
   ScriptedCluster script{
       .steps = {{transport_error(false)}, {node_response(503)}, {node_response(200)}}};
   CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == 200);
   CHECK(script.requests == std::vector<std::string>{"a PUT /x", "b PUT /x", "c PUT /x"});
 }
 
-TEST_CASE("a write that may have been applied is not sent again, a read is") {
+TEST_CASE("after an unknown outcome, a read is retried and a write is not") {
   for (const HttpResult& ambiguous : {transport_error(true),
                                       node_response(500),
                                       node_response(504),
@@ -87,7 +94,7 @@ TEST_CASE("a write that may have been applied is not sent again, a read is") {
   }
 }
 
-TEST_CASE("K1: a write in a session whose outcome is unknown is asked for again, under its name") {
+TEST_CASE("K1: an idempotent write with an unknown outcome is retried with the same key") {
   for (const HttpResult& ambiguous : {transport_error(true),
                                       node_response(500),
                                       node_response(504),
@@ -104,7 +111,7 @@ TEST_CASE("K1: a write in a session whose outcome is unknown is asked for again,
   }
 }
 
-TEST_CASE("only when the time is up is the outcome of a write in a session unknown") {
+TEST_CASE("an idempotent write reports an unknown outcome only at the timeout") {
   ScriptedCluster script{.steps = {{transport_error(true)}, {transport_error(false)}}};
   const CallResult result = send_request(script, RequestKind::idempotent_write);
   CHECK(std::get<OutcomeUnknown>(result).message == "a:1: gone");
@@ -112,7 +119,7 @@ TEST_CASE("only when the time is up is the outcome of a write in a session unkno
   CHECK(script.now.time_since_epoch() < 3100ms);
 }
 
-TEST_CASE("K3: a refusal after an attempt of unknown outcome does not make it surely not applied") {
+TEST_CASE("K3: a rejection after an ambiguous attempt leaves the outcome unknown") {
   ScriptedCluster script{.steps = {{transport_error(true)}, {node_response(409)}}};
   CHECK(
       std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::idempotent_write)));
@@ -122,7 +129,7 @@ TEST_CASE("K3: a refusal after an attempt of unknown outcome does not make it su
       409);
 }
 
-TEST_CASE("each write has a number of its own, and only writes in the session have one") {
+TEST_CASE("only idempotent writes have an idempotency key, and each has its own") {
   ScriptedCluster script{.steps = {{node_response(200)}}};
   ClusterClient client(three_endpoints, 3s, script.env(), "me");
   client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
@@ -132,14 +139,14 @@ TEST_CASE("each write has a number of its own, and only writes in the session ha
   CHECK(script.idempotency_keys == std::vector<std::string>{"me:1", "", "", "me:2"});
 }
 
-TEST_CASE("a negative answer is an answer") {
+TEST_CASE("a node's 400, 404 or 409 response is returned to the caller") {
   for (const unsigned code : {400U, 404U, 409U}) {
     ScriptedCluster script{.steps = {{node_response(code)}}};
     CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == code);
   }
 }
 
-TEST_CASE("when all refuse for now they are asked again until the time is up") {
+TEST_CASE("overloaded endpoints are retried until the timeout") {
   ScriptedCluster script{.steps = {{node_response(429)}}};
   CHECK(std::holds_alternative<Unavailable>(send_request(script, RequestKind::write)));
   CHECK(script.now.time_since_epoch() >= 3s);
@@ -147,13 +154,13 @@ TEST_CASE("when all refuse for now they are asked again until the time is up") {
   CHECK(script.requests.size() > 30);
 }
 
-TEST_CASE("a node that is started only now gets its time") {
+TEST_CASE("a node that is still starting is retried until it responds") {
   ScriptedCluster script{.steps = std::deque<ScriptedCluster::Step>(60, {transport_error(false)})};
   script.steps.push_back({node_response(200)});
   CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == 200);
 }
 
-TEST_CASE("when nobody answers, each is named with what it said") {
+TEST_CASE("when no endpoint responds, the error lists each endpoint's failure") {
   ScriptedCluster script{.steps = {{transport_error(false)}}};
   CHECK(std::get<Unavailable>(send_request(script, RequestKind::write)).message ==
         "\n  a:1: gone\n  b:2: gone\n  c:3: gone");
@@ -164,7 +171,7 @@ TEST_CASE("when nobody answers, each is named with what it said") {
         "\n  c:3: not tried before the timeout");
 }
 
-TEST_CASE("what a slow proxy has said is told, also when the time is up while it is asked again") {
+TEST_CASE("a proxy's error is reported even if a later retry runs into the timeout") {
   ScriptedCluster script{.steps = {{proxy_response(502)},
                                    {proxy_response(502)},
                                    {proxy_response(502)},
@@ -175,7 +182,7 @@ TEST_CASE("what a slow proxy has said is told, also when the time is up while it
       "\n  a:1: not a graftd node, or a proxy that cannot reach one: HTTP 502"));
 }
 
-TEST_CASE("only a node's answer counts, whatever else answers") {
+TEST_CASE("only a response from a graftd node is returned to the caller") {
   for (const unsigned code : {200U, 204U, 301U, 401U, 404U, 429U, 500U, 502U, 503U}) {
     CAPTURE(code);
     ScriptedCluster read_script{.steps = {{proxy_response(code)}, {node_response(404)}}};
@@ -184,7 +191,8 @@ TEST_CASE("only a node's answer counts, whatever else answers") {
     ScriptedCluster proxy_only{.steps = {{proxy_response(code, "<html>")}}};
     CHECK(std::holds_alternative<Unavailable>(send_request(proxy_only, RequestKind::read)));
   }
-  // A proxy that refuses has passed nothing on; any other answer may hide what a node did.
+  // A proxy that responds with 3xx or 4xx has not forwarded the request. After any other status, a
+  // node may have applied the write.
   for (const auto& row : {std::pair(200U, true),
                           std::pair(302U, false),
                           std::pair(413U, false),
@@ -206,7 +214,7 @@ TEST_CASE("each endpoint gets a fair share of the time that is left") {
   CHECK(script.timeouts == std::vector<Duration>{1s, 1s, 1800ms});
 }
 
-TEST_CASE("the message of an error is the server's, or the status") {
+TEST_CASE("an error message comes from the response body, or else from the HTTP status") {
   CHECK(error_message(*node_response(503, R"({"error":{"code":"busy","message":"wait"}})")) ==
         "wait");
   for (const char* body : {"", "{", "[]", R"({"error":1})", R"({"error":{"message":1}})"}) {

@@ -4,6 +4,9 @@
 
 #include <doctest/doctest.h>
 
+// Tests the parsing of flags, operands and environment variables, on the sample command tree in
+// fixture.hpp.
+
 namespace graftd::cli {
 namespace {
 
@@ -66,7 +69,7 @@ TEST_CASE("a flag may come before the subcommand that declares it") {
   CHECK(usage_error({"client", "-local"}) == "missing command; use one of: put, get or members");
 }
 
-TEST_CASE("a wrong flag is rejected with a message that says what to do") {
+TEST_CASE("an invalid flag is rejected with a message that says what to do") {
   CHECK(usage_error({"node", "-id"}) == "-id needs a value");
   CHECK(usage_error({"node", "-id", "-haddr", "x"}) ==
         "-id needs a value, but -haddr follows; if that is the value, write -id=-haddr");
@@ -79,7 +82,7 @@ TEST_CASE("a wrong flag is rejected with a message that says what to do") {
   CHECK(usage_error({"node", "-count=-1"}) == "-count: -1 is not between 1 and 9");
 }
 
-TEST_CASE("-o json means -json where that is the flag") {
+TEST_CASE("-o json is a synonym in commands that have -json") {
   CHECK(parse_sample({"node", "check", "-o", "json"}).json);
   CHECK(parse_sample({"node", "check", "-o=json", "x"}).json);
   CHECK(parse_sample({"node", "check", "-o", "text", "x"}).operands == Args{"x"});
@@ -108,7 +111,7 @@ TEST_CASE("help is recognized in each of its spellings, also among flags") {
   CHECK(parse_sample({"node", "--", "-h"}).operands == Args{"-h"});
 }
 
-TEST_CASE("the last argument of put is the value if a value is due") {
+TEST_CASE("the last argument of put is a value, not a flag, if a value is expected") {
   for (const std::string value : {"-h", "--help", "-x=y", "-local", "-endpoints", "--", "-"}) {
     CHECK(parse_sample({"client", "set", "k", value}).operands == Args{"k", value});
     CHECK(

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+// Tests the configuration file that -config names.
+
 using namespace graftd::cli;
 using namespace graftd;
 
@@ -47,6 +49,7 @@ Sample parse_with_config(const std::string& text,
   return parse_sample(args, variables);
 }
 
+// Returns the usage error for a configuration file with `text`, or an empty string if it is valid.
 std::string config_error(const std::string& text) {
   try {
     parse_with_config(text);
@@ -58,7 +61,7 @@ std::string config_error(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("a setting a line, with comments, spaces and quotes") {
+TEST_CASE("a file has one setting per line, with comments, spaces and quotes") {
   const auto settings =
       parse_text("# first\n\n  id=node0 \r\n-join = a:1,b:2\n host = \" x \"\nvizor =\n");
   REQUIRE(settings.size() == 4);
@@ -76,7 +79,7 @@ TEST_CASE("a setting a line, with comments, spaces and quotes") {
       UsageError);
 }
 
-TEST_CASE("a comment may stand behind a value, and a value may hold a #") {
+TEST_CASE("a comment may follow a value, and a value may contain #") {
   const auto parse_value = [](const std::string& line) { return parse_text(line).front().value; };
   CHECK(parse_value("events = /tmp/ev.ndjson  # the events") == "/tmp/ev.ndjson");
   CHECK(parse_value("vizor = http://kv1:8090\t#the page") == "http://kv1:8090");
@@ -85,7 +88,7 @@ TEST_CASE("a comment may stand behind a value, and a value may hold a #") {
   CHECK(parse_value("events = # none") == "");
 }
 
-TEST_CASE("the file gives what neither the command line nor the environment says") {
+TEST_CASE("the command line and the environment take precedence over the file") {
   const std::string text = "heartbeat = 1s\nhost = a.b\nhost = c.d\nchaos = on\n";
   Sample sample = parse_with_config(text);
   CHECK(sample.heartbeat == std::chrono::seconds(1));
@@ -107,14 +110,14 @@ TEST_CASE("a variable can name the file, and the file can set a flag of a subcom
   CHECK(sample.json);
 }
 
-TEST_CASE("a doubled setting is a mistake even where the command line decides") {
+TEST_CASE("a duplicate setting is an error even if the command line overrides it") {
   CHECK_THROWS_AS(parse_with_config("heartbeat=1s\nheartbeat=2s", {"node", "-heartbeat=3s"}),
                   UsageError);
   CHECK(parse_with_config("host=a\nheartbeat=1s\nhost=b", {"node", "-heartbeat=3s"}).hosts ==
         Args{"a", "b"});
 }
 
-TEST_CASE("what is wrong in a file is told with its line") {
+TEST_CASE("an error in the file is reported with its line number") {
   CHECK(config_error("\nheartbaet = 1s\n").find("line 2 of /") == 0);
   CHECK(config_error("heartbaet = 1s").ends_with("\"heartbaet\"; did you mean heartbeat?"));
   CHECK(config_error("colour = red").find("unknown setting \"colour\"; settings are the flags") !=

@@ -4,17 +4,19 @@
 #include "cmd/cli/flag_values.hpp"
 #include "test/cmd/command_line.hpp"
 
+// A small command tree for the tests of the command-line parser.
+
 namespace graftd::cli {
 
 using Args = std::vector<std::string>;
 
-// What a command of the sample tree has received.
+// The operands and flag values that a command of the sample tree has received.
 struct Sample {
-  std::string command;
+  std::string command;  // The full name, such as "graftd node"; empty if no command ran.
   Args operands;
   std::string id = "unset";
   std::string haddr;
-  std::string join;
+  std::string join;  // Set by -join of `node` and by -endpoints of `client`.
   std::string watch;
   Duration heartbeat{};
   Args hosts;
@@ -63,6 +65,8 @@ inline void declare_sample(Command& graftd, Sample& sample) {
                       .commands = {{.name = "remove", .summary = "remove"}}});
 }
 
+// Runs `args` on the sample tree and returns the parsed values. Throws UsageError if the command
+// line is invalid.
 inline Sample parse_sample(const Args& args, const Variables& variables = {}) {
   Sample sample;
   std::ostringstream out;
@@ -71,7 +75,8 @@ inline Sample parse_sample(const Args& args, const Variables& variables = {}) {
   return sample;
 }
 
-// Returns the error for the command line, or an empty string.
+// Runs `args` on the sample tree. Returns the message of the UsageError, or an empty string if the
+// command line is valid.
 inline std::string usage_error(const Args& args, const Variables& variables = {}) {
   try {
     parse_sample(args, variables);

@@ -6,6 +6,8 @@
 
 #include <vector>
 
+// Tests the parsing of durations and addresses in flag values.
+
 namespace graftd::cli {
 namespace {
 
@@ -18,7 +20,7 @@ std::string duration_error(const std::string& text) {
   return "";
 }
 
-TEST_CASE("durations are numbers with units, and can be put together") {
+TEST_CASE("a duration is one or more numbers with units") {
   struct Row {
     const char* text;
     std::int64_t us;
@@ -52,14 +54,14 @@ TEST_CASE("durations are numbers with units, and can be put together") {
   }
 }
 
-TEST_CASE("a bare number is refused, and nobody guesses what it meant") {
+TEST_CASE("a duration without a unit is rejected with a suggestion") {
   CHECK(duration_error("150") ==
         "-x: \"150\" has no unit; write 150ms for milliseconds, or 150s for seconds");
   CHECK(duration_error("2") == "-x: \"2\" has no unit; write 2s for seconds");
   CHECK(duration_error("1.5") == "-x: \"1.5\" has no unit; write 1.5s for seconds");
 }
 
-TEST_CASE("anything else is refused") {
+TEST_CASE("malformed and out-of-range durations are rejected") {
   const std::vector<std::pair<const char*, const char*>> rows = {
       {"", "is empty"},
       {"1s5", "has no unit"},
@@ -98,7 +100,7 @@ std::string address_error(const std::string& text) {
   return "";
 }
 
-TEST_CASE("an address may be a port, or come from a browser") {
+TEST_CASE("an address may be a bare port or an http URL") {
   CHECK(parse_address_flag("-x", "11001", 11000) == HostPort{"127.0.0.1", 11001});
   CHECK(parse_address_flag("-x", ":11001", 11000, "::") == HostPort{"::", 11001});
   CHECK(parse_address_flag("-x", "http://a:1/", 11000) == HostPort{"a", 1});
@@ -109,7 +111,7 @@ TEST_CASE("an address may be a port, or come from a browser") {
   CHECK(address_error(":").find("has no host") != std::string::npos);
 }
 
-TEST_CASE("a list of addresses is read as people write it") {
+TEST_CASE("addresses in a list are separated by commas, semicolons or white space") {
   const std::vector<HostPort> expected = {{"a", 1}, {"b", 11000}};
   for (const char* text : {"a:1,b",
                            "a:1, b",
@@ -122,14 +124,14 @@ TEST_CASE("a list of addresses is read as people write it") {
     CAPTURE(text);
     CHECK(parse_endpoints("-x", text, 11000) == expected);
   }
-  // Somebody may be missing there: "$A,$B".
+  // An empty item may be an unset shell variable, as in "$A,$B".
   for (const char* text : {"", " ", ",", ",a", "a,,b", "a,;b"}) {
     CAPTURE(text);
     CHECK(address_error(text).find("has an empty address") != std::string::npos);
   }
 }
 
-TEST_CASE("an address is refused with the name of its flag") {
+TEST_CASE("the error for an invalid address names its flag") {
   CHECK(parse_address_flag("-haddr", "node0", 11000) == HostPort{"node0", 11000});
   std::string message;
   try {

@@ -5,6 +5,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the "did you mean" hints for unknown commands, flags and environment variables.
+
 namespace graftd::cli {
 namespace {
 
@@ -41,7 +43,8 @@ TEST_CASE("an unknown flag gets an alias or the nearest name, but no dangerous g
         "unknown flag -chao; if it is not a flag, write -- before it");
 }
 
-// Returns the error for these variables, or an empty string.
+// Returns the usage error when `args` runs with environment variables of these names, or an empty
+// string if there is none.
 std::string variable_error(const Args& args, const Args& variables) {
   Command graftd({.name = "graftd"});
   Sample sample;

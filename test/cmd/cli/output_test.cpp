@@ -3,6 +3,8 @@
 #include <boost/json.hpp>
 #include <doctest/doctest.h>
 
+// Tests the formatting of tables and JSON output.
+
 namespace graftd::cli {
 namespace {
 
@@ -11,7 +13,7 @@ TEST_CASE("columns are as wide as their widest cell") {
         "ID     ROLE\nnode0  leader\nn      f\n");
 }
 
-TEST_CASE("a cell is text without quotes; what is missing is a dash") {
+TEST_CASE("a JSON field is shown without quotes, and a missing or empty one as a dash") {
   const boost::json::value object =
       boost::json::parse(R"({"a":"x","b":7,"c":true,"d":null,"e":""})");
   CHECK(field_text(object, "a") == "x");
@@ -23,7 +25,7 @@ TEST_CASE("a cell is text without quotes; what is missing is a dash") {
   CHECK(field_text(boost::json::value(1), "a") == "-");
 }
 
-TEST_CASE("a value that is no text is printed in base64") {
+TEST_CASE("a value that is not UTF-8 is printed in base64") {
   CHECK(format_key_value_json("k", "v", "5") == "{\"key\":\"k\",\"value\":\"v\",\"revision\":5}\n");
   CHECK(format_key_value_json("k", "v", "") == "{\"key\":\"k\",\"value\":\"v\"}\n");
   CHECK(format_key_value_json("k", "\xff", "") == "{\"key\":\"k\",\"value_base64\":\"/w==\"}\n");

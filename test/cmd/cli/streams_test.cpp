@@ -6,6 +6,8 @@
 
 #include <sstream>
 
+// Tests progress lines and colors, which are used only on a terminal.
+
 namespace graftd::cli {
 namespace {
 
@@ -20,7 +22,7 @@ struct CapturedStreams {
   }
 };
 
-TEST_CASE("progress is one line that goes away, and nothing where nobody looks") {
+TEST_CASE("the progress line is erased at the end, and is shown only on a terminal") {
   CapturedStreams captured;
   ProgressLine(captured.streams(true)).update("half");
   CHECK(captured.err.str() == "\r\x1b[Khalf\r\x1b[K");
@@ -30,7 +32,7 @@ TEST_CASE("progress is one line that goes away, and nothing where nobody looks")
   CHECK(captured.err.str().empty());
 }
 
-TEST_CASE("rows have colours, and columns are as wide as without") {
+TEST_CASE("colors do not change the width of columns") {
   CapturedStreams captured;
   const std::vector<Row> rows = {{"ID", "ROLE"}, {"a", ""}};
   CHECK(format_table(captured.streams(false), rows, {Color::gray, std::nullopt}) ==

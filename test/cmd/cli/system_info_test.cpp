@@ -2,10 +2,12 @@
 
 #include <doctest/doctest.h>
 
+// Tests the queries about this machine's addresses and its limit on open files.
+
 namespace graftd::cli {
 namespace {
 
-TEST_CASE("the addresses for others are of this machine and not loopback") {
+TEST_CASE("the addresses that other machines can reach are local and not loopback") {
   for (const std::string& address : reachable_addresses()) {
     CHECK(is_local_address(address));
     CHECK_FALSE(address.starts_with("127."));
@@ -17,20 +19,20 @@ TEST_CASE("the addresses for others are of this machine and not loopback") {
   }
 }
 
-TEST_CASE("an address leads here when it is one of this machine, whatever its name") {
+TEST_CASE("loopback addresses and localhost resolve to a local address") {
   CHECK(resolves_to_local_address({"127.0.0.1", 1}));
   CHECK(resolves_to_local_address({"localhost", 1}));
   CHECK_FALSE(resolves_to_local_address({"192.0.2.1", 1}));
   CHECK_FALSE(resolves_to_local_address({"no such name", 1}));
 }
 
-TEST_CASE("a process may open as many files as it says") {
+TEST_CASE("raising the limit on open files returns the same limit each time") {
   const std::size_t files = raise_open_file_limit();
   CHECK(files >= 256);
   CHECK(raise_open_file_limit() == files);
 }
 
-TEST_CASE("loopback is local; names and foreign addresses are not") {
+TEST_CASE("loopback addresses are local; host names and remote addresses are not") {
   CHECK(is_local_address("127.0.0.1"));
   CHECK(is_local_address("127.1.2.3"));
   CHECK_FALSE(is_local_address("127.0.0.1.example"));
@@ -39,7 +41,7 @@ TEST_CASE("loopback is local; names and foreign addresses are not") {
   CHECK_FALSE(is_local_address(""));
 }
 
-TEST_CASE("loopback addresses are this machine's alone") {
+TEST_CASE("only 127.0.0.0/8, ::1 and localhost are loopback hosts") {
   for (const char* host : {"127.0.0.1", "127.8.9.10", "::1", "localhost"}) {
     CHECK(is_loopback_host(host));
   }

@@ -7,6 +7,8 @@
 #include <ctime>
 #include <string>
 
+// Tests how the client summarizes the latest incident of vizor's incident timeline.
+
 using namespace graftd::client;
 using namespace graftd;
 
@@ -19,7 +21,7 @@ std::string incident_text(const std::string& timeline, const std::string& node =
 
 }  // namespace
 
-TEST_CASE("the newest incident is told in vizor's words") {
+TEST_CASE("the latest incident is summarized by its title if the node is a member") {
   const std::string timeline = R"({"members":["node0","node1"],"incidents":[
       {"from":1700000000000000,"title":[{"t":"node0","ids":["node0/1/5"]}," stopped. ",
        {"t":"node1"}," took over after 36\u00a0ms."]},
@@ -30,7 +32,7 @@ TEST_CASE("the newest incident is told in vizor's words") {
   CHECK(incident_text(timeline, "node7") == "nothing");
 }
 
-TEST_CASE("what is no story tells nothing, and no terminal is commanded") {
+TEST_CASE("a malformed timeline gives no incident, and control characters become spaces") {
   for (const char* text : {"null",
                            "[]",
                            "{}",
@@ -46,7 +48,7 @@ TEST_CASE("what is no story tells nothing, and no terminal is commanded") {
         "a [2Jb ");
 }
 
-TEST_CASE("the day is told when it is not today") {
+TEST_CASE("the date is printed only if the incident was not today") {
   ::setenv("TZ", "UTC", 1);
   ::tzset();
   const IncidentSummary line{.at_us = 1'700'000'000'000'000, .text = "It stopped."};

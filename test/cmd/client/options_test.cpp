@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests the flags of `graftd client`.
+
 namespace graftd::client {
 namespace {
 
@@ -28,7 +30,7 @@ std::string usage_error(const Args& arguments) {
   return "";
 }
 
-TEST_CASE("one node on this machine is asked unless others are named") {
+TEST_CASE("the default endpoint is one node on this machine") {
   const Options options = parse_client_options({"get", "user"});
   CHECK(options.endpoints == std::vector<HostPort>{{"127.0.0.1", 11000}});
   CHECK(options.timeout == 5s);
@@ -46,7 +48,7 @@ TEST_CASE("endpoints are a list, with or without http:// and port") {
   CHECK(options.local);
 }
 
-TEST_CASE("wrong flags are refused with a sentence") {
+TEST_CASE("invalid flag values are rejected with an explanation") {
   CHECK(usage_error({"get", "-endpoints", "a,,b"})
             .starts_with("-endpoints: \"a,,b\" has an empty address"));
   CHECK(usage_error({"get", "-timeout", "5"}).starts_with("-timeout: \"5\" has no unit"));
@@ -54,8 +56,8 @@ TEST_CASE("wrong flags are refused with a sentence") {
   CHECK(usage_error({"get", "-o", "xml"}) == "-o: \"xml\" is not one of text, json, raw");
 }
 
-TEST_CASE("a flag that does not apply to a verb is a mistake, and its help has only its own") {
-  CHECK(usage_error({"put", "a", "-local"}) == "");  // the value
+TEST_CASE("a subcommand rejects flags that do not apply to it, and its help omits them") {
+  CHECK(usage_error({"put", "a", "-local"}) == "");  // Here -local is the value.
   CHECK(usage_error({"-local", "put", "a", "b"}) == "-local does not apply to put");
   CHECK(usage_error({"rm", "a", "-cluster"}) == "-cluster does not apply to del");
   CHECK(usage_error({"members", "-vizor=http://a:1"}) == "-vizor does not apply to members");
@@ -70,7 +72,7 @@ TEST_CASE("a flag that does not apply to a verb is a mistake, and its help has o
   CHECK(client_help({"bench"}).find("\n  -keys") != std::string::npos);
 }
 
-TEST_CASE("a flag that others mean otherwise is told of alone") {
+TEST_CASE("a flag that means something else in other tools gets a specific hint") {
   CHECK(usage_error({"get", "a", "-w", "json"}).starts_with("-w repeats the command"));
   CHECK(usage_error({"-h", "a", "-p", "1", "get", "a"}).starts_with("-h requests help"));
 }

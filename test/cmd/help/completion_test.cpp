@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+// Tests shell completion.
+
 namespace graftd::help {
 namespace {
 
@@ -39,7 +41,7 @@ Args completions(const Args& args) {
   return result;
 }
 
-TEST_CASE("commands are offered where one stands, each with what it does") {
+TEST_CASE("commands are completed in command position, with their summaries") {
   CHECK(completions({""}) == Args{"client", "help"});
   CHECK(completions({"help", "client", "p"}) == Args{"put"});
   CHECK(completions({"client", ""}) == Args{"members", "bench", "put"});
@@ -58,7 +60,7 @@ TEST_CASE("flags are offered with as many dashes as were typed") {
   CHECK(completions({"client", "put", "--", "-"}).empty());
 }
 
-TEST_CASE("choices are offered behind their flag") {
+TEST_CASE("the choices of a flag are offered after that flag") {
   CHECK(completions({"client", "-o", ""}) == Args{"text", "json"});
   CHECK(completions({"client", "-o=j"}) == Args{"-o=json"});
   CHECK(completions({"client", "-endpoints", ""}).empty());
@@ -67,7 +69,7 @@ TEST_CASE("choices are offered behind their flag") {
   CHECK(completions({"client", "-keys", "5", "b"}) == Args{"bench"});
 }
 
-TEST_CASE("the cluster is asked with what was typed behind the program") {
+TEST_CASE("a command's completion callback receives the preceding arguments") {
   CHECK(completions({"client", "-endpoints", "a:1", "members", "remove", ""}) ==
         Args{"node0", "node1", "asked-with-4"});
   CHECK(completions({"client", "members", "remove", "node1"}) == Args{"node1"});

@@ -4,10 +4,12 @@
 
 #include <doctest/doctest.h>
 
+// Tests the rendering of man pages.
+
 namespace graftd::help {
 namespace {
 
-TEST_CASE("a page has the sections that readers expect, and no request by accident") {
+TEST_CASE("a man page has the standard sections and escapes roff control characters") {
   const cli::CommandSpec put{.name = "put",
                              .aliases = {"set"},
                              .operands = "KEY",

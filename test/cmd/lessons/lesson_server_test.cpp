@@ -7,16 +7,19 @@
 #include <optional>
 #include <string>
 
+// Tests LessonServer, which runs the simulated cluster of the Raft lessons for vizor's web UI.
+
 namespace graftd::lessons {
 
 namespace {
 
-// A vizor that takes what it is given, at a clock of its own.
+// A LessonServer connected to a fake vizor, which has a manual clock and collects the delivered
+// events.
 struct ServerFixture {
   boost::asio::io_context loop;
   std::int64_t now_us = 1'800'000'000'000'000;
   std::string delivered;
-  bool has_capacity = true;
+  bool has_capacity = true;  // If false, the fake vizor rejects deliveries.
   std::size_t rejected_deliveries = 0;
   LessonServer server{loop,
                       {.deliver =
@@ -32,12 +35,14 @@ struct ServerFixture {
                        .logger = [](const viz::LogNotice&) {},
                        .now_us = [this] { return now_us; }}};
 
+  // Advances the manual clock by `time` in steps of 250 ms, and runs the event loop at each step.
   void advance(Duration time) {
     for (const std::int64_t end = now_us + time.count(); now_us < end; now_us += 250'000) {
       loop.run_for(std::chrono::milliseconds(30));
     }
   }
 
+  // Sends a command of the web UI. Returns nullopt if the server does not respond immediately.
   std::optional<http::Response> command(const std::string& body) {
     std::optional<http::Response> response;
     server.handle_command(body, [&](http::Response received) { response = std::move(received); });
@@ -51,14 +56,14 @@ bool contains(const std::string& text, const std::string& substring) {
 
 }  // namespace
 
-TEST_CASE("the room begins with a leader, and tells of it") {
+TEST_CASE("the simulated cluster starts with a leader and emits its events") {
   ServerFixture fixture;
   CHECK(contains(fixture.delivered, R"("to":"leader")"));
   CHECK(contains(fixture.server.lessons_json(), R"("id":"election")"));
   CHECK_FALSE(contains(fixture.server.lessons_json(), R"("seen":true)"));
 }
 
-TEST_CASE("a lesson is begun by a command") {
+TEST_CASE("the lesson command starts a lesson") {
   ServerFixture fixture;
   CHECK(fixture.command(R"({"action":"lesson","lesson":"write"})")->status == 200);
   CHECK(contains(fixture.server.lessons_json(), R"("running":"write")"));
@@ -67,7 +72,7 @@ TEST_CASE("a lesson is begun by a command") {
   CHECK(contains(fixture.delivered, "color"));
 }
 
-TEST_CASE("what pages command real nodes is done to the cluster") {
+TEST_CASE("the web UI's commands for real nodes also work on the simulated cluster") {
   ServerFixture fixture;
   const std::optional<http::Response> killed =
       fixture.command(R"({"action":"kill","node":"node0"})");
@@ -82,7 +87,7 @@ TEST_CASE("what pages command real nodes is done to the cluster") {
   CHECK(contains(fixture.delivered, R"("node":"node3")"));
 }
 
-TEST_CASE("commands that make no sense are refused, with what would") {
+TEST_CASE("invalid commands are rejected with status 400") {
   ServerFixture fixture;
   for (const char* body : {"",
                            "[]",
@@ -101,7 +106,7 @@ TEST_CASE("commands that make no sense are refused, with what would") {
         400);
 }
 
-TEST_CASE("a write is answered when it is confirmed") {
+TEST_CASE("a put command receives its response when the write is committed") {
   ServerFixture fixture;
   std::optional<http::Response> response;
   fixture.server.handle_command(R"({"action":"put","key":"colour","value":"green"})",
@@ -112,7 +117,7 @@ TEST_CASE("a write is answered when it is confirmed") {
   CHECK(contains(response->body, "committed"));
 }
 
-TEST_CASE("while vizor has no room the cluster stands still, and nothing is lost") {
+TEST_CASE("event delivery is retried while vizor is overloaded, and resumes afterwards") {
   ServerFixture fixture;
   fixture.advance(std::chrono::seconds(1));
   fixture.has_capacity = false;
@@ -122,11 +127,11 @@ TEST_CASE("while vizor has no room the cluster stands still, and nothing is lost
   fixture.has_capacity = true;
   fixture.advance(std::chrono::seconds(5));
   CHECK(fixture.delivered.size() > before);
-  // Every event of a node has the next number.
+  // The nodes' periodic events arrive again.
   CHECK(contains(fixture.delivered.substr(before), R"("node.stat")"));
 }
 
-TEST_CASE("the life of the cluster has an end, and it says so") {
+TEST_CASE("after the command limit, the server rejects commands and asks for a restart") {
   ServerFixture fixture;
   for (std::size_t i = 0; i < LessonServer::commands_max; ++i) {
     REQUIRE(fixture.command(R"({"action":"resume","node":"node0"})")->status == 200);

@@ -7,6 +7,8 @@
 #include <malloc.h>
 #include <string>
 
+// Tests the Raft lessons and LessonRunner on the simulated cluster.
+
 namespace graftd::lessons {
 
 namespace {
@@ -14,6 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+// A simulated cluster that has finished bootstrapping, and a lesson runner for it.
 struct LessonFixture {
   SmallCluster cluster{std::chrono::hours(480'000),
                        [this](const sim::EventLine& line) { emitted_bytes += line.text.size(); }};
@@ -22,6 +25,7 @@ struct LessonFixture {
 
   LessonFixture() { cluster.run_until(SmallCluster::bootstrap_time); }
 
+  // Advances the simulated time by `time`, and polls the runner every 25 ms.
   void advance(Duration time) {
     for (const Duration end = cluster.now() + time; cluster.now() < end;) {
       cluster.run_until(cluster.now() + milliseconds(25));
@@ -29,7 +33,8 @@ struct LessonFixture {
     }
   }
 
-  // How long it took.
+  // Runs `lesson` until it is complete, for at most two minutes. Returns the simulated time that
+  // passed.
   Duration run_lesson(const Lesson& lesson) {
     const Duration started = cluster.now();
     runner.begin(lesson);
@@ -49,17 +54,18 @@ LessonContext make_context(SmallCluster& cluster) {
           .initial_last = {status.last_index, status.last_term, status.log_hash}};
 }
 
+// Returns the heap bytes in use, or 0 if the allocator does not report them.
 std::size_t bytes_in_use() { return mallinfo2().uordblks; }
 
 }  // namespace
 
-TEST_CASE("lessons begin with a cluster that is well") {
+TEST_CASE("the lessons start with a healthy cluster") {
   const LessonFixture fixture;
   CHECK(fixture.cluster.is_healthy());
   CHECK(fixture.emitted_bytes > 0);
 }
 
-TEST_CASE("what a lesson has to show follows from its deed, and from nothing else") {
+TEST_CASE("the steps of a lesson complete after the lesson starts, and not before") {
   for (const Lesson& lesson : all_lessons()) {
     CAPTURE(lesson.id);
     LessonFixture fixture;
@@ -77,7 +83,7 @@ TEST_CASE("what a lesson has to show follows from its deed, and from nothing els
   }
 }
 
-TEST_CASE("lessons can be gone through in any order and again") {
+TEST_CASE("lessons can be run in any order and repeated") {
   LessonFixture fixture;
   for (const char* id : {"member",
                          "election",
@@ -97,7 +103,7 @@ TEST_CASE("lessons can be gone through in any order and again") {
   }
 }
 
-TEST_CASE("a lesson gets over what the learner does besides") {
+TEST_CASE("a lesson can be completed after the user has injected other faults") {
   LessonFixture fixture;
   const Lesson& lesson = *find_lesson("election");
   fixture.runner.begin(lesson);
@@ -109,7 +115,7 @@ TEST_CASE("a lesson gets over what the learner does besides") {
   CHECK(fixture.run_lesson(lesson) < seconds(40));
 }
 
-TEST_CASE("who wrote what is thrown away is told that the outcome is not known") {
+TEST_CASE("a write to a partitioned leader ends with an unknown outcome") {
   LessonFixture fixture;
   const std::size_t leader = fixture.cluster.leader().value();
   std::optional<kv::Response> response;
@@ -121,7 +127,7 @@ TEST_CASE("who wrote what is thrown away is told that the outcome is not known")
   CHECK(std::holds_alternative<kv::UnknownOutcome>(*response));
 }
 
-TEST_CASE("each question has one right answer, and a reason for every one") {
+TEST_CASE("each quiz has one correct answer and an explanation for every answer") {
   for (const Lesson& lesson : all_lessons()) {
     CAPTURE(lesson.id);
     CHECK(lesson.answers.size() >= 2);
@@ -138,7 +144,7 @@ TEST_CASE("each question has one right answer, and a reason for every one") {
   }
 }
 
-TEST_CASE("the cluster needs no more memory after hours, also with a node cut off or down") {
+TEST_CASE("memory use stays constant for hours, even with a partitioned and a stopped node") {
   LessonFixture fixture;
   for (const Lesson& lesson : all_lessons()) {
     fixture.run_lesson(lesson);

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+// Tests the format of log lines and the detection of the systemd journal.
+
 using namespace graftd::logging;
 using namespace graftd;
 
@@ -44,7 +46,7 @@ TEST_CASE("a line is a message plus fields, as text, as JSON and for the journal
   CHECK(sample_line({.format = Format::json, .journal = true}) == "<4>" + json);
 }
 
-TEST_CASE("the journal is told from a file that only looks like it") {
+TEST_CASE("a descriptor is the journal only if its device and inode match JOURNAL_STREAM") {
   std::array<int, 2> pipe_ends{};
   REQUIRE(::pipe(pipe_ends.data()) == 0);
 

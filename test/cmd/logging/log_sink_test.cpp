@@ -7,6 +7,8 @@
 #include <string>
 #include <unistd.h>
 
+// Tests NonBlockingSink, which writes log lines without blocking.
+
 using namespace graftd::logging;
 using namespace graftd;
 
@@ -39,12 +41,12 @@ std::string sample_drop_notice(std::uint64_t count) {
 
 }  // namespace
 
-TEST_CASE("R9 a log line that nobody reads holds up nobody, and is counted") {
+TEST_CASE("R9 log lines for a full pipe are dropped and counted, and do not block") {
   const Pipe pipe;
   NonBlockingSink sink(pipe.fds[1], sample_drop_notice);
   sink.write_line("first\n");
   CHECK(pipe.read() == "first\n");
-  // More than any pipe holds: with a sink that waits this test would never end.
+  // This is more than a pipe can buffer, so a blocking sink would hang here.
   for (int i = 0; i < 2000; ++i) {
     sink.write_line(std::string(1000, 'x') + "\n");
   }
@@ -58,7 +60,7 @@ TEST_CASE("R9 a log line that nobody reads holds up nobody, and is counted") {
   CHECK(pipe.read() == "and on\n");
 }
 
-TEST_CASE("a log line that is too long for a pipe is cut") {
+TEST_CASE("a log line that is too long for a pipe is truncated") {
   const Pipe pipe;
   NonBlockingSink sink(pipe.fds[1], sample_drop_notice);
   sink.write_line(std::string(100'000, 'x') + "\n");

@@ -5,10 +5,12 @@
 #include <chrono>
 #include <string>
 
+// Tests Deduplicator, which suppresses repeated log messages.
+
 using namespace graftd::logging;
 using namespace graftd;
 
-TEST_CASE("faults that last and take turns are told once in ten minutes") {
+TEST_CASE("each of two alternating messages is logged once in ten minutes") {
   Deduplicator filter;
   const Deduplicator::Clock::time_point start{};
   CHECK(filter.is_new("a", start));
@@ -21,7 +23,7 @@ TEST_CASE("faults that last and take turns are told once in ten minutes") {
   CHECK_FALSE(filter.is_new("a", start + std::chrono::minutes(11)));
 }
 
-TEST_CASE("what was said longest ago is forgotten first") {
+TEST_CASE("the deduplicator evicts the oldest message first") {
   Deduplicator filter;
   const Deduplicator::Clock::time_point start{};
   for (std::size_t i = 0; i <= Deduplicator::messages_max; ++i) {

@@ -2,11 +2,13 @@
 
 #include <doctest/doctest.h>
 
+// Tests key_after(), which works on base64-encoded keys.
+
 using namespace graftd::migrate;
 using namespace graftd;
 
-TEST_CASE("behind a key and the next there is room for no other, whatever bytes it has") {
+TEST_CASE("key_after appends a zero byte, which gives the next possible key") {
   CHECK(key_after("YQ==") == "YQA=");      // "a" and "a\0"
   CHECK(key_after("YWJj") == "YWJjAA==");  // "abc"
-  CHECK(key_after("/w==") == "/wA=");      // the last byte that there is
+  CHECK(key_after("/w==") == "/wA=");      // "\xff", the highest byte
 }

@@ -6,12 +6,14 @@
 
 #include <chrono>
 
+// Tests the rules of the history checker on handwritten histories.
+
 namespace graftd::modelcheck {
 namespace {
 
 using std::chrono::milliseconds;
 
-// The versions of the keys in Example, named after key and revision.
+// The versions of the keys in Example, named after the key and the revision.
 const std::string a2 = "key:'k/a' create_revision:2 mod_revision:2 version:1 value:'1'";
 const std::string b4 = "key:'k/b' create_revision:4 mod_revision:4 version:1 value:'2'";
 const std::string a4 = "key:'k/a' create_revision:2 mod_revision:4 version:2 value:'3'";
@@ -35,8 +37,9 @@ const std::string events2 = put_event(a2);
 const std::string events4 = put_event(b4) + put_event(a4);
 const std::string events5 = delete_event("k/b", 5);
 
-// A correct history that the tests extend. Revision 2 puts a, revision 3 belongs to another
-// client, revision 4 puts b and then a, and revision 5 deletes b. One watch has delivered it all.
+// A correct history that the tests extend. Revision 2 puts k/a, revision 3 belongs to another
+// client, revision 4 puts k/b and then k/a, and revision 5 deletes k/b. One watch has delivered all
+// these events.
 struct Example {
   Example() {
     history.prefix = "k/";
@@ -56,11 +59,13 @@ struct Example {
 
   Call next_call(Rev revision) { return {"member", tick(), tick(), Result::ok, revision}; }
 
+  // Appends a successful KV call whose response header has `revision`.
   KvCall& call(const std::string& request, const std::string& response, Rev revision) {
     return history.kv_calls.emplace_back(KvCall{
         next_call(revision), parse<pb::RequestOp>(request), parse<pb::ResponseOp>(response)});
   }
 
+  // Appends a read of k/a that returned `kv` with the header revision `header`.
   KvCall& read_a(const std::string& options, const std::string& kv, Rev header) {
     return call("request_range { key:'k/a' " + options + " }",
                 "response_range { count:1 kvs {" + kv + "} }",
@@ -71,6 +76,7 @@ struct Example {
     stream.messages.push_back({tick(), parse<pb::WatchResponse>(response)});
   }
 
+  // Appends a stream with one watch, which receives a "created" response and then `responses`.
   WatchStream& watch(const std::string& request, const std::vector<std::string>& responses) {
     WatchStream& stream = history.streams.emplace_back();
     stream.endpoint = "member";
@@ -82,14 +88,14 @@ struct Example {
     return stream;
   }
 
-  // Continues the first watch.
+  // Appends a response to the first watch.
   void deliver(const std::string& events) { receive(history.streams.front(), events); }
 
   CompactCall& compact(Rev target) {
     return history.compactions.emplace_back(CompactCall{next_call(5), target});
   }
 
-  // Returns the names of the violated rules.
+  // Returns the names of the violated rules, separated by spaces.
   std::string violated_rules() const {
     std::string names;
     for (const auto& [rule, violations] : check_history(history).violations) {
@@ -102,6 +108,7 @@ struct Example {
   Duration now{};
 };
 
+// Returns the rules that Example violates when this watch is added to it.
 std::string watch_violations(const std::string& request,
                              const std::vector<std::string>& responses) {
   Example example;

@@ -4,9 +4,12 @@
 
 #include <doctest/doctest.h>
 
+// Tests the sequential model of etcd's KV service.
+
 namespace graftd::modelcheck {
 namespace {
 
+// Executes `request` at revision 7 on a state with the keys a, b and c.
 Execution on_three_keys(const std::string& request, const std::string& observed = "") {
   State state;
   for (const char* text : {"key:'a' create_revision:2 mod_revision:6 version:2 value:'z'",
@@ -18,7 +21,8 @@ Execution on_three_keys(const std::string& request, const std::string& observed 
   return execute(parse<pb::RequestOp>(request), state, 7, parse<pb::ResponseOp>(observed));
 }
 
-// Returns the keys, "+" if there are more, and the count.
+// Reads all three keys with `options`. Returns the returned keys, "+" if there are more, and the
+// count, for example "ab+3".
 std::string list(const std::string& options, const std::string& observed = "") {
   const pb::RangeResponse response =
       on_three_keys("request_range { key:'a' range_end:'d' " + options + " }", observed)

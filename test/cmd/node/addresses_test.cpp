@@ -2,10 +2,12 @@
 
 #include <doctest/doctest.h>
 
+// Tests the detection of member addresses that other members cannot reach.
+
 using namespace graftd::node;
 using namespace graftd;
 
-TEST_CASE("a member that others reach over a network does not withdraw to loopback") {
+TEST_CASE("a loopback-only node reports that other members know it by a network address") {
   Options options;
   options.id = {"a"};
   Configuration members;
@@ -21,7 +23,7 @@ TEST_CASE("a member that others reach over a network does not withdraw to loopba
   CHECK(loopback_conflict_message(members, options).empty());
 }
 
-TEST_CASE("a member of another machine that tells an address of this one is named") {
+TEST_CASE("a loopback address advertised by a member on another machine causes a warning") {
   Configuration members;
   members.members[NodeId{"node0"}] = {.raft_address = "127.0.0.1:12000"};
   members.members[NodeId{"node1"}] = {.raft_address = "127.0.0.1:12001"};

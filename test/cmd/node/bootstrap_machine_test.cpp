@@ -4,6 +4,9 @@
 
 #include <string>
 
+// Tests the transitions of BootstrapMachine, the state machine that controls how a node forms,
+// leaves and rejoins a cluster.
+
 using namespace graftd::node;
 
 namespace graftd::bootstrap_machine_test {
@@ -25,8 +28,10 @@ const BootstrapRecord later_node{};
 // Returns a machine with five nodes in -peers, so the quorum is three.
 BootstrapMachine start(const BootstrapRecord& record) { return {own.cluster, 5, record}; }
 
+// Returns a view of a committed configuration with `count` voters and no learners.
 View voters(std::size_t count) { return {.members = count, .voters = count}; }
 
+// Returns a view of an uncommitted configuration with `count` voters and no learners.
 View uncommitted(std::size_t count) {
   return {.members = count, .committed = false, .voters = count};
 }

@@ -8,6 +8,9 @@
 
 #include <algorithm>
 
+// Tests the bootstrap helpers: the choice of the bootstrap node, the interpretation of -peers, and
+// the inspection of a recovered log.
+
 namespace graftd::node {
 
 namespace {
@@ -18,7 +21,7 @@ const Member sample_member{.role = MemberRole::voter,
                            .storage_id = {1},
                            .auto_promote = false};
 
-// The log of a founder, with what came later.
+// Returns the log of a node that bootstrapped a cluster, followed by one entry per command.
 replica::RecoveredState log_with(const std::vector<kv::Command>& commands) {
   replica::RecoveredState log = replica::bootstrap({"node0"}, sample_member);
   for (const kv::Command& command : commands) {
@@ -48,7 +51,7 @@ Options listening_at(const HostPort& address, const std::vector<HostPort>& peers
 
 }  // namespace
 
-TEST_CASE("whatever the order of -peers is, the same one founds") {
+TEST_CASE("the choice of the bootstrap node does not depend on the order of -peers") {
   std::vector<HostPort> peers = {{"kv-10", 1}, {"kv-2", 2}, {"kv-2", 1}, {"kv-3", 1}};
   std::ranges::sort(peers);
   do {
@@ -56,7 +59,7 @@ TEST_CASE("whatever the order of -peers is, the same one founds") {
   } while (std::ranges::next_permutation(peers).found);
 }
 
-TEST_CASE("who founds alone waits for nobody") {
+TEST_CASE("the initial quorum is a majority of -peers, or one node without -peers") {
   CHECK(quorum_size({}) == 1);
   CHECK(quorum_size({{"a", 1}}) == 1);
   CHECK(quorum_size({{"a", 1}, {"b", 1}}) == 2);
@@ -64,7 +67,7 @@ TEST_CASE("who founds alone waits for nobody") {
   CHECK(quorum_size({{"a", 1}, {"b", 1}, {"c", 1}, {"d", 1}}) == 3);
 }
 
-TEST_CASE("of several addresses of one machine in -peers, the one of -haddr is this node") {
+TEST_CASE("among several local addresses in -peers, the one of -haddr identifies this node") {
   for (const std::vector<HostPort>& peers :
        {std::vector<HostPort>{{"127.0.0.1", 1}, {"127.0.0.2", 1}, {"127.0.0.3", 1}},
         std::vector<HostPort>{{"::1", 1}, {"127.0.0.1", 1}, {"127.0.0.2", 1}}}) {
@@ -76,7 +79,7 @@ TEST_CASE("of several addresses of one machine in -peers, the one of -haddr is t
   }
 }
 
-TEST_CASE("a node that listens at all addresses is at each of them") {
+TEST_CASE("a node that listens on all addresses matches every local address in -peers") {
   const std::vector<HostPort> peers = {{"127.0.0.1", 1}, {"127.0.0.2", 1}, {"10.255.255.1", 1}};
   Options options = listening_at({"127.0.0.1", 1}, peers);
   options.http_listen.host = "0.0.0.0";
@@ -85,7 +88,7 @@ TEST_CASE("a node that listens at all addresses is at each of them") {
   CHECK(other_peers(options) == std::vector<HostPort>{{"10.255.255.1", 1}});
 }
 
-TEST_CASE("a founder has no history of its own until others join or something is written") {
+TEST_CASE("the log shows whether a bootstrap node had other members or accepted writes") {
   const kv::ChangeConfiguration moved{members({"node0"})};
   const kv::ChangeConfiguration joined{members({"node0", "node1"})};
   const replica::RecoveredState fresh = log_with({kv::Noop{}, moved, kv::Noop{}});

@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+// Tests the thread that writes the Raft log, and the monitor of free disk space.
+
 namespace graftd::node {
 
 namespace {
@@ -19,7 +21,7 @@ raft::LogWrite sample_write() {
 
 }  // namespace
 
-TEST_CASE("D8: a write that finds no space is tried again, and is done once there is some") {
+TEST_CASE("D8: a write to a full disk is retried until it succeeds") {
   std::atomic<int> attempts = 0;
   std::string space_checks;
   std::promise<void> done;
@@ -35,7 +37,7 @@ TEST_CASE("D8: a write that finds no space is tried again, and is done once ther
   CHECK(space_checks.find("full full ok ") != std::string::npos);
 }
 
-TEST_CASE("D8: a node that ends does not wait for space") {
+TEST_CASE("D8: shutdown does not wait for free disk space") {
   std::promise<void> attempted;
   bool done = false;
   {
@@ -52,7 +54,7 @@ TEST_CASE("D8: a node that ends does not wait for space") {
   CHECK_FALSE(done);
 }
 
-TEST_CASE("what can wait is done after the report, and before the next write") {
+TEST_CASE("maintenance runs after the completion callback and before the next write") {
   std::string order;
   std::promise<void> done;
   {
@@ -74,7 +76,7 @@ TEST_CASE("what can wait is done after the report, and before the next write") {
   CHECK(order == "write report tidy write tidy ");
 }
 
-TEST_CASE("the space is low below the reserve, and enough again at twice of it") {
+TEST_CASE("disk space is low below the reserve and recovers at twice the reserve") {
   constexpr std::uint64_t huge_reserve = std::uint64_t{1} << 60;
   DiskSpaceMonitor small("/", 0);
   CHECK_FALSE(small.check(false).has_value());
@@ -91,7 +93,8 @@ TEST_CASE("the space is low below the reserve, and enough again at twice of it")
   CHECK(large.check(true)->space == DiskSpace::none);
   CHECK(large.check(false)->space == DiskSpace::low);
 
-  // Between one and two reserves: low only for who was there.
+  // The free space is between the reserve and twice the reserve. It counts as low only after the
+  // disk has run short.
   DiskSpaceMonitor between("/", low->free_bytes / 4 * 3);
   CHECK_FALSE(between.check(false).has_value());
   CHECK(between.check(true)->space == DiskSpace::none);

@@ -6,11 +6,13 @@
 
 #include <string>
 
+// Tests the Host and Origin checks of a node's HTTP server.
+
 using namespace graftd::node;
 
 namespace graftd::test {
 
-TEST_CASE("a page of another site gets nothing from any path of a node") {
+TEST_CASE("cross-origin browser requests are rejected on every path of a node") {
   Options options;
   options.allowed_hosts = {"kv.example"};
   const ServerThread server(make_http_options(options));

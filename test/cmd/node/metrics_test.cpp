@@ -12,13 +12,16 @@
 #include <set>
 #include <string>
 
+// Tests a node's Prometheus metrics and compares them with the documentation.
+
 using namespace graftd::node;
 
 namespace graftd::test {
 
 namespace {
 
-// What a leader says that has one follower and has seen some trouble.
+// Returns the metrics text of a leader with one learner, some failed requests and some dropped
+// messages.
 std::string leader_metrics() {
   const Options options;
   const std::map<std::string, std::uint64_t> dropped = {{"down", 4}};
@@ -48,6 +51,7 @@ std::string leader_metrics() {
   return std::move(text).to_response().body;
 }
 
+// Returns the first capture group of every match of `pattern` in `text`.
 std::set<std::string> all_matches(const std::string& text, const char* pattern) {
   const std::regex regex(pattern);
   std::set<std::string> matches;
@@ -59,7 +63,7 @@ std::set<std::string> all_matches(const std::string& text, const char* pattern) 
 
 }  // namespace
 
-TEST_CASE("the metrics of a node say what its figures are") {
+TEST_CASE("the metrics of a node report the values of its statistics") {
   const std::string text = leader_metrics();
   for (const char* line : {
            "graftd_role{role=\"leader\"} 1",
@@ -85,17 +89,17 @@ TEST_CASE("the metrics of a node say what its figures are") {
   CHECK(text.find("status=\"5xx\"") == std::string::npos);
 }
 
-TEST_CASE("the page on monitoring has all metrics of a node, and no others") {
+TEST_CASE("monitoring.md lists exactly the metrics that a node exports") {
   std::ifstream file(source_directory() / "docs/operations/monitoring.md");
   const std::string document(std::istreambuf_iterator<char>(file), {});
   const auto documented = all_matches(document, R"(\| `((?:graftd_(?!vizor_)|process_)[a-z_]+)`)");
   const auto exported = all_matches(leader_metrics(), "# TYPE ([a-z_]+) ");
   CHECK(documented.size() > 40);
   for (const std::string& name : exported) {
-    CHECK_MESSAGE(documented.contains(name), name << " is missing there");
+    CHECK_MESSAGE(documented.contains(name), name << " is missing from monitoring.md");
   }
   for (const std::string& name : documented) {
-    CHECK_MESSAGE(exported.contains(name), name << " is no metric of a node");
+    CHECK_MESSAGE(exported.contains(name), name << " is documented but not exported");
   }
 }
 

@@ -4,9 +4,11 @@
 
 #include <unistd.h>
 
+// Tests how a node's options configure its event stream.
+
 namespace graftd::node {
 
-TEST_CASE("events go where they were asked for, and nowhere else") {
+TEST_CASE("events go only to the configured destinations") {
   Options options;
   CHECK(make_event_stream_options(options).descriptor == -1);
   CHECK(make_event_stream_options(options).file.empty());
@@ -21,7 +23,7 @@ TEST_CASE("events go where they were asked for, and nowhere else") {
   CHECK(stream.vizor == "http://127.0.0.1:8090");
 }
 
-TEST_CASE("events gather longer where no page waits for them") {
+TEST_CASE("events are batched for longer when no vizor is configured") {
   Options options;
   const auto without_vizor = make_event_stream_options(options).batch_delay;
   options.vizor_url = "http://127.0.0.1:8090";

@@ -4,9 +4,11 @@
 
 #include <chrono>
 
+// Tests the incarnation numbers that a node derives from the clock.
+
 namespace graftd::node {
 
-TEST_CASE("a clock that is centuries off uses no starts up") {
+TEST_CASE("a clock that is centuries off does not exhaust the incarnation numbers") {
   using std::chrono::system_clock;
   const auto incarnation_for = [](std::chrono::hours since_1970) {
     return incarnation_at(system_clock::time_point(since_1970));

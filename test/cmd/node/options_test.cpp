@@ -7,12 +7,15 @@
 #include <algorithm>
 #include <thread>
 
+// Tests the flags and environment variables of `graftd node`.
+
 namespace graftd::node {
 namespace {
 
 using namespace std::chrono_literals;
 using Args = std::vector<std::string>;
 
+// Declares `graftd node` without a handler for its `check` subcommand.
 void declare_without_check(cli::Command& graftd, cli::OptionsHandler<Options> run) {
   declare_command(graftd, std::move(run), {});
 }
@@ -21,6 +24,7 @@ Options parse_args(const Args& arguments, const Variables& variables = {}) {
   return parse_options_for<Options>(declare_without_check, "node", arguments, variables);
 }
 
+// Returns the message of the usage error, or an empty string if the command line is valid.
 std::string usage_error(const Args& arguments, const Variables& variables = {}) {
   try {
     parse_args(arguments, variables);
@@ -30,7 +34,8 @@ std::string usage_error(const Args& arguments, const Variables& variables = {}) 
   return "";
 }
 
-// The least that is accepted, and more.
+// Returns a minimal valid command line that allows non-loopback addresses, followed by
+// `extra_args`.
 Args base_args_with(const Args& extra_args) {
   Args args = {"-id", "node0", "-insecure", "-raddr", "127.0.0.1:12000", "data"};
   args.insert(args.end(), extra_args.begin(), extra_args.end());
@@ -52,7 +57,7 @@ TEST_CASE("an id and a directory are enough") {
   CHECK_FALSE(options.chaos);
 }
 
-TEST_CASE("addresses: others are told one that means something to them") {
+TEST_CASE("the listen and advertised addresses are derived from -haddr and -raddr") {
   Options options = parse_args({"-id", "a", "-haddr", "127.0.0.1:1", "-raddr", "127.0.0.1:2", "d"});
   CHECK(options.http_advertised == HostPort{"127.0.0.1", 1});
   CHECK(options.raft_listen == HostPort{"127.0.0.1", 2});
@@ -79,7 +84,7 @@ TEST_CASE("a node stays on loopback unless the network is trusted") {
   CHECK(parse_args({"-id", "a", "-raddr", "localhost", "d"}).raft_listen.host == "127.0.0.1");
 }
 
-TEST_CASE("a port is enough of an address: it is that of this machine") {
+TEST_CASE("an address that is only a port gets the default host") {
   const Options defaults = parse_args({"-id", "a", "d"});
   for (const char* port : {":32300", "32300"}) {
     const Options options = parse_args({"-id", "a", "-haddr", port, "-raddr", ":32301", "d"});
@@ -100,7 +105,7 @@ TEST_CASE("-join takes several addresses, port 11000 if none is given") {
   CHECK(parse_args(base_args_with({"-join", "a", "-join-timeout", "1m"})).join_timeout == 60s);
 }
 
-TEST_CASE("slow-motion is slow and tells everything; single flags still win") {
+TEST_CASE("the slow-motion preset sets long timeouts and full tracing; flags override it") {
   Options options = parse_args(base_args_with({"-preset", "slow-motion", "-events", "-"}));
   CHECK(options.replica.election_timeout == 5s);
   CHECK(options.replica.heartbeat_interval == 1500ms);
@@ -112,7 +117,7 @@ TEST_CASE("slow-motion is slow and tells everything; single flags still win") {
   CHECK(options.replica.trace == event::TraceLevel::operator_log);
 }
 
-TEST_CASE("events are recorded when somebody is told") {
+TEST_CASE("events are traced only if they have a destination") {
   CHECK(parse_args(base_args_with({"-events", "-"})).replica.trace == event::TraceLevel::core);
   CHECK(parse_args(base_args_with({"-vizor", "http://v:8090"})).replica.trace ==
         event::TraceLevel::core);
@@ -123,14 +128,14 @@ TEST_CASE("events are recorded when somebody is told") {
   CHECK(without_sink.warnings.front().find("add -vizor http://host:8090") != std::string::npos);
 }
 
-TEST_CASE("what is told on standard error, and how") {
+TEST_CASE("-log-format selects text or JSON") {
   CHECK(parse_args(base_args_with({})).log_format == logging::Format::text);
   CHECK(parse_args(base_args_with({"-log-format=json"})).log_format == logging::Format::json);
   CHECK(usage_error(base_args_with({"-log-format", "xml"})).find("is not one of text, json") !=
         std::string::npos);
 }
 
-TEST_CASE("the seed's variables count, flags count more") {
+TEST_CASE("the original Go demo's variables apply, but flags and GRAFTD_ variables win") {
   const Variables legacy_variables = {{"ELECTION_TIMEOUT", "900"},
                                       {"HEARTBEAT_TIMEOUT", "300"},
                                       {"COMMIT_TIMEOUT", "50"},
@@ -154,7 +159,7 @@ TEST_CASE("the seed's variables count, flags count more") {
       0);
 }
 
-TEST_CASE("limits are flags") {
+TEST_CASE("limits are set by flags and checked against their ranges") {
   CHECK(parse_args(base_args_with({"-value-bytes-max", "17"})).replica.value_bytes_max == 17);
   CHECK(usage_error(base_args_with({"-txn-ops-max", "0"})) ==
         "-txn-ops-max: \"0\" is not a number between 1 and 100000");
@@ -162,13 +167,13 @@ TEST_CASE("limits are flags") {
   CHECK(usage_error(base_args_with({"-txn-ops-max", "1e3"})) != "");
 }
 
-TEST_CASE("browsers may use the names that are given") {
+TEST_CASE("-host lists the host names that browsers may use") {
   CHECK(parse_args(base_args_with({})).allowed_hosts.empty());
   CHECK(parse_args(base_args_with({"-host", "a.example", "-host", "b.example"})).allowed_hosts ==
         std::vector<std::string>{"a.example", "b.example"});
 }
 
-TEST_CASE("HTTP has threads of its own where the machine has cores, or as many as are told") {
+TEST_CASE("the number of HTTP threads depends on the cores, unless -http-threads sets it") {
   CHECK(parse_args(base_args_with({})).http_threads ==
         std::min(std::thread::hardware_concurrency() / 4, 4U));
   CHECK(parse_args(base_args_with({"-http-threads", "0"})).http_threads == 0);
@@ -185,7 +190,7 @@ TEST_CASE("~ is the home directory") {
   CHECK(usage_error({"-id", "a", "~/x"}).find("needs HOME") != std::string::npos);
 }
 
-TEST_CASE("a wrong command line gets one sentence that says what to do") {
+TEST_CASE("an invalid command line is rejected with a message that says what to do") {
   const std::vector<std::pair<Args, std::string>> rows = {
       {{"data"}, "-id is missing"},
       {{"-id", "", "data"}, "-id is missing"},

@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <fstream>
 
+// Tests the preflight checks of the data directory and the event destinations.
+
 namespace graftd::node {
 namespace {
 
@@ -29,7 +31,7 @@ struct TempDirectory {
   std::string path;
 };
 
-TEST_CASE("who founds a node among files of others is asked whether that is meant") {
+TEST_CASE("a new data directory that contains unrelated files causes a warning") {
   const TempDirectory directory;
   CHECK(unrelated_files_message(directory.path).empty());
   CHECK(unrelated_files_message(directory.path + "/none").empty());
@@ -51,6 +53,7 @@ TEST_CASE("who founds a node among files of others is asked whether that is mean
   CHECK(unrelated_files_message(directory.path).empty());
 }
 
+// Creates the data directory of a one-node cluster whose member is called `name`.
 void create_node_data(const std::string& path, const std::string& name) {
   store::DataDirectory directory(path);
   const Member self{.role = MemberRole::voter, .raft_address = "a:1", .storage_id = {7}};
@@ -84,7 +87,7 @@ TEST_CASE("a directory passes only when the node would start with it") {
         std::string::npos);
 }
 
-TEST_CASE("a check of an empty directory leaves it as it was") {
+TEST_CASE("checking an empty directory does not modify it") {
   const TempDirectory directory;
   std::filesystem::permissions(directory.path, std::filesystem::perms{0755});
   Options options;
@@ -96,7 +99,7 @@ TEST_CASE("a check of an empty directory leaves it as it was") {
   CHECK(std::filesystem::status(directory.path).permissions() == std::filesystem::perms{0755});
 }
 
-TEST_CASE("events need a place that takes them") {
+TEST_CASE("an unwritable events file is an error, and an unreachable vizor is a warning") {
   const TempDirectory directory;
   Options options;
   CHECK(check_events(options).empty());

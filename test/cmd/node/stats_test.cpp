@@ -4,6 +4,8 @@
 
 #include <chrono>
 
+// Tests StallDetector, which detects that the node's process was not running for some time.
+
 namespace graftd::node {
 
 TEST_CASE("a stall is reported once, and only when a tick is long overdue") {

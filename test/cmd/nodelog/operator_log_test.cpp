@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+// Tests the messages that OperatorLog writes for events, peer connections and disk states.
+
 using namespace graftd::nodelog;
 using namespace graftd;
 using namespace std::chrono_literals;
@@ -25,7 +27,7 @@ Configuration make_configuration(const std::vector<std::string>& voters,
   return configuration;
 }
 
-// A node0 among three, and what it has told since the last question.
+// The OperatorLog of node0 in a three-node cluster, with a manual clock and captured output.
 struct LogFixture {
   explicit LogFixture(Index known_index = {3}) {
     operator_log.start(make_configuration({"node0", "node1", "node2"}), known_index, now());
@@ -42,7 +44,7 @@ struct LogFixture {
     operator_log.on_events(events);
   }
 
-  // Looks once a second, as a node does.
+  // Advances the clock by `duration`, and calls on_tick() once per second as a node does.
   void advance(Duration duration, std::int64_t leader_contact_ms = 10) {
     for (const Duration end = elapsed + duration; elapsed < end; elapsed += 1s) {
       kv::StatusResponse status;
@@ -55,6 +57,7 @@ struct LogFixture {
     }
   }
 
+  // Returns the lines that were logged since the previous call.
   std::string drain_output() {
     std::string text;
     for (const std::string& line : std::exchange(lines, {})) {
@@ -64,7 +67,7 @@ struct LogFixture {
   }
 
   Duration elapsed{};
-  std::vector<kv::MemberStatus> members;  // as a leader has them
+  std::vector<kv::MemberStatus> members;  // Reported only by a leader.
   std::optional<Instant> writing_since;
   std::optional<OperatorLog::EventStall> sink_stall;
   std::vector<std::string> lines;
@@ -96,7 +99,7 @@ event::ConfigurationChange committed_change(std::uint64_t index, Configuration c
 
 }  // namespace
 
-TEST_CASE("who leads is told with the reason") {
+TEST_CASE("leadership changes are logged with their reason") {
   LogFixture node;
   node.emit(event::LeaderSeen{.leader = {"node1"}}, 4);
   CHECK(node.drain_output() == "following leader leader=node1 term=4\n");
@@ -121,7 +124,7 @@ TEST_CASE("votes are counted against a configuration that is not committed yet")
   CHECK(node.drain_output().starts_with("elected leader term=5 votes=3/4 "));
 }
 
-TEST_CASE("leadership that is handed over is no loss") {
+TEST_CASE("a leadership transfer is logged as the reason for stepping down") {
   LogFixture node;
   node.emit(event::LeadershipTransfer{.to = {"node2"}, .phase = "started"});
   node.emit(role_change("leader", "follower", "message"));
@@ -132,7 +135,7 @@ TEST_CASE("leadership that is handed over is no loss") {
   CHECK(node.drain_output() == "stepped down as leader reason=higher-term\n");
 }
 
-TEST_CASE("a cluster without a leader is told once a minute, with who is missing") {
+TEST_CASE("a missing leader is logged once a minute, with the unreachable members") {
   LogFixture node;
   node.emit(event::LeaderSeen{.leader = {"node1"}});
   node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
@@ -152,7 +155,7 @@ TEST_CASE("a cluster without a leader is told once a minute, with who is missing
         "following leader leader=node2 term=9 previous_leader=node1 leaderless_for=10m\n");
 }
 
-TEST_CASE("members that come, vote, move and go") {
+TEST_CASE("added, promoted, moved and removed members are logged") {
   LogFixture node;
   node.emit(committed_change(4, make_configuration({"node0", "node1", "node2"}, {"node3"})));
   CHECK(node.drain_output() ==
@@ -194,7 +197,7 @@ TEST_CASE("a member's first address is not logged as a change") {
         "member address recorded member=node0 address=node0:12000 voters=node0\n");
 }
 
-TEST_CASE("what the log tells of earlier days is no news") {
+TEST_CASE("membership changes from before this node's start or join are not logged") {
   const auto output_for = [](Index known_index) {
     LogFixture node(known_index);
     node.emit(committed_change(1, make_configuration({"node1"})));
@@ -207,7 +210,7 @@ TEST_CASE("what the log tells of earlier days is no news") {
         "member added member=node0 address=node0:12000 role=voter voters=node0,node1,node2\n");
 }
 
-TEST_CASE("a peer is lost after a second, and back after so long") {
+TEST_CASE("a lost peer is logged after a second, and its return with the downtime") {
   LogFixture node;
   node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
   node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
@@ -223,7 +226,7 @@ TEST_CASE("a peer is lost after a second, and back after so long") {
   CHECK(node.drain_output() == "peer is reachable again peer=node1 after=30.0s\n");
 }
 
-TEST_CASE("a peer that is lost again is told at once, and the third time in a minute not at all") {
+TEST_CASE("a second loss of a peer is logged at once, and a third in a minute is suppressed") {
   LogFixture node;
   node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
   node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
@@ -249,7 +252,7 @@ TEST_CASE("a peer that is lost again is told at once, and the third time in a mi
         "after=3.0s\n");
 }
 
-TEST_CASE("a leader tells who is connected and says nothing, and when that is over") {
+TEST_CASE("a leader logs a connected peer that stops responding, and its recovery") {
   LogFixture node;
   for (const char* id : {"node1", "node2"}) {
     node.operator_log.on_link_change({id}, peers::LinkState::up, "", node.now());
@@ -267,7 +270,7 @@ TEST_CASE("a leader tells who is connected and says nothing, and when that is ov
   CHECK(node.drain_output() == "peer is reachable again peer=node2 after=31.6s\n");
 }
 
-TEST_CASE("silence is no news to who leads no more, and ends with the connection") {
+TEST_CASE("an unresponsive peer is logged only by a leader and only while it is connected") {
   LogFixture node;
   node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
   node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
@@ -283,7 +286,7 @@ TEST_CASE("silence is no news to who leads no more, and ends with the connection
   CHECK(node.drain_output() == "lost connection to peer peer=node2 error=reset\n");
 }
 
-TEST_CASE("a stranger who is refused takes nobody's place") {
+TEST_CASE("a rejected connection under a peer's name does not change that peer's state") {
   LogFixture node;
   node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
   node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
@@ -296,7 +299,7 @@ TEST_CASE("a stranger who is refused takes nobody's place") {
   CHECK(node.drain_output() == "lost connection to peer peer=node1 error=reset\n");
 }
 
-TEST_CASE("who joins was connected before it was a member") {
+TEST_CASE("a peer that connected before it became a member is not logged as unreachable") {
   LogFixture node;
   for (const char* id : {"node1", "node2", "node3"}) {
     node.operator_log.on_link_change({id}, peers::LinkState::up, "", node.now());
@@ -307,7 +310,7 @@ TEST_CASE("who joins was connected before it was a member") {
   CHECK(node.drain_output().empty());
 }
 
-TEST_CASE("a slow disk is told with its measure, once a minute") {
+TEST_CASE("slow disk writes are logged once a minute, with their count and maximum") {
   LogFixture node;
   node.advance(5s);
   node.drain_output();
@@ -316,7 +319,8 @@ TEST_CASE("a slow disk is told with its measure, once a minute") {
     node.operator_log.on_log_written(1ms);
     node.advance(1s);
   }
-  REQUIRE(node.lines.size() == 4 + 2);  // and two peers that were never there
+  // Four lines are about the disk, and two are about the peers, which never connected.
+  REQUIRE(node.lines.size() == 4 + 2);
   CHECK(node.drain_output().find("slow disk writes count=60 threshold=250ms slowest=812ms ") !=
         std::string::npos);
   node.writing_since = node.now();
@@ -324,7 +328,7 @@ TEST_CASE("a slow disk is told with its measure, once a minute") {
   CHECK(node.drain_output().find("disk write is stalled duration=1.0s") != std::string::npos);
 }
 
-TEST_CASE("a vizor that is not there is told once, and when it comes") {
+TEST_CASE("an unreachable vizor is logged once, and so is its recovery") {
   LogFixture node(Index{0});
   node.operator_log.start({}, {}, node.now());
   node.sink_stall = {"vizor: cannot reach 127.0.0.1:8090", 3s};
@@ -340,7 +344,7 @@ TEST_CASE("a vizor that is not there is told once, and when it comes") {
   CHECK(node.drain_output() == "event delivery resumed\n");
 }
 
-TEST_CASE("a write that waited for space says nothing of the disk's speed") {
+TEST_CASE("a write that waited for disk space is not logged as slow") {
   LogFixture node;
   node.operator_log.on_disk_space_change({.space = DiskSpace::none}, node.now());
   node.operator_log.on_disk_space_change({.space = DiskSpace::enough, .free_bytes = 5 << 20},

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+// Tests RateLimiter, which limits the log messages per topic.
+
 using namespace graftd::nodelog;
 using namespace graftd;
 
@@ -28,7 +30,7 @@ struct LimiterFixture {
 
 }  // namespace
 
-TEST_CASE("the same is said once a minute, and a last time when it is still so") {
+TEST_CASE("a repeated message is logged once a minute, with the number suppressed") {
   LimiterFixture fixture;
   for (int second = 0; second < 59; ++second) {
     fixture.log("a", "it burns", second);
@@ -41,7 +43,7 @@ TEST_CASE("the same is said once a minute, and a last time when it is still so")
   CHECK(fixture.lines.size() == 2);
 }
 
-TEST_CASE("of what changes all the time a few changes are told at once, and how it ended") {
+TEST_CASE("a busy topic logs its first messages at once and its last message later") {
   LimiterFixture fixture;
   for (int i = 0; i < 16; ++i) {
     fixture.log("a", std::to_string(i), i);
@@ -55,7 +57,7 @@ TEST_CASE("of what changes all the time a few changes are told at once, and how 
   CHECK(fixture.lines.back() == "15 delayed=45s suppressed=5");
 }
 
-TEST_CASE("at the end nothing is held back") {
+TEST_CASE("flush logs the deferred message") {
   LimiterFixture fixture;
   for (int i = 0; i < 12; ++i) {
     fixture.log("a", std::to_string(i), 0);
@@ -65,7 +67,7 @@ TEST_CASE("at the end nothing is held back") {
   CHECK(fixture.lines.back() == "11 suppressed=1");
 }
 
-TEST_CASE("what was spoken of longest ago is forgotten first") {
+TEST_CASE("the rate limiter evicts the least recently used topic first") {
   LimiterFixture fixture;
   for (std::size_t i = 0; i <= RateLimiter::topics_max; ++i) {
     fixture.log(std::to_string(i), "x", static_cast<int>(i) / 10);

@@ -13,6 +13,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+// Tests SystemdNotifier, which implements systemd's sd_notify protocol.
+
 using namespace graftd::nodelog;
 using namespace graftd;
 
@@ -26,7 +28,8 @@ SystemdNotifier::EnvironmentLookup make_environment(
   };
 }
 
-// systemd's end.
+// The socket on which systemd receives notifications. A leading "@" in `name` selects the abstract
+// namespace.
 struct FakeSystemd {
   explicit FakeSystemd(const std::string& name) : socket(::socket(AF_UNIX, SOCK_DGRAM, 0)) {
     sockaddr_un address{};
@@ -59,6 +62,7 @@ kv::StatusResponse follower_status(const char* leader) {
   return status;
 }
 
+// Checks the ready, status and stopping notifications on the socket `name`.
 void check_notifications(const std::string& name) {
   const FakeSystemd systemd(name);
   SystemdNotifier notifier(make_environment({{"NOTIFY_SOCKET", name}}));
@@ -74,7 +78,7 @@ void check_notifications(const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("systemd is told at a path and at an abstract name") {
+TEST_CASE("systemd is notified through a socket path or an abstract socket name") {
   std::string directory = std::filesystem::temp_directory_path() / "graftd-notify-XXXXXX";
   REQUIRE(::mkdtemp(directory.data()) != nullptr);
   check_notifications(directory + "/socket");
@@ -82,7 +86,7 @@ TEST_CASE("systemd is told at a path and at an abstract name") {
   check_notifications("@graftd-notify-" + std::to_string(::getpid()));
 }
 
-TEST_CASE("the watchdog is fed when this process is the one that is watched") {
+TEST_CASE("watchdog keep-alives are sent only if WATCHDOG_PID is this process") {
   const std::string name = "@graftd-watchdog-" + std::to_string(::getpid());
   const FakeSystemd systemd(name);
   const std::string pid = std::to_string(::getpid());
@@ -98,7 +102,7 @@ TEST_CASE("the watchdog is fed when this process is the one that is watched") {
   CHECK(systemd.receive() == "STATUS=following node1 in term 5");
 }
 
-TEST_CASE("nobody who listens is no trouble") {
+TEST_CASE("a missing or invalid notification socket is ignored") {
   for (const char* name : {"", "x", "/nowhere/socket", "@nobody-listens-here"}) {
     SystemdNotifier notifier(make_environment({{"NOTIFY_SOCKET", name}}));
     notifier.notify_ready();

@@ -3,10 +3,12 @@
 
 #include <doctest/doctest.h>
 
+// Tests the command line of `graftd restore`.
+
 using namespace graftd::restore;
 using namespace graftd;
 
-TEST_CASE("restore refuses what it cannot carry out before it touches a directory") {
+TEST_CASE("restore rejects missing arguments and unknown flags") {
   CHECK_THROWS_AS(command_output(add_restore_command, {"restore"}), cli::UsageError);
   CHECK_THROWS_AS(command_output(add_restore_command, {"restore", "-id", "node0"}),
                   cli::UsageError);

@@ -15,12 +15,15 @@
 #include <string>
 #include <vector>
 
+// Tests `graftd vizor compare` and the -compare flag of `graftd vizor replay`.
+
 using namespace graftd::vizor;
 
 namespace graftd::test {
 namespace {
 
-// n1 leads these terms, one after the other.
+// Writes an event file in which n1 is elected leader in each term from 1 to `terms`. Returns its
+// path.
 std::string write_run(const ScratchDirectory& scratch, const std::string& name, int terms) {
   std::ofstream file(scratch / name);
   for (int term = 1; term <= terms; ++term) {
@@ -49,7 +52,7 @@ ServeConfig parse_replay_args(const std::vector<std::string>& arguments) {
 
 }  // namespace
 
-TEST_CASE("compare exits with 0 for runs with one history, with 1 for others") {
+TEST_CASE("compare exits with 0 for runs with the same history, and with 1 otherwise") {
   const ScratchDirectory scratch;
   const std::string two = write_run(scratch, "two", 2);
   const std::string three = write_run(scratch, "three", 3);
@@ -64,7 +67,7 @@ TEST_CASE("compare exits with 0 for runs with one history, with 1 for others") {
   CHECK(compare_files({"-help"}).output.find("Usage: graftd vizor compare") != std::string::npos);
 }
 
-TEST_CASE("compare says which file it cannot use") {
+TEST_CASE("compare names a file that is empty or unreadable") {
   const ScratchDirectory scratch;
   const std::string two = write_run(scratch, "two", 2);
   const std::string empty = write_run(scratch, "empty", 0);
@@ -81,7 +84,7 @@ TEST_CASE("compare says which file it cannot use") {
       std::runtime_error);
 }
 
-TEST_CASE("-compare goes with replay") {
+TEST_CASE("-compare is accepted only with replay") {
   CHECK(parse_replay_args({"replay", "a", "-compare", "b"}).compare_file == "b");
   CHECK_THROWS_AS(parse_replay_args({"serve", "-compare", "b"}), cli::UsageError);
 }

@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+// Tests `graftd vizor explain`, which finds incidents in log files.
+
 using namespace graftd::vizor;
 
 namespace graftd::test {
@@ -24,7 +26,8 @@ std::string etcd_log_line(const std::string& clock, const std::string& message) 
          R"(Z","caller":"raft/raft.go:1","msg":")" + message + "\"}\n";
 }
 
-// A member that saw its leader go, and took over.
+// Writes the etcd log of a follower and returns its path. If `leader_changes` is true, the follower
+// loses its leader and is elected.
 std::string write_log(const ScratchDirectory& scratch, bool leader_changes) {
   std::ofstream file(scratch / "node0.log");
   file << etcd_log_line("21:17:00.000", "aa became follower at term 2")
@@ -52,7 +55,7 @@ bool contains_text(const std::string& text, const std::string& substring) {
 
 }  // namespace
 
-TEST_CASE("explain prints one object a line and incident, and nothing without one") {
+TEST_CASE("explain -o json prints one line per incident, and nothing if there is none") {
   const ScratchDirectory scratch;
   const std::string json = explain_output({"-o", "json", write_log(scratch, true)});
   CHECK(std::count(json.begin(), json.end(), '\n') == 1);
@@ -62,7 +65,7 @@ TEST_CASE("explain prints one object a line and incident, and nothing without on
   CHECK(explain_output({"-o=json", write_log(scratch, false)}).empty());
 }
 
-TEST_CASE("explain says what it read, and what would help") {
+TEST_CASE("explain summarizes its input and names the missing logs") {
   const ScratchDirectory scratch;
   const std::string text = explain_output({write_log(scratch, false)});
   CHECK(contains_text(text,
@@ -72,7 +75,7 @@ TEST_CASE("explain says what it read, and what would help") {
   CHECK(contains_text(explain_output({"-help"}), "Usage: graftd vizor explain"));
 }
 
-TEST_CASE("explain says what is wrong with a file") {
+TEST_CASE("explain reports invalid arguments and unusable files") {
   const ScratchDirectory scratch;
   std::ofstream(scratch / "noise") << "hello\n";
   std::ostringstream out;
@@ -96,7 +99,7 @@ TEST_CASE("explain says what is wrong with a file") {
       std::runtime_error);
 }
 
-TEST_CASE("explain tells what it can when one of the files is missing") {
+TEST_CASE("explain analyzes the other files when one file is missing") {
   const ScratchDirectory scratch;
   std::ostringstream out;
   CHECK(run_command_line(add_vizor_command,

@@ -11,10 +11,12 @@
 #include <unistd.h>
 #include <vector>
 
+// Tests how vizor recognizes the local node processes that send their events to it.
+
 using namespace graftd::vizor;
 using namespace graftd;
 
-TEST_CASE("a node is this vizor's when its user told it so") {
+TEST_CASE("a node belongs to this vizor if -vizor or GRAFTD_VIZOR names it") {
   const auto configured = [](const std::vector<std::string>& argv,
                              const std::vector<std::string>& environment = {}) {
     return is_configured_for_vizor({argv, environment, "/"}, 8090);
@@ -30,7 +32,7 @@ TEST_CASE("a node is this vizor's when its user told it so") {
   CHECK_FALSE(configured({}));
 }
 
-TEST_CASE("a node may be told of its vizor in its file of settings") {
+TEST_CASE("a node belongs to this vizor if its configuration file names it") {
   std::string directory = std::filesystem::temp_directory_path() / "graftd-own-nodes-XXXXXX";
   REQUIRE(::mkdtemp(directory.data()) != nullptr);
   std::ofstream(directory + "/x.conf") << "vizor = http://127.0.0.1:8090  # the page\n";
@@ -47,7 +49,7 @@ TEST_CASE("a node may be told of its vizor in its file of settings") {
   std::filesystem::remove_all(directory);
 }
 
-TEST_CASE("a program that listens where an event says is no node of this vizor") {
+TEST_CASE("an address without a local node process does not belong to this vizor") {
   const auto listener = chaos::testing::listen_on_loopback();
   const std::string port = std::to_string(listener.port);
   CHECK_FALSE(reports_to_this_vizor("127.0.0.1:" + port, 8090));

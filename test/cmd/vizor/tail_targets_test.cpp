@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+// Tests vizor's -tail flag, which follows log files.
+
 using namespace graftd::vizor;
 using namespace graftd;
 
@@ -26,7 +28,7 @@ std::string tail_error(const std::vector<std::string>& values) {
 
 }  // namespace
 
-TEST_CASE("a followed file is of the node it is named after, or of the one that is named") {
+TEST_CASE("a followed file belongs to the node in its file name, unless NODE= is given") {
   const auto targets =
       parse_tail_targets({"logs/node0.log", "n1=/var/log/consul.log", "/a=b/node2.jsonl", "-"});
   CHECK(targets == std::vector<viz::sources::TailTarget>{{"logs/node0.log", "node0"},
@@ -36,7 +38,7 @@ TEST_CASE("a followed file is of the node it is named after, or of the one that 
   CHECK(parse_tail_targets({"n1=-"}) == std::vector<viz::sources::TailTarget>{{"-", "n1"}});
 }
 
-TEST_CASE("two files that would be one node are refused, and how to name them is told") {
+TEST_CASE("invalid -tail values, such as two files with one node name, are rejected") {
   CHECK(tail_error({"/a/consul.log", "/b/consul.log"}) ==
         "-tail: /a/consul.log and /b/consul.log would both be node \"consul\"; name them: -tail "
         "n1=/a/consul.log -tail n2=/b/consul.log");
@@ -47,7 +49,7 @@ TEST_CASE("two files that would be one node are refused, and how to name them is
         "-tail: vizor can follow at most 64 files");
 }
 
-TEST_CASE("-tail is given to serve, as often as there are files") {
+TEST_CASE("-tail can be repeated with serve, and is rejected with replay") {
   const auto parse = [](const std::vector<std::string>& arguments) {
     return parse_options_for<ServeConfig>(declare_vizor, "vizor", arguments);
   };

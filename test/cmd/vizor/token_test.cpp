@@ -13,10 +13,12 @@
 #include <fstream>
 #include <sstream>
 
+// Tests vizor's token file: the flags that select it, and `graftd vizor token`.
+
 namespace graftd::vizor {
 namespace {
 
-TEST_CASE("with certificates vizor is closed, whatever else is said") {
+TEST_CASE("-certs enables token authentication, even with -insecure") {
   const auto parse = [](const std::vector<std::string>& arguments) {
     return parse_options_for<ServeConfig>(declare_vizor, "vizor", arguments).server;
   };
@@ -28,7 +30,7 @@ TEST_CASE("with certificates vizor is closed, whatever else is said") {
   CHECK_THROWS_AS(parse({"-tokens", "t", "-beats"}), cli::UsageError);
 }
 
-TEST_CASE("a token is made, replaced and revoked, and the rest of its file stays") {
+TEST_CASE("creating, replacing and revoking a token preserves the rest of the file") {
   const std::string path =
       std::filesystem::temp_directory_path() / ("graftd-" + net::random_secret());
   const auto new_token_hash = [&](const std::string& name, const std::string& permission) {

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+// Tests vizor's listen address, and the commands that the web UI runs with -allow-chaos.
+
 using namespace graftd::vizor;
 using namespace graftd;
 
@@ -43,7 +45,7 @@ TEST_CASE("vizor stays on loopback unless the network is trusted") {
         HostPort{"0.0.0.0", 5044});
 }
 
-TEST_CASE("a page commands nothing unless vizor is told to let it, on this machine only") {
+TEST_CASE("web UI commands require -allow-chaos and a loopback address") {
   CHECK(!parse_vizor_args({"serve"}).server.run_command);
   CHECK(!parse_vizor_args({"-addr", "127.0.0.1:8090"}).server.run_command);
   CHECK(parse_vizor_args({"-allow-chaos", "-addr", "127.0.0.1:8090"}).server.run_command);
@@ -59,12 +61,12 @@ TEST_CASE("a page commands nothing unless vizor is told to let it, on this machi
             .find("a recorded run has no live nodes") != std::string::npos);
 }
 
-TEST_CASE("a page's command ends as it would on the command line, which is told as typed") {
+TEST_CASE("a web UI command returns its command line, exit code and output") {
   const viz::server::CommandResult usage = run_ui_command({"chaos", "kill"});
   CHECK(usage.command == "graftd chaos kill");
   CHECK(usage.exit_code == 2);
   CHECK(usage.output.find("missing -on") != std::string::npos);
-  // Port 1 is nobody's.
+  // Nothing listens on port 1.
   const viz::server::CommandResult unreachable =
       run_ui_command({"chaos", "clear", "-on", "node:127.0.0.1:1"});
   CHECK(unreachable.exit_code == 5);
