@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+// Benchmarks the encoding and decoding of AppendEntries messages.
+
 namespace graftd::bench {
 
 namespace {
@@ -26,7 +28,7 @@ raft::Message make_append(std::size_t entries, std::size_t value_bytes) {
               .entries = sample_entries({{1000}, {2}, {77}}, entries, value_bytes)}};
 }
 
-// As a peer link does: into one buffer, again and again.
+// Reuses one buffer, as a peer connection does.
 void encode_append(benchmark::State& state) {
   const raft::Message message = make_append(static_cast<std::size_t>(state.range(0)),
                                             static_cast<std::size_t>(state.range(1)));

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+// Benchmarks the encoding of events as JSON lines.
+
 namespace graftd::bench {
 
 namespace {
@@ -31,7 +33,7 @@ void encode(benchmark::State& state, const event::Event& event) {
   state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(out.size()));
 }
 
-// Of the level `core`, which is told by default: one for each batch.
+// A commit event belongs to the default trace level, `core`, and is emitted once per batch.
 void encode_commit_event(benchmark::State& state) {
   encode(state,
          make_event(event::Commit{

@@ -8,6 +8,8 @@
 #include <utility>
 #include <variant>
 
+// Benchmarks the parsing of HTTP requests and the rendering of responses, without sockets.
+
 namespace graftd::bench {
 
 namespace {
@@ -17,8 +19,8 @@ constexpr std::string_view other_headers =
     "User-Agent: curl/7.88.1\r\n"
     "Accept: */*\r\n";
 
-// What a server does between the bytes and the replica: the end of the header, the rules of HTTP,
-// the route and what the route wants.
+// Measures the server's work between the received bytes and the replica: finding the end of the
+// header, validating the header, routing, and parsing the route's parameters.
 void parse_requests(benchmark::State& state, const std::string& header, const std::string& body) {
   const http::ServerOptions options;
   const api::Limits limits;

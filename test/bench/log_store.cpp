@@ -10,11 +10,13 @@
 #include <string>
 #include <system_error>
 
+// Benchmarks appends to the SQLite log store on a real disk, including fsync.
+
 namespace graftd::bench {
 
 namespace {
 
-// A new directory on a real disk, that of TMPDIR, which goes with this object.
+// A temporary directory in TMPDIR, which the destructor removes.
 class DiskDirectory {
  public:
   DiskDirectory() : path_((std::filesystem::temp_directory_path() / "graftd-XXXXXX").string()) {
@@ -37,8 +39,8 @@ class DiskDirectory {
   std::string path_;
 };
 
-// As under a node: a batch is one transaction, and the log is compacted in steps, so that it does
-// not grow for ever.
+// Writes as a node does: each batch is one transaction, and the log is compacted in steps, so that
+// it stays at about 16 MiB.
 void append_to_log(benchmark::State& state) {
   const auto batch = static_cast<std::size_t>(state.range(0));
   const auto value_bytes = static_cast<std::size_t>(state.range(1));

@@ -6,11 +6,13 @@
 #include <utility>
 #include <vector>
 
+// Benchmarks writes and reads on three in-memory replicas, without network or disk I/O.
+
 namespace graftd::bench {
 
 namespace {
 
-// From the requests to the answers on three servers: proposed, appended, committed, applied.
+// Measures a batch of puts from request to response: proposal, replication, commit and apply.
 void put_on_three(benchmark::State& state, event::TraceLevel trace) {
   const auto batch = static_cast<std::size_t>(state.range(0));
   replica::Options options;
@@ -31,7 +33,7 @@ void put_on_three(benchmark::State& state, event::TraceLevel trace) {
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(batch));
 }
 
-// Reads that one round of heartbeats confirms together.
+// Measures a batch of linearizable reads, which share one round of heartbeats.
 void get_on_three(benchmark::State& state) {
   const auto batch = static_cast<std::size_t>(state.range(0));
   ThreeNodeCluster cluster({});

@@ -8,10 +8,12 @@
 
 namespace graftd::bench {
 
-// A put of one of 10,000 keys: the n-th in turn, as `graftd client bench` names them.
+// Returns the key "bench-N", where N is `n` modulo 10,000. `graftd client bench` names its keys the
+// same way.
 std::string sample_key(std::size_t n);
 
-// The entries after `before`, each a put of one key.
+// Returns `count` entries of term 2 that follow `prev`, with valid log hashes. Each is a put of one
+// sample_key() with a value of `value_bytes` bytes.
 std::vector<Entry> sample_entries(Position prev, std::size_t count, std::size_t value_bytes);
 
 }  // namespace graftd::bench

@@ -76,7 +76,7 @@ void ThreeNodeCluster::step(std::size_t server, replica::Input input) {
   replicas_[server]->step(now_, std::move(input), effects_[server]);
 }
 
-// The order of core/raft/effects.hpp.
+// Executes the server's effects in the order that core/raft/effects.hpp requires.
 void ThreeNodeCluster::end_batch(std::size_t server) {
   if (replicas_[server]->needs_batch_end()) {
     step(server, replica::BatchEnd{});

@@ -8,15 +8,34 @@
 #include <memory>
 #include <vector>
 
+// test/bench contains two kinds of benchmarks. Neither is part of a test suite.
+//
+// The C++ files form graftd_bench, a set of Google Benchmark microbenchmarks that each isolate one
+// hot path:
+//   codec.cpp        encoding and decoding of AppendEntries
+//   event_json.cpp   encoding of events as JSON
+//   http.cpp         parsing of HTTP requests and rendering of responses
+//   log_store.cpp    appends to the SQLite log; the only one that uses a real disk
+//   replica.cpp      puts and gets through Raft and the state machine
+//
+// This header and sample_entries.hpp are their fixtures. Build the program with `cmake --build
+// build/release --target graftd_bench`.
+//
+// The Python files measure real processes end to end, and compare graftd with etcd or with other
+// builds. scripts/bench.sh runs compare.py.
+
 namespace graftd::bench {
 
-// Three replicas in memory: messages arrive at once and in order, a write is durable at once, and
-// the time stands still once the first one leads. So what a benchmark sees of it is the core alone.
+// Three in-memory replicas for measuring the CPU cost of core/ alone. Messages arrive immediately
+// and in order, writes are durable immediately, and time stands still after the election, so node0
+// remains the leader. Not thread-safe.
 class ThreeNodeCluster {
  public:
+  // Creates the replicas and elects node0. Throws std::runtime_error if the election fails.
   explicit ThreeNodeCluster(const replica::Options& options);
 
-  // A batch of requests to the leader, until nothing moves any more. Returns the answers.
+  // Submits `requests` to the leader as one batch and runs until the cluster is idle. Returns the
+  // number of responses, including errors.
   std::size_t submit(std::vector<kv::Request> requests);
 
  private:

@@ -1,5 +1,5 @@
-// What etcd's clients send to a node: HTTP/2 with gRPC and protobuf in it, or JSON, over loopback,
-// and answered by a replica.
+// Fuzzes the etcd API. The input is the byte stream of one loopback connection: gRPC with protobuf
+// over HTTP/2, or a request to the JSON gateway. A replica serves the requests.
 
 #include "net/etcd/grpc_calls.hpp"
 #include "net/grpc/connection.hpp"
@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     });
     return true;
   }();
-  node = std::make_unique<test::EtcdNode>();  // so that an input always does the same
+  node = std::make_unique<test::EtcdNode>();  // A new node makes each input reproducible.
   server.exchange(fuzz::as_string_view(data, size), [] { return node->run_pending(); });
   return http2_enabled ? 0 : 1;
 }

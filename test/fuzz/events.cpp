@@ -1,4 +1,5 @@
-// What vizor is sent: bodies of POST /log, streams of Beats agents, logs of a container engine.
+// Fuzzes vizor's inputs: bodies of POST /log, streams of Beats agents, and Docker log streams. The
+// first byte of the input selects the parser.
 
 #include "core/ensure.hpp"
 #include "test/fuzz/fuzz.hpp"
@@ -22,7 +23,8 @@ void fuzz_body(std::string_view body) {
   const char* encoding = body.starts_with('\x1f') ? "gzip" : "";
   const viz::ingest::IngestResult result = ingester.ingest_body(body, encoding, "node0", now_us);
   for (const viz::ingest::StoredEvent& event : result.events) {
-    ensure(event.node.size() <= viz::ingest::node_name_bytes_max, "names are short");
+    ensure(event.node.size() <= viz::ingest::node_name_bytes_max,
+           "a node name does not exceed the length limit");
   }
   (void)ingester.flush(now_us + 60'000'000);
 }
@@ -38,6 +40,7 @@ void fuzz_beats(std::string_view bytes) {
   }
 }
 
+// Checks that a valid stream yields the same lines whether it is fed at once or in small chunks.
 void fuzz_docker_log(std::string_view bytes, bool is_tty) {
   viz::sources::DockerLogParser whole_parser(is_tty);
   viz::sources::DockerLogParser chunked_parser(is_tty);
@@ -48,11 +51,11 @@ void fuzz_docker_log(std::string_view bytes, bool is_tty) {
   }
   for (std::size_t offset = 0; offset < bytes.size(); offset += 7) {
     ensure(chunked_parser.feed(bytes.substr(offset, 7), chunked_lines).empty(),
-           "pieces are as sound as the whole");
+           "a stream that parses at once also parses in chunks");
   }
   whole_parser.finish(whole_lines);
   chunked_parser.finish(chunked_lines);
-  ensure(whole_lines == chunked_lines, "lines do not depend on where the bytes are cut");
+  ensure(whole_lines == chunked_lines, "the parsed lines do not depend on the chunk boundaries");
 }
 
 }  // namespace

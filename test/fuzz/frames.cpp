@@ -1,4 +1,5 @@
-// What a peer sends: frames cut anywhere, and messages inside of them.
+// Fuzzes the peer protocol: frames that are split at arbitrary offsets, and the Raft messages in
+// them.
 
 #include "core/ensure.hpp"
 #include "core/raft/message.hpp"
@@ -12,7 +13,8 @@
 namespace graftd::fuzz {
 namespace {
 
-// Returns the message with its payload decoded and encoded again, or nullopt if that is malformed.
+// Returns the message with its payload decoded and encoded again, or nullopt if the payload is
+// malformed.
 std::optional<raft::Message> with_reencoded_payload(raft::Message message) {
   const std::optional<replica::MessagePayload> payload = replica::decode_payload(message.body);
   if (!payload) {
@@ -34,7 +36,7 @@ std::optional<raft::Message> decode_with_payload(std::string_view bytes) {
   return message ? with_reencoded_payload(*std::move(message)) : std::nullopt;
 }
 
-// What was decoded has one encoding, which means the same.
+// Checks that a message that decodes has a canonical encoding, which survives a round trip.
 void fuzz_message(std::string_view bytes) {
   const auto message = decode_with_payload(bytes);
   if (!message) {
@@ -43,10 +45,10 @@ void fuzz_message(std::string_view bytes) {
   std::string encoded;
   raft::encode_message(*message, encoded);
   const auto decoded = decode_with_payload(encoded);
-  ensure(decoded.has_value(), "what was encoded can be decoded");
+  ensure(decoded.has_value(), "an encoded message can be decoded");
   std::string reencoded;
   raft::encode_message(*decoded, reencoded);
-  ensure(reencoded == encoded, "a message has one encoding");
+  ensure(reencoded == encoded, "a message has the same encoding after a round trip");
 }
 
 // Uses the input as a payload, so that the fuzzer need not find a matching length prefix.
@@ -63,7 +65,7 @@ void fuzz_payload(std::string_view bytes) {
   }
 }
 
-// The first byte says how the stream is cut.
+// Feeds `bytes` to a frame decoder in chunks of at most `chunk_bytes`, and fuzzes each payload.
 void fuzz_stream(std::string_view bytes, std::size_t chunk_bytes) {
   peers::FrameDecoder decoder(1 << 16);
   while (!bytes.empty() && decoder.error().empty()) {
@@ -89,7 +91,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes = fuzz::as_string_view(data + 1, size - 1);
   fuzz::fuzz_message(bytes);
   fuzz::fuzz_payload(bytes);
-  // A checksum is hardly ever guessed: once as it came, once with frames put around.
+  // The first byte sets the chunk size. The fuzzer rarely finds a valid checksum, so the input is
+  // fed once as it is and once preceded by a valid frame that contains it.
   fuzz::fuzz_stream(bytes, data[0] + 1U);
   std::string framed;
   peers::append_frame(bytes, framed);

@@ -1,4 +1,5 @@
-// What a client sends to a node: whole connections over loopback, and what the API makes of them.
+// Fuzzes the HTTP server and the API's request parser. The input is the byte stream of one loopback
+// connection.
 
 #include "core/ensure.hpp"
 #include "net/api/responses.hpp"
@@ -11,11 +12,11 @@
 namespace graftd::fuzz {
 namespace {
 
-// As a node answers, without a replica behind it.
+// Responds as a node would, except that requests that need a replica get an empty response.
 void handle_request(const http::Request& request, const http::Responder& respond) {
   const auto call = api::parse_request(request, {});
   if (const auto* error = std::get_if<http::Response>(&call)) {
-    ensure(error->status >= 400, "what is no call is an error");
+    ensure(error->status >= 400, "a request that cannot be parsed gets an error status");
     return respond(*error);
   }
   const auto& parsed = std::get<api::Call>(call);
@@ -31,6 +32,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       graftd::fuzz::handle_request);
   const std::string received =
       server.exchange(graftd::fuzz::as_string_view(data, size), [] { return false; });
-  graftd::ensure(received.empty() || received.starts_with("HTTP/1.1 "), "an answer is HTTP");
+  graftd::ensure(received.empty() || received.starts_with("HTTP/1.1 "),
+                 "a response begins with an HTTP/1.1 status line");
   return 0;
 }

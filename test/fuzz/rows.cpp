@@ -1,5 +1,6 @@
-// What is stored, behind its checksums: commands of entries, heads of snapshots, and records of
-// sessions.
+// Fuzzes the decoders of stored data, bypassing the checksums that protect it: the commands in log
+// entries, snapshot metadata and session records. Also fuzzes the decoders of requests and
+// responses.
 
 #include "core/ensure.hpp"
 #include "core/kv/command.hpp"
@@ -20,19 +21,20 @@ void fuzz_command(std::string_view bytes) {
       bytes, [](auto...) {}, [](auto) {});
   ensure(
       is_valid == command.has_value() || is_configuration_entry(bytes) || kv::needs_decoding(bytes),
-      "what is carried out is what can be read");
+      "for_each_write() and decode_command() agree on whether a command is valid");
   if (!command) {
     return;
   }
   const std::string encoded = kv::encode_command(*command);
   const auto decoded = kv::decode_command(encoded);
-  ensure(decoded.has_value() && *decoded == *command, "a stored command means what it meant");
+  ensure(decoded.has_value() && *decoded == *command, "a command is unchanged by a round trip");
   ensure(
       is_configuration_entry(encoded) == std::holds_alternative<kv::ChangeConfiguration>(*command),
-      "a configuration is known by its first byte");
+      "is_configuration_entry() is true exactly for a configuration change");
 }
 
-// `read` what `write` made of what `read` made of the bytes.
+// If `read` decodes `bytes`, checks that the value's encoding can be decoded and encodes to the
+// same bytes again.
 template <typename Value>
 void fuzz_round_trip(std::string_view bytes,
                      Value (*read)(ByteReader&),
@@ -47,14 +49,15 @@ void fuzz_round_trip(std::string_view bytes,
   write(out, value);
   ByteReader second_in(encoded);
   const Value decoded = read(second_in);
-  ensure(second_in.finished(), "what was written can be read");
+  ensure(second_in.finished(), "an encoded value can be decoded");
   std::string reencoded;
   ByteWriter second_out(reencoded);
   write(second_out, decoded);
-  ensure(reencoded == encoded, "a value has one encoding");
+  ensure(reencoded == encoded, "a value has the same encoding after a round trip");
 }
 
-// The first byte is how long the name is.
+// Loads a session record and checks that it survives a round trip. The input is one byte with the
+// length of the record's name, the name, and the content.
 void fuzz_record(std::string_view bytes) {
   if (bytes.empty()) {
     return;
@@ -66,12 +69,12 @@ void fuzz_record(std::string_view bytes) {
   if (!sessions.load(name, content)) {
     return;
   }
-  ensure(sessions.drain_changes().empty(), "what was loaded has not changed");
+  ensure(sessions.drain_changes().empty(), "loading a session record produces no unsaved changes");
   kv::Sessions reloaded;
   for (const auto& [record_name, record] : sessions.records()) {
-    ensure(reloaded.load(record_name, record), "what was written can be read");
+    ensure(reloaded.load(record_name, record), "an encoded session record can be loaded");
   }
-  ensure(reloaded == sessions, "a record means what it meant");
+  ensure(reloaded == sessions, "the sessions are unchanged by a round trip");
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ namespace graftd::scenarios {
 namespace {
 
 constexpr Duration request_timeout = std::chrono::seconds(60);
-// A settling network that never settles.
+// `settle` fails after this many messages, so that an endless exchange cannot hang the test.
 constexpr int deliveries_max = 5000;
 
 std::vector<std::string> tokenize(const std::string& line) {
@@ -29,9 +29,10 @@ std::vector<std::string> tokenize(const std::string& line) {
 
 std::uint64_t parse_number(const std::string& token) { return std::stoull(token); }
 
+// Returns the initial storage ID of a server: k + 1 for the server nk.
 StorageId storage_id_for(const NodeId& id) { return {parse_number(id.text.substr(1)) + 1}; }
 
-// The same entry for the same index and term, as in one history.
+// Returns the entry that follows `last`, with its log hash.
 Entry entry_after(const Position& last, Term term, std::string payload) {
   Entry entry{
       .index = last.index.next(), .term = term, .log_hash = {}, .payload = std::move(payload)};
@@ -39,11 +40,15 @@ Entry entry_after(const Position& last, Term term, std::string payload) {
   return entry;
 }
 
+// Returns a put that depends only on the index and term, so that generated logs satisfy Raft's Log
+// Matching property.
 std::string payload_at(Index index, Term term) {
   const std::string name = std::to_string(index.value) + "." + std::to_string(term.value);
   return kv::encode_command(kv::Put{{{"x", name}}});
 }
 
+// Returns a disk in term `term` whose log has the configuration `members` at index 1, followed by
+// one put for each of `terms`.
 replica::RecoveredState make_disk_content(const Configuration& members,
                                           Term term,
                                           const std::vector<Term>& terms) {
@@ -68,7 +73,7 @@ DiskSpace parse_disk_space(const std::string& token) {
   throw std::invalid_argument("no such space");
 }
 
-// "as c1:4" at the end of a write.
+// Parses the optional "as c1:4" at the end of a write's arguments. Returns nullopt if it is absent.
 std::optional<kv::SessionKey> parse_session(const std::vector<std::string>& tokens) {
   if (tokens.size() < 4 || tokens[2] != "as") {
     return std::nullopt;

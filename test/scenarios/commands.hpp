@@ -6,44 +6,139 @@
 #include <string>
 #include <vector>
 
+// Scenarios are scripted tests, each of one Raft rule. A scenario drives real replicas message by
+// message and compares what they do with the output recorded in its *.scenario file. Nothing
+// happens spontaneously: clocks stand still and messages stay in flight until a command says
+// otherwise. Most file names begin with the ID of a failure case in docs/internals/reliability.md.
+//
+// script.hpp parses the files, this file interprets the commands, scenario_cluster.hpp runs the
+// replicas, and main.cpp is the program graftd_scenarios. Its flag --rewrite records the actual
+// output as the expected output.
+//
+// ---- File format ----
+//
+// A file is a sequence of blocks. A block consists of optional comment lines, one command per line,
+// the line "---", and the exact output of the commands, which ends at the next empty line. The
+// output "nothing" means that the commands print nothing. All blocks of a file share one cluster.
+//
+//   # n0 wins the first election.
+//   cluster n0 n1 n2
+//   quiet tick n0
+//   quiet settle
+//   status n0
+//   ---
+//   n0: leader t2, log 1 2, commit 2, vote n0
+//
+// Below, S and T are servers, which are named n0, n1 and so on. MS is a number of milliseconds. A
+// MEMBER is a voter such as n2 or a learner such as n2=learner. Brackets mark optional arguments.
+//
+// ---- Setup ----
+//
+//   cluster MEMBER...     Replaces all servers with these and starts them as followers in term 1.
+//                         Each log has one entry: the configuration, at index 1 and term 1.
+//   server S              Starts S with an empty disk, for example to join it later.
+//   members MEMBER...     Sets the configuration that `log` uses. `cluster` also sets it.
+//   log S TERM [E...]     Starts S in term TERM with a new log: the configuration entry, followed
+//                         by one put for each term E. If S already exists, this acts like a
+//                         rollback of its disk, and also resets its clock.
+//   option NAME NUMBER    Sets a field of replica::Options for servers that start afterwards:
+//                         append_bytes_max, append_entries_max, history_bytes_max,
+//                         inflight_messages_max, promote_lag_max, sessions_max,
+//                         snapshot_bytes_max, trailing_logs, uncommitted_bytes_max,
+//                         snapshot_part_bytes_max (sets snapshot_chunk_bytes_max),
+//                         drop_dead_after_ms (sets remove_unreachable_after) or
+//                         session_life_ms (sets session_ttl).
+//
+// ---- Time ----
+//
+// Each server has its own clock, which starts at 0. For `sleep` and `wait`, S may be * for all.
+//
+//   tick S                Advances the clock to the next timer deadline and runs the due timers.
+//   sleep S MS            Advances the clock without running timers.
+//   wait S MS             Advances the clock and runs each timer that becomes due on the way.
+//   clock S MS            Sets the wall clock MS ahead of the monotonic clock.
+//
+// ---- Network ----
+//
+// A LINK such as n0>n1 selects the messages in flight from n0 to n1; either side may be *. COUNT
+// limits the selection to the oldest COUNT messages. A message to a server that is down is lost.
+//
+//   deliver LINK [COUNT]    Delivers the messages, oldest first. The responses stay in flight.
+//   newest LINK [COUNT]     Delivers only the newest of the messages, which reorders them.
+//   drop LINK [COUNT]       Discards the messages.
+//   hold NAME LINK [COUNT]  Moves the messages out of the network and appends them to list NAME.
+//   release NAME            Delivers the messages in list NAME and empties the list.
+//   again NAME              Delivers copies of the messages in list NAME and keeps the list.
+//   settle [S...]           Delivers messages until none is in flight. If servers are listed,
+//                           drops the messages from or to any other. Fails after 5,000 messages.
+//   beat S N [T...]         Repeats `tick S` and `settle T...` N times.
+//   down S T                Notifies S that its connection to T broke. Drops no messages.
+//   up S T                  Notifies S that its connection to T is established.
+//
+// ---- Client requests ----
+//
+// A request is submitted to S with a timeout of 60 s on the clock of S. The response is printed by
+// whichever command causes it. "as c1:4" makes a write number 4 in the session of client c1.
+//
+//   put S KEY=VALUE [as CLIENT:N]
+//   delete S KEY [as CLIENT:N]
+//   get S KEY             A linearizable read.
+//   join S T [MODE]       Requests that the existing server T be added. MODE is `learner` (T is
+//                         not promoted automatically), `impostor` (the request has a wrong
+//                         storage ID) or `elsewhere` (it has other addresses and no storage ID).
+//                         With the last two, T need not exist.
+//   promote S T           Promotes the learner T to a voter.
+//   remove S T [unanswered]
+//                         Removes T. Before a promotion or removal, the leader checks that the
+//                         members respond. Both commands deliver that round trip, except with
+//                         `unanswered`, which leaves the messages in flight.
+//   transfer S T          Transfers leadership to T.
+//
+// ---- Processes and disks ----
+//
+// Disk writes complete immediately unless they are held.
+//
+//   crash S               Stops S. Its incomplete writes are lost; its messages stay in flight.
+//   start S               Starts S from its disk.
+//   wipe S                Stops S and gives it an empty disk with a new storage ID.
+//   keep S                Saves a copy of the disk of S.
+//   put_back S            Stops S and rolls its disk back to the copy that `keep` saved.
+//   disk S held|free      Holds log writes, or completes the pending one and stops holding them.
+//   write S               Completes the pending log write, if any. Later ones are still held.
+//   state S held|free     Holds snapshot writes, or completes the pending one and stops holding.
+//   saved S               Completes the pending snapshot write, if any.
+//   space S enough|low|none
+//                         Reports the free disk space to S. `none` also holds log and snapshot
+//                         writes; the other two values release both.
+//
+// ---- Inspection ----
+//
+//   status [S]            Prints the role, term and commit index of S or of all servers, and from
+//                         the disk the snapshot ("state"), the term of each entry, and the vote.
+//   durable S             Prints the highest log index that S considers persisted.
+//   flight                Prints the messages in flight.
+//   quiet COMMAND         Runs COMMAND and discards its output, except for an error.
+//
+// ---- Output ----
+//
+// "t3" means term 3, and "5@2" means index 5 of term 2. cmd/sim/output/describe.cpp formats the
+// messages, events and responses.
+//
+//   > n0>n1 t2 ...        A message was delivered.
+//   x n0>n1 t2 ...        A message was discarded because of a storage ID mismatch.
+//   n0 t2 ...             A server emitted an event. A held log write can delay events.
+//   n0 answers: ...       A server responded to a client request.
+//   error: ...            The command was invalid or failed. The scenario continues.
+
 namespace graftd::scenarios {
 
-// What a story's lines can say. Servers are named n0, n1, ...; a link is n0>n1, n0>* or *>*; times
-// are in milliseconds.
-//
-//   cluster n0 n1 n2           servers that were grown to one cluster, and start
-//   server n3                  one with an empty disk starts
-//   log n0 8 1 1 4             a server's disk: its term, and the terms of its entries after the
-//                              first one, which holds the members named in `members`
-//   members n0 n1 n2=learner   for `log`
-//   option NAME VALUE          of core/replica/options.hpp, for servers that start later
-//   tick n0                    its clock goes to its next deadline
-//   sleep n0 500               its clock goes on, without a tick; `sleep * 500`: all clocks
-//   wait n0 500                its clock goes on, with the ticks that fall due; or `wait * 500`
-//   deliver n0>n1 [COUNT]      messages in flight, oldest first
-//   newest n0>n1               the newest one of them, before the others
-//   drop n0>n1 [COUNT]
-//   hold NAME n0>n1 [COUNT]    takes them aside
-//   release NAME               delivers them now
-//   again NAME                 the same, and keeps them: the network delivers twice
-//   settle [n0 n1]             delivers all there is, and what follows, between these servers; the
-//                              rest is lost
-//   beat n0 5 [n0 n1]          five times: a tick of n0 and what settles, between these servers
-//   put n0 k=v as c1:4         a write in the session of client c1; also delete n0 k as c1:4
-//   put n0 k=v; get n0 k; delete n0 k; join n0 n3; join n0 n3 learner;
-//   promote n0 n3; remove n0 n2; transfer n0 n1
-//   crash n0; start n0; wipe n0
-//   keep n0; put_back n0       a copy of its disk, and that in its place; start it then
-//   disk n0 held; disk n0 free; write n0     one write ends
-//   state n0 held; state n0 free; saved n0   the same of its state: one write of it ends
-//   down n0 n1; up n0 n1       n0 is told that its link to n1 broke, or was opened
-//   flight                     shows what is in flight
-//   status [n0]
-//   durable n0                 how far it takes its log to be on its disk
-//   quiet COMMAND              prints nothing
+// Executes the commands of one scenario on a cluster that is initially empty. The commands are
+// described at the top of this file. Not thread-safe.
 class Interpreter {
  public:
-  // What the line prints; what is wrong with it, as a line that begins with "error:".
+  // Executes one command and returns its output as newline-terminated lines, which may be none. If
+  // the command is invalid or throws, returns one line that begins with "error:". Requires: `line`
+  // is not blank.
   std::string run(const std::string& line);
 
  private:
@@ -56,6 +151,8 @@ class Interpreter {
   };
 
   void execute(const Tokens& tokens);
+  // Each of these four executes one group of commands, and returns false if `command` is not in its
+  // group.
   bool execute_setup(const std::string& command, const Tokens& args);
   bool execute_server(const std::string& command, const Tokens& args);
   bool execute_network(const std::string& command, const Tokens& args);
@@ -64,16 +161,20 @@ class Interpreter {
   void make_cluster(const Tokens& names);
   void make_log(const Tokens& tokens);
   void set_option(const std::string& name, std::uint64_t value);
+  // Implements `settle`. Drops messages that involve a server outside `names`, unless `names` is
+  // empty.
   void deliver_until_idle(const Tokens& names);
   void show_status(const NodeId& id);
   Configuration parse_members(const Tokens& tokens) const;
+  // Removes the messages that "LINK [COUNT]" selects from the network and returns them, oldest
+  // first.
   std::list<ScenarioCluster::Packet> extract_packets(const Tokens& link_and_count);
   void deliver_all(std::list<ScenarioCluster::Packet> packets);
 
   ScenarioCluster cluster_;
-  Configuration members_;
-  std::map<std::string, std::list<ScenarioCluster::Packet>> held_;
-  std::map<NodeId, sim::Disk> disk_backups_;
+  Configuration members_;  // The configuration that `log` writes as the first entry.
+  std::map<std::string, std::list<ScenarioCluster::Packet>> held_;  // The lists of `hold`, by name.
+  std::map<NodeId, sim::Disk> disk_backups_;                        // The copies that `keep` saved.
 };
 
 }  // namespace graftd::scenarios

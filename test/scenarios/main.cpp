@@ -11,6 +11,9 @@
 #include <unistd.h>
 #include <vector>
 
+// graftd_scenarios runs *.scenario files, given as paths of files or directories. See commands.hpp
+// for the scenario language.
+
 namespace graftd::scenarios {
 
 namespace {
@@ -23,7 +26,8 @@ void print_difference(const std::string& file, const Block& block, const std::st
   std::printf("---- expected\n%s---- but\n%s----\n", block.expected.c_str(), output.c_str());
 }
 
-// Only the first difference: what follows is another story.
+// Runs one file and returns true if it passes. Stops at the first block whose output differs,
+// because later blocks depend on it. With `rewrite`, stores the actual output in the file instead.
 bool run_scenario(const std::string& file, bool rewrite) {
   std::ifstream in(file);
   if (!in) {
@@ -55,8 +59,8 @@ bool run_scenario(const std::string& file, bool rewrite) {
 
 constexpr unsigned timeout_seconds = 20;
 
-// In a process of its own: one that breaks an invariant, or never ends, does not take the others
-// with it.
+// Runs one file in a child process with a timeout, so that a scenario that aborts or hangs does not
+// prevent the others from running.
 bool run_scenario_in_child(const std::string& file) {
   std::fflush(stdout);
   const pid_t child = ::fork();

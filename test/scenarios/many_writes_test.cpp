@@ -5,13 +5,13 @@
 #include <sstream>
 #include <string>
 
-// Stories with so many writes that a program has to tell them.
+// Scenarios that need too many writes for a *.scenario file, and therefore generate their commands.
 
 namespace graftd::scenarios {
 
 namespace {
 
-// What these lines print, as in a file of test/scenarios.
+// Runs one scenario command per line and returns the combined output.
 std::string run_lines(Interpreter& interpreter, const std::string& lines) {
   std::istringstream in(lines);
   std::string output;
@@ -32,9 +32,9 @@ std::size_t count_occurrences(const std::string& text, const std::string& needle
 
 }  // namespace
 
-// n3 is always a round trip of 50 ms behind, no more. But 600 writes are made in that time, more
-// than promote_lag_max.
-TEST_CASE("M7: a learner that keeps up is promoted, however many writes are under way") {
+// n3 always lags by exactly one round trip of 50 ms, but the 600 writes that are made in that time
+// exceed promote_lag_max.
+TEST_CASE("M7: a learner that keeps up is promoted regardless of the number of writes in flight") {
   Interpreter interpreter;
   std::string output = run_lines(interpreter, R"(cluster n0 n1 n2
 tick n0
@@ -54,10 +54,11 @@ deliver *>n0)");
   CHECK(count_occurrences(output, "n0,n1,n2,n3\n") > 0);
 }
 
-// A state of 40 keys goes to n2 in parts of one key, and 2000 writes of 1 KB are made in each round
-// trip: 80 MB until n2 has the state. The history is kept short. All other limits are the default
-// ones, by which n2 could be sent 16 MB in a round trip, much more than is written.
-TEST_CASE("S4: a follower is sent the state once, then what was written meanwhile" *
+// A snapshot of 40 keys is sent to n2 in chunks of one key, and 2,000 writes of 1 KB are made per
+// round trip, so 80 MB are written before n2 has the snapshot. The MVCC history is kept short. The
+// other limits have their defaults, which allow 16 MB per round trip to n2, far more than the write
+// rate.
+TEST_CASE("S4: a follower receives one snapshot and then the entries written during the transfer" *
           doctest::test_suite("slow")) {
   Interpreter interpreter;
   const std::string value(1000, 'v');

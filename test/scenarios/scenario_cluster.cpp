@@ -12,8 +12,6 @@ void ScenarioCluster::clear() {
   handshakes_.clear();
 }
 
-// Another content of the same directory is an older copy of it: it does not know of the starts
-// since.
 void ScenarioCluster::add(const NodeId& id, StorageId storage_id, replica::RecoveredState content) {
   const auto old = servers_.find(id);
   const Incarnation last = old == servers_.end() ? Incarnation{} : old->second.disk.incarnation();
@@ -222,7 +220,7 @@ void ScenarioCluster::submit_and_confirm(const NodeId& id, kv::Request request, 
   const std::size_t before = in_flight.size();
   submit(id, std::move(request), timeout);
   const bool sent_heartbeats = in_flight.size() > before && output == output_before;
-  for (int leg = 0; sent_heartbeats && leg < 2; ++leg) {  // there and back
+  for (int leg = 0; sent_heartbeats && leg < 2; ++leg) {  // The heartbeats, then their responses.
     std::list<Packet> batch;
     batch.splice(batch.end(),
                  in_flight,

@@ -15,97 +15,126 @@
 
 namespace graftd::scenarios {
 
-// The servers of a story. Nothing happens by itself: each has its own clock, which stands still,
-// and messages wait until they are delivered. What is told gathers in `output`.
+// The replicas, disks and network of a scenario. Nothing happens spontaneously: each server has its
+// own clock, which advances only on request, and messages stay in `in_flight` until the caller
+// delivers them. Disk writes complete immediately unless they are held.
+//
+// Unless stated otherwise, a method throws std::out_of_range if the server `id` has not been added.
+// Inputs to a server that is down are discarded. Not thread-safe.
 class ScenarioCluster {
  public:
+  // A Raft message in flight, with the storage IDs that a real connection's handshake would carry.
   struct Packet {
     raft::Message message;
-    StorageId from_storage_id;
-    StorageId expected_storage_id;
+    StorageId from_storage_id;      // The sender's actual storage ID.
+    StorageId expected_storage_id;  // The receiver's ID in the sender's configuration, or 0.
   };
 
-  replica::Options options;  // of servers that start from now on
+  replica::Options options;  // Used by later calls of start().
 
-  // No servers; the next ones never met those that there were.
+  // Removes all servers and the record of their handshakes. Leaves `in_flight` unchanged.
   void clear();
+  // Adds a stopped server whose disk holds `content`, replacing any server with this ID. The new
+  // server continues the incarnation numbers of the old one but has no record of them, like an old
+  // copy of a data directory.
   void add(const NodeId& id, StorageId storage_id, replica::RecoveredState content);
 
   bool contains(const NodeId& id) const { return servers_.contains(id); }
 
+  // Creates the server's replica from its disk, with a new incarnation and the current `options`.
   void start(const NodeId& id);
+  // Stops the server and discards its incomplete writes. Its disk and clock are retained.
   void crash(const NodeId& id);
+  // Stops the server and gives it an empty disk with a new storage ID.
   void wipe(const NodeId& id);
-  // It is down then, and has this disk, which it had once.
+  // Stops the server and rolls its disk back to `disk`, an earlier copy of disk_of(id).
   void restore_disk(const NodeId& id, sim::Disk disk);
 
-  // Moves the server's clock to its deadline.
+  // Advances the server's clock to its next timer deadline, unless that has passed, and runs the
+  // due timers.
   void tick(const NodeId& id);
-  // Its wall clock shows so much more than time has passed.
+  // Sets the server's wall clock to its monotonic clock plus `offset`.
   void set_wall_clock(const NodeId& id, Duration offset);
+  // Advances the server's clock by `duration` without running its timers.
   void sleep(const NodeId& id, Duration duration);
-  // The same, and ticks at each deadline on the way.
+  // Advances the server's clock by `duration` and runs each timer that becomes due on the way.
   void wait(const NodeId& id, Duration duration);
+  // Notifies the server that its connection to `peer` is up or down, after a handshake() if it is
+  // up. Does not affect the delivery of messages.
   void set_link(const NodeId& id, const NodeId& peer, bool up);
-  // Links come about: servers tell each other who they are, once for each pair of their lives. Also
-  // before the first message between two.
+  // Performs the peer handshake, in which two servers exchange storage IDs and incarnations. Does
+  // nothing if either server is unknown or down, or if their current incarnations have already done
+  // so. deliver() calls this before it delivers a message.
   void handshake(const NodeId& a, const NodeId& b);
+  // Submits a client request that expires after `timeout` on the server's clock. The response is
+  // appended to `output` when the server produces it.
   void submit(const NodeId& id, kv::Request request, Duration timeout);
-  // The same, and what the server asks the others then is answered at once, and not told: before a
-  // leader counts on its members, it asks whether they are there (catalogue M24).
+  // Submits a membership request and completes the heartbeat round with which the leader first
+  // checks that the members respond: failure case M24 (docs/internals/reliability.md). If the
+  // request sends messages but prints nothing, delivers those messages without output, and then
+  // delivers their responses with output.
   void submit_and_confirm(const NodeId& id, kv::Request request, Duration timeout);
 
-  // Writes end at once, or when they are let.
+  // While `held` is true, the server's log writes stay pending until finish_log_write(). Setting it
+  // to false completes the pending write.
   void hold_log_writes(const NodeId& id, bool held);
+  // Completes the server's pending log write, if there is one. Does not release the hold.
   void finish_log_write(const NodeId& id);
-  // The same of the state.
+  // While `held` is true, the server's snapshot writes stay pending until finish_snapshot_write().
+  // Setting it to false completes the pending write.
   void hold_snapshot_writes(const NodeId& id, bool held);
+  // Completes the server's pending snapshot write, if there is one. Does not release the hold.
   void finish_snapshot_write(const NodeId& id);
-  // Without any, writes are held, too.
+  // Reports the free disk space to the server. DiskSpace::none also holds its log and snapshot
+  // writes; any other value releases both holds.
   void set_disk_space(const NodeId& id, DiskSpace space);
 
-  // To a server that is down, or to another directory than was meant: lost.
+  // Delivers a message and prints it to `output`. Discards it silently if the receiver is unknown
+  // or down, and with an "x" line if the storage IDs do not match (see sim::accepts_message()).
   void deliver(Packet packet);
 
+  // Returns the server's response to a status request, or a default value if the server is down.
   kv::StatusResponse status_of(const NodeId& id);
 
+  // Returns the server's disk, which contains only the completed writes.
   const sim::Disk& disk_of(const NodeId& id) const { return servers_.at(id).disk; }
 
   std::vector<NodeId> node_ids() const;
 
   bool is_running(const NodeId& id) const { return servers_.at(id).loop != nullptr; }
 
-  std::list<Packet> in_flight;
-  std::string output;
+  std::list<Packet> in_flight;  // Sent but not yet delivered, oldest first.
+  std::string output;           // One line per delivered message, event and client response.
 
  private:
   struct Server {
     sim::Disk disk;
-    Duration time{};
+    Duration time{};  // The monotonic clock.
     Duration wall_offset{};
     bool log_held = false;
     bool snapshot_held = false;
-    std::optional<raft::LogWrite> log_write;
-    std::optional<kv::SnapshotWrite> snapshot_write;
+    std::optional<raft::LogWrite> log_write;          // The pending log write.
+    std::optional<kv::SnapshotWrite> snapshot_write;  // The pending snapshot write.
     std::unique_ptr<replica::Replica> replica;
-    std::unique_ptr<replica::Loop> loop;
-    Instant deadline;
+    std::unique_ptr<replica::Loop> loop;  // Null while the server is down.
+    Instant deadline;                     // When the replica needs its next tick.
     bool flush_due = false;
   };
 
   void reset_handshakes(const NodeId& id);
   replica::Callbacks make_callbacks(const NodeId& id, Server& server);
   void step(const NodeId& id, replica::Input input);
+  // Flushes the server's loop and completes the writes that are not held, until no work remains.
   void run_until_idle(Server& server);
   static void complete_log_write(Server& server);
   static void complete_snapshot_write(Server& server);
   void print_line(const std::string& line);
 
   std::map<NodeId, Server> servers_;
-  std::set<std::pair<NodeId, NodeId>> handshakes_;  // both orders
+  std::set<std::pair<NodeId, NodeId>> handshakes_;  // Contains each pair in both orders.
   std::optional<kv::StatusResponse> last_status_;
   std::uint64_t last_request_id_ = 0;
-  std::uint64_t last_storage_id_ = 100;
+  std::uint64_t last_storage_id_ = 100;  // wipe() assigns the IDs above this one.
 };
 
 }  // namespace graftd::scenarios

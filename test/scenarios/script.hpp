@@ -5,25 +5,30 @@
 
 namespace graftd::scenarios {
 
-// A story: text with blocks of commands, each followed by "---" and what they have to print, up to
-// the next empty line. Everything outside blocks is prose and stays as it is.
+// One step of a scenario file: commands, the line "---", and the output that the commands must
+// print, which ends at the next empty line. The commands are described in commands.hpp.
 //
-//   # Prose.
-//   tick n0
+//   # A comment.
+//   status n0
 //   ---
-//   n0 t1 follower becomes pre-candidate: election-timeout, last 1@1
+//   n0: follower t1, log 1, commit 0, vote none
 struct Block {
-  std::string prose;  // before the commands, with its line ends
-  std::vector<std::string> commands;
-  std::string expected;  // lines, each with its end
+  std::string prose;  // The comment and empty lines before the commands, with their newlines.
+  std::vector<std::string> commands;  // One per line, without the newline.
+  std::string expected;               // The expected output; each line ends with a newline.
 };
 
+// A parsed *.scenario file.
 struct Script {
   std::vector<Block> blocks;
-  std::string trailing_prose;  // prose after the last block
+  std::string trailing_prose;  // The comment and empty lines after the last block.
 };
 
+// Splits the text of a scenario file into blocks. Never fails, and does not validate the commands.
+// Drops comments and empty lines that follow a block's first command, and final commands that have
+// no "---" line.
 Script parse_script(const std::string& text);
+// Returns the text of the scenario file for `script`; the inverse of parse_script().
 std::string format_script(const Script& script);
 
 }  // namespace graftd::scenarios

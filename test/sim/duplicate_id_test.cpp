@@ -2,9 +2,12 @@
 
 #include <doctest/doctest.h>
 
+// Simulates servers that try to join under the node ID of a live member.
+
 namespace graftd::sim {
 
-TEST_CASE("M21: nobody gets the name of a healthy member" * doctest::test_suite("slow")) {
+TEST_CASE("M21: a second server cannot take over the node ID of a healthy member" *
+          doctest::test_suite("slow")) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     Plan plan = random_plan(seed, std::chrono::seconds(60));

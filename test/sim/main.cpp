@@ -13,10 +13,33 @@
 #include <map>
 #include <string>
 
+// graftd_sim runs the deterministic simulator (cmd/sim) for one seed or a range of seeds.
+//
+// A seed determines a whole run: the cluster size, the options, the clients and the injected
+// faults. A run fails if it violates an invariant, or if the cluster does not recover after the
+// faults stop. For a failed seed, the program prints the end of the trace and a command that
+// replays the run.
+//
+// Flags add further checks:
+//   --storage real   runs the SQLite stores on a simulated disk, in addition to the disk model
+//   --stream         also feeds the emitted events to vizor's invariant checker
+//   --twice          runs each seed twice and compares the trace hashes, to check determinism
+//   --strangers      injects forged messages from non-members instead of the other faults
+//
+// A complete range of at least 200 seeds also fails if a coverage counter stays at 0, because the
+// random plans then fail to exercise that situation.
+//
+// The other files in test/sim:
+//   workers.hpp   distributes seeds over child processes
+//   store/        the simulated disk and SQLite VFS behind --storage real
+//   timeline/     graftd_timeline_sim, which checks vizor's incident timeline
+//   *_test.cpp    simulations of single failure cases (docs/internals/reliability.md)
+
 namespace graftd::sim {
 
 namespace {
 
+// The command line. The help texts are in run_program().
 struct Arguments {
   std::uint64_t seed = 0;
   std::string seeds;
@@ -38,7 +61,8 @@ struct Arguments {
 
 void print_line(const std::string& line) { std::printf("%s\n", line.c_str()); }
 
-// The same run once more: keeping them in each run would cost more than that.
+// Repeats the run and prints the last lines of its trace. Repeating a failed run is cheaper than
+// recording the trace of every run.
 void print_last_lines(const Plan& plan, RunOptions run_options) {
   constexpr std::size_t lines_max = 400;
   std::deque<std::string> lines;
@@ -55,6 +79,7 @@ void print_last_lines(const Plan& plan, RunOptions run_options) {
   }
 }
 
+// Returns the mode flags for a replay command, with a leading space, or an empty string.
 std::string format_mode_flags(const Arguments& arguments) {
   if (!arguments.stream && !arguments.stream_only) {
     return arguments.forged_messages ? " --strangers" : "";
@@ -82,11 +107,13 @@ void print_failure(const Arguments& arguments, const Plan& plan, const RunResult
               format_mode_flags(arguments).c_str());
 }
 
+// Runs one seed. If it fails, prints its trace and replay command unless --count-failures is set.
 SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
   const auto generate_plan = arguments.forged_messages ? random_forgery_plan : random_plan;
   Plan plan = generate_plan(seed, std::chrono::seconds(arguments.seconds));
   if (arguments.stream || arguments.stream_only) {
-    // Servers tell whom they take for the leader; of a stranger's lies two come together.
+    // Each server reports the leader that it recognizes. Forged messages can make servers report
+    // two leaders for one term, which the stream checker would count as a violation.
     plan.fault_weights[static_cast<std::size_t>(FaultKind::forged_messages)] = 0;
   }
   std::ofstream events;
@@ -137,7 +164,8 @@ std::size_t coverage_counter_count(const Arguments& arguments) {
   return arguments.storage == "real" ? counter_count : counter_count_without_storage;
 }
 
-// Over many seeds everything has to come up at least once, or the plans have become too tame.
+// Returns the coverage counters that are possible in this mode but stayed at 0 in all runs. Over
+// many seeds, such a counter shows that the random plans are too mild.
 std::vector<Counter> missed_counters(const Arguments& arguments,
                                      const std::vector<SeedResult>& results) {
   const bool with_forged_messages = !arguments.stream && !arguments.stream_only;
@@ -145,7 +173,7 @@ std::vector<Counter> missed_counters(const Arguments& arguments,
   for (std::size_t i = 0; i < coverage_counter_count(arguments); ++i) {
     const Counter counter = static_cast<Counter>(i);
     const bool model_only =
-        counter == Counter::disk_rollbacks;  // of a real directory nobody keeps copies
+        counter == Counter::disk_rollbacks;  // The real storage does not support rollbacks.
     const bool excluded = (model_only && arguments.storage == "real") ||
                           (counter == Counter::forged_messages && !with_forged_messages);
     if (!excluded && std::ranges::none_of(results, [&](const SeedResult& result) {
@@ -157,6 +185,7 @@ std::vector<Counter> missed_counters(const Arguments& arguments,
   return missed;
 }
 
+// Prints the coverage counters and the totals. Returns true if no seed failed.
 bool print_summary(const Arguments& arguments,
                    const std::vector<SeedResult>& results,
                    double seconds) {
@@ -196,7 +225,8 @@ bool print_summary(const Arguments& arguments,
   return !failed;
 }
 
-// With --within some at a time, until the time is up.
+// Runs the seeds `first` to `last`. With --within, runs them in batches and starts no further batch
+// after the time limit.
 std::vector<SeedResult> run_in_batches(const Arguments& arguments,
                                        std::uint64_t first,
                                        std::uint64_t last) {
@@ -228,6 +258,7 @@ std::vector<SeedResult> run_in_batches(const Arguments& arguments,
   }
 }
 
+// Runs the seeds `first` to `last`, prints a summary and returns the exit status.
 int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t last) {
   const auto begin = std::chrono::steady_clock::now();
   const std::vector<SeedResult> results = run_in_batches(arguments, first, last);

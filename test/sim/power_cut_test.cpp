@@ -6,11 +6,13 @@
 
 #include <string>
 
+// Tests that the SQLite log store recovers from power cuts on a simulated disk.
+
 namespace graftd::sim {
 
 namespace {
 
-// More than a stop makes.
+// An upper bound on the number of disk calls in a clean shutdown.
 constexpr std::uint64_t calls_max = 40;
 constexpr std::uint64_t seed_count = 20;
 
@@ -19,6 +21,7 @@ Entry entry_after(const Position& prev) {
   return {prev.index.next(), {1}, next_log_hash(prev.log_hash, {1}, payload), payload};
 }
 
+// Returns a write of `count` entries that follow `last`.
 raft::LogWrite entries_from(Position last, int count) {
   raft::LogWrite write;
   for (; count > 0; --count) {
@@ -28,6 +31,7 @@ raft::LogWrite entries_from(Position last, int count) {
   return write;
 }
 
+// A simulated disk with a data directory on it.
 struct Machine {
   explicit Machine(std::uint64_t seed) : disk(seed), mounted(disk), directory(disk, mounted) {}
 
@@ -43,7 +47,8 @@ struct Machine {
   MemoryDirectory directory;
 };
 
-// Writes three entries, stops in good order, and the power is cut before the n-th call of that.
+// Writes three entries, cuts the power before the `call`-th disk call of a clean shutdown, and
+// checks that the entries are recovered. Returns false if the shutdown finished before that call.
 bool recovers_after_power_cut(std::uint64_t seed, std::uint64_t call) {
   Machine machine(seed);
   {
@@ -60,8 +65,9 @@ bool recovers_after_power_cut(std::uint64_t seed, std::uint64_t call) {
 
 }  // namespace
 
-// The remains of a long one lie behind those of a shorter one, unless each start makes the WAL new.
-TEST_CASE("D4: a node starts after cuts that each tore a shorter write" *
+// Unless each start resets the WAL, the remains of a long torn write follow those of a later,
+// shorter one, which looks like corruption.
+TEST_CASE("D4: a node starts after power cuts that tear successively shorter writes" *
           doctest::test_suite("slow")) {
   install_memory_vfs(2);
   std::uint64_t torn = 0;
@@ -86,7 +92,7 @@ TEST_CASE("D4: a node starts after cuts that each tore a shorter write" *
   CHECK(torn > 100);
 }
 
-TEST_CASE("D4: a node starts again wherever its orderly stop was cut off") {
+TEST_CASE("D4: a node starts after a power cut at any point of a clean shutdown") {
   install_memory_vfs(1);
   for (std::uint64_t seed = 0; seed < seed_count; ++seed) {
     std::uint64_t call = 1;

@@ -2,13 +2,16 @@
 
 #include <doctest/doctest.h>
 
+// Tests that a cluster with slow disks elects a leader and keeps accepting writes.
+
 namespace graftd::sim {
 
 namespace {
 
 using std::chrono::milliseconds;
 
-// Elections won in a minute by three healthy servers, each of whose writes takes so long.
+// Returns the number of elections that three healthy servers win in one minute if every disk write
+// takes `write_latency`.
 std::uint64_t elections_won(Duration write_latency, Duration heartbeat) {
   Plan plan;
   plan.seed = 1;
@@ -44,7 +47,8 @@ struct SlowedCluster {
 
   void run(Duration duration) { cluster.scheduler.run_until(cluster.scheduler.now() + duration); }
 
-  // Bit n of `members` stands for member n.
+  // Makes the log writes of some members take 90% to 100% of `fsync`. Bit n of `members` selects
+  // member n.
   void slow_down(unsigned members, Duration fsync) {
     for (std::size_t n = 0; n < cluster.nodes.size(); ++n) {
       if ((members >> n & 1U) != 0) {
@@ -54,8 +58,8 @@ struct SlowedCluster {
     }
   }
 
-  // Returns how many of the writes, one every 0.5 s, were acknowledged within etcd's timeout of 5
-  // s.
+  // Submits `count` writes, one every 0.5 s. Returns how many were acknowledged within etcd's
+  // timeout of 5 s.
   int write(int count) {
     int acknowledged = 0;
     for (int i = 0; i < count; ++i) {
@@ -75,6 +79,7 @@ struct SlowedCluster {
     return acknowledged;
   }
 
+  // Returns the highest term that any member has persisted.
   std::uint64_t term() const {
     Term highest;
     for (const auto& node : cluster.nodes) {
@@ -86,8 +91,8 @@ struct SlowedCluster {
   Cluster cluster;
 };
 
-// Calls `check` with a new cluster for every nonempty subset of 3 and of 5 members and several
-// disks.
+// Calls `check` with a new cluster for each combination of cluster size (3 or 5), nonempty subset
+// of slow members, and fsync latency.
 template <class Check>
 void for_each_slow_subset(Check check) {
   for (const std::size_t voters : {3U, 5U}) {
@@ -119,7 +124,7 @@ TEST_CASE("V18: writes continue when any subset of disks turns slow under a runn
     const std::uint64_t term = slowed.term();
     const int acknowledged = slowed.write(60);
     const std::uint64_t new_terms = slowed.term() - term;
-    CHECK(new_terms <= 2);  // a slow leader may give way to a faster member
+    CHECK(new_terms <= 2);  // A slow leader may step down in favor of a faster member.
     CHECK(acknowledged >= (new_terms == 0 ? 60 : 50));
   });
 }

@@ -16,14 +16,15 @@ namespace graftd::sim {
 
 namespace {
 
-static_assert(std::is_trivially_copyable_v<SeedResult>, "it goes through a pipe as it is");
-// A pipe takes that many bytes at once or not at all.
+static_assert(std::is_trivially_copyable_v<SeedResult>,
+              "SeedResult is sent through a pipe as raw bytes");
+// Pipe writes of up to PIPE_BUF bytes are atomic.
 static_assert(sizeof(SeedResult) <= PIPE_BUF);
 
 struct Worker {
   pid_t pid = -1;
-  int result_fd = -1;
-  std::uint64_t next_seed = 0;  // the seed that it is at
+  int result_fd = -1;  // Read end of the result pipe, or -1 once the worker has been reaped.
+  std::uint64_t next_seed = 0;  // The seed that the worker is running.
 };
 
 class WorkerPool {
@@ -49,10 +50,11 @@ class WorkerPool {
   const std::function<SeedResult(std::uint64_t)>& work_;
   std::vector<Worker> workers_;
   std::vector<SeedResult> results_;
-  std::vector<std::uint64_t> orphaned_seeds_;  // from where on workers that died left their seeds
+  // For each worker that died, its next unstarted seed.
+  std::vector<std::uint64_t> orphaned_seeds_;
 };
 
-// Every `jobs`-th seed.
+// Forks a worker that runs `seed` and every `jobs_`-th seed after it.
 void WorkerPool::launch(std::uint64_t seed) {
   int fds[2];
   if (pipe(fds) != 0) {
@@ -82,7 +84,7 @@ void WorkerPool::worker_main(std::uint64_t seed, int result_fd) {
   _exit(0);
 }
 
-// False at the end of its results.
+// Reads one result from the worker. Returns false at the end of its pipe.
 bool WorkerPool::read_result(Worker& worker) {
   SeedResult result;
   if (read(worker.result_fd, &result, sizeof result) != static_cast<ssize_t>(sizeof result)) {
@@ -93,6 +95,7 @@ bool WorkerPool::read_result(Worker& worker) {
   return true;
 }
 
+// Waits for the worker to exit. If it died, records its current seed as failed.
 void WorkerPool::reap(Worker& worker) {
   int status = 0;
   waitpid(worker.pid, &status, 0);

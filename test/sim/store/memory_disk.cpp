@@ -7,7 +7,7 @@ namespace graftd::sim {
 
 namespace {
 
-// What a disk writes as a whole.
+// The unit that a disk writes atomically.
 constexpr std::size_t sector_bytes = 512;
 
 std::uint32_t big_endian_at(const std::string& bytes, std::size_t offset) {
@@ -18,8 +18,9 @@ std::uint32_t big_endian_at(const std::string& bytes, std::size_t offset) {
   return value;
 }
 
-// Of SQLite's WAL (sqlite.org/fileformat2.html, 4): where the frame begins that ends its last
-// transaction but one. Without that frame the two look like one that a crash has torn.
+// Returns the offset of the frame that commits the second-to-last transaction of an SQLite WAL, or
+// 0 if there is none (sqlite.org/fileformat2.html, section 4). If that frame is corrupt, the last
+// two transactions look like a single one that was torn by a crash.
 std::size_t penultimate_commit_offset(const std::string& wal) {
   constexpr std::size_t header_bytes = 32;
   constexpr std::size_t frame_header_bytes = 24;
@@ -78,7 +79,8 @@ MemoryDisk::FilePointer MemoryDisk::create(const std::string& name) {
   return files_[name] = std::make_shared<MemoryFile>();
 }
 
-// True: this call fails. The end comes before it.
+// Counts a disk call and returns true if the call must fail. A crash that is scheduled for this
+// call occurs before the call takes effect.
 bool MemoryDisk::should_fail() {
   if (calls_until_crash_ > 0 && --calls_until_crash_ == 0) {
     capture_crash_image();
@@ -147,7 +149,7 @@ void MemoryDisk::crash() {
   dead_ = true;
 }
 
-// A server that is killed loses nothing of what it wrote: the system has it.
+// A killed process loses no written data, because the data is already in the page cache.
 void MemoryDisk::capture_crash_image() {
   tore_write_ = false;
   crash_image_.emplace();
@@ -162,7 +164,9 @@ void MemoryDisk::capture_crash_image() {
   }
 }
 
-// Sectors behind the end of what was there are zeros if they were not written.
+// Undoes `write` in `bytes`: entirely, or for random sectors if `keep_some` is true. A lost sector
+// beyond the previous end of the file reads as zeros. Returns the number of sectors lost; a
+// truncation counts as one.
 std::size_t MemoryDisk::drop_sectors(std::string& bytes,
                                      const MemoryFile::UnsyncedWrite& write,
                                      bool keep_some) {
@@ -193,7 +197,8 @@ std::string MemoryDisk::bytes_after_power_cut(const MemoryFile& file, bool keep_
 }
 
 void MemoryDisk::inject_corruption() {
-  std::vector<std::pair<std::string*, std::size_t>> candidates;  // and how much of it
+  // Each file's content, with the length of the prefix that may be corrupted.
+  std::vector<std::pair<std::string*, std::size_t>> candidates;
   for (const auto& [name, file] : files_) {
     const std::size_t size =
         name.ends_with("-wal") ? penultimate_commit_offset(file->bytes) : file->bytes.size();

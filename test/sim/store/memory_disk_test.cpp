@@ -5,6 +5,8 @@
 #include <set>
 #include <string>
 
+// Tests the crash and failure model of MemoryDisk.
+
 namespace graftd::sim {
 
 namespace {
@@ -17,7 +19,8 @@ void append(MemoryDisk& disk, const std::string& bytes) {
         MemoryDisk::IoResult::ok);
 }
 
-// With a synced "old", and behind it what `write` does.
+// Syncs a file that contains "old", calls `work` and crashes the disk. Returns the distinct
+// contents that survive over many seeds.
 template <class Work>
 std::set<std::string> contents_after_crash(const Work& work) {
   std::set<std::string> outcomes;
@@ -36,11 +39,11 @@ std::set<std::string> contents_after_crash(const Work& work) {
 
 }  // namespace
 
-TEST_CASE("D1: what was synced survives each end") {
+TEST_CASE("D1: synced data survives every kind of crash") {
   CHECK(contents_after_crash([](MemoryDisk&) {}) == std::set<std::string>{"old"});
 }
 
-TEST_CASE("D1, D4: of what was not synced any sectors may be there") {
+TEST_CASE("D1, D4: any subset of the unsynced sectors may survive a crash") {
   const std::string first(512, '1');
   const std::string second(512, '2');
   const std::string zeros(512, '\0');
@@ -53,7 +56,7 @@ TEST_CASE("D1, D4: of what was not synced any sectors may be there") {
                                           "old" + zeros + zeros});
 }
 
-TEST_CASE("D5: of two files that were not synced either may have got further") {
+TEST_CASE("D5: unsynced writes to two files may reach the disk in either order") {
   std::set<std::pair<std::string, std::string>> outcomes;
   for (std::uint64_t seed = 0; seed < disk_seed_count; ++seed) {
     MemoryDisk disk(seed);
@@ -70,7 +73,7 @@ TEST_CASE("D5: of two files that were not synced either may have got further") {
   CHECK(outcomes.contains({"", "x"}));
 }
 
-TEST_CASE("D2: a sync that fails drops the data, and the next one succeeds") {
+TEST_CASE("D2: a failed fsync discards the data, and the next fsync succeeds") {
   MemoryDisk disk(1);
   disk.create("file");
   append(disk, "old");
@@ -83,12 +86,13 @@ TEST_CASE("D2: a sync that fails drops the data, and the next one succeeds") {
   CHECK(disk.find("file")->bytes == "old");
 }
 
-TEST_CASE("D1: what is called after the end has not happened") {
+TEST_CASE("D1: disk calls after a scheduled crash have no durable effect") {
   MemoryDisk disk(1);
   disk.create("file");
   disk.crash_at(2);
   append(disk, "seen");
-  CHECK(disk.sync(*disk.find("file")) == MemoryDisk::IoResult::ok);  // the end is before it
+  // The crash precedes this call.
+  CHECK(disk.sync(*disk.find("file")) == MemoryDisk::IoResult::ok);
   CHECK(disk.has_crashed());
   append(disk, "unseen");
   CHECK(disk.sync(*disk.find("file")) == MemoryDisk::IoResult::ok);
@@ -99,7 +103,7 @@ TEST_CASE("D1: what is called after the end has not happened") {
   CHECK((file == nullptr || std::string("seen").starts_with(file->bytes.c_str())));
 }
 
-TEST_CASE("D6: a full disk takes what replaces something, and no more") {
+TEST_CASE("D6: a full disk accepts overwrites but rejects writes that extend a file") {
   MemoryDisk disk(1);
   disk.create("file");
   append(disk, "old");

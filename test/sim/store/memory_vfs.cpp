@@ -15,9 +15,10 @@ namespace graftd::sim {
 
 namespace {
 
-// SQLite knows one set of files a process, and tells its functions nothing but a path.
+// The state of the VFS. It is global, because the VFS is registered once per process and SQLite
+// identifies a file only by its path.
 struct VfsState {
-  std::map<std::string, MemoryDisk*> disks;
+  std::map<std::string, MemoryDisk*> disks;  // By mount path.
   std::uint64_t mount_count = 0;
   Random random{0};
 };
@@ -32,6 +33,7 @@ struct FileLocation {
   std::string name;
 };
 
+// Splits a path into a mounted disk and a file name. Returns nullopt if no disk is mounted there.
 std::optional<FileLocation> resolve_path(const char* path) {
   const std::string text = path == nullptr ? "" : path;
   const std::size_t slash = text.rfind('/');
@@ -45,7 +47,8 @@ std::optional<FileLocation> resolve_path(const char* path) {
   return FileLocation{found->second, text.substr(slash + 1)};
 }
 
-// What SQLite allocates.
+// The VFS's subclass of sqlite3_file. SQLite allocates the memory, and memory_open() constructs the
+// object in it.
 struct OpenMemoryFile {
   sqlite3_file base;
   MemoryDisk* disk;
@@ -123,7 +126,7 @@ int memory_file_control(sqlite3_file*, int operation, void* argument) {
   if (operation != SQLITE_FCNTL_MMAP_SIZE) {
     return SQLITE_NOTFOUND;
   }
-  *static_cast<sqlite3_int64*>(argument) = 0;  // there is nothing to map
+  *static_cast<sqlite3_int64*>(argument) = 0;  // Memory mapping is not supported.
   return SQLITE_OK;
 }
 
@@ -131,7 +134,8 @@ int memory_sector_size(sqlite3_file*) { return 4096; }
 
 int memory_characteristics(sqlite3_file*) { return SQLITE_IOCAP_POWERSAFE_OVERWRITE; }
 
-// Without shared memory: a connection in exclusive mode needs none.
+// Version 1 has no shared-memory methods. A connection in exclusive locking mode does not need them
+// for its WAL.
 const sqlite3_io_methods memory_io_methods = {.iVersion = 1,
                                               .xClose = memory_close,
                                               .xRead = memory_read,
@@ -228,7 +232,7 @@ void install_memory_vfs(std::uint64_t seed) {
       throw std::runtime_error("SQLite takes no other files");
     }
   }
-  sqlite3_randomness(0, nullptr);  // it asks for a new start
+  sqlite3_randomness(0, nullptr);  // Makes SQLite reseed its generator from the VFS.
 }
 
 MountedDisk::MountedDisk(MemoryDisk& disk)
@@ -268,8 +272,8 @@ void MemoryDirectory::create_empty(const std::string& name) {
   throw_on_error(name, disk_.sync(*disk_.create(name)));
 }
 
-// The new name is durable when the directory is synced, and until then either of them is there:
-// both happen in the one call that renames.
+// On a real disk, either the old or the new file may survive a crash until the directory is synced.
+// MemoryDisk::rename() models the rename and that sync as a single call.
 void MemoryDirectory::replace(const std::string& name, std::string_view bytes) {
   const std::string temp_name = name + ".new";
   const MemoryDisk::FilePointer file = disk_.create(temp_name);

@@ -7,13 +7,18 @@
 #include <optional>
 #include <string>
 
+// Connects SQLite and the stores' DataDirectory interface to a MemoryDisk.
+
 namespace graftd::sim {
 
-// From here on SQLite in this process knows no other files than those of MountedDisks. Nothing that
-// SQLite draws by chance comes from outside of the run that `seed` decides.
+// Replaces SQLite's default VFS for the whole process with one that accesses only the files of
+// MountedDisk objects, and seeds SQLite's random number generator from `seed` so that runs are
+// reproducible. Later calls only reseed it. Call it before any other use of SQLite, and use SQLite
+// from one thread only. Throws if the VFS cannot be registered.
 void install_memory_vfs(std::uint64_t seed);
 
-// Makes a disk known to SQLite under a path of its own, as long as this object lives.
+// Makes a MemoryDisk accessible to SQLite under a unique directory path for the lifetime of this
+// object. The disk must outlive this object. See install_memory_vfs().
 class MountedDisk {
  public:
   explicit MountedDisk(MemoryDisk& disk);
@@ -21,16 +26,18 @@ class MountedDisk {
   MountedDisk(const MountedDisk&) = delete;
   MountedDisk& operator=(const MountedDisk&) = delete;
 
+  // Returns the directory under which SQLite finds the disk's files, such as "/simulated1".
   const std::string& path() const { return path_; }
 
  private:
   std::string path_;
 };
 
-// The directory of a simulated server.
+// The data directory of a simulated server, backed by a MemoryDisk. Methods that modify files throw
+// store::StoreError if the disk is full or fails.
 class MemoryDirectory final : public store::DataDirectory {
  public:
-  // Both must outlive it.
+  // `mounted` must be a mount of `disk`. Both must outlive this object.
   MemoryDirectory(MemoryDisk& disk, const MountedDisk& mounted)
       : store::DataDirectory(InMemoryTag{}, mounted.path()), disk_(disk) {}
 

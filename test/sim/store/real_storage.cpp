@@ -16,11 +16,12 @@ namespace graftd {
 
 namespace {
 
+// Thrown where a real server would exit after a failed write.
 struct ServerAborted {};
 
 }  // namespace
 
-// In the program: the end of the process.
+// Replaces the production function (store/failed_write.hpp), which terminates the process.
 void abort_on_failed_write(const std::string&, const std::exception&) { throw ServerAborted{}; }
 
 }  // namespace graftd
@@ -29,22 +30,23 @@ namespace graftd::sim {
 
 namespace {
 
-// So few that the log is copied into its file often.
+// The WAL size that triggers a checkpoint. It is small so that checkpoints are frequent.
 constexpr int sim_wal_pages = 20;
-// So few that they are merged often.
+// The limit on sorted runs in the state store. It is small so that merges are frequent.
 constexpr std::size_t sim_runs_max = 3;
 
-// About what a start and two small writes call.
+// The approximate number of disk calls in a start. Crashes are scheduled within this range.
 constexpr std::uint64_t calls_per_start = 60;
+// The approximate number of disk calls in two small writes.
 constexpr std::uint64_t calls_per_write = 12;
 
-// About after how many calls one fails, and the power is cut in the middle of what is written; 0
-// for never.
+// The mean number of disk calls from a server's start to an injected fault; 0 for never.
 struct DiskFaultRates {
-  std::uint64_t failure_calls = 0;
-  std::uint64_t power_cut_calls = 0;
+  std::uint64_t failure_calls = 0;    // Until a call fails.
+  std::uint64_t power_cut_calls = 0;  // Until the server crashes during a write.
 };
 
+// The production log store and state store of one simulated server, on a MemoryDisk.
 class RealStorage final : public Storage {
  public:
   RealStorage(StorageSpec site, const DiskFaultRates& rates)
@@ -104,8 +106,8 @@ replica::RecoveredState RealStorage::open_or_create_stores(const ClusterId& clus
   return stores_->release_recovered();
 }
 
-// A server does not start on a full disk, and says so (test/store/enumeration_test.cpp): somebody
-// made room for a moment.
+// Starts the stores, and retries whenever an injected crash interrupts the start. A server cannot
+// start on a full disk, so the disk has space during the start, as if an operator had freed some.
 Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
   disk_.set_full(false);
   for (;;) {
@@ -141,17 +143,20 @@ std::optional<replica::RecoveredState> RealStorage::open_corrupted(const Cluster
     found = open_or_create_stores(cluster);
     site_.coverage->add(Counter::harmless_corruptions);
   } catch (const store::StoreError&) {
-    // Refused. Nobody tries it again.
+    // The stores detected the corruption. This directory is not opened again.
   }
   crash_and_restart();
   return found;
 }
 
+// Returns a random call number with a mean of about `calls`, or 0 (never) if `calls` is 0.
 std::uint64_t RealStorage::random_call(std::uint64_t calls) {
   return calls == 0 ? 0 : rng_.between(1, 2 * calls);
 }
 
-// The server must not go on after a call that failed (D2).
+// Runs `action`, a write that returns false if the disk is full, and classifies the outcome. Checks
+// that the server does not continue after a failed disk call: failure case D2
+// (docs/internals/reliability.md).
 template <class Action>
 WriteResult RealStorage::attempt(const Action& action) {
   bool done = false;
@@ -181,7 +186,8 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
   });
 }
 
-// As cmd/node/state_thread does it.
+// Writes the snapshot and then runs maintenance, like SnapshotWriterThread
+// (cmd/node/disk_threads.hpp).
 bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
   if (!stores_->state.try_write(write)) {
     return false;
@@ -195,6 +201,8 @@ WriteResult RealStorage::write(const kv::SnapshotWrite& write) {
   return attempt([&] { return write_snapshot(write); });
 }
 
+// An idle server sometimes shuts down cleanly. Otherwise, the pending writes are usually started in
+// random order, with a crash scheduled at a random disk call.
 void RealStorage::crash(const raft::LogWrite* write, const kv::SnapshotWrite* snapshot) {
   if (!stores_) {
     return;
@@ -202,7 +210,7 @@ void RealStorage::crash(const raft::LogWrite* write, const kv::SnapshotWrite* sn
   const bool idle = write == nullptr && snapshot == nullptr;
   const bool is_healthy = !disk_.has_failed() && !disk_.has_crashed();
   if (idle && is_healthy && rng_.chance(250'000)) {
-    stores_.reset();  // stopped in good order
+    stores_.reset();  // A clean shutdown.
     site_.coverage->add(Counter::clean_shutdowns);
   }
   if (!idle && is_healthy && rng_.chance(700'000)) {
@@ -222,7 +230,7 @@ void RealStorage::crash(const raft::LogWrite* write, const kv::SnapshotWrite* sn
   crash_and_restart();
 }
 
-// Nothing that the stores do at their end is to happen.
+// Crashes the disk before destroying the stores, so that their destructors cannot write to it.
 void RealStorage::crash_and_restart() {
   disk_.crash();
   site_.coverage->add(Counter::torn_files, disk_.last_crash_tore_write() ? 1 : 0);

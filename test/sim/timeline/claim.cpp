@@ -8,14 +8,15 @@ namespace graftd::sim {
 
 namespace {
 
+// A title that begins with `prefix`, a node name and `suffix`, and the claim that it makes.
 struct TitlePattern {
-  std::string_view prefix;  // the name
-  std::string_view suffix;  // the name
+  std::string_view prefix;
+  std::string_view suffix;
   LeaderFaults causes;
   bool is_guess = false;
 };
 
-// The beginnings of headlines, as the design of the story has them.
+// Returns the ways in which an incident title about a leader can begin.
 const std::vector<TitlePattern>& title_patterns() {
   static const std::vector<TitlePattern> patterns = {
       {"", " was shut down.", {LeaderFault::shutdown}},
@@ -34,13 +35,14 @@ const std::vector<TitlePattern>& title_patterns() {
   return patterns;
 }
 
-// "Two of three nodes were down."
+// Returns the causes that a title such as "Two of three nodes were down." claims, or an empty set
+// for any other title.
 LeaderFaults parse_quorum_loss(std::string_view text) {
   const std::size_t nodes = text.find(" nodes w");
   const std::string_view rest = nodes == std::string_view::npos ? "" : text.substr(nodes);
   const std::string_view state = rest.substr(0, rest.find('.'));
   if (state.ends_with(" down")) {
-    return {LeaderFault::quorum_down};  // and not only busy
+    return {LeaderFault::quorum_down};  // Stalled nodes do not count as down.
   }
   if (state.ends_with(" paused")) {
     return {LeaderFault::paused, LeaderFault::quorum_stalled};
@@ -54,7 +56,7 @@ LeaderFaults parse_quorum_loss(std::string_view text) {
                                          : LeaderFaults{};
 }
 
-// The one word between the two; nothing when the text does not begin so.
+// Returns the name if `text` begins with `prefix`, a one-word name and `suffix`; otherwise nullopt.
 std::optional<std::string> match_name(std::string_view text,
                                       std::string_view prefix,
                                       std::string_view suffix) {
@@ -68,7 +70,7 @@ std::optional<std::string> match_name(std::string_view text,
                                                                : std::nullopt;
 }
 
-// The word that stands before these.
+// Returns the word before `phrase`, or an empty string if `text` does not contain `phrase`.
 std::string name_before(std::string_view text, std::string_view phrase) {
   const std::size_t end = text.find(phrase);
   if (end == std::string_view::npos) {
@@ -79,6 +81,7 @@ std::string name_before(std::string_view text, std::string_view phrase) {
   return std::string(text.substr(begin, end - begin));
 }
 
+// Returns the word after `phrase`, or an empty string if `text` does not contain `phrase`.
 std::string name_after(std::string_view text, std::string_view phrase) {
   const std::size_t begin = text.find(phrase);
   if (begin == std::string_view::npos) {

@@ -7,18 +7,21 @@
 
 namespace graftd::sim {
 
-// What an incident says of a leader, read out of its headline: by the words that people see, and
-// not by what the program calls them.
+// The statement that the title of a timeline incident makes about a leader. It is parsed from the
+// text that users read instead of taken from the timeline's internal classification, so that the
+// wording is tested too.
 struct Claim {
-  std::string subject;           // whose reign is over or was broken; empty: not named
-  LeaderFaults causes;           // one of them, if it is true; none: "lost leadership"
-  std::string higher_term_node;  // whose later term is given for the cause; then there is no other
-  bool is_guess = false;         // the words leave open whether it is so
-  bool leader_changed = false;   // another leads after it, or the same one in a new term
-  std::string successor;         // empty: not named
+  std::string subject;  // The leader that was affected; empty if the title names none.
+  LeaderFaults causes;  // The claim is true if any of these occurred; empty if no cause is named.
+  // The node whose higher term is given as the cause, or empty. If set, `causes` is empty.
+  std::string higher_term_node;
+  bool is_guess = false;        // The wording leaves the cause uncertain.
+  bool leader_changed = false;  // An election followed, possibly won by the same node.
+  std::string successor;        // The new leader; empty if the title names none.
 };
 
-// Nothing when it is not about a leader.
+// Parses an incident title such as "node0 stopped. node2 took over after 36 ms." Returns nullopt if
+// the title matches none of the known phrases about the loss of a leader or of the quorum.
 std::optional<Claim> parse_claim(const std::string& title);
 
 }  // namespace graftd::sim

@@ -7,7 +7,7 @@ namespace graftd::sim {
 
 namespace {
 
-// Whatever is over sooner costs no leader.
+// A fault that is shorter than this interval cannot depose a leader.
 constexpr Duration sample_interval = std::chrono::milliseconds(5);
 
 }  // namespace
@@ -20,7 +20,8 @@ GroundTruth::GroundTruth(Cluster& cluster, const Administrator& administrator)
       fault_intervals_(cluster.nodes.size()),
       healthy_leaderships_(cluster.nodes.size()) {}
 
-// As long as it has led without any trouble, nothing from before can matter any more.
+// Once the leader has led without a fault for an election timeout, earlier faults cannot be the
+// cause.
 LeaderFaults GroundTruth::faults_before_failover(std::size_t leader, Duration at) const {
   Duration from{};
   for (const Interval& leadership : healthy_leaderships_[leader]) {
@@ -38,7 +39,7 @@ LeaderFaults GroundTruth::faults_between(std::size_t server, Duration from, Dura
     const std::vector<Interval>& intervals = fault_intervals_[server][i];
     if (std::any_of(intervals.begin(), intervals.end(), [&](const Interval& interval) {
           return interval.from <= to + sample_interval &&
-                 interval.to >= from;  // it may have begun in between
+                 interval.to >= from;  // The fault may have begun between two samples.
         })) {
       found.insert(static_cast<LeaderFault>(i));
     }
@@ -84,7 +85,8 @@ void GroundTruth::sample_server(std::size_t server) {
   if (exited_[server] && !administrator_.has_emitted_stop(server, generation)) {
     record_fault(server, LeaderFault::killed);
     if (shutdown_requested) {
-      record_fault(server, LeaderFault::transfer_requested);  // it came no further than that
+      // The shutdown may have got only as far as its leadership transfer.
+      record_fault(server, LeaderFault::transfer_requested);
     }
   }
   if (node.paused()) {
@@ -111,7 +113,8 @@ void GroundTruth::sample_server(std::size_t server) {
   }
 }
 
-// Since the last look, or long ago. A life ends, and to be down is another one.
+// Returns the generation of the process that exited if the server is down or has restarted since
+// the last sample; otherwise nullopt. Node::generation() increases with every start and every exit.
 std::optional<std::uint64_t> GroundTruth::detect_exit(std::size_t server) {
   const Node& node = *cluster_.nodes[server];
   const std::uint64_t before = std::exchange(last_generations_[server], node.generation());
@@ -128,11 +131,12 @@ bool GroundTruth::is_working(std::size_t server) const {
          node.disk_blocked_until <= cluster_.scheduler.now();
 }
 
-// A leader needs a majority that it hears and that hears it.
+// Records a fault if `server` lacks a quorum of working voters that it can reach in both
+// directions.
 void GroundTruth::sample_quorum(std::size_t server) {
   std::size_t partitioned = 0;
   std::size_t unavailable = 0;
-  std::size_t down = 0;  // of these, since they said so or are gone
+  std::size_t down = 0;  // The unavailable voters whose process has exited.
   for (const std::size_t other : voters_) {
     if (other == server) {
       continue;
@@ -155,7 +159,8 @@ void GroundTruth::sample_quorum(std::size_t server) {
   }
 }
 
-// As whoever led last knows them; its disk only when it is down, since that may lag behind.
+// Returns the voters in the configuration of the most recent leader. Reads that leader's disk only
+// if the leader is down, because the disk may lag.
 std::vector<std::size_t> GroundTruth::voters() const {
   const Node& leader = *cluster_.nodes[cluster_.checker.last_leader().value_or(0)];
   const Configuration configuration =

@@ -11,18 +11,27 @@
 
 namespace graftd::sim {
 
-// Sees what the servers of a run really are, whatever anybody tells of it.
+// Records which faults really affected each server of a simulated run, by sampling the simulator's
+// state every 5 ms. It does not depend on the events that the servers emit.
+//
+// Servers are identified by their index in Cluster::nodes. Times are simulated times since the
+// start of the run.
 class GroundTruth {
  public:
+  // Both arguments must outlive this object.
   GroundTruth(Cluster& cluster, const Administrator& administrator);
 
+  // Takes the first sample and schedules the following ones. The cluster's scheduler must not run
+  // after this object is destroyed.
   void start() { sample(); }
 
-  // What has kept a server from leading at any time between the two.
+  // Returns the faults that affected `server` at any time from `from` to `to` inclusive.
   LeaderFaults faults_between(std::size_t server, Duration from, Duration to) const;
-  // ... since it led last, when another took over at this time.
+  // Returns the faults that may have caused `leader` to be replaced at time `at`: all that affected
+  // it since it last led without a fault for a full election timeout.
   LeaderFaults faults_before_failover(std::size_t leader, Duration at) const;
-  // When it was killed, if it stood still or was cut off at this time, and until then.
+  // If `server` was paused or partitioned at time `at` and was killed before that fault ended,
+  // returns the time of the kill. Otherwise returns nullopt.
   std::optional<Duration> killed_while_unreachable(std::size_t server, Duration at) const;
 
  private:
@@ -35,19 +44,24 @@ class GroundTruth {
   void sample_server(std::size_t server);
   void sample_quorum(std::size_t server);
   std::optional<std::uint64_t> detect_exit(std::size_t server);
+  // Returns true if the server is running and not paused, and its disk can complete writes.
   bool is_working(std::size_t server) const;
   std::vector<std::size_t> voters() const;
   void record_fault(std::size_t server, LeaderFault fault);
+  // Extends the last interval to the current time, or begins a new one if a sample was skipped.
   void extend(std::vector<Interval>& intervals) const;
 
   Cluster& cluster_;
   const Administrator& administrator_;
-  std::vector<std::size_t> voters_;              // at the last look
-  std::vector<std::uint64_t> last_generations_;  // in which each was seen last
-  std::vector<std::optional<std::uint64_t>> exited_;
+  std::vector<std::size_t> voters_;  // As of the latest sample.
+  // Each server's Node::generation() when last sampled.
+  std::vector<std::uint64_t> last_generations_;
+  std::vector<std::optional<std::uint64_t>> exited_;  // Each server's latest detect_exit() result.
+  // Indexed by server and then by LeaderFault.
   std::vector<std::array<std::vector<Interval>, leader_fault_count>> fault_intervals_;
-  std::vector<std::vector<Interval>> healthy_leaderships_;  // without any of them
-  bool has_fault_ = false;                                  // who is being looked at
+  // For each server, the periods in which it was the leader and had no fault.
+  std::vector<std::vector<Interval>> healthy_leaderships_;
+  bool has_fault_ = false;  // Whether the server being sampled has a fault.
 };
 
 }  // namespace graftd::sim

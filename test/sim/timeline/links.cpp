@@ -9,7 +9,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// As net/peers/frame.hpp has them.
+// The defaults of redial_min, dead_peer_timeout and connect_timeout in net/peers/frame.hpp.
 constexpr Duration redial_interval = milliseconds(10);
 constexpr Duration idle_timeout = seconds(5);
 constexpr Duration connect_timeout = seconds(3);

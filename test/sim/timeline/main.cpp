@@ -1,4 +1,5 @@
-// Holds vizor's story of simulated runs against what was done to their servers.
+// graftd_timeline_sim compares vizor's incident timeline of simulated runs with the faults that
+// were injected. See timeline_run.hpp for an overview.
 #include "test/sim/timeline/timeline_run.hpp"
 #include "test/sim/workers.hpp"
 
@@ -61,7 +62,8 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
   return result;
 }
 
-// Over many seeds each cause has to come up, or the plans have become too tame.
+// Prints the leader changes by cause. Returns false if `require_coverage` is set and some cause
+// never occurred alone, which shows that the random plans are too mild.
 bool print_summary(const TimelineStats& stats, bool require_coverage) {
   bool all_covered = true;
   std::printf("%10s%10s%10s%10s  what had ended the reign before, alone\n",

@@ -9,7 +9,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// All that the story has words for.
+// The faults that the timeline can name as a cause.
 constexpr std::array known_faults = {FaultKind::crash,
                                      FaultKind::clean_shutdown,
                                      FaultKind::pause,
@@ -22,7 +22,7 @@ constexpr std::array known_faults = {FaultKind::crash,
                                      FaultKind::remove_member,
                                      FaultKind::add_member};
 
-// Short enough that a minute has room for many elections.
+// Returns options with timeouts short enough for many elections in a simulated minute.
 replica::Options random_options(Rng& rng) {
   replica::Options options;
   options.election_timeout = rng.duration(milliseconds(200), milliseconds(600));
@@ -45,7 +45,8 @@ ClientPlan few_clients() {
   return clients;
 }
 
-// By the time of the next fault, whatever an earlier one brought about is over.
+// In 70% of the plans, spaces the faults so that the cluster recovers from each before the next. In
+// the others, faults may overlap.
 void randomize_fault_timing(Plan& plan, Rng& rng) {
   const Duration election_timeout = plan.options.election_timeout;
   const bool is_sequential = rng.chance(700'000);
@@ -72,7 +73,7 @@ TimelinePlan random_timeline_plan(std::uint64_t seed, Duration length) {
   plan.network.delay_min = Duration(50);
   plan.network.delay_max = rng.duration(Duration(100), milliseconds(3));
   plan.network.in_order = true;
-  plan.link_notification_ppm = 0;  // what links tell comes from Links
+  plan.link_notification_ppm = 0;  // LinkMonitor sends these notifications instead.
   plan.clients = few_clients();
   plan.clock_drift_ppm = 100;
   for (const FaultKind fault : known_faults) {

@@ -18,10 +18,10 @@ namespace graftd::sim {
 
 namespace {
 
-// As a healthy node says that it is there.
+// How often a healthy node emits a NodeStat event, which shows that it is alive.
 constexpr Duration stats_interval = std::chrono::seconds(1);
 
-// What comes to vizor, and what it makes of it.
+// Stands in for vizor: receives the event lines of a run and builds the timeline from them.
 class EventCollector {
  public:
   explicit EventCollector(const EventEmitter::LineCallback& on_event_line)
@@ -29,10 +29,10 @@ class EventCollector {
 
   void add_line(const EventLine& line);
 
-  // When it was first told that a term has a leader.
+  // Returns, for each term, the time of the first event that reported a leader of that term.
   const std::map<std::uint64_t, Duration>& election_times() const { return election_times_; }
 
-  // Whether somebody lost the connection with this server then.
+  // Returns true if any node reported losing its connection to `server` between `from` and `to`.
   bool lost_connection_to(const std::string& server, Duration from, Duration to) const;
 
   viz::timeline::Timeline build_timeline() const { return builder_.build_final(); }
@@ -47,7 +47,7 @@ class EventCollector {
   std::vector<std::pair<std::string, Duration>> connection_losses_;
 };
 
-// By one clock, as in vizor's record.
+// Stamps each event with the simulator's time, because vizor's event log also uses a single clock.
 void EventCollector::add_line(const EventLine& line) {
   if (on_event_line_) {
     on_event_line_(line);
@@ -108,7 +108,8 @@ bool is_nonempty_subset(const LeaderFaults& found, const LeaderFaults& allowed) 
          std::includes(allowed.begin(), allowed.end(), found.begin(), found.end());
 }
 
-// What ended the reign before, and how much of that anybody could know.
+// Records in `leadership` which faults affected the previous leader before the election at time
+// `at`, and which other conclusions the events would justify.
 void attribute_faults(Leadership& leadership,
                       Duration at,
                       const TimelinePlan& plan,
@@ -117,13 +118,14 @@ void attribute_faults(Leadership& leadership,
   constexpr Duration shutdown_duration_max = std::chrono::milliseconds(1200);
   const std::size_t previous = node_index_of(NodeId{leadership.previous_leader});
   leadership.faults = truth.faults_before_failover(previous, at);
-  // Who is told to end hands over first: an order to do so, just before, cannot be told from that.
+  // A leader that shuts down transfers leadership first, so a requested transfer just before a
+  // shutdown cannot be distinguished from the shutdown.
   constexpr Duration short_window = std::chrono::milliseconds(200);
   if (leadership.faults.contains(LeaderFault::transfer_requested) &&
       truth.faults_between(previous, at, at + short_window).contains(LeaderFault::shutdown)) {
     leadership.faults.insert(LeaderFault::shutdown);
   }
-  // Whose disk hangs ends before its farewell is out.
+  // A leader whose disk hangs during a shutdown exits before its stop event is emitted.
   if (leadership.faults.contains(LeaderFault::shutdown) &&
       (leadership.faults.contains(LeaderFault::slow_disk) ||
        leadership.faults.contains(LeaderFault::full_disk))) {
@@ -137,26 +139,27 @@ void attribute_faults(Leadership& leadership,
   const bool was_paused = leadership.faults.contains(LeaderFault::paused);
   leadership.is_unobservable =
       has_sparse_events && (was_paused || leadership.faults.contains(LeaderFault::partitioned));
-  // Who hears too few cannot tell why; nor can who has stood still, and is back before others have
-  // elected.
+  // A leader that gets too few responses cannot distinguish stalled peers from a partition. With
+  // sparse events, a pause that ends before the election also looks like a partition.
   const bool has_resumed = !truth.faults_between(previous, at, at).contains(LeaderFault::paused);
   if (leadership.faults.contains(LeaderFault::quorum_stalled) ||
       (has_sparse_events && was_paused && has_resumed)) {
     leadership.plausible.insert(LeaderFault::partitioned);
   }
-  // Who is killed while it is cut off leaves no broken connection, as if it stood still.
+  // A leader that is killed during a partition breaks no connection, so it looks paused.
   if (leadership.faults.contains(LeaderFault::killed) &&
       leadership.faults.contains(LeaderFault::partitioned)) {
     leadership.plausible.insert(LeaderFault::paused);
   }
-  // Who is killed before it is heard again may have been killed at once, unless a connection with
-  // it stood until then.
+  // An unreachable leader that is killed later looks as if it had been killed before the election,
+  // unless the events show that a connection to it was lost only after the election.
   const std::optional<Duration> killed = truth.killed_while_unreachable(previous, at);
   if (killed &&
       !collector.lost_connection_to(leadership.previous_leader, at, *killed + short_window)) {
     leadership.plausible.insert(LeaderFault::killed);
   }
-  // An order to take over comes late to who stands still, when its reason may be over.
+  // A paused server receives a TimeoutNow late, when the full disk that caused the transfer may
+  // have space again.
   const Duration window_start = at - plan.plan.fault_duration_max;
   if (leadership.faults.empty() &&
       truth.faults_between(node_index_of(NodeId{leadership.leader}), window_start, at)
@@ -164,7 +167,7 @@ void attribute_faults(Leadership& leadership,
       truth.faults_between(previous, window_start, at).contains(LeaderFault::full_disk)) {
     leadership.plausible.insert(LeaderFault::full_disk);
   }
-  // Who is told to end hands over first.
+  // A transfer that is soon followed by a shutdown looks like the first step of that shutdown.
   if (leadership.faults.contains(LeaderFault::transfer_requested) &&
       truth.faults_between(previous, at, at + shutdown_duration_max)
           .contains(LeaderFault::shutdown)) {
@@ -172,8 +175,8 @@ void attribute_faults(Leadership& leadership,
   }
 }
 
-// Those of whom anybody has told, in the order of time. Who wins a term when a later one has its
-// leader is followed by nobody.
+// Returns the leaderships that any event reported, oldest first. Skips a leader that was elected
+// after a later term already had one, because no server follows that leader.
 std::vector<Leadership> collect_leaderships(const TimelinePlan& plan,
                                             const Cluster& cluster,
                                             const GroundTruth& truth,
@@ -218,7 +221,7 @@ TimelineRun run_timeline(const TimelinePlan& plan, const TimelineRunOptions& run
   GroundTruth truth(cluster, administrator);
   EventCollector collector(run_options.on_event_line);
   EventEmitter lines(cluster.scheduler, [&](const EventLine& line) { collector.add_line(line); });
-  // That a fault will end is told when it does.
+  // The end event of a fault can be created in advance, so each event is delivered at its own time.
   FaultEmitter faults(cluster.scheduler, [&](const EventLine& line) {
     cluster.scheduler.at(line.time, [&collector, line] { collector.add_line(line); });
   });

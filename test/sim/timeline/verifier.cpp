@@ -10,7 +10,7 @@ namespace graftd::sim {
 
 namespace {
 
-// An incident that tells of a leader, with what its headline says.
+// An incident about a leader change, and the claim that its title makes.
 struct ReportedChange {
   const viz::timeline::Incident* incident;
   Claim claim;
@@ -36,6 +36,7 @@ std::string format_error(const std::string& problem,
          (reported == nullptr ? "" : ", told as: " + viz::timeline::to_text(*reported->incident));
 }
 
+// Checks that the timeline's leadership periods contain each true leader once, and no other.
 std::vector<std::string> verify_leaders(const viz::timeline::Timeline& timeline,
                                         const std::vector<Leadership>& leaderships) {
   std::vector<std::pair<std::uint64_t, std::string>> reported;
@@ -66,7 +67,8 @@ bool intersects(const LeaderFaults& a, const LeaderFaults& b) {
   return std::any_of(a.begin(), a.end(), [&](LeaderFault fault) { return b.contains(fault); });
 }
 
-// A fact has to be true, and so has a guess, unless nobody could know better.
+// Returns an error message, or an empty string if the reported cause is acceptable. A fact must be
+// true. A guess must be true or plausible, and must be marked as likely.
 std::string verify_cause(const Leadership& leadership, const ReportedChange& reported) {
   const Claim& claim = reported.claim;
   const bool is_guess = reported.incident->likely || claim.is_guess;
@@ -88,6 +90,7 @@ std::string verify_cause(const Leadership& leadership, const ReportedChange& rep
   return {};
 }
 
+// Returns an error message, or an empty string if the incident has the right servers and cause.
 std::string verify_change(const Leadership& leadership, const ReportedChange& reported) {
   const Claim& claim = reported.claim;
   if (reported.incident->leader != leadership.leader ||

@@ -9,20 +9,22 @@
 
 namespace graftd::sim {
 
-// A leader in the simulator's own record.
+// The ground truth about one elected leader, and about why its predecessor lost leadership.
 struct Leadership {
   std::uint64_t term = 0;
   std::string leader;
-  std::string previous_leader;  // who led until then; empty: nobody ever
-  // What had kept the one before from leading. Of several at the same time each may be the cause.
+  std::string previous_leader;  // Empty for the first leader of the run.
+  // The faults that affected the previous leader. The timeline may name any of them as the cause.
   LeaderFaults faults;
-  bool has_fault_event = false;  // by who did it, so that nobody has to guess
-  bool is_unobservable = false;  // the servers told too little for anybody to know it
-  LeaderFaults plausible;        // what else fits all that they told; to guess at it is no fault
+  bool has_fault_event = false;  // An event announced the fault, so a guess is an error.
+  bool is_unobservable = false;  // The events do not reveal the cause, so it may be omitted.
+  LeaderFaults plausible;        // Other causes that fit the events; acceptable as a guess.
 };
 
-// What the story tells wrongly of who led, and why it changed; nothing when it is as the record has
-// it. Each change has to be told once, no other, and by its cause.
+// Compares `timeline` with the true `leaderships` and returns one message per error, or an empty
+// vector if the timeline is correct. Every leader and every leader change must be reported exactly
+// once, with the right servers and an acceptable cause, and no others may be reported. Adds each
+// change that was reported exactly once to `stats`.
 std::vector<std::string> verify_timeline(const viz::timeline::Timeline& timeline,
                                          const std::vector<Leadership>& leaderships,
                                          TimelineStats& stats);

@@ -6,6 +6,8 @@
 
 #include <utility>
 
+// Tests that verify_timeline() accepts a correct timeline and detects each kind of error.
+
 namespace graftd::sim {
 
 namespace {
@@ -18,7 +20,7 @@ viz::timeline::Incident make_incident(std::string title, std::string leader, std
   return incident;
 }
 
-// node0 was killed, and node2 took over; then node2 was cut off, and node1 did.
+// node0 was killed and node2 took over; then node2 was partitioned and node1 took over.
 const std::vector<Leadership> sample_leaderships = {
     {.term = 2, .leader = "node0", .previous_leader = "", .faults = {}, .plausible = {}},
     {.term = 3,
@@ -33,6 +35,7 @@ const std::vector<Leadership> sample_leaderships = {
      .plausible = {}},
 };
 
+// Returns a timeline that matches sample_leaderships.
 viz::timeline::Timeline correct_timeline() {
   viz::timeline::Timeline timeline;
   timeline.leaders = {{.from_us = 0, .to_us = 10, .leader = "node0", .term = 2},
@@ -52,7 +55,8 @@ std::size_t count_errors(const viz::timeline::Timeline& timeline,
   return verify_timeline(timeline, truth, stats).size();
 }
 
-// The true story with another headline for the time when node2 took over.
+// Counts the errors in the correct timeline after replacing the title of the incident in which
+// node2 took over.
 std::size_t count_errors_with_title(const std::string& title, bool likely = false) {
   viz::timeline::Timeline timeline = correct_timeline();
   timeline.incidents[1] = make_incident(title, "node2", 3);
@@ -62,12 +66,12 @@ std::size_t count_errors_with_title(const std::string& title, bool likely = fals
 
 }  // namespace
 
-TEST_CASE("A true story has no fault, and one that says nothing has many") {
+TEST_CASE("a correct timeline has no errors, and an empty one has several") {
   CHECK(count_errors(correct_timeline()) == 0);
   CHECK(count_errors({}) == 5);
 }
 
-TEST_CASE("Each change of leader has to be told, once, and no other") {
+TEST_CASE("each leader change must be reported exactly once, and no other may be reported") {
   viz::timeline::Timeline with_missing = correct_timeline();
   with_missing.incidents.erase(with_missing.incidents.begin() + 1);
   CHECK(count_errors(with_missing) == 1);
@@ -84,7 +88,7 @@ TEST_CASE("Each change of leader has to be told, once, and no other") {
   CHECK(count_errors(with_extra) == 2);
 }
 
-TEST_CASE("The sentence has to name the true cause, whom it hit, and who took over") {
+TEST_CASE("a title must name the true cause, the affected leader and its successor") {
   CHECK(count_errors_with_title("node0 stopped. node2 took over after 36 ms.") == 0);
   CHECK(count_errors_with_title("node0 was partitioned. node2 took over after 36 ms.") == 1);
   CHECK(count_errors_with_title("node0 was paused for 0.5 s. node2 took over after 36 ms.") == 1);
@@ -98,7 +102,7 @@ TEST_CASE("The sentence has to name the true cause, whom it hit, and who took ov
   CHECK(count_errors_with_title("Something happened.") == 1);
 }
 
-TEST_CASE("A guess has to be called one, and is none when the cause was told") {
+TEST_CASE("a guess must be marked as likely, and is an error if an event announced the fault") {
   const std::string guess = "node0 stopped responding. node2 took over after 36 ms.";
   CHECK(count_errors_with_title(guess, true) == 0);
   CHECK(count_errors_with_title(guess, false) == 1);
@@ -110,7 +114,8 @@ TEST_CASE("A guess has to be called one, and is none when the cause was told") {
   CHECK(count_errors(timeline, truth) == 1);
 }
 
-TEST_CASE("Only what nobody could know may be left open, or be guessed wrongly") {
+TEST_CASE(
+    "a cause may be omitted only if it is unobservable, and a wrong guess must be plausible") {
   std::vector<Leadership> truth = sample_leaderships;
   truth[1].faults = {LeaderFault::paused};
   truth[1].is_unobservable = true;
