@@ -24,8 +24,6 @@ namespace graftd::tls {
 class Certificates;
 }
 
-namespace graftd::modelcheck {}
-
 namespace graftd::modelcheck {
 
 // The parameters of run_model_check().

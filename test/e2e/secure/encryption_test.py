@@ -63,7 +63,7 @@ class Encryption(unittest.TestCase):
                     (secured, ("-certs", other.certs("anybody")), "-certs from the same cluster"),
                     (secured, ("-certs", other.certs("admin")), "does not trust the CA"),
                     (secured, ("-certs", secured.directory), "has no ca.crt"),
-                    (secured, ("-timeuot", "1s"), "-token TOKEN"),
+                    (secured, ("-timeuot", "1s"), "did you mean -timeout?"),
                     (plain, ("-certs", secured.certs("admin")), "does not use TLS")):
                 result = run_client("-endpoints", cluster.endpoints(), "-token", "id.hush", *flags,
                                     "put", "a", "b")

@@ -41,7 +41,7 @@ def impersonate(node, context, claimed):
     requests = (b"\2\1" + encode_string("planted") + encode_string("x"), b"\1" + encode_string("secret"))
     for count, request in enumerate(requests, 1):
         frames += frame(b"\7" + incarnation + encode_varint(count) + b"\0\0" + encode_varint(status["term"]) +
-                        encode_varint(10_000_000) + request + b"\0")
+                        encode_varint(10_000_000) + encode_varint(len(request) + 1) + request + b"\0")
     received = b""
     connection = socket.create_connection(("127.0.0.1", node.raft_port), 3)
     try:

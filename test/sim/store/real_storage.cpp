@@ -22,7 +22,9 @@ struct ServerAborted {};
 }  // namespace
 
 // Replaces the production function (store/failed_write.hpp), which terminates the process.
-void abort_on_failed_write(const std::string&, const std::exception&) { throw ServerAborted{}; }
+void store::abort_on_failed_write(const std::string&, const std::exception&) {
+  throw ServerAborted{};
+}
 
 }  // namespace graftd
 

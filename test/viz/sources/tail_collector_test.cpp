@@ -19,6 +19,10 @@
 
 // Tests TailCollector, which follows log files, and the documents that it builds from their lines.
 
+using namespace graftd::viz::sources;
+using namespace graftd;
+using namespace graftd::test;
+
 namespace {
 
 namespace files = std::filesystem;
@@ -119,10 +123,6 @@ TEST_CASE("rejected deliveries are retried without losing or repeating lines") {
   const bool all_received = logs.follow(20'000) == expected;
   CHECK(all_received);  // Checked as a bool so that a failure does not print both strings.
 }
-
-using namespace graftd::viz::sources;
-using namespace graftd;
-using namespace graftd::test;
 
 namespace {
 
