@@ -12,40 +12,73 @@ namespace {
 constexpr std::string_view first_key("\0", 1);
 constexpr std::size_t displayed_key_bytes_max = 100;
 
-bool exclude_auth_key_from(kv::KeyRange& range) {
-  if (range.from == kv::auth_state_key) {
-    range.from = first_key;
+// Implements exclude_auth_key(). There is an overload for every kind of request and operation and
+// no fallback, so a new kind does not compile until it is handled here.
+struct AuthKeyExcluder {
+  bool operator()(kv::KeyRange& range) const {
+    if (range.from == kv::auth_state_key) {
+      range.from = first_key;
+    }
+    return true;
   }
-  return true;
-}
 
-bool exclude_auth_key_from(kv::Txn& txn);
-
-// Handles a request, operation or comparison according to the fields that its type has.
-template <class Part>
-bool exclude_auth_key_from(Part& part) {
-  if constexpr (requires { part.range; }) {
-    return exclude_auth_key_from(part.range);
-  } else if constexpr (requires { part.key; }) {
-    return part.key != kv::auth_state_key;
-  } else if constexpr (requires { part.pairs; }) {
-    return std::ranges::all_of(part.pairs, exclude_auth_key_from<kv::PutOp>);
-  } else if constexpr (requires { part.txn; }) {
-    return exclude_auth_key_from(part.txn);
-  } else if constexpr (requires { part.nested; }) {
-    return exclude_auth_key_from(part.nested.front());
+  bool operator()(kv::Txn& txn) const {
+    return std::ranges::all_of(txn.comparisons, *this) && visit_all(txn.then_ops) &&
+           visit_all(txn.else_ops);
   }
-  return true;
-}
 
-bool exclude_auth_key_from(kv::Txn& txn) {
-  const auto excludes_auth_key = [](kv::Operation& operation) {
-    return std::visit([](auto& op) { return exclude_auth_key_from(op); }, operation);
-  };
-  return std::ranges::all_of(txn.comparisons, exclude_auth_key_from<kv::Comparison>) &&
-         std::ranges::all_of(txn.then_ops, excludes_auth_key) &&
-         std::ranges::all_of(txn.else_ops, excludes_auth_key);
-}
+  bool operator()(kv::Comparison& comparison) const { return (*this)(comparison.range); }
+
+  bool operator()(kv::PutOp& op) const { return op.key != kv::auth_state_key; }
+
+  bool operator()(kv::UpdateOp& op) const { return op.key != kv::auth_state_key; }
+
+  bool operator()(kv::DeleteRangeOp& op) const { return (*this)(op.range); }
+
+  bool operator()(kv::RangeOp& op) const { return (*this)(op.range); }
+
+  bool operator()(kv::NestedTxn& op) const { return (*this)(op.nested.front()); }
+
+  bool operator()(kv::GetRequest& get) const { return get.key != kv::auth_state_key; }
+
+  bool operator()(kv::DeleteRequest& del) const { return del.key != kv::auth_state_key; }
+
+  bool operator()(kv::PutRequest& put) const { return std::ranges::all_of(put.pairs, *this); }
+
+  bool operator()(kv::RangeRequest& range) const { return (*this)(range.range); }
+
+  bool operator()(kv::WatchRequest& watch) const { return (*this)(watch.range); }
+
+  bool operator()(kv::TxnRequest& txn) const { return (*this)(txn.txn); }
+
+  // These name no keys.
+  bool operator()(kv::GrantLeaseOp&) const { return true; }
+
+  bool operator()(kv::RevokeLeaseOp&) const { return true; }
+
+  bool operator()(kv::KeepAliveRequest&) const { return true; }
+
+  bool operator()(kv::LeasesRequest&) const { return true; }
+
+  bool operator()(kv::JoinRequest&) const { return true; }
+
+  bool operator()(kv::RemoveRequest&) const { return true; }
+
+  bool operator()(kv::PromoteRequest&) const { return true; }
+
+  bool operator()(kv::TransferRequest&) const { return true; }
+
+  bool operator()(kv::MembersRequest&) const { return true; }
+
+  bool operator()(kv::StatusRequest&) const { return true; }
+
+  bool operator()(kv::CompactRequest&) const { return true; }
+
+  bool visit_all(std::vector<kv::Operation>& operations) const {
+    return std::ranges::all_of(
+        operations, [this](kv::Operation& operation) { return std::visit(*this, operation); });
+  }
+};
 
 // Collects the KeyAccess of a request. The visitors list every kind of request and operation, so a
 // new kind does not compile until its access is defined here.
@@ -146,9 +179,7 @@ std::string describe_range(const kv::KeyRange& range) {
 
 }  // namespace
 
-bool exclude_auth_key(kv::Request& request) {
-  return std::visit([](auto& alternative) { return exclude_auth_key_from(alternative); }, request);
-}
+bool exclude_auth_key(kv::Request& request) { return std::visit(AuthKeyExcluder{}, request); }
 
 KeyAccess key_access_of(const kv::Request& request) {
   AccessCollector collector;
@@ -157,15 +188,24 @@ KeyAccess key_access_of(const kv::Request& request) {
 }
 
 bool involves_leader(const kv::Request& request) {
-  return std::visit(overloaded{[](const kv::StatusRequest&) { return false; },
-                               [](const kv::WatchRequest&) { return false; },
-                               [](const auto& alternative) {
-                                 if constexpr (requires { alternative.consistency; }) {
-                                   return alternative.consistency != kv::ReadConsistency::local;
-                                 }
-                                 return true;
-                               }},
-                    request);
+  static constexpr kv::ReadConsistency local = kv::ReadConsistency::local;
+  return std::visit(
+      overloaded{[](const kv::StatusRequest&) { return false; },
+                 [](const kv::WatchRequest&) { return false; },
+                 [](const kv::GetRequest& read) { return read.consistency != local; },
+                 [](const kv::RangeRequest& read) { return read.consistency != local; },
+                 [](const kv::LeasesRequest& read) { return read.consistency != local; },
+                 [](const kv::MembersRequest& read) { return read.consistency != local; },
+                 [](const kv::PutRequest&) { return true; },
+                 [](const kv::DeleteRequest&) { return true; },
+                 [](const kv::TxnRequest&) { return true; },
+                 [](const kv::KeepAliveRequest&) { return true; },
+                 [](const kv::CompactRequest&) { return true; },
+                 [](const kv::JoinRequest&) { return true; },
+                 [](const kv::RemoveRequest&) { return true; },
+                 [](const kv::PromoteRequest&) { return true; },
+                 [](const kv::TransferRequest&) { return true; }},
+      request);
 }
 
 bool can_read(const Permissions& permissions, const kv::KeyRange& range) {
