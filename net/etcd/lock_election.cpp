@@ -40,6 +40,20 @@ kv::Comparison create_revision_equals(const std::string& key, std::uint64_t revi
           .number = revision};
 }
 
+// Deletes a contender's key unless it has been written since `revision`. A later write means that
+// another call with the same lease has taken the key over and may hold the lock by now.
+void withdraw_key(ServiceContext& context, const std::string& key, Revision revision) {
+  kv::Txn txn;
+  txn.comparisons.push_back({.range = kv::single_key_range(key),
+                             .target = kv::CompareTarget::mod_revision,
+                             .relation = kv::Relation::equal,
+                             .value = {},
+                             .number = revision.value});
+  txn.then_ops.emplace_back(kv::DeleteRangeOp{.range = kv::single_key_range(key)});
+  context.submit(kv::TxnRequest{std::move(txn)},
+                 [](const replica::ClientResponse& /*response*/) {});
+}
+
 bool is_compacted(const kv::Response& body) {
   const auto* error = std::get_if<kv::Error>(&body);
   return error != nullptr && error->code == kv::ErrorCode::compacted;
@@ -54,7 +68,8 @@ const kv::KeyValue* oldest_key(const std::vector<kv::KeyValue>& kvs) {
 
 // One contender for a lock or an election. It creates its key, waits until no older key remains
 // under the same name, and then calls `done` with the last range response, or with an error.
-// Destroying a Waiter that is still waiting deletes its key.
+// A Waiter that fails, or is destroyed while it waits, deletes its key. As in etcd, the key remains
+// until its lease ends if the outcome of the put is unknown.
 class Waiter : public std::enable_shared_from_this<Waiter> {
  public:
   using DoneCallback = std::function<void(std::variant<replica::ClientResponse, grpc::Status>)>;
@@ -70,15 +85,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
         value_(std::move(value)),
         done_(std::move(done)) {}
 
-  ~Waiter() {
-    if (create_revision != Revision{} && done_) {
-      kv::Txn cleanup;
-      cleanup.comparisons.push_back(create_revision_equals(key, create_revision.value));
-      cleanup.then_ops.emplace_back(kv::DeleteRangeOp{.range = kv::single_key_range(key)});
-      context_->submit(kv::TxnRequest{std::move(cleanup)},
-                       [](const replica::ClientResponse& /*response*/) {});
-    }
-  }
+  ~Waiter() { withdraw(); }
 
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
@@ -123,30 +130,52 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
                      });
   }
 
+  void withdraw() {
+    if (std::exchange(must_withdraw_, false)) {
+      withdraw_key(*context_, key, put_revision_);
+    }
+  }
+
   void finish(std::variant<replica::ClientResponse, grpc::Status> outcome) {
+    if (std::holds_alternative<grpc::Status>(outcome)) {
+      withdraw();
+    }
+    must_withdraw_ = false;
     if (const DoneCallback done = std::exchange(done_, nullptr)) {
       done(std::move(outcome));
     }
   }
 
+  // Writes the key even if it exists, so that a pending withdraw_key() of an earlier call with the
+  // same lease has no effect. An existing key keeps its create revision, and thus its position.
   void create_key() {
     key = waiter_key(name, lease);
     kv::Txn txn;
     txn.comparisons.push_back(create_revision_equals(key, 0));
     txn.then_ops.emplace_back(kv::PutOp{key, value_, lease});
     txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
-    submit<kv::TxnResponse>(
-        kv::TxnRequest{std::move(txn)},
-        ServiceContext::request_timeout,
-        [](Waiter& self, const replica::ClientResponse&, const kv::TxnResponse& txn_response) {
-          self.create_revision =
-              txn_response.result.succeeded
-                  ? txn_response.revision
-                  : std::get<kv::RangeResult>(txn_response.result.results.front())
-                        .kvs.front()
-                        .versioned.metadata.create_revision;
-          self.read_waiters();
-        });
+    txn.else_ops.emplace_back(kv::PutOp{key, value_, lease});
+    context_->submit(kv::TxnRequest{std::move(txn)},
+                     [weak = weak_from_this(), context = context_, own_key = key](
+                         const replica::ClientResponse& result) {
+                       const auto* put = std::get_if<kv::TxnResponse>(&result.body);
+                       if (const auto self = weak.lock()) {
+                         put != nullptr ? self->on_key_written(*put)
+                                        : self->finish(to_grpc_status(result.body));
+                       } else if (put != nullptr && put->result.succeeded) {
+                         withdraw_key(*context, own_key, put->revision);
+                       }
+                     });
+  }
+
+  void on_key_written(const kv::TxnResponse& put) {
+    put_revision_ = put.revision;
+    must_withdraw_ = put.result.succeeded;
+    create_revision = put.result.succeeded ? put.revision
+                                           : std::get<kv::RangeResult>(put.result.results.front())
+                                                 .kvs.front()
+                                                 .versioned.metadata.create_revision;
+    read_waiters();
   }
 
   void read_waiters() {
@@ -174,6 +203,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     if (!has_own_key) {
       return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
     }
+    must_withdraw_ = predecessor != nullptr;
     predecessor == nullptr ? finish(result) : await_delete(predecessor->key, range.revision.next());
   }
 
@@ -195,6 +225,10 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   std::shared_ptr<ServiceContext> context_;
   std::string value_;
   DoneCallback done_;
+  Revision put_revision_;  // The revision at which this Waiter wrote the key.
+  // True if giving up must delete the key. False while a key from an earlier call may hold the
+  // lock.
+  bool must_withdraw_ = false;
 };
 
 const std::string& value_of(const pb::CampaignRequest& request) { return request.value(); }

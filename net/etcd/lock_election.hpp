@@ -12,8 +12,8 @@
 namespace graftd::etcd {
 
 // Creates a handler for Lock.Lock, which responds with the client's key once the client holds the
-// lock. A request without a lease is given a new lease of 60 seconds. Canceling the call while it
-// waits deletes the key.
+// lock. A request without a lease is given a new lease of 60 seconds. If the call is canceled or
+// fails while it waits, the key is deleted.
 std::shared_ptr<Handler> make_lock_handler();
 // Handles Lock.Unlock: releases a lock by deleting the key that Lock returned. Succeeds even if the
 // key does not exist.

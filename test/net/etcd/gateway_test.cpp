@@ -200,6 +200,31 @@ TEST_CASE("a client that disconnects while waiting for a lock is removed from th
   CHECK(second.status == 0);
 }
 
+TEST_CASE("a lock call that is canceled during its put deletes its key, unless it is retried") {
+  EtcdNode node;
+  node.call("/lease/grant", R"({"ID":"7","TTL":"60"})");
+  node.requests.clear();
+  http::Request request;
+  request.method = "POST";
+  request.path = "/v3/lock/lock";
+  request.body = R"({"name":"bA==","lease":"7"})";
+  // Dropping the deferred response disconnects the client before the replica has run.
+  etcd::handle_gateway_request(node.context(), request, [](const http::Response& response) {
+    response.deferred([](const http::Response&) {});
+  });
+  bool is_retried = false;
+  SUBCASE("no retry") {
+    node.run_pending();
+    CHECK(node.requests.size() == 2);  // The put and the delete.
+  }
+  SUBCASE("a retry with the same lease") {
+    is_retried = true;
+    CHECK(node.call("/lock/lock", request.body).status == 200);
+  }
+  const std::string range = node.call("/kv/range", R"({"key":"bC83"})").body;
+  CHECK((range.find("kvs") != std::string::npos) == is_retried);
+}
+
 TEST_CASE("only the current leader of an election can proclaim") {
   EtcdNode node;
   CHECK(error_text(node.call("/election/leader", R"({"name":"ZQ=="})")) ==
