@@ -292,6 +292,13 @@ bool Session::is_priority() const {
   return state_->options.is_priority && state_->options.is_priority(header_.request.path);
 }
 
+// Returns true if the current request may not raise the server's in-flight bytes to `bytes`.
+bool Session::exceeds_byte_limit(std::size_t bytes) const {
+  const std::size_t bytes_max = state_->options.in_flight_bytes_max;
+  return bytes > bytes_max &&
+         (bytes > bytes_max + state_->options.bytes_reserved || !is_priority());
+}
+
 // Responds with 429. Keeps the connection open if the whole request has been received, so that the
 // client can retry without reconnecting.
 void Session::reject_busy() {
@@ -340,7 +347,7 @@ void Session::decode_chunks() {
   const ChunkedDecoder::Status status = chunked_decoder_.decode(bytes, header_.request.body);
   buffer_.consume(buffer_.size() - bytes.size());
   reserve_bytes(header_.request.body.size() - size_before);
-  if (state_->load->in_flight_bytes > state_->options.in_flight_bytes_max) {
+  if (exceeds_byte_limit(state_->load->in_flight_bytes)) {
     return reject_busy();
   }
   switch (status) {
@@ -365,9 +372,7 @@ bool Session::grow_body() {
   const auto total = static_cast<std::size_t>(header_.body_bytes);
   const std::size_t size = std::min(total, std::max(body_step_bytes_min, body.size() * 2));
   const std::size_t growth = size - body.size();
-  const std::size_t bytes = state_->load->in_flight_bytes + growth;
-  const std::size_t bytes_max = state_->options.in_flight_bytes_max;
-  if (bytes > bytes_max && (bytes > bytes_max + state_->options.bytes_reserved || !is_priority())) {
+  if (exceeds_byte_limit(state_->load->in_flight_bytes + growth)) {
     reject_busy();
     return false;
   }
@@ -508,6 +513,7 @@ void Session::on_read(boost::system::error_code ec, std::size_t size) {
   }
   if (phase_ == Phase::body && header_.chunked) {
     buffer_.commit(size);
+    extend_body_deadline();
     decode_chunks();
     return phase_ == Phase::body ? read() : void();
   }

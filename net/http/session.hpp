@@ -132,6 +132,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void on_header(RequestHeader&& header);
   bool is_busy() const;
   bool is_priority() const;
+  bool exceeds_byte_limit(std::size_t bytes) const;
   void reject_busy();
   void report_rejection(std::string subject, std::string reason) const;
   // Restarts the body idle timeout, capped at the deadline of the whole request.

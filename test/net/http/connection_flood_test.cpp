@@ -75,6 +75,31 @@ TEST_CASE("a stalled upload times out long before the request timeout") {
   CHECK(status_of(response) == 408);
 }
 
+TEST_CASE("a chunked upload that keeps arriving may take longer than the body idle timeout") {
+  ServerOptions options;
+  options.body_idle_timeout = std::chrono::seconds(1);
+  ServerThread server(options);
+  RawClient client(server.port());
+  client.send("POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n");
+  for (int i = 0; i < 30; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    client.send("1\r\nx\r\n");
+  }
+  client.send("0\r\n\r\n");
+  CHECK(client.receive(12) == "HTTP/1.1 200");
+}
+
+TEST_CASE("a priority request with a chunked body may use the reserved bytes") {
+  ServerOptions options;
+  options.in_flight_bytes_max = 2;
+  options.is_priority = [](std::string_view path) { return path == "/join"; };
+  ServerThread server(options);
+  const std::string rest =
+      " HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nbody\r\n0\r\n\r\n";
+  CHECK(status_of(send_and_receive(server, "POST /x" + rest)) == 429);
+  CHECK(status_of(send_and_receive(server, "POST /join" + rest)) == 200);
+}
+
 TEST_CASE("health checks use reserved connections when the connection limit is reached") {
   ServerOptions options = options_with_health();
   options.connections_max = 3;
