@@ -87,11 +87,11 @@ void OutboundLink::drain() {
   if (state_ == State::closed || draining_) {
     return;
   }
-  draining_ = true;
   if (state_ == State::backoff) {
     return close_and_drop();
   }
   schedule(limits_.drain_timeout, [](OutboundLink& link) { link.close_and_drop(); });
+  draining_ = true;
   flush();
 }
 
@@ -119,8 +119,12 @@ void OutboundLink::stop_attempt() {
   }
 }
 
+// Runs `action` after `delay`, in place of the previously scheduled action. A draining link keeps
+// its drain deadline instead; every action that it can schedule closes it.
 void OutboundLink::schedule(Duration delay, void (*action)(OutboundLink&)) {
-  timer_.expires_after(delay);
+  if (!draining_) {
+    timer_.expires_after(delay);
+  }
   timer_.async_wait(
       [self = shared_from_this(), attempt = attempt_, action](const error_code& error) {
         if (!error && attempt == self->attempt_) {

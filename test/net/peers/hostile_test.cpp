@@ -207,6 +207,21 @@ TEST_CASE("messages are queued for the first connection attempt and dropped if i
   REQUIRE(run_until(loop, [&] { return a.count_drops("down") == 1; }));
 }
 
+TEST_CASE("the drain timeout applies to a member that is removed while it is being dialed") {
+  boost::asio::io_context loop;
+  const tcp::acceptor unresponsive(loop, tcp::endpoint(loopback, 0));
+  Limits limits;
+  limits.handshake_timeout = 3600s;
+  limits.drain_timeout = 200ms;
+  TestPeer a(loop, peer_identity(0), limits);
+  Configuration configuration;
+  add_member(configuration, node_id(1), unresponsive.local_endpoint().port(), {});
+  a.network.set_configuration(configuration);
+  a.send(node_id(1), 1);
+  a.network.set_configuration(make_configuration({&a}));
+  CHECK(run_until(loop, [&] { return a.count_drops("closed") == 1; }));
+}
+
 TEST_CASE("after close, no link events are reported and messages are dropped") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
