@@ -239,7 +239,7 @@ bool is_valid_fault_id(std::string_view text) {
 
 http::Response method_not_allowed(std::string_view allowed) {
   http::Response response = http::json_error(
-      405, "bad_request", fmt::format("method not allowed; only {} can be used", allowed));
+      405, "method_not_allowed", fmt::format("method not allowed; only {} can be used", allowed));
   response.headers.emplace_back("Allow", allowed);
   return response;
 }

@@ -69,9 +69,15 @@ ParseResult parse_member_promote(const RouteRequest& input) {
 }
 
 ParseResult parse_member_remove(const RouteRequest& input) {
-  if (!is_valid_node_id(input.path_param, input.limits)) {
+  if (input.path_param.empty()) {
     return http::bad_request(
         "the member ID is missing; put it after the last '/', as in /v1/members/node2");
+  }
+  if (!is_valid_node_id(input.path_param, input.limits)) {
+    return http::bad_request(fmt::format(
+        "the member ID is invalid; it must be 1 to {} letters, digits, '.', '_' or '-', "
+        "and must not begin with '-'",
+        input.limits.node_id_bytes_max));
   }
   return kv::RemoveRequest{{input.path_param}};
 }

@@ -129,6 +129,7 @@ TEST_CASE("the chaos API rejects invalid requests and faults beyond the limit") 
   CHECK(api.call("PUT", "/chaos/links/a%20b", R"({"peer":"n","cut":true})").status == 400);
   CHECK(api.call("PUT", "/chaos/links/", R"({"peer":"n","cut":true})").status == 400);
   CHECK(api.call("POST", "/chaos").status == 405);
+  CHECK(api.call("POST", "/chaos").body.find("method_not_allowed") != std::string::npos);
   CHECK(api.call("GET", "/chaos/links/a").status == 405);
   CHECK(api.faults.empty());
   for (std::size_t i = 0; i < peers::LinkFaults::faults_max; ++i) {

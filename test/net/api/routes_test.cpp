@@ -107,6 +107,14 @@ TEST_CASE("a key is the percent-decoded rest of the path") {
   CHECK(parse_status(make_request("GET", "/key/%4")) == 400);
 }
 
+TEST_CASE("the error for removing a member distinguishes a missing ID from an invalid one") {
+  const auto error_for = [](const char* path) {
+    return std::get<http::Response>(parse_request(make_request("DELETE", path), {})).body;
+  };
+  CHECK(error_for("/v1/members/").find("ID is missing") != std::string::npos);
+  CHECK(error_for("/v1/members/-a").find("ID is invalid") != std::string::npos);
+}
+
 TEST_CASE("an unknown path gets 404, and a wrong method gets 405 with an Allow header") {
   for (const char* path :
        {"/", "/keys", "/v1", "/v1/", "/Key", "/livez/", "/v1/leader/transfer/x", "*", "//key"}) {
