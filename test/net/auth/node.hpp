@@ -3,11 +3,13 @@
 #include "net/auth/authorizer.hpp"
 #include "test/core/replica/server.hpp"
 
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
 #include <map>
 #include <mutex>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -55,11 +57,14 @@ class AuthNode {
   }
 
   // Runs tasks until `is_done` returns true. Blocks while the queue is empty, in order to wait for
-  // results from the hash worker. There is no timeout.
+  // results from the hash worker. Throws if no task arrives for a minute.
   void run_until(const std::function<bool()>& is_done) {
     for (run_pending(); !is_done(); run_pending()) {
       std::unique_lock lock(mutex_);
-      task_posted_.wait(lock, [this] { return !tasks_.empty(); });
+      if (!task_posted_.wait_for(
+              lock, std::chrono::minutes(1), [this] { return !tasks_.empty(); })) {
+        throw std::runtime_error("timed out waiting for a task");
+      }
     }
   }
 

@@ -55,13 +55,12 @@ class EtcdNode : public AuthNode {
   }
 
   // Returns the next chunk of a streaming response, or an empty string if none is available yet. In
-  // that case a callback that refers to a local variable stays registered, so the test must not
-  // cause further output on the stream.
+  // that case the chunk that arrives next is discarded.
   std::string next_chunk(const http::Response& response) {
-    std::string bytes;
-    response.next_chunk([&bytes](const http::Chunk& chunk) { bytes = chunk.bytes; });
+    const auto bytes = std::make_shared<std::string>();
+    response.next_chunk([bytes](const http::Chunk& chunk) { *bytes = chunk.bytes; });
     run_pending();
-    return bytes;
+    return *bytes;
   }
 
  private:

@@ -2,9 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 
 // Tests streaming (chunked) and deferred HTTP responses.
@@ -139,8 +141,11 @@ TEST_CASE("during a stream, further requests are ignored and a disconnect is det
   read_headers(client);
   client.send(request);
   REQUIRE(server.eventually([&] { return source.chunks_requested == 1; }));
-  CHECK(!server.eventually(
-      [&] { return server.server().connections() == 0 || source.chunks_requested > 1; }));
+  std::this_thread::sleep_for(std::chrono::milliseconds(100));  // Lets the server read the request.
+  server.run_on_loop([&] {
+    CHECK(server.server().connections() == 1);
+    CHECK(source.chunks_requested == 1);
+  });
   client.close();
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }

@@ -333,7 +333,6 @@ TEST_CASE("the queue is bounded in bytes too") {
 
 TEST_CASE("flush_and_stop respects its deadline and reports the undelivered events") {
   FakeVizor absent(accept_all);
-  Pipe unread;
   GapRecorder gaps;
   Options options = fast_options();
   options.vizor = absent.url();
