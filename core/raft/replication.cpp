@@ -194,7 +194,7 @@ void Raft::on_append_request(StepContext& ctx,
   // An undecodable entry would crash every server that stores it, again after each restart.
   if (!std::ranges::all_of(request.entries,
                            [this](const Entry& entry) { return is_decodable(entry); })) {
-    reject_message(ctx, message, "it brings an entry that this version cannot read");
+    reject_message(ctx, message, "log entry cannot be decoded by this version");
     return;
   }
   diverged_ = false;  // An earlier conflicting request did not come from the real leader.

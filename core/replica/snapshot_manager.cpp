@@ -123,7 +123,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     return;  // Raft has already replied.
   }
   if (raft_.conflicts_with_committed(request.position)) {
-    raft_.reject_message(ctx, message, "its state ends with another entry than is committed there");
+    raft_.reject_message(ctx, message, "snapshot conflicts with a committed log entry");
     return;
   }
   if (incoming_ && incoming_->metadata) {

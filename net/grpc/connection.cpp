@@ -181,7 +181,8 @@ void Connection::feed(std::string_view bytes) {
 
 void Connection::close_with_reason(const std::string& reason) {
   if (limits_.logger) {
-    limits_.logger(fmt::format("a connection of {} was ended: it {}", remote_, reason));
+    limits_.logger(
+        fmt::format("closed the gRPC connection from {}: the client {}", remote_, reason));
   }
   close();
 }

@@ -21,7 +21,7 @@ void RejectionLog::add(const std::string& reason, const Logger& logger, Clock::t
   }
   if (logger) {
     logger(fmt::format(
-        "an HTTP client was refused: {}{}",
+        "rejected an HTTP client: {}{}",
         reason,
         suppressed == 0 ? "" : fmt::format("; {} more since the last report", suppressed)));
   }

@@ -88,7 +88,7 @@ void FrameDecoder::commit_input(std::size_t bytes) {
 bool FrameDecoder::check_header() {
   const char* header = buffer_.data() + begin_;
   if (compute_crc32({header, 8}) != get_u32(header + 8)) {
-    error_ = "the stream is damaged: the checksum of a frame's header does not match";
+    error_ = "corrupt stream: frame header checksum mismatch";
   } else if (get_u32(header) > payload_bytes_max_) {
     error_ = fmt::format(
         "a frame of {} bytes is longer than the limit of {}", get_u32(header), payload_bytes_max_);
@@ -111,7 +111,7 @@ std::optional<std::string_view> FrameDecoder::next() {
   }
   const std::string_view payload(header + frame_header_bytes, length);
   if (compute_crc32(payload) != get_u32(header + 4)) {
-    error_ = "the stream is damaged: the checksum of a frame's payload does not match";
+    error_ = "corrupt stream: frame payload checksum mismatch";
     return std::nullopt;
   }
   begin_ += frame_header_bytes + length;

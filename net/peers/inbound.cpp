@@ -324,7 +324,7 @@ void Acceptor::register_link(InboundLink& link) {
     if (is_same_process(old->hello(), link.hello())) {
       return;  // The same process has reconnected, so the peer was never down.
     }
-    handlers_.on_down(peer, "the peer was started again");
+    handlers_.on_down(peer, "the peer restarted");
   }
   handlers_.on_up(peer);
   if (const Member* member = configuration_.find(peer);
@@ -362,8 +362,9 @@ void Acceptor::set_configuration(const Configuration& next) {
     if (!link.empty()) {
       link.mapped()->close();
       handlers_.on_down(peer,
-                        configuration_.contains(peer) ? "another server has taken its name"
-                                                      : "no longer a member");
+                        configuration_.contains(peer)
+                            ? "replaced by another server with the same node ID"
+                            : "no longer a member");
     }
   }
 }

@@ -33,7 +33,7 @@ std::string describe_stream_error(const error_code& error, bool at_boundary) {
     return "the peer reset the stream";
   }
   if (error == boost::asio::error::timed_out) {
-    return "the peer was silent for too long";
+    return "the connection timed out";
   }
   return "the stream broke: " + error.message();
 }

@@ -289,7 +289,7 @@ void Runner::deliver(const Lines& batch) {
         break;
     }
     if (is_past_deadline()) {
-      return drop_remaining(batch, "it could not be delivered before shutdown");
+      return drop_remaining(batch, "delivery did not complete before shutdown");
     }
     wait_for_retry(delay);
     delay = std::min(delay * 2, limits_.retry_max);

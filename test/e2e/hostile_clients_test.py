@@ -57,7 +57,7 @@ class ConnectionFloods(unittest.TestCase):
                 self.assertEqual(leader.request("GET", "/livez").status, 200)
                 wait_until("eviction of an idle connection",
                            lambda: leader.put("a", "1").status == 200)
-            self.assertLessEqual(leader.stderr().count("an HTTP client was refused"), 1)
+            self.assertLessEqual(leader.stderr().count("rejected an HTTP client"), 1)
 
     @staticmethod
     def is_full(port, path):

@@ -186,10 +186,10 @@ TEST_CASE("rejections are logged immediately, and then once a minute with a coun
   for (int second = 0; second < 60; ++second) {
     rejections.add("full", logger, start + std::chrono::seconds(second));
   }
-  CHECK(logged == std::vector<std::string>{"an HTTP client was refused: full"});
+  CHECK(logged == std::vector<std::string>{"rejected an HTTP client: full"});
   rejections.add("full", logger, start + std::chrono::seconds(60));
   REQUIRE(logged.size() == 2);
-  CHECK(logged.back() == "an HTTP client was refused: full; 59 more since the last report");
+  CHECK(logged.back() == "rejected an HTTP client: full; 59 more since the last report");
 }
 
 TEST_CASE("the connection limit leaves file descriptors for peers and storage") {

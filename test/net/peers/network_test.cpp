@@ -113,7 +113,7 @@ TEST_CASE("a new connection replaces the old one and reports down only if the pe
   restarted.send_hello(make_hello(peer_identity(0, 2), node_id(1)));
   REQUIRE(run_until(loop, [&] { return second.closed(); }));
   CHECK(b.link_events ==
-        std::vector<std::string>{"node0 up", "node0 down: the peer was started again", "node0 up"});
+        std::vector<std::string>{"node0 up", "node0 down: the peer restarted", "node0 up"});
 
   RawPeer late(loop, b.network.port());
   late.send_hello(make_hello(peer_identity(0, 1), node_id(1)));
