@@ -93,7 +93,7 @@ TEST_CASE("every single-bit error is detected") {
     feed(decoder, corrupted);
     const auto decoded = drain(decoder);
     CHECK(decoded.size() == (bit / 8 < frame_header_bytes + 5 ? 0U : 1U));
-    CHECK(decoder.error().find("damaged") != std::string::npos);
+    CHECK(decoder.error().find("checksum mismatch") != std::string::npos);
   }
 }
 
