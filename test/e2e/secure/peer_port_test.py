@@ -12,6 +12,7 @@ from harness import Cluster, run_graftd, wait_until
 
 MAGIC = b"graftd peer "
 WIRE_VERSION = b"\7"
+FORWARD_REQUEST = b"\6"
 
 
 def encode_varint(value):
@@ -40,7 +41,7 @@ def impersonate(node, context, claimed):
                    encode_string(node.id) + b"\0\0\0")
     requests = (b"\2\1" + encode_string("planted") + encode_string("x"), b"\1" + encode_string("secret"))
     for count, request in enumerate(requests, 1):
-        frames += frame(b"\7" + incarnation + encode_varint(count) + b"\0\0" + encode_varint(status["term"]) +
+        frames += frame(FORWARD_REQUEST + incarnation + encode_varint(count) + b"\0\0" + encode_varint(status["term"]) +
                         encode_varint(10_000_000) + encode_varint(len(request) + 1) + request + b"\0")
     received = b""
     connection = socket.create_connection(("127.0.0.1", node.raft_port), 3)
