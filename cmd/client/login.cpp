@@ -49,7 +49,7 @@ void save_login_token(const std::filesystem::path& file, const std::string& toke
 }
 
 std::string format_whoami(const boost::json::value& body) {
-  return cli::field_text(body, "auth_enabled") == "true"
+  return cli::field_text(body, "auth_enabled") == "yes"
              ? fmt::format("{}: {}\n", cli::field_text(body, "name"), format_permissions(body))
              : "authentication is disabled: this cluster has no admin user\n";
 }

@@ -206,6 +206,12 @@ class ArgumentsAndOutput(unittest.TestCase):
             ask([server], "-local", "get", "k")
             self.assertRegex(server.asked[0][1], r"^/v1/kv/k\?level=local&timeout=\d+ms$")
 
+    def test_whoami_shows_the_user_if_authentication_is_enabled(self):
+        with Server(200, b'{"name":"ann","admin":true,"auth_enabled":true}') as server:
+            self.assertRegex(ask([server], "whoami").stdout, b"^ann: ")
+        with Server(200, b'{"name":"","auth_enabled":false}') as server:
+            self.assertIn(b"authentication is disabled", ask([server], "whoami").stdout)
+
     def test_endpoints_can_come_from_the_environment(self):
         with Server(200, b"v") as server:
             run = run_client("get", "k", environment={"GRAFTD_ENDPOINTS": server.endpoint})
