@@ -236,17 +236,22 @@ struct ViolationLine {
 };
 
 // Returns the first response that makes the history non-linearizable, and the few responses before
-// it. Sorts `entries` and removes the open operations; the result points into `entries`.
+// it. Reorders `entries`; the result points into it.
 std::vector<ViolationLine> lines_before_violation(std::vector<HistoryEntry>& entries) {
   constexpr std::size_t lines_max = 12;
-  std::erase_if(entries, [](const HistoryEntry& entry) { return !entry.operation.returned; });
-  std::ranges::sort(
-      entries, {}, [](const HistoryEntry& entry) { return *entry.operation.returned; });
-  const auto violation = std::ranges::find_if(entries, [&](const HistoryEntry& entry) {
+  // Open operations are not printed, but they stay in the history because they can explain a read.
+  const auto first_open =
+      std::partition(entries.begin(), entries.end(), [](const HistoryEntry& entry) {
+        return entry.operation.returned.has_value();
+      });
+  std::ranges::sort(entries.begin(), first_open, {}, [](const HistoryEntry& entry) {
+    return *entry.operation.returned;
+  });
+  const auto violation = std::find_if(entries.begin(), first_open, [&](const HistoryEntry& entry) {
     return viz::check::check_linearizability(history_prefix(entries, *entry.operation.returned)) ==
            viz::check::Linearizability::no;
   });
-  const auto end = violation == entries.end() ? violation : std::next(violation);
+  const auto end = violation == first_open ? violation : std::next(violation);
   const auto count = std::min<std::ptrdiff_t>(end - entries.begin(), lines_max);
   std::vector<ViolationLine> lines;
   for (auto entry = end - count; entry != end; ++entry) {
