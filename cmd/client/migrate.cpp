@@ -34,10 +34,12 @@ int run_migrate(Context& context) {
                             .overwrite = context.options.overwrite},
                            context.cluster,
                            callbacks);
+  } catch (const migrate::TargetNotEmpty& error) {
+    callbacks.on_warning(error.what());
+    return exit_failure;
   } catch (const std::runtime_error& error) {
     callbacks.on_warning(error.what());
-    const bool rejected = std::string(error.what()).starts_with("the target store is not empty");
-    return rejected ? exit_failure : exit_unavailable;
+    return exit_unavailable;
   }
 }
 

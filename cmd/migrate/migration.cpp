@@ -9,7 +9,6 @@
 
 #include <chrono>
 #include <set>
-#include <stdexcept>
 
 namespace graftd::migrate {
 namespace {
@@ -27,7 +26,7 @@ class Migration {
 
   [[noreturn]] void run() {
     if (!overwrite_ && !target_.list_keys("", "").empty()) {
-      throw std::runtime_error(
+      throw TargetNotEmpty(
           "the target store is not empty; use -overwrite to replace its contents (deletes keys "
           "that are not in etcd)");
     }

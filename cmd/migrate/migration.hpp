@@ -6,6 +6,7 @@
 #include <boost/json/object.hpp>
 
 #include <functional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -54,9 +55,15 @@ struct Callbacks {
   std::function<void(const std::string& message)> on_warning;
 };
 
+// Thrown by run_migration() if the target has keys and Options::overwrite is false.
+class TargetNotEmpty : public std::runtime_error {
+ public:
+  using std::runtime_error::runtime_error;
+};
+
 // Copies all keys of a running etcd into the graftd cluster that `cluster` connects to, then
-// mirrors etcd's changes indefinitely. Never returns. Throws std::runtime_error if a read from etcd
-// or a request to graftd fails, or if the target is not empty and `options.overwrite` is false.
+// mirrors etcd's changes indefinitely. Never returns. Throws TargetNotEmpty, or std::runtime_error
+// if a read from etcd or a request to graftd fails. A failed watch is retried indefinitely.
 [[noreturn]] void run_migration(const Options& options,
                                 cli::ClusterClient& cluster,
                                 const Callbacks& callbacks);
