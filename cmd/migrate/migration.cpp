@@ -9,11 +9,15 @@
 
 #include <chrono>
 #include <set>
+#include <thread>
 
 namespace graftd::migrate {
 namespace {
 
 constexpr std::uint64_t warnings_max = 20;
+constexpr Duration watch_retry_delay = std::chrono::milliseconds(100);
+// A single failure is not worth a warning, because the next attempt uses another etcd member.
+constexpr std::uint64_t watch_failures_before_warning = 10;
 
 class Migration {
  public:
@@ -37,10 +41,7 @@ class Migration {
               "etcd compacted revisions that were not copied yet; copying all keys again");
         }
         copy_all_keys();
-        for (;;) {
-          source_.watch(copied_revision_ + 1,
-                        [this](const WatchBatch& batch) { apply_batch(batch); });
-        }
+        mirror_changes();
       } catch (const EtcdSource::Compacted&) {
       }
     }
@@ -70,6 +71,28 @@ class Migration {
         {{"copied", count}, {"revision", revision}},
         fmt::format(
             "copied {}{} at etcd revision {}", count, count == 1 ? " key" : " keys", revision));
+  }
+
+  // Watches etcd and applies its changes, reconnecting as often as necessary. Warns once per
+  // outage.
+  [[noreturn]] void mirror_changes() {
+    std::uint64_t failure_count = 0;  // Consecutive watches to which etcd did not respond.
+    for (;;) {
+      bool has_response = false;
+      source_.watch(copied_revision_ + 1, [&](const WatchBatch& batch) {
+        has_response = true;
+        apply_batch(batch);
+      });
+      failure_count = has_response ? 0 : failure_count + 1;
+      if (failure_count == watch_failures_before_warning) {
+        callbacks_.on_warning(fmt::format(
+            "cannot watch etcd (-from); changes after revision {} are not copied yet; retrying",
+            copied_revision_));
+      }
+      if (!has_response) {
+        std::this_thread::sleep_for(watch_retry_delay);
+      }
+    }
   }
 
   // Deletes the target's keys in [start_key, end_key) that are not in `page`.

@@ -51,7 +51,8 @@ struct Callbacks {
   // Called after each full copy and whenever the target has caught up with a new etcd revision.
   // Receives the same report as a JSON object and as a human-readable message.
   std::function<void(const boost::json::object&, const std::string& message)> on_progress;
-  // Called when a key is skipped because of its size, or when the copy has to start over.
+  // Called when a key is skipped because of its size, when the copy has to start over, or when
+  // etcd cannot be watched.
   std::function<void(const std::string& message)> on_warning;
 };
 
