@@ -129,8 +129,12 @@ http::Headers condition_headers(const Options& options) {
              : http::Headers{{"If-Match", fmt::format("\"{}\"", options.if_revision)}};
 }
 
-std::string revision_query(const Options& options) {
-  return options.revision.empty() ? "" : "revision=" + options.revision;
+// Returns the query parameters for -revision and -local, or an empty string.
+std::string read_query(const Options& options) {
+  const std::string level = options.local ? "level=local" : "";
+  return options.revision.empty()
+             ? level
+             : fmt::format("revision={}{}{}", options.revision, level.empty() ? "" : "&", level);
 }
 
 // Returns the query parameter that attaches the key to a lease (-ttl or -lease), or an empty
@@ -152,8 +156,7 @@ cli::CallResult call_and_report(Context& context,
   // linearizability.
   const bool is_reported = !is_read || (!context.options.local && context.options.revision.empty());
   const std::string path = key_path(key);
-  const std::string query =
-      is_read ? revision_query(context.options) : lease_query(context.options);
+  const std::string query = is_read ? read_query(context.options) : lease_query(context.options);
   const std::uint64_t operation_id =
       is_reported
           ? context.reporter.emit_invoke(
@@ -163,7 +166,7 @@ cli::CallResult call_and_report(Context& context,
   cli::CallResult result =
       context.cluster.call(method,
                            path,
-                           context.options.local ? "level=local" : query,
+                           query,
                            value,
                            is_read ? cli::RequestKind::read : cli::RequestKind::idempotent_write,
                            condition);
@@ -308,6 +311,9 @@ int run_get(Context& context) {
   }
   if (context.operands.empty()) {
     throw cli::UsageError("get takes one or more keys: get user");
+  }
+  if (context.options.keys_only) {
+    throw cli::UsageError("-keys-only requires -prefix: get -prefix -keys-only app/");
   }
   int exit_code = 0;
   for (const std::string& key : context.operands) {

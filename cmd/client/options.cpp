@@ -62,10 +62,10 @@ std::optional<Duration> parse_ttl(const std::string& flag, const std::string& te
   return duration;
 }
 
-// Checks that `text` is empty or a positive revision number, and returns it unchanged.
+// Checks that `text` is a positive revision number, and returns it unchanged.
 std::string parse_revision(const std::string& flag, const std::string& text) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string::npos;
-  if (!is_number || text == "0") {
+  if (text.empty() || !is_number || text == "0") {
     throw cli::UsageError(
         fmt::format("{}: \"{}\" is not a revision; `graftd client -o json get KEY` prints the "
                     "revision of a key",

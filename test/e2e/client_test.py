@@ -212,6 +212,18 @@ class ArgumentsAndOutput(unittest.TestCase):
         with Server(200, b'{"name":"","auth_enabled":false}') as server:
             self.assertIn(b"authentication is disabled", ask([server], "whoami").stdout)
 
+    def test_local_can_be_combined_with_revision(self):
+        with Server(200, b"v") as server:
+            ask([server], "-local", "get", "-revision", "7", "k")
+            self.assertRegex(server.asked[0][1], r"^/v1/kv/k\?revision=7&level=local&")
+
+    def test_flags_that_would_have_no_effect_are_rejected(self):
+        with Server(200, b"v") as server:
+            for arguments in (["get", "-revision", "", "k"], ["put", "-if-revision", "", "k", "v"],
+                              ["get", "-keys-only", "k"]):
+                self.assertEqual(ask([server], *arguments).returncode, 2, arguments)
+            self.assertEqual(server.asked, [])
+
     def test_endpoints_can_come_from_the_environment(self):
         with Server(200, b"v") as server:
             run = run_client("get", "k", environment={"GRAFTD_ENDPOINTS": server.endpoint})
