@@ -14,6 +14,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <fcntl.h>
+#include <filesystem>
 #include <iostream>
 #include <system_error>
 #include <unistd.h>
@@ -93,9 +94,21 @@ class AtomicFileWriter {
     sync();
     std::fclose(std::exchange(file_, nullptr));
     check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);
+    sync_directory();
   }
 
  private:
+  // Makes the rename durable. Errors are ignored, because the file is complete, and a directory may
+  // be write-only or on a file system that cannot fsync directories.
+  void sync_directory() const {
+    const std::filesystem::path directory = std::filesystem::absolute(path_).parent_path();
+    const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0) {
+      ::fsync(fd);
+      ::close(fd);
+    }
+  }
+
   void sync() {
     check(std::fflush(file_) == 0 && ::fsync(::fileno(file_)) == 0);
     unsynced_bytes_ = 0;
