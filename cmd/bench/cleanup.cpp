@@ -55,7 +55,9 @@ class KeyDeleter {
       const bool from_node =
           response && (options_.api == Api::etcd || http::is_from_node(*response));
       const bool deleted = from_node && response->status == 200;
-      const bool had_no_effect = response ? cli::is_definite_failure(response->status, from_node)
+      // In etcd's API, 503 is also the status of a write that timed out and may still take effect.
+      const bool is_native = from_node && options_.api == Api::graftd;
+      const bool had_no_effect = response ? cli::is_definite_failure(response->status, is_native)
                                           : !response.error().maybe_handled;
       finish_task(*task, deleted, had_no_effect);
       if (!deleted) {

@@ -165,12 +165,13 @@ class LoadGenerator {
     return classify_error(options_.api, connection.status(), connection.body(), worker.is_read);
   }
 
-  // Returns true if the failed request definitely did not change the store.
-  static bool failed_without_effect(const Worker& worker, std::string_view transport_error) {
+  // Returns true if the failed request definitely did not change the store. In etcd's API, 503
+  // is no proof of that, because it is also the status of a write that timed out.
+  bool failed_without_effect(const Worker& worker, std::string_view transport_error) const {
     const Connection& connection = *worker.connection;
-    return transport_error.empty()
-               ? cli::is_definite_failure(connection.status(), connection.is_from_node())
-               : transport_error == "refused";
+    const bool is_native = options_.api == Api::graftd && connection.is_from_node();
+    return transport_error.empty() ? cli::is_definite_failure(connection.status(), is_native)
+                                   : transport_error == "refused";
   }
 
   void report_invoke(Worker& worker) {
