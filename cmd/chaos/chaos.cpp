@@ -33,7 +33,12 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
     throw cli::UsageError("clear takes IDs or -all, not both");
   }
   if (options.subcommand == "clear" && node) {
-    return clear_on_node(host, *node, options.operands, output);
+    if (!options.device.empty()) {
+      throw cli::UsageError(
+          "-on node: cannot be combined with -dev; select in-process faults by ID");
+    }
+    return options.dry_run ? dry_run_clear_on_node(*node, options.operands, output)
+                           : clear_on_node(host, *node, options.operands, output);
   }
   if (options.subcommand == "kill" || options.subcommand == "pause" ||
       options.subcommand == "resume") {

@@ -20,6 +20,23 @@ std::string display_name(const NodeTarget& target) {
              : fmt::format("{} ({})", target.name, graftd::to_string(target.address));
 }
 
+std::string node_url(const NodeTarget& target, const std::string& path) {
+  return (cli::process_credentials().certificates ? "https://" : "http://") +
+         graftd::to_string(target.address) + path;
+}
+
+// Reports that the fault `id` has ended, or all faults if `id` is "*".
+void print_cleared(const NodeTarget& target, const std::string& id, const Output& output) {
+  if (output.json) {
+    output.out << json::serialize(
+                      json::object{{"cleared", id}, {"node", graftd::to_string(target.address)}})
+               << "\n";
+  } else {
+    output.out << (id == "*" ? "all faults" : "fault " + id) << " in node " << display_name(target)
+               << " ended\n";
+  }
+}
+
 // Returns the field error.message of a JSON error response, or the entire body if there is none.
 std::string extract_error_message(const std::string& body) {
   boost::system::error_code error;
@@ -191,8 +208,7 @@ std::string to_json(const LinkFault& fault) {
 ExitCode apply_on_node(Host& host, const NodeFaultRequest& request, const Output& output) {
   const std::string path = "/chaos/links/" + request.link.id;
   const std::string body = to_json(request.link);
-  const std::string url = (cli::process_credentials().certificates ? "https://" : "http://") +
-                          graftd::to_string(request.target.address) + path;
+  const std::string url = node_url(request.target, path);
   const std::string undo_command = "curl -X DELETE " + url;
   if (request.dry_run) {
     output.out << "curl -X PUT " << url << " -d '" << body << "'\n# undo:\n"
@@ -221,7 +237,7 @@ ExitCode clear_on_node(Host& host,
                        const Output& output) {
   if (ids.empty()) {
     require_success(target, call_node(host, target, "DELETE", "/chaos", ""));
-    output.out << "all faults in node " << display_name(target) << " ended\n";
+    print_cleared(target, "*", output);
     return ExitCode::ok;
   }
   require_success(target, call_node(host, target, "GET", "/chaos", ""));
@@ -232,7 +248,19 @@ ExitCode clear_on_node(Host& host,
                   fmt::format("there is no fault {} in node {}", id, display_name(target)));
     }
     require_success(target, response);
-    output.out << "fault " << id << " in node " << display_name(target) << " ended\n";
+    print_cleared(target, id, output);
+  }
+  return ExitCode::ok;
+}
+
+ExitCode dry_run_clear_on_node(const NodeTarget& target,
+                               const std::vector<std::string>& ids,
+                               const Output& output) {
+  if (ids.empty()) {
+    output.out << "curl -X DELETE " << node_url(target, "/chaos") << "\n";
+  }
+  for (const std::string& id : ids) {
+    output.out << "curl -X DELETE " << node_url(target, "/chaos/links/" + id) << "\n";
   }
   return ExitCode::ok;
 }

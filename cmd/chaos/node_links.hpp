@@ -61,6 +61,10 @@ ExitCode clear_on_node(Host& host,
                        const NodeTarget& target,
                        const std::vector<std::string>& ids,
                        const Output& output);
+// Prints the requests with which clear_on_node() would remove the faults, and returns ok.
+ExitCode dry_run_clear_on_node(const NodeTarget& target,
+                               const std::vector<std::string>& ids,
+                               const Output& output);
 // Prints a node's in-process faults as the JSON that the node returns for `GET /chaos`, and returns
 // ok. Throws Error if the request fails.
 ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& output);

@@ -295,4 +295,16 @@ TEST_CASE("a dry run for a node prints the request and does not send it") {
   CHECK(shell.node.requests().empty());
 }
 
+TEST_CASE("clear on a node honors -dry-run and -json, and rejects -dev") {
+  NodeShell shell;
+  CHECK(shell({"clear", "-dry-run"}) == 0);
+  CHECK(shell.out.ends_with("/chaos\n"));
+  CHECK(shell({"clear", "a", "-dry-run"}) == 0);
+  CHECK(shell.out.ends_with("/chaos/links/a\n"));
+  CHECK(testing::contains(shell.usage_error({"clear", "-dev", "eth0"}), "cannot be combined"));
+  CHECK(shell.node.requests().empty());
+  CHECK(shell({"clear", "a", "-json"}) == 0);
+  CHECK(boost::json::parse(shell.out).at("cleared") == "a");
+}
+
 }  // namespace graftd::chaos
