@@ -304,6 +304,14 @@ void reject_kernel_flags(const Options& options) {
   }
 }
 
+// Throws cli::UsageError for an invalid -vizor, so that the command fails before it injects a
+// fault.
+void validate_vizor_url(const std::string& url) {
+  if (!url.empty()) {
+    make_vizor_request(url, "");
+  }
+}
+
 }  // namespace
 
 std::optional<NodeTarget> parse_node_target(const std::string& text) {
@@ -341,9 +349,7 @@ ApplyRequest make_apply_request(const Options& options, Host& host) {
         "-rpc applies only to in-process faults, because the kernel cannot distinguish Raft "
         "messages; use -on node:HOST:PORT");
   }
-  if (!request.vizor_url.empty()) {
-    make_vizor_request(request.vizor_url, "");
-  }
+  validate_vizor_url(request.vizor_url);
   return request;
 }
 
@@ -360,6 +366,7 @@ NodeFaultRequest make_node_request(const Options& options, const NodeTarget& tar
   request.link.rpc = options.rpc;
   request.link.duration = duration_from_flags(options);
   request.link.seed = options.seed;
+  validate_vizor_url(request.vizor_url);
   return request;
 }
 

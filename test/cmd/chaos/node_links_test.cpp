@@ -307,4 +307,11 @@ TEST_CASE("clear on a node honors -dry-run and -json, and rejects -dev") {
   CHECK(boost::json::parse(shell.out).at("cleared") == "a");
 }
 
+TEST_CASE("an invalid -vizor is rejected before the fault is injected") {
+  NodeShell shell;
+  CHECK(testing::contains(shell.usage_error({"delay", "1s", "-vizor", "http://vizor:port"}),
+                          "not a valid URL"));
+  CHECK(shell.node.requests().empty());
+}
+
 }  // namespace graftd::chaos
