@@ -78,7 +78,12 @@ HttpResponse call_node(Host& host,
                     response.status));
   }
   if (response.status == 403) {
-    throw_chaos_disabled(target);
+    // A node also responds with 403 if the user lacks the permission.
+    const std::string message = extract_error_message(response.body);
+    if (message == response.body || message.starts_with("fault injection is disabled")) {
+      throw_chaos_disabled(target);
+    }
+    throw Error(ExitCode::no_privilege, fmt::format("{}: {}", display_name(target), message));
   }
   return response;
 }

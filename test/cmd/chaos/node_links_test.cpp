@@ -314,4 +314,11 @@ TEST_CASE("an invalid -vizor is rejected before the fault is injected") {
   CHECK(shell.node.requests().empty());
 }
 
+TEST_CASE("a missing permission is not reported as disabled fault injection") {
+  NodeShell shell;
+  shell.node.set_response(403, R"({"error":{"code":"forbidden","message":"ann may not do that"}})");
+  CHECK(shell({"delay", "1s"}) == 3);
+  CHECK(testing::contains(shell.err, "ann may not do that"));
+}
+
 }  // namespace graftd::chaos
