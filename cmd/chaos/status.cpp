@@ -113,6 +113,15 @@ std::vector<FaultStatus> collect_statuses(const KernelState& kernel,
   return statuses;
 }
 
+// Returns false for the faults that have neither a netem qdisc nor an nftables rule, which are the
+// only objects that KernelState reads.
+bool has_counters(const Fault& fault) {
+  if (const auto* shaping = std::get_if<Shaping>(&fault.mechanism)) {
+    return fault.egress.enabled || !shaping->drop_ingress;
+  }
+  return std::get<FirewallBlock>(fault.mechanism).firewall == Firewall::nft;
+}
+
 std::string format_time_left(const FaultRecord& record, std::int64_t now_ms) {
   if (!record.expires_ms) {
     return "until cleared";
@@ -132,6 +141,9 @@ json::object to_json_object(const FaultStatus& status, std::int64_t now_ms) {
                          {"packets", status.packets},
                          {"drops", status.drops},
                          {"waiting", status.queued}};
+  if (!has_counters(record.fault)) {
+    object["in_force"] = nullptr;
+  }
   if (record.expires_ms) {
     object["left_ms"] = std::max<std::int64_t>(0, *record.expires_ms - now_ms);
   }
@@ -150,6 +162,9 @@ std::string format_status_line(const FaultStatus& status, std::int64_t now_ms) {
                                  format_time_left(status.record, now_ms));
   if (!status.is_local) {
     return line + ", in another network namespace";
+  }
+  if (!has_counters(status.record.fault)) {
+    return line + ", kernel state and counters not available for this backend";
   }
   if (!status.active) {
     return line + ", NOT found in the kernel (removed externally, or unreadable)";

@@ -381,4 +381,13 @@ TEST_CASE("help has an example for each fault") {
   CHECK(shell({"heal"}) == 0);
 }
 
+TEST_CASE("status does not report a fault without counters as missing") {
+  Shell shell;
+  CHECK(shell({"partition", "10.0.0.1", "-backend", "iptables"}) == 0);
+  CHECK(shell({"status"}) == 0);
+  CHECK(testing::contains(shell.out, "not available for this backend"));
+  CHECK(shell({"status", "-json"}) == 0);
+  CHECK(boost::json::parse(shell.out).at("faults").at(0).at("in_force").is_null());
+}
+
 }  // namespace graftd::chaos
