@@ -211,6 +211,12 @@ Diagnosis already_exists(const Failure& failure) {
                                  failure.arg_after("dev"))};
 }
 
+Diagnosis device_exists(const Failure& failure) {
+  return {.exit_code = ExitCode::conflict,
+          .message = fmt::format("the device {} already exists; `graftd chaos clear` removes it",
+                                 failure.arg_after("name"))};
+}
+
 Diagnosis unowned_root(const Failure& failure) {
   return {.exit_code = ExitCode::conflict,
           .message = fmt::format(
@@ -290,7 +296,8 @@ constexpr std::array error_patterns = {
     ErrorPattern{"nft", "Protocol not supported", no_nf_tables},
     ErrorPattern{"", "Cannot find device", no_device},
     ErrorPattern{"tc", "Exclusivity flag on", already_exists},
-    ErrorPattern{"", "RTNETLINK answers: File exists", already_exists},
+    ErrorPattern{"tc", "RTNETLINK answers: File exists", already_exists},
+    ErrorPattern{"ip", "RTNETLINK answers: File exists", device_exists},
     ErrorPattern{"tc", "NLM_F_REPLACE needed to override", unowned_root},
     ErrorPattern{"tc", "Cannot delete qdisc with handle of zero", nothing_to_clear},
     ErrorPattern{"tc", "Invalid handle", not_ours},

@@ -248,4 +248,11 @@ TEST_CASE("a tool that hangs is reported as timed out") {
   CHECK(diagnosis.message.find("timed out") != std::string::npos);
 }
 
+TEST_CASE("an existing ifb device is not reported as an existing qdisc") {
+  const Diagnosis diagnosis = diagnose(split_command("ip link add name gc-ifb0 type ifb"),
+                                       {.exit_status = 2, .err = "RTNETLINK answers: File exists"});
+  CHECK(diagnosis.exit_code == ExitCode::conflict);
+  CHECK(diagnosis.message.starts_with("the device gc-ifb0 already exists"));
+}
+
 }  // namespace graftd::chaos
