@@ -188,7 +188,9 @@ void Injector::inject(const ApplyRequest& request) {
     if (result.diagnosis.classifier_missing && missing_classifier &&
         policy.classifiers.size() > 1) {
       policy.classifiers.erase(*missing_classifier);
-      run_all_steps(host_, plan.undo);
+      if (run_all_steps(host_, plan.undo).succeeded) {
+        store_.remove(request.fault.id);  // The next attempt must not see it as an active fault.
+      }
       continue;
     }
     const auto previous =

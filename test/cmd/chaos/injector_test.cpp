@@ -371,4 +371,16 @@ TEST_CASE("a fault on a deleted device is cleared successfully") {
   CHECK(fixture.records().empty());
 }
 
+TEST_CASE("a failed retry with another classifier leaves no record") {
+  InjectorFixture fixture;
+  fixture.host.stubs = {
+      {.pattern = "matchall",
+       .result = {.exit_status = 2, .err = "Error: TC classifier not found."}},
+      {.pattern = "replace dev eth0 root", .result = {}, .once = true},
+      {.pattern = "replace dev eth0 root",
+       .result = {.exit_status = 2, .err = "Error: Specified qdisc kind is unknown."}}};
+  CHECK(fixture.apply_error(delay_request()).first == ExitCode::unsupported);
+  CHECK(fixture.records().empty());
+}
+
 }  // namespace graftd::chaos
