@@ -1,6 +1,7 @@
 """Benchmarks graftd alone at scale: 10,000 watches, 100,000 leases and a backup of 1 GiB."""
 
 import contextlib
+import hashlib
 import json
 import os
 import resource
@@ -68,35 +69,43 @@ def leases(table, options):
 
 
 def save_backup(cluster, path):
-    """Saves a backup to `path` and returns the state hash, which precedes the file's final checksum."""
     subprocess.run([PROGRAM, "client", "-endpoints", cluster.endpoint(cluster.leader()),
                     "snapshot", "save", path], stdout=subprocess.DEVNULL, check=True)
-    with open(path, "rb") as file:
-        file.seek(-16, os.SEEK_END)
-        return file.read(8)
+
+
+def contents_hash(cluster):
+    """Returns a hash of all keys and values. It omits revisions, which a restore advances."""
+    command = [PROGRAM, "client", "-endpoints", cluster.endpoint(cluster.leader()), "get", "-prefix", "bench-"]
+    digest = hashlib.sha256()
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as client:
+        while chunk := client.stdout.read(1 << 20):
+            digest.update(chunk)
+    if client.returncode != 0:
+        raise RuntimeError(f"cannot list the keys: exit code {client.returncode}")
+    return digest.digest()
 
 
 def writes_during(cluster, work, *arguments):
-    """Calls `work(*arguments)` while 64 clients write. Returns their report and the call's result."""
+    """Calls `work(*arguments)` while 64 clients write. Returns their report."""
     command = bench_command(cluster, [cluster.endpoint(cluster.leader())], "-connections", 64,
                             "-duration", "1h")
     with subprocess.Popen(command, stdout=subprocess.PIPE) as writers:
         try:
             time.sleep(1)  # warm-up
-            result = work(*arguments)
+            work(*arguments)
         finally:
             writers.send_signal(signal.SIGINT)
-        return no_errors(json.load(writers.stdout)), result
+        return no_errors(json.load(writers.stdout))
 
 
-def check_restored(path, state_hash):
-    """Restores the backup into a new node and checks that the node has the same state hash."""
+def check_restored(path, expected_hash):
+    """Restores the backup into a new node and checks that the node has the same keys and values."""
     cluster = Graftd(PROGRAM, count=1)
     subprocess.run([PROGRAM, "restore", "-id", "node0", path, cluster.data(0)],
                    capture_output=True, check=True)
     with cluster:
-        if save_backup(cluster, path + ".again") != state_hash:
-            raise RuntimeError("the restored store has a different state hash")
+        if contents_hash(cluster) != expected_hash:
+            raise RuntimeError("the restored store has different keys or values")
 
 
 def backup(table, options):
@@ -109,9 +118,13 @@ def backup(table, options):
             cluster.wait_idle(1)
             for number in range(options.rounds):
                 path = os.path.join(directory, f"{number}.backup")
-                report, state_hash = writes_during(cluster, save_backup, cluster, path)
+                report = writes_during(cluster, save_backup, cluster, path)
                 rounds["during the backup"].append(report)
-                rounds["without a backup"].append(writes_during(cluster, time.sleep, report["seconds"])[0])
+                rounds["without a backup"].append(writes_during(cluster, time.sleep, report["seconds"]))
+            # Only a backup without concurrent writes can be compared with the store.
+            cluster.wait_idle(1)
+            save_backup(cluster, path)
+            expected_hash = contents_hash(cluster)
         table.add("backup of 1 GiB while 64 clients write", statistics.median(
             report["seconds"] for report in rounds["during the backup"]), unit=" s", digits=1)
         for name, reports in rounds.items():
@@ -121,4 +134,4 @@ def backup(table, options):
             for metric in ("p99", "max"):
                 table.add(f"put {name}, {metric}", statistics.median(
                     stats[metric + "_us"] for stats in writes) / 1000, unit=" ms", digits=1)
-        check_restored(path, state_hash)
+        check_restored(path, expected_hash)
