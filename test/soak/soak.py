@@ -140,10 +140,13 @@ class Gauges:
     def growths(self):
         """Yields (name, mean, growth, whether the growth exceeds GROWTH_MAX) for each resource.
 
-        Uses the second half of the samples. The growth comes from a linear regression.
+        Uses the second half of the samples. The growth comes from a linear regression, so nothing is
+        yielded if that half has fewer than two samples.
         """
         for name, series in self.samples.items():
             half = series[len(series) // 2:]
+            if len(half) < 2:
+                continue
             mean = statistics.mean(half)
             slope = statistics.linear_regression(range(len(half)), half).slope
             growth = slope * (len(half) - 1)
