@@ -203,7 +203,7 @@ void BootstrapDriver::exit_with_conflict(const peers::ClusterMismatch& claim) {
        {"other_cluster", claim.cluster.text},
        {"cluster", identity_.cluster.text},
        {"reason",
-        is_alone ? "the new cluster has accepted writes"
+        is_alone ? "the new cluster has accepted writes or had other members"
                  : "the new cluster has other members, but fewer"},
        {"data_dir", options_.data_directory},
        {"hint",

@@ -84,7 +84,9 @@ BootstrapMachine::Action BootstrapMachine::on_claim_verified(const OtherCluster&
   if (!may_be_duplicate_of(other.cluster, view) || has_caught_up) {
     return Action::none;
   }
-  if (view.members == 1 && history_ != History::writes) {
+  // This machine does not see writes that arrive through other members, so a cluster that ever had
+  // one may contain data.
+  if (view.members == 1 && history_ == History::empty) {
     return leave_for(other);
   }
   state_ = State::conflict;

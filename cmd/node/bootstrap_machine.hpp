@@ -23,10 +23,10 @@
 //              bootstrapped v           v                                                 v
 //                    +--------+     +--------------+  another cluster lists this    +---------+
 //                    | joined |     | bootstrapped |------------------------------->| leaving |
-//                    +--------+     +--------------+  node, which is alone and      +---------+
-//                                       |             has accepted no writes              ^
+//                    +--------+     +--------------+  node, which was always alone  +---------+
+//                                       |             and has accepted no writes          ^
 //      another cluster lists this node, |                                                 |
-//      which has accepted writes or is  v                          the leader confirms    |
+//      which may hold writes or is      v                          the leader confirms    |
 //      in the newer, smaller cluster  +----------+                 that the log diverged  |
 //                                     | conflict |                 (from awaiting_quorum, +
 //                                     +----------+                 joined, bootstrapped)
@@ -154,10 +154,10 @@ class BootstrapMachine {
   // a duplicate of that cluster, and otherwise none.
   Action on_claim(const ClusterId& cluster, const View& view) const;
   // Reports that the leader of `other` has confirmed that this node is one of its members. Returns
-  // leave if this node is alone in its cluster and has accepted no writes. Returns exit if it has
-  // accepted writes while alone, or if its cluster has several members but is newer and smaller
-  // than `other`. Returns none in all other cases, and always if this node did not bootstrap its
-  // cluster.
+  // leave if this node has always been alone in its cluster and has accepted no writes. Returns
+  // exit if it is alone but has accepted writes or had other members, or if its cluster has several
+  // members but is newer and smaller than `other`. Returns none in all other cases, and always if
+  // this node did not bootstrap its cluster.
   Action on_claim_verified(const OtherCluster& other, const View& view);
 
   // Reports, about once a second, whether Raft considers the local log diverged, that is, to

@@ -163,6 +163,17 @@ TEST_CASE("a claimed node that has accepted writes exits") {
   }
 }
 
+TEST_CASE("a claimed node whose cluster has shrunk to one member keeps its data and exits") {
+  BootstrapMachine running = start(first_node);
+  running.on_members_changed(2);
+  running.on_members_changed(1);
+  BootstrapMachine restarted = start({.bootstrapped_here = true, .had_other_members = true});
+  for (BootstrapMachine* machine : {&running, &restarted}) {
+    CHECK(machine->on_claim_verified(older, voters(1)) == Action::exit);
+    CHECK_FALSE(machine->destination());
+  }
+}
+
 TEST_CASE("a claimed node with other members exits only for an older, larger cluster") {
   BootstrapMachine machine = start(first_node);
   machine.on_members_changed(2);
