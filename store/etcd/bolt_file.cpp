@@ -15,6 +15,8 @@ constexpr std::size_t element_bytes = 16;
 constexpr std::uint16_t branch_flag = 1;
 constexpr std::uint16_t leaf_flag = 2;
 constexpr std::uint32_t bucket_flag = 1;  // A flag of a leaf element; the two above are page flags.
+// Limits the recursion. Branch pages have at least two children, so no real tree is this deep.
+constexpr std::size_t depth_max = 64;
 
 std::string_view checked_slice(std::string_view bytes, std::size_t offset, std::size_t size) {
   if (offset > bytes.size() || size > bytes.size() - offset) {
@@ -95,10 +97,14 @@ std::size_t BoltFile::page_offset(std::uint64_t page_id) const {
 }
 
 void BoltFile::walk(std::size_t offset,
+                    std::size_t depth,
                     std::size_t& pages_left,
                     const ElementCallback& on_element) const {
   if (pages_left-- == 0) {
     throw CorruptFileError("the page references form a cycle");
+  }
+  if (depth > depth_max) {
+    throw CorruptFileError("the pages are nested too deeply");
   }
   const auto flags = load_integer<std::uint16_t>(bytes_, offset + 8);
   const auto count = load_integer<std::uint16_t>(bytes_, offset + 10);
@@ -106,6 +112,7 @@ void BoltFile::walk(std::size_t offset,
     const std::size_t element_offset = offset + header_bytes + i * element_bytes;
     if (flags == branch_flag) {
       walk(page_offset(load_integer<std::uint64_t>(bytes_, element_offset + 8)),
+           depth + 1,
            pages_left,
            on_element);
     } else if (flags == leaf_flag) {
@@ -130,7 +137,7 @@ void BoltFile::for_each(std::string_view bucket, const KeyValueCallback& visit) 
   constexpr std::size_t bucket_header_bytes = 16;
   std::size_t pages_left = bytes_.size() / page_bytes_ + 1;
   std::optional<std::size_t> root_offset;
-  walk(page_offset(root_), pages_left, [&](const Element& element) {
+  walk(page_offset(root_), 0, pages_left, [&](const Element& element) {
     if (element.is_bucket && element.key == bucket) {
       const auto root = load_integer<std::uint64_t>(element.value, 0);
       const auto inline_offset =
@@ -140,7 +147,7 @@ void BoltFile::for_each(std::string_view bucket, const KeyValueCallback& visit) 
   });
   if (root_offset) {
     pages_left = bytes_.size() / page_bytes_ + 1;
-    walk(*root_offset, pages_left, [&](const Element& element) {
+    walk(*root_offset, 0, pages_left, [&](const Element& element) {
       visit(element.key, element.value);
     });
   }

@@ -47,7 +47,11 @@ class BoltFile {
   std::size_t page_offset(std::uint64_t page_id) const;
   // Visits the leaf elements of the subtree whose root page is at byte `offset`, in key order.
   // `pages_left` limits the number of pages read, so that a cycle of pages ends in an error.
-  void walk(std::size_t offset, std::size_t& pages_left, const ElementCallback& on_element) const;
+  // `depth` is the number of pages above this one.
+  void walk(std::size_t offset,
+            std::size_t depth,
+            std::size_t& pages_left,
+            const ElementCallback& on_element) const;
 
   std::string_view bytes_;
   std::size_t page_bytes_ = 0;

@@ -118,6 +118,23 @@ TEST_CASE("an etcd snapshot yields the latest version of each live key") {
             {"a", {"new", {4}, {.create_revision = {2}, .version = 2, .lease = {}}}}});
 }
 
+TEST_CASE("a bbolt file with a long chain of branch pages is rejected") {
+  std::string file = meta_page(1) + meta_page(2);
+  for (std::uint64_t child = 3; child < 100; ++child) {
+    append_little_endian(file, child - 1);
+    append_little_endian(file, std::uint16_t{1});  // A branch page.
+    append_little_endian(file, std::uint16_t{1});  // One element.
+    file.append(12, '\0');
+    append_little_endian(file, child);
+    file.resize(child * page_bytes);
+  }
+  file += leaf_page({});
+  file.resize(100 * page_bytes);
+  CHECK_THROWS_WITH_AS(BoltFile(file).for_each("key", [](std::string_view, std::string_view) {}),
+                       "the pages are nested too deeply",
+                       CorruptFileError);
+}
+
 TEST_CASE("a corrupted etcd snapshot is rejected") {
   const std::string intact = sample_snapshot();
   for (std::size_t offset = 0; offset < intact.size(); offset += 97) {
