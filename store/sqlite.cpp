@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::uint64_t page_bytes = 4096;
 constexpr const char* journal_size_limit = "33554432";
+// The result code for a setting that does not take effect. SQLITE_ERROR would count as corruption.
+constexpr int unsupported_setting = SQLITE_CANTOPEN;
 
 int last_errno(sqlite3_file* file) {
   int error = 0;
@@ -123,7 +125,7 @@ void Database::enable_option(int option, const char* name) {
   int actual = 0;
   const int code = sqlite3_db_config(handle(), option, 1, &actual);
   if (code != SQLITE_OK || actual != 1) {
-    throw SqliteError(SQLITE_ERROR, std::string("SQLite does not support ") + name);
+    throw SqliteError(unsupported_setting, std::string("SQLite does not support ") + name);
   }
 }
 
@@ -133,8 +135,11 @@ void Database::set_pragma(const char* pragma, const char* value, std::string_vie
   }
   const std::string actual = query_text(name);
   if (actual != expected) {
-    throw SqliteError(SQLITE_ERROR,
-                      fmt::format("{} is {} and cannot be set to {}", name, actual, expected));
+    throw SqliteError(unsupported_setting,
+                      fmt::format("{} is {} and cannot be set to {}",
+                                  name,
+                                  actual.empty() ? "unavailable" : actual,
+                                  expected));
   }
 }
 

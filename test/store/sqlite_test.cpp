@@ -39,7 +39,12 @@ TEST_CASE("D12, D13: the durability and safety settings are in effect") {
 TEST_CASE("D13: a setting that does not take effect is an error") {
   const ScratchDirectory scratch;
   CHECK_THROWS_WITH_AS(
-      Database(":memory:"), "PRAGMA mmap_size is  and cannot be set to 0", SqliteError);
+      Database(":memory:"), "PRAGMA mmap_size is unavailable and cannot be set to 0", SqliteError);
+  try {
+    const Database database(":memory:");
+  } catch (const SqliteError& error) {
+    CHECK_FALSE(error.is_corruption());
+  }
 }
 
 TEST_CASE("a missing file is not created, and a symbolic link is not followed") {
