@@ -174,17 +174,7 @@ NodeId parse_id(const Flags& flags) {
   if (id == nullptr) {
     throw cli::UsageError("-id is missing: every node needs a unique name, such as -id node0");
   }
-  if (id->size() > id_bytes_max) {
-    throw cli::UsageError(
-        fmt::format("-id: the name has {} characters; the maximum is 64", id->size()));
-  }
-  const bool has_valid_chars =
-      id->find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") ==
-      std::string::npos;
-  if (!has_valid_chars || id->starts_with('-')) {
-    throw cli::UsageError(fmt::format(
-        "-id: \"{}\" is not a valid name; use letters, digits, dots, dashes and underscores", *id));
-  }
+  validate_node_id(*id);
   return {*id};
 }
 
@@ -428,6 +418,20 @@ Options parse_options(const Flags& flags, const cli::Environment& environment) {
 }
 
 }  // namespace
+
+void validate_node_id(const std::string& id) {
+  if (id.size() > id_bytes_max) {
+    throw cli::UsageError(
+        fmt::format("-id: the name has {} characters; the maximum is 64", id.size()));
+  }
+  const bool has_valid_chars =
+      id.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") ==
+      std::string::npos;
+  if (!has_valid_chars || id.starts_with('-')) {
+    throw cli::UsageError(fmt::format(
+        "-id: \"{}\" is not a valid name; use letters, digits, dots, dashes and underscores", id));
+  }
+}
 
 void declare_command(cli::Command& graftd,
                      cli::OptionsHandler<Options> run,

@@ -85,6 +85,10 @@ struct Options {
   std::vector<std::string> warnings;
 };
 
+// Throws cli::UsageError if `id`, the value of -id, is too long or has a character that is not
+// allowed in the name of a node.
+void validate_node_id(const std::string& id);
+
 // Adds `node` and `node check` to the root command `graftd`. Both parse and validate the same
 // flags; `node` then calls `run` with the resulting Options, and `node check` calls `check`.
 void declare_command(cli::Command& graftd,

@@ -3,6 +3,7 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/open_store.hpp"
+#include "cmd/node/options.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/kv/backup.hpp"
@@ -253,6 +254,7 @@ int run_restore(Flags flags, const std::vector<std::string>& operands) {
         "restore requires -id, a backup file and an empty directory: restore -id node0 "
         "store.backup ~/node0");
   }
+  node::validate_node_id(flags.id);
   flags.raft_address = normalize_address("-raddr", flags.raft_address, 12000);
   flags.http_address = normalize_address("-haddr", flags.http_address, 11000);
   const Summary summary = restore_backup(operands[0], operands[1], flags);

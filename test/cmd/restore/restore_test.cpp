@@ -16,3 +16,10 @@ TEST_CASE("restore rejects missing arguments and unknown flags") {
       command_output(add_restore_command, {"restore", "-strange", "store.backup", "/nowhere"}),
       cli::UsageError);
 }
+
+TEST_CASE("restore rejects an ID with which no node can start") {
+  CHECK_THROWS_WITH_AS(
+      command_output(add_restore_command, {"restore", "-id", "a/b", "store.backup", "/nowhere"}),
+      "-id: \"a/b\" is not a valid name; use letters, digits, dots, dashes and underscores",
+      cli::UsageError);
+}
