@@ -54,9 +54,10 @@ void validate_name(const std::string& name) {
   };
   if (name.empty() || name.size() > name_bytes_max || name.starts_with('.') ||
       !std::ranges::all_of(name, is_allowed_char)) {
-    throw cli::UsageError(fmt::format(
-        "\"{}\" is not a valid name; use up to 64 letters, digits, dots, dashes and underscores",
-        name));
+    throw cli::UsageError(
+        fmt::format("\"{}\" is not a valid name; use up to 64 letters, digits, dots, dashes, "
+                    "underscores and @, and do not begin with a dot",
+                    name));
   }
   if (name == token_client_directory || name.ends_with(".crt") || name.ends_with(".key")) {
     throw cli::UsageError(fmt::format("the name {} is reserved; choose another", name));
