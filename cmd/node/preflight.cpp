@@ -210,10 +210,16 @@ constexpr Duration request_timeout = std::chrono::seconds(2);
 // into one timeline.
 constexpr Duration clock_skew_max = std::chrono::milliseconds(500);
 
-// Returns the addresses in -join and -peers, except this node's advertised client address.
+// Returns the addresses in -join and -peers, except this node's own.
 std::vector<HostPort> configured_endpoints(const Options& options) {
   std::vector<HostPort> others = options.join;
-  others.insert(others.end(), options.peers.begin(), options.peers.end());
+  std::vector<HostPort> peers = options.peers;
+  try {
+    peers = peers.empty() ? peers : other_peers(options);
+  } catch (const StartupError&) {
+    // check_members() reports that -peers does not list this node exactly once.
+  }
+  others.insert(others.end(), peers.begin(), peers.end());
   std::erase(others, options.http_advertised);
   return others;
 }
