@@ -3,6 +3,7 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 
+#include <climits>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -17,6 +18,9 @@ namespace {
 constexpr std::array<const char*, 5> level_names = {"trace", "debug", "info", "warning", "error"};
 // The syslog(3) priority of each Level, as the line prefix defined in sd-daemon(3).
 constexpr std::array<const char*, 5> syslog_priorities = {"<7>", "<7>", "<6>", "<4>", "<3>"};
+// NonBlockingSink truncates a line at PIPE_BUF bytes, which would make JSON invalid. The rest is
+// reserved for the time, the level and the name of the node.
+constexpr std::size_t json_body_bytes_max = PIPE_BUF - 256;
 
 // Returns the time in the form "2026-12-20T11:38:52.123Z".
 std::string format_time(std::chrono::system_clock::time_point time) {
@@ -39,9 +43,7 @@ bool needs_logfmt_quotes(const std::string& value) {
          });
 }
 
-}  // namespace
-
-std::string format_message(const Message& message, Format format) {
+std::string format_whole_message(const Message& message, Format format) {
   const bool is_json = format == Format::json;
   std::string body = is_json ? std::string("\"msg\":") : message.text;
   if (is_json) {
@@ -56,6 +58,39 @@ std::string format_message(const Message& message, Format format) {
       append_json_string(body, field.value);
     } else {
       body += field.value;
+    }
+  }
+  return body;
+}
+
+// Halves the longest string of `message` at a UTF-8 character boundary and appends "...". Returns
+// false if all strings are short already.
+bool shorten_longest_string(Message& message) {
+  constexpr std::size_t string_bytes_min = 32;
+  std::string* longest = &message.text;
+  for (Field& field : message.fields) {
+    longest = field.value.size() > longest->size() ? &field.value : longest;
+  }
+  if (longest->size() <= string_bytes_min) {
+    return false;
+  }
+  std::size_t size = longest->size() / 2;
+  while (size > 0 && (static_cast<unsigned char>((*longest)[size]) & 0xc0U) == 0x80U) {
+    --size;
+  }
+  longest->resize(size);
+  longest->append("...");
+  return true;
+}
+
+}  // namespace
+
+std::string format_message(const Message& message, Format format) {
+  std::string body = format_whole_message(message, format);
+  if (format == Format::json && body.size() > json_body_bytes_max) {
+    Message shortened = message;
+    while (body.size() > json_body_bytes_max && shorten_longest_string(shortened)) {
+      body = format_whole_message(shortened, format);
     }
   }
   return body;

@@ -51,7 +51,8 @@ struct Message {
 
 // Returns `text key=value key="two words"`, or for JSON the members `"msg":"text","key":"value"`
 // without braces. Fields with an empty value are omitted. Control characters in values are escaped,
-// so a value cannot forge a line.
+// so a value cannot forge a line. For JSON, long values are shortened and end with "...", so that
+// the line fits into PIPE_BUF bytes.
 std::string format_message(const Message& message, Format format = Format::text);
 
 // The contents of one log line, as the input of format_line(). It does not own its strings.

@@ -62,3 +62,14 @@ TEST_CASE("a descriptor is the journal only if its device and inode match JOURNA
   ::close(pipe_ends[1]);
   CHECK_FALSE(is_journal_stream(pipe_ends[1], stream));
 }
+
+TEST_CASE("a long value is shortened so that a JSON line fits into one write to a pipe") {
+  const Message message{"failed", {{"error", std::string(100'000, '\n')}, {"peer", "node1"}}};
+  const std::string body = format_message(message, Format::json);
+  const std::string node(64, 'n');
+  const std::string line =
+      format_line({.format = Format::json, .journal = true},
+                  {.level = Level::warn, .time = {}, .node = node, .body = body});
+  CHECK(line.size() <= 4096);
+  CHECK(line.ends_with("...\",\"peer\":\"node1\"}\n"));
+}
