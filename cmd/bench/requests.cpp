@@ -2,6 +2,7 @@
 
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/output.hpp"
+#include "net/base64.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -126,9 +127,9 @@ bool RequestGenerator::encode_next(std::string& text,
     append_value(value_, options_.value_bytes);
   }
   if (options_.api == Api::etcd) {
-    body_ = "{\"key\":\"" + cli::to_base64(key_) + "\"";
+    body_ = "{\"key\":\"" + net::encode_base64(key_) + "\"";
     body_ += is_read ? (local_ ? ",\"serializable\":true}" : "}")
-                     : ",\"value\":\"" + cli::to_base64(value_) + "\"}";
+                     : ",\"value\":\"" + net::encode_base64(value_) + "\"}";
     start_request(text, "POST", is_read ? "/v3/kv/range" : "/v3/kv/put", host);
     append_body(text, body_);
     return is_read;
@@ -161,7 +162,7 @@ http::Request make_delete_request(Api api, std::uint64_t key) {
   http::Request request;
   request.method = api == Api::etcd ? "POST" : "DELETE";
   request.target = api == Api::etcd ? "/v3/kv/deleterange" : "/v1/kv/" + key_name(key);
-  request.body = api == Api::etcd ? "{\"key\":\"" + cli::to_base64(key_name(key)) + "\"}" : "";
+  request.body = api == Api::etcd ? "{\"key\":\"" + net::encode_base64(key_name(key)) + "\"}" : "";
   return request;
 }
 

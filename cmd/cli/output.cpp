@@ -1,6 +1,7 @@
 #include "cmd/cli/output.hpp"
 
 #include "core/json_writer.hpp"
+#include "net/base64.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -10,24 +11,6 @@
 #include <cstdint>
 
 namespace graftd::cli {
-std::string to_base64(const std::string& bytes) {
-  constexpr std::string_view digits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
-    std::uint32_t group = 0;
-    for (std::size_t j = 0; j < 3; ++j) {
-      const auto byte = j < count ? static_cast<unsigned char>(bytes[i + j]) : 0U;
-      group = (group << 8U) | byte;
-    }
-    for (std::size_t j = 0; j < 4; ++j) {
-      const std::uint32_t digit = (group >> (18 - 6 * j)) & 63U;
-      text += j <= count ? digits[digit] : '=';
-    }
-  }
-  return text;
-}
 
 std::string format_table(const std::vector<Row>& rows) {
   std::vector<std::size_t> widths;
@@ -88,7 +71,7 @@ std::string format_key_value_json(const std::string& key,
   if (append_json_string(quoted, value)) {
     text += ",\"value\":" + quoted;
   } else {
-    text += fmt::format(",\"value_base64\":\"{}\"", to_base64(value));
+    text += fmt::format(",\"value_base64\":\"{}\"", net::encode_base64(value));
   }
   if (!revision.empty()) {
     text += ",\"revision\":" + revision;

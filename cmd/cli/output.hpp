@@ -31,9 +31,6 @@ std::string format_table(const Streams& streams,
 // empty string, or if `object` is not an object.
 std::string field_text(const boost::json::value& object, std::string_view name);
 
-// Encodes `bytes` as base64 with padding (RFC 4648).
-std::string to_base64(const std::string& bytes);
-
 // Returns the line {"key":...,"value":...,"revision":...}, including the newline. A value that is
 // not valid UTF-8 is written as "value_base64" instead. `revision` is a decimal number, or empty to
 // omit the field.

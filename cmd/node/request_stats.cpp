@@ -1,5 +1,6 @@
 #include "cmd/node/request_stats.hpp"
 
+#include "core/replica/request_traits.hpp"
 #include "net/api/responses.hpp"
 
 #include <variant>
@@ -16,10 +17,7 @@ RequestKind classify_request(const kv::Request& request) {
   if (const auto* range = std::get_if<kv::RangeRequest>(&request)) {
     return kind_of_read(range->consistency);
   }
-  const bool is_write = std::holds_alternative<kv::PutRequest>(request) ||
-                        std::holds_alternative<kv::DeleteRequest>(request) ||
-                        std::holds_alternative<kv::TxnRequest>(request);
-  return is_write ? RequestKind::write : RequestKind::other;
+  return replica::is_write(request) ? RequestKind::write : RequestKind::other;
 }
 
 void RequestStats::record(RequestKind kind, const kv::Response& response, Duration elapsed) {

@@ -1,20 +1,12 @@
 #include "net/http/chunked_decoder.hpp"
 
+#include "net/http/syntax.hpp"
+
 #include <algorithm>
 
 namespace graftd::http {
 
 namespace {
-
-constexpr int no_digit = -1;
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const char lower = static_cast<char>(c | 0x20);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : no_digit;
-}
 
 // Returns true for a control character other than tab and CR. A CR ends the line, and the state
 // machine checks that an LF follows.
@@ -73,7 +65,7 @@ ChunkedDecoder::Status ChunkedDecoder::consume_size_line(char c) {
     state_ = c == '\r' ? State::size_lf : State::extension;
     return skip(c);
   }
-  if (const int digit = hex_digit(c); digit != no_digit) {
+  if (const int digit = hex_value(c); digit >= 0) {
     state_ = State::size;
     if (chunk_remaining_ > body_bytes_max_) {
       return Status::too_large;

@@ -2,6 +2,7 @@
 
 #include "core/ascii.hpp"
 #include "core/json_writer.hpp"
+#include "net/http/syntax.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,14 +13,6 @@ namespace graftd::http {
 namespace {
 
 constexpr std::string_view hex_digits = "0123456789ABCDEF";
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const char lower = to_lower(c);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 }  // namespace
 

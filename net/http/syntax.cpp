@@ -15,9 +15,7 @@ namespace {
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-bool is_hex_digit(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
+bool is_hex_digit(char c) { return hex_value(c) >= 0; }
 
 // Underscores are not valid in host names, but many container names contain them.
 bool is_name_character(char c) {
@@ -33,6 +31,14 @@ bool is_port(std::string_view text) {
 }
 
 }  // namespace
+
+int hex_value(char c) {
+  if (is_digit(c)) {
+    return c - '0';
+  }
+  const char lower = to_lower(c);
+  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+}
 
 bool is_token_character(char c) {
   return is_letter(c) || is_digit(c) ||

@@ -226,12 +226,6 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
   write_identity_file(directory, {.identity = identity, .clean_shutdown = false});
 }
 
-void commit_identity_row(VerifiedLog& log) {
-  Transaction transaction(log.database);
-  write_identity_row(log.statements, log.stored.identity);
-  transaction.commit();
-}
-
 void write_identity_file(DataDirectory& directory, const IdentityFile& identity_file) {
   directory.replace("identity", encode_identity_file(identity_file));
 }

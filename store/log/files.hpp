@@ -81,8 +81,6 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
 // started from one that has lost files.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous);
 
-// Writes `log.stored.identity` to raft.db in a transaction of its own. Throws SqliteError.
-void commit_identity_row(VerifiedLog& log);
 // Atomically replaces the `identity` file in `directory`. Durable on return. Throws StoreError.
 void write_identity_file(DataDirectory& directory, const IdentityFile& identity_file);
 

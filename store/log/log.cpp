@@ -271,8 +271,6 @@ void LogStore::align_with_snapshot(const Position& snapshot_position) {
   }
 }
 
-bool LogStore::was_member() const { return impl_->row.end.index.value > 0; }
-
 // The cluster ID in the `identity` file is cleared first, because an empty ID matches any cluster.
 // After a crash at any step the node can start, as a member of either the old cluster or the new
 // one.

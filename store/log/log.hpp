@@ -93,10 +93,6 @@ class LogStore {
   // once, before the first write(). The snapshot is not included; StateStore provides it.
   raft::RecoveredLog release_recovered();
 
-  // Returns true if the log has ever held an entry (its last index is above 0), which shows that
-  // the node has been a member of a cluster.
-  bool was_member() const;
-
   // Makes this node the only voter of the new cluster `cluster`, to recover from a permanent loss
   // of quorum. Keeps all entries, committed or not, and appends two in a new term: a configuration
   // that contains only `self`, and `bump`. The change is atomic and durable; a failed write aborts

@@ -355,7 +355,6 @@ TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID an
     store::DataDirectory directory(path);
     CHECK(LogStore::stored_node_id(directory) == node0);
     LogStore log = LogStore::open(directory, node0);
-    CHECK(log.was_member());
     const std::optional<Position> last = log.force_new_cluster({"new"}, sole_voter, {.amount = 7});
     REQUIRE(last.has_value());
     CHECK(last->index == Index{3});
@@ -382,7 +381,6 @@ TEST_CASE("forcing a new cluster fails on an empty log and changes nothing") {
   const std::string path = scratch / "data";
   store::DataDirectory directory(path);
   LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-  CHECK_FALSE(log.was_member());
   CHECK_FALSE(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}).has_value());
   CHECK(log.identity().cluster == new_identity("node0").cluster);
   const ScratchDirectory empty;
