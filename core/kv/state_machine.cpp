@@ -203,7 +203,6 @@ bool SnapshotView::needs(std::string_view key) const {
 
 void SnapshotView::preserve(std::string_view key, const std::optional<VersionedValue>& old) {
   if (needs(key)) {
-    preserved_bytes_ += approximate_bytes(key, old);
     preserved_.emplace(std::string(key), old);
   }
 }
@@ -235,7 +234,6 @@ KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
       item = cursor.item();
     }
     if (from_preserved) {
-      preserved_bytes_ -= item_bytes;
       auto node = preserved_.extract(preserved_.begin());
       if (node.mapped()) {
         chunk.insert(chunk.end(), std::move(node));

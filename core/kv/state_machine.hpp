@@ -122,7 +122,6 @@ class SnapshotView {
 
   std::optional<std::string> last_read_key_;
   KeyValueMap preserved_;  // Old values of unread keys that have changed.
-  std::uint64_t preserved_bytes_ = 0;
   bool finished_ = false;
 };
 

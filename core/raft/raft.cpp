@@ -69,7 +69,7 @@ Raft::Raft(const Identity& identity,
            const Options& options,
            CommandInspector commands,
            RecoveredLog recovered,
-           SnapshotMetadata snapshot_position,
+           SnapshotMetadata snapshot,
            Timestamps now,
            event::Recorder& recorder)
     : self_(identity.node),
@@ -83,12 +83,11 @@ Raft::Raft(const Identity& identity,
       random_(seed_for(identity, options)),
       hard_state_(std::move(recovered.hard_state)),
       log_(recovered.base, std::move(recovered.entries)),
-      configurations_{{snapshot_position.configuration_index,
-                       std::move(snapshot_position.configuration),
-                       "bootstrap"}},
-      commit_(snapshot_position.position.index),
+      configurations_{
+          {snapshot.configuration_index, std::move(snapshot.configuration), "bootstrap"}},
+      commit_(snapshot.position.index),
       persisted_(log_.last_index()),
-      snapshot_(snapshot_position.position),
+      snapshot_(snapshot.position),
       compact_to_(log_.compaction_limit(
           snapshot_.index, options.trailing_logs, options.trailing_bytes_max)) {
   recorder_.set_term(hard_state_.term);

@@ -81,14 +81,14 @@ struct CommandInspector {
 // and events to `ctx.out`, which the caller must execute as described at Effects. Not thread-safe.
 class Raft {
  public:
-  // Starts as a follower with the state recovered from disk. `snapshot_position` describes the
+  // Starts as a follower with the state recovered from disk. `snapshot` describes the
   // snapshot on disk, which must end at the base of the log or at one of its entries. `options` and
   // `recorder` must outlive this object.
   Raft(const Identity& identity,
        const Options& options,
        CommandInspector commands,
        RecoveredLog recovered,
-       SnapshotMetadata snapshot_position,
+       SnapshotMetadata snapshot,
        Timestamps now,
        event::Recorder& recorder);
 
