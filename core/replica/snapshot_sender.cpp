@@ -80,18 +80,20 @@ ChunkPayload SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer) 
   }
   // The end of the history shares a chunk with the first keys, so a small snapshot takes one round
   // trip.
-  for (std::uint64_t with_history = bytes; transfer.history;) {
+  while (transfer.history) {
     if (state_.store().history().revision_needed_by(*transfer.history) > transfer.history->up_to) {
       transfer.history.reset();
-    } else if (with_history >= bytes_max) {
+    } else if (bytes >= bytes_max) {
       return chunk;
     } else {
       kv::History::Page page = state_.store().history().read_page(*transfer.history).value();
-      with_history += page.bytes.size();
+      bytes += page.bytes.size();
       chunk.records.push_back(kv::to_record(std::move(page)));
     }
   }
-  for (auto& [key, versioned] : state_.store().read_view(peer, bytes_max - bytes)) {
+  // The last page of the history may have exceeded the limit. The view then yields a single key.
+  const std::uint64_t bytes_left = bytes_max - std::min(bytes, bytes_max);
+  for (auto& [key, versioned] : state_.store().read_view(peer, bytes_left)) {
     chunk.kvs.push_back({key, std::move(*versioned)});
   }
   if (state_.store().is_view_finished(peer)) {

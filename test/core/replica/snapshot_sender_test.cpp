@@ -68,4 +68,19 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
   CHECK(last_chunk().chunk == 0);
 }
 
+TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the limit of a chunk") {
+  options.snapshot_chunk_bytes_max = 40'000;
+  // Each key is written twice, which yields 30 kB of history and 30 kB of current values.
+  for (int i = 0; i < 60; ++i) {
+    execute(kv::Put{{{"key" + std::to_string(i % 30), std::string(1000, 'x')}}});
+  }
+  // The transfer starts over, and now includes the new keys.
+  reply({.transfer_id = 1, .next_chunk = 1});
+  reply({.transfer_id = 1, .next_chunk = 0});
+  sender.advance(ctx);
+  REQUIRE(last_chunk().transfer_id == 2);
+  CHECK(last_chunk().data.size() > 30'000);
+  CHECK(last_chunk().data.size() < 45'000);
+}
+
 }  // namespace graftd::replica
