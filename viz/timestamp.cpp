@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <limits>
 
 namespace graftd::viz {
 namespace {
@@ -20,6 +21,14 @@ std::optional<std::int64_t> parse_number(std::string_view text) {
   return value;
 }
 
+// Returns `count` units in nanoseconds, or nullopt on overflow. Requires: `count` is not negative.
+std::optional<std::int64_t> scale_to_ns(std::int64_t count, std::int64_t ns_per_unit) {
+  if (count > std::numeric_limits<std::int64_t>::max() / ns_per_unit) {
+    return std::nullopt;
+  }
+  return count * ns_per_unit;
+}
+
 std::optional<std::int64_t> parse_epoch_digits(std::string_view text) {
   const std::optional<std::int64_t> value = parse_number(text);
   if (!value) {
@@ -29,11 +38,11 @@ std::optional<std::int64_t> parse_epoch_digits(std::string_view text) {
     case 19:
       return *value;
     case 16:
-      return *value * 1'000;
+      return scale_to_ns(*value, 1'000);
     case 13:
-      return *value * 1'000'000;
+      return scale_to_ns(*value, 1'000'000);
     case 10:
-      return *value * ns_per_s;
+      return scale_to_ns(*value, ns_per_s);
     default:
       return std::nullopt;
   }

@@ -46,3 +46,11 @@ TEST_CASE("malformed and out-of-range timestamps are rejected") {
     CHECK(parse_timestamp(text) == std::nullopt);
   }
 }
+
+TEST_CASE("an epoch time that does not fit into 64-bit nanoseconds is rejected") {
+  CHECK(parse_timestamp("9223372036") == 9223372036000000000);
+  for (const char* text : {"9223372037", "9999999999", "9999999999999", "9999999999999999"}) {
+    CAPTURE(text);
+    CHECK(parse_timestamp(text) == std::nullopt);
+  }
+}
