@@ -73,10 +73,10 @@ bool is_disk_full(const CauseInput& input,
       continue;
     }
     const auto* fault = std::get_if<Fault>(&obs.body);
-    if (std::holds_alternative<Started>(obs.body) || (fault != nullptr && !fault->active)) {
+    const bool is_disk_fault = fault != nullptr && fault->kind == "disk-full";
+    if (std::holds_alternative<Started>(obs.body) || (is_disk_fault && !fault->active)) {
       full = false;
-    } else if (fault != nullptr && fault->kind == "disk-full" &&
-               (space.empty() || fault->detail == space)) {
+    } else if (is_disk_fault && (space.empty() || fault->detail == space)) {
       full = true;
     }
   }

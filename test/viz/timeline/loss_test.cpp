@@ -346,4 +346,20 @@ TEST_CASE("One status report per member is enough to show the leader and its tim
   CHECK(to_text(health.details) == "For 4.0 s, in term 7. All three nodes are up; one may fail.");
 }
 
+TEST_CASE("The end of another fault does not clear a disk-full condition") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(9'000);
+  Fault delay{.active = true, .id = "f", .kind = "delay", .detail = {}, .members = {"node0"}};
+  cluster.observe(9'500, "node0", 2, delay).observe(9'998, "node0", 2, full_disk(true, "node0"));
+  delay.active = false;
+  cluster.observe(10'000, "node0", 2, LeadershipTransfer{.to = "node1"});
+  cluster.observe(10'000, "node0", 2, delay);
+  cluster
+      .observe(
+          10'001, "node1", 3, role_change(Role::candidate, RoleChanged::Reason::transfer_requested))
+      .elect(10'005, "node1", 3, {"node0", "node2"});
+  CHECK(leader_change_title(cluster) ==
+        "The disk of node0 is full. It transferred leadership to node1.");
+}
+
 }  // namespace graftd::viz::timeline
