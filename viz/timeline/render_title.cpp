@@ -223,8 +223,9 @@ Text render_follower_title(const IncidentAnalysis& analysis) {
     text.insert(text.end(), suffix.begin(), suffix.end());
   } else if (analysis.raw.to && !is_end_unobserved(analysis)) {
     const bool paused = analysis.cause.kind == Kind::paused;
+    const char* const paused_format = count > 1 ? " were paused for {}." : " was paused for {}.";
     const Text suffix =
-        format_text(paused ? " was paused for {}." : " {} {} for {}.",
+        format_text(paused ? paused_format : " {} {} for {}.",
                     {plain(!paused ? verb_to_be(analysis, count)
                            : analysis.cause.uncertainty_us != 0
                                ? format_duration(pause_duration(analysis))
