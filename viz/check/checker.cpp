@@ -214,14 +214,15 @@ bool Checker::select_cluster(const Event& event) {
   if (event.cluster_id.empty() || event.cluster_id == cluster_id_) {
     return true;
   }
-  if (old_cluster_ids_.contains(event.cluster_id)) {
+  if (std::ranges::find(old_cluster_ids_, event.cluster_id) != old_cluster_ids_.end()) {
     return false;
   }
   if (!cluster_id_.empty()) {
-    old_cluster_ids_.insert(cluster_id_);
+    old_cluster_ids_.push_back(cluster_id_);
     if (old_cluster_ids_.size() > old_clusters_max) {
-      old_cluster_ids_.erase(old_cluster_ids_.begin());
+      old_cluster_ids_.pop_front();
     }
+    stale_nodes_.clear();
     reorder_buffer_ = ReorderBuffer(!recorded_);
     properties_ = all_properties();
     const std::int64_t now_us = model_.now_us();

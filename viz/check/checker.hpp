@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -178,7 +179,7 @@ class Checker {
   Model model_;
   std::vector<Property> properties_;
   std::string cluster_id_;
-  std::set<std::string> old_cluster_ids_;
+  std::deque<std::string> old_cluster_ids_;  // Oldest first.
   // Nodes that restarted from an old copy of their data directory since the last promotion.
   std::set<std::string> stale_nodes_;
   std::uint64_t events_ = 0;

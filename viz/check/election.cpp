@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
 #include <utility>
@@ -75,6 +76,21 @@ class OneVote final : public Rule {
     std::string id;
   };
 
+  // A voter and its incarnation, which is 0 if the storage ID is known.
+  using VoterKey = std::pair<Voter, std::uint64_t>;
+
+  // Returns the votes of `voter` by term. Evicts the oldest voter if a new one exceeds the limit.
+  std::map<std::uint64_t, Vote>& votes_of(const VoterKey& voter) {
+    if (!votes_.contains(voter)) {
+      voter_order_.push_back(voter);
+      if (voter_order_.size() > voters_max) {
+        votes_.erase(voter_order_.front());
+        voter_order_.pop_front();
+      }
+    }
+    return votes_[voter];
+  }
+
   void record_vote(const Event& event,
                    std::uint64_t storage_id,
                    std::uint64_t term,
@@ -84,12 +100,11 @@ class OneVote final : public Rule {
       return;
     }
     const std::uint64_t incarnation = storage_id == 0 ? event.incarnation : 0;
-    auto& votes = votes_[{{event.node, storage_id}, incarnation}];
+    auto& votes = votes_of({{event.node, storage_id}, incarnation});
     const auto [known, added] = votes.try_emplace(term, Vote{candidate, event_id(event)});
     if (added) {
       report.record_pass();
       keep_highest(votes, votes_max);
-      keep_highest(votes_, voters_max);
     } else if (known->second.candidate != candidate) {
       report.record_violation(fmt::format("{} votes for {} and for {}{}",
                                           event.node,
@@ -101,8 +116,8 @@ class OneVote final : public Rule {
   }
 
   static constexpr std::size_t voters_max = 256;
-  // (voter, incarnation) -> term -> vote. The incarnation is 0 if the storage ID is known.
-  std::map<std::pair<Voter, std::uint64_t>, std::map<std::uint64_t, Vote>> votes_;
+  std::map<VoterKey, std::map<std::uint64_t, Vote>> votes_;
+  std::deque<VoterKey> voter_order_;  // The keys of votes_, oldest first.
 };
 
 // Checks that a majority of the voters in a leader's configuration voted for it in its term. The

@@ -372,4 +372,20 @@ TEST_CASE("verdicts are rendered as JSON and as a table") {
         std::string::npos);
 }
 
+TEST_CASE("late events of the previous cluster are ignored after many cluster changes") {
+  Checker checker;
+  const auto add = [&](int cluster, std::uint64_t seq) {
+    checker.add(
+        Event{.cluster_id = std::to_string(cluster), .node = "n1", .incarnation = 1, .seq = seq},
+        0);
+    checker.finish();
+  };
+  for (int cluster = 999; cluster >= 900; --cluster) {
+    add(cluster, 1);
+  }
+  const std::uint64_t events = checker.events();
+  add(901, 2);
+  CHECK(checker.events() == events);
+}
+
 }  // namespace graftd::test
