@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <functional>
 
 namespace graftd::viz::check {
 namespace {
@@ -219,6 +220,17 @@ Body parse_snapshot(const Details& details, bool installed) {
                   .kept_suffix = get_bool(details, "kept_suffix")};
 }
 
+// Returns the client's key. A long key is truncated and followed by its hash, so that keys with a
+// common prefix remain distinct.
+std::string get_key(const Details& details) {
+  const std::string_view key = get_string(details, "key");
+  if (key.size() <= name_bytes_max) {
+    return std::string(key);
+  }
+  return fmt::format(
+      "{}...{:016x}", key.substr(0, name_bytes_max), std::hash<std::string_view>()(key));
+}
+
 // Returns the value as "LENGTH:TEXT", where LENGTH is its size before truncation.
 std::string get_value(const Details& details) {
   const json::value* value = find_field(details, "val");
@@ -276,7 +288,7 @@ constexpr std::array event_parsers = {
                   return Invoke{get_name(details, "clock"),
                                 get_name(details, "op"),
                                 get_name(details, "kind"),
-                                get_name(details, "key"),
+                                get_key(details),
                                 get_value(details)};
                 }},
     EventParser{"op.return",

@@ -224,4 +224,21 @@ TEST_CASE("an operation whose events arrive too late makes the verdict unknown")
   CHECK(property->report.unknowns() == 2);  // One for each late event.
 }
 
+TEST_CASE("long keys with a common prefix are checked separately") {
+  EventTrace trace;
+  const auto run = [&](const std::string& op,
+                       const std::string& key_suffix,
+                       const std::string& request,
+                       const std::string& response) {
+    const std::string id = R"("op":")" + op + "\",";
+    const std::string key = std::string(300, 'k') + key_suffix;
+    trace.emit("client", "op.invoke", 0, id + R"("key":")" + key + "\"," + request);
+    trace.emit("client", "op.return", 0, id + response);
+  };
+  run("1", "1", R"("kind":"put","val":"a","vlen":1)", R"("status":"ok")");
+  run("2", "2", R"("kind":"put","val":"b","vlen":1)", R"("status":"ok")");
+  run("3", "1", R"("kind":"get")", R"("status":"ok","val":"a","vlen":1)");
+  CHECK(trace.verdict("linearizability") == Verdict::holds);
+}
+
 }  // namespace graftd::test
