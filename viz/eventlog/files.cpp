@@ -138,19 +138,21 @@ std::string EventFiles::file_path(const File& file) const {
 void EventFiles::for_each_line(std::uint64_t bytes_max, const LineCallback& on_line) const {
   auto first = files_.end();
   std::uint64_t bytes = 0;
-  while (first != files_.begin() && bytes + std::prev(first)->bytes <= bytes_max) {
+  while (first != files_.begin() && bytes < bytes_max) {
     --first;
     bytes += first->bytes;
   }
-  for (; first != files_.end(); ++first) {
+  // The start of the first file is read even if it is skipped, because it has the arrival markers.
+  for (std::uint64_t skip = bytes - std::min(bytes, bytes_max); first != files_.end();
+       ++first, skip = 0) {
     std::ifstream file(file_path(*first), std::ios::binary);
     std::string line;
     std::string node;
     std::int64_t arrived_us = first->start_us;
-    while (std::getline(file, line)) {
+    for (std::uint64_t offset = 0; std::getline(file, line); offset += line.size() + 1) {
       if (check::is_arrival_marker(line)) {
         parse_arrival_marker(line, node, arrived_us);
-      } else {
+      } else if (offset >= skip) {
         on_line(line, node, arrived_us);
       }
     }

@@ -57,8 +57,8 @@ class EventFiles {
   // time that were passed to append(). The views are valid only during the call.
   using LineCallback =
       std::function<void(std::string_view line, std::string_view node, std::int64_t arrived_us)>;
-  // Calls `on_line` for each stored document, oldest first. Reads only the newest files whose total
-  // size is at most `bytes_max`; a file is never read in part.
+  // Calls `on_line` for each stored document, oldest first. Only the documents in the newest
+  // `bytes_max` bytes of the store are passed.
   void for_each_line(std::uint64_t bytes_max, const LineCallback& on_line) const;
 
   // Buffers one JSON document for writing, and flushes if the buffer has reached 256 KiB. `node` is
@@ -105,7 +105,7 @@ class EventFiles {
 
 // Rebuilds vizor's state after a restart by feeding the documents stored in `files` through
 // `ingest` into `event_log`, with their original arrival times. Afterwards `ingest` recognizes
-// these documents as duplicates if they are sent again. Reads only the newest files, up to
+// these documents as duplicates if they are sent again. Restores only the newest documents, up to
 // `bytes_max` bytes in total. Returns the number of documents accepted.
 std::uint64_t restore(const EventFiles& files,
                       std::uint64_t bytes_max,

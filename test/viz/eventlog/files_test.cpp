@@ -321,3 +321,13 @@ TEST_CASE("events that an event log has already numbered keep their order and ti
     CHECK(replayed_events(first + second + other).front() == ReplayedEvent{"a", 2});
   }
 }
+
+TEST_CASE("the newest documents are read from a file that exceeds the limit") {
+  const Directory directory;
+  EventFiles files({.directory = directory.path});
+  for (int i = 100; i < 200; ++i) {
+    files.append(std::to_string(i), "n1", 7);
+  }
+  files.close(8);
+  CHECK(stored_lines(files, 10) == std::vector<std::string>{"7 n1 198", "7 n1 199"});
+}
