@@ -23,12 +23,16 @@ Authenticator::Authenticator(std::string token_file,
                              Logger logger,
                              std::int64_t now_us)
     : token_file_(std::move(token_file)),
-      cookie_name_(fmt::format("graftd_vizor_{}", port)),
       logger_(std::move(logger)),
       now_us_(now_us),
       minute_start_us_(now_us),
       file_text_(read_token_file(token_file_)) {
+  set_port(port);
   load_tokens();
+}
+
+void Authenticator::set_port(std::uint16_t port) {
+  cookie_name_ = fmt::format("graftd_vizor_{}", port);
 }
 
 bool Authenticator::tick(std::int64_t now_us) {

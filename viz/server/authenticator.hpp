@@ -45,6 +45,10 @@ class Authenticator {
   // send a host's cookies to all its ports.
   Authenticator(std::string token_file, std::uint16_t port, Logger logger, std::int64_t now_us);
 
+  // Replaces the port in the cookie's name with the bound port, which differs if port 0 was
+  // requested. Call it before the first login.
+  void set_port(std::uint16_t port);
+
   // Reloads the token file if it has changed and expires old sessions; call it periodically. An
   // unreadable file counts as empty. Returns true if tokens were reloaded or sessions ended since
   // the last call, in which case the caller must authenticate long-lived connections again.

@@ -337,6 +337,9 @@ Server::~Server() { impl_->shut_down(); }
 
 void Server::listen() {
   impl_->http_server->listen(impl_->options.host, impl_->options.port);
+  if (impl_->authenticator) {
+    impl_->authenticator->set_port(port());
+  }
   impl_->open_sources();
 }
 

@@ -207,5 +207,14 @@ TEST_CASE_FIXTURE(AuthenticatorFixture, "a flood of denials is summarized and hi
   CHECK(authenticator.denied_count() == 1000);
 }
 
+TEST_CASE("the session cookie is named after the bound port") {
+  const TokenFile tokens;
+  Options options;
+  options.token_file = tokens.path;
+  const TestServer server(options);
+  const std::string response = server.post("/login", "token=secret-ada");
+  CHECK(response.find("graftd_vizor_" + std::to_string(server.port) + "=") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace graftd::test
