@@ -383,8 +383,8 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
     return respond(
         http::json_error(403,
                          "forbidden",
-                         "commands are disabled; start vizor with -allow-chaos and a loopback "
-                         "-addr, such as 127.0.0.1:8090"));
+                         "commands are disabled; start vizor with -allow-chaos and either -certs "
+                         "or a loopback -addr, such as 127.0.0.1:8090"));
   }
   const std::string* host = request.header("host");
   if (!authenticator && (host == nullptr || !http::is_local_host(*host, options.hosts))) {
