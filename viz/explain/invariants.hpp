@@ -28,8 +28,8 @@ enum class Invariant : std::uint8_t {
 // The number of enumerators in Invariant, and the size of the arrays that Invariant indexes.
 inline constexpr std::size_t invariant_count = 5;
 
-// Returns the invariant's name as shown to users, such as "election-safety". The names match those
-// in docs/reference/invariants.md, except for "complete-vote", which is not listed there.
+// Returns the invariant's name as shown to users, such as "election-safety". The names are
+// documented in docs/reference/invariants.md.
 std::string_view name_of(Invariant invariant);
 
 // Checks the log records of all members against the Raft election invariants in Invariant, and

@@ -64,7 +64,7 @@ timeline::Timeline build_timeline(LogAnalyzer& analyzer) {
     throw std::runtime_error(
         fmt::format("no recognized log lines in {}{}; expected logs of etcd, Consul, Nomad, Vault "
                     "or graftd, or graftd events",
-                    files.empty() ? "no file" : files.front(),
+                    files.empty() ? "the input" : files.front(),
                     files.size() > 1 ? " or the other files" : ""));
   }
   return builder.build_final();
