@@ -86,7 +86,7 @@ void HashicorpInference::on_role_change(const LogRecord& record, MemberKey sourc
   LogRecord adjusted = record;
   if (role == Role::candidate) {
     if (server.pending_timeout) {
-      resolve_timeout(server, record.term - 1);
+      resolve_timeout(server, record.term == 0 ? server.term : record.term - 1);
     } else if (server.role == Role::follower && logs_timeouts_) {
       // Without a heartbeat timeout, a follower campaigns only because of a leadership transfer.
       adjusted.kind = RecordKind::transfer_requested;

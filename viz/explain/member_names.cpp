@@ -76,9 +76,13 @@ bool MemberNames::name_contains_word(MemberKey key, std::string_view word) const
   const Member& member = members_[resolve(key)];
   return !word.empty() &&
          std::any_of(member.names.begin(), member.names.end(), [&](const auto& name) {
-           const std::size_t pos = name.find(word);
-           return pos != std::string::npos && is_boundary(name, pos + word.size()) &&
-                  (pos == 0 || is_boundary(name, pos - 1));
+           for (std::size_t pos = name.find(word); pos != std::string::npos;
+                pos = name.find(word, pos + 1)) {
+             if (is_boundary(name, pos + word.size()) && (pos == 0 || is_boundary(name, pos - 1))) {
+               return true;
+             }
+           }
+           return false;
          });
 }
 

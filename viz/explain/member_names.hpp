@@ -65,8 +65,7 @@ class MemberNames {
   // only a name or a log segment.
   bool is_server(MemberKey key) const;
   // Returns true if `word` occurs in the member's ID, address or another of its names, delimited by
-  // non-alphanumeric characters: "a" in "srv-a", or "vault-0" in "vault-0.internal:8201". Only the
-  // first occurrence in each name is considered.
+  // non-alphanumeric characters: "a" in "srv-a", or "vault-0" in "vault-0.internal:8201".
   bool name_contains_word(MemberKey key, std::string_view word) const;
 
   // Returns the canonical key of the member that `key` denotes, which is the same for all merged

@@ -137,3 +137,11 @@ TEST_CASE("servers that never log their address are identified, and a paused lea
   CHECK(server_titles(analysis) ==
         std::vector<std::string>{"c was paused. b took over after 4.0 s."});
 }
+
+TEST_CASE("a word is found in a name that also contains it inside another word") {
+  MemberNames names;
+  const MemberKey member = names.intern(MemberNames::Kind::id, "vault-a");
+  names.finalize();
+  CHECK(names.name_contains_word(member, "a"));
+  CHECK_FALSE(names.name_contains_word(member, "t"));
+}
