@@ -75,7 +75,9 @@ class Summarizer {
 
   void add_commit(const check::Event& event, std::uint64_t index) {
     summary_.commit_index = std::max(summary_.commit_index, index);
-    for (; index >= next_commit_; next_commit_ *= 10) {
+    // Without this cap, next_commit_ would overflow and the loop might never end.
+    constexpr std::uint64_t milestone_max = 1'000'000'000'000'000'000;
+    for (; std::min(index, milestone_max) >= next_commit_; next_commit_ *= 10) {
       summary_.commits.push_back(
           make_milestone(event, fmt::format("index {} committed", next_commit_)));
     }

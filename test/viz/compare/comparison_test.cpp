@@ -136,4 +136,10 @@ TEST_CASE("runs without a leader or without events can be compared") {
   CHECK(find_row(comparison, "p50 latency").left == "none");
 }
 
+TEST_CASE("the largest commit index yields a bounded number of milestones") {
+  EventTrace trace;
+  trace.emit("n1", "commit", 1, R"("from":0,"to":18446744073709551615)");
+  CHECK(summarize_run(trace_text(trace)).commits.size() <= 19);
+}
+
 }  // namespace graftd::test
