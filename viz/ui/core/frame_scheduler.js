@@ -96,11 +96,3 @@ export function createRoundRobin(parts, draw) {
     return next ? 0 : changes > changesAtStart ? ROUND_GAP_MS : -1;
   };
 }
-
-/** Resolves after the next paint, or after 100 ms because a hidden tab does not paint. */
-export function painted() {
-  return new Promise((resolve) => {
-    requestAnimationFrame(() => setTimeout(resolve));
-    setTimeout(resolve, 100);
-  });
-}
