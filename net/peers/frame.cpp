@@ -65,7 +65,7 @@ std::span<char> FrameDecoder::input_buffer() {
   if (begin_ == end_) {
     begin_ = end_ = 0;
     if (buffer_.size() > retained_buffer_bytes_max) {
-      buffer_ = std::string();
+      std::string().swap(buffer_);  // Assignment would keep the capacity.
     }
   }
   if (buffer_.size() - end_ < space_bytes_min && begin_ > 0) {

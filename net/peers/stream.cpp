@@ -114,21 +114,22 @@ void Stream::write(std::string& frames) {
   }
   outgoing_.swap(frames);
   traffic_->sent_bytes += outgoing_.size();
-  boost::asio::async_write(socket_,
-                           boost::asio::buffer(outgoing_),
-                           [self = shared_from_this()](const error_code& error, std::size_t) {
-                             if (self->closed_) {
-                               return;
-                             }
-                             if (error) {
-                               return self->on_broken(describe_stream_error(error, true));
-                             }
-                             self->outgoing_.clear();
-                             if (self->outgoing_.capacity() > retained_outgoing_bytes_max) {
-                               self->outgoing_ = std::string();
-                             }
-                             self->handlers_.on_written();
-                           });
+  boost::asio::async_write(
+      socket_,
+      boost::asio::buffer(outgoing_),
+      [self = shared_from_this()](const error_code& error, std::size_t) {
+        if (self->closed_) {
+          return;
+        }
+        if (error) {
+          return self->on_broken(describe_stream_error(error, true));
+        }
+        self->outgoing_.clear();
+        if (self->outgoing_.capacity() > retained_outgoing_bytes_max) {
+          std::string().swap(self->outgoing_);  // Assignment would keep the capacity.
+        }
+        self->handlers_.on_written();
+      });
 }
 
 void Stream::read() {

@@ -133,7 +133,7 @@ void RecordSpool::spill() {
       block.file_offset = file_bytes_;
       file_bytes_ += static_cast<std::int64_t>(block.size);
       memory_bytes_ -= block.size;
-      block.bytes = std::string();
+      std::string().swap(block.bytes);  // Assignment would keep the capacity.
     }
   }
 }

@@ -44,7 +44,7 @@ std::optional<BeatsFrame> BeatsReader::next() {
     }
   }
   if (inflated_offset_ == inflated_.size()) {
-    inflated_ = std::string();
+    std::string().swap(inflated_);  // Assignment would keep the capacity.
     inflated_offset_ = 0;
   }
   if (status != Status::frame) {
