@@ -104,6 +104,11 @@ class PersistBeforeReply final : public Rule {
     } else {
       return;
     }
+    // Peer names are untrusted input. Dropping an obligation can only hide a violation.
+    constexpr std::size_t senders_max = 256;
+    if (senders_.size() >= senders_max && !senders_.contains(message.peer)) {
+      return;
+    }
     Sender& sender = senders_[message.peer];
     const auto after =
         std::find_if(sender.restarts.begin(), sender.restarts.end(), [&](const Restart& restart) {
