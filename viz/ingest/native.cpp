@@ -104,6 +104,9 @@ void on_stat(const Details& details, StoredEvent& event) {
   event.change.applied_index = get_uint(details, "applied");
   if (!get_string(details, "role").empty()) {
     event.change.role = get_name(details, "role");
+  }
+  // A node reports its leader without a role, and omits the field if it has no leader.
+  if (event.change.role || !get_string(details, "leader").empty()) {
     event.change.leader = get_name(details, "leader");
   }
 }

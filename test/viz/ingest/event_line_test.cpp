@@ -196,3 +196,11 @@ TEST_CASE("the hashes of 500 applied entries fit in one line without truncation"
   CHECK_FALSE(value.contains("cut"));
   CHECK(value.at("d").at("hs").as_array().size() == 500);
 }
+
+TEST_CASE("node.stat updates the node's leader") {
+  event::NodeStat stat;
+  stat.leader = NodeId{"node1"};
+  const auto parsed = parse_event_line(encode_line(event_with(stat)));
+  REQUIRE(parsed);
+  CHECK(parsed->change.leader == "node1");
+}
