@@ -7,6 +7,8 @@ namespace graftd::viz::explain {
 
 namespace {
 
+using Role = timeline::Role;
+
 // Lines that a server writes in immediate succession are less than this far apart.
 constexpr std::int64_t consecutive_lines_us = 100'000;
 // A leader learns of its successor within this time, unless it is paused or partitioned.
