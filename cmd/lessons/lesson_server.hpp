@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/lessons/course.hpp"
+#include "cmd/lessons/lesson_runner.hpp"
 #include "cmd/lessons/small_cluster.hpp"
 #include "viz/server/lesson_cluster.hpp"
 
@@ -19,7 +19,7 @@
 //
 //   SmallCluster        the simulated cluster and the faults that a user can apply to it
 //   Lesson              a lesson's texts, steps and quiz; lesson.cpp defines all lessons
-//   LessonRunner        executes the steps of one lesson at a time (course.hpp)
+//   LessonRunner        executes the steps of one lesson at a time (lesson_runner.hpp)
 //   LessonServer        connects these to vizor's server and to real time
 //   vizor_lessons.cpp   the subcommand, which starts vizor's server on a loopback address
 //

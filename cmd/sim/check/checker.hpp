@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/sim/check/trace_hash.hpp"
+#include "cmd/sim/check/ledger.hpp"
 #include "cmd/sim/coverage.hpp"
 #include "cmd/sim/node.hpp"
 

@@ -1,13 +1,10 @@
 #include "cmd/sim/check/trace_hash.hpp"
 
-#include "cmd/sim/violation.hpp"
 #include "core/bytes.hpp"
-#include "core/kv/command.hpp"
+#include "core/configuration.hpp"
+#include "core/entry.hpp"
 
-#include <fmt/core.h>
-
-#include <iterator>
-#include <string>
+#include <variant>
 
 namespace graftd::sim {
 
@@ -207,63 +204,6 @@ void TraceHash::add(const event::Event& event) {
        event.cause,
        event.body.index()});
   std::visit([this](const auto& body) { add_body(*this, body); }, event.body);
-}
-
-void Ledger::record_entry(Index index, Term term, Digest log_hash) {
-  const auto [found, inserted] = log_hashes_.try_emplace(entry_key(term, index), log_hash.value);
-  require(inserted || found->second == log_hash.value, "log matching", [&] {
-    return fmt::format("two different entries at index {} in term {}", index.value, term.value);
-  });
-}
-
-void Ledger::record_commit(Index index, Term term, Digest log_hash, Term commit_term) {
-  if (index <= commit_index()) {
-    require(at(index).log_hash == log_hash, "state machine safety", [&] {
-      return fmt::format("entry {} was committed with term {}, and now with term {}",
-                         index.value,
-                         at(index).term.value,
-                         term.value);
-    });
-    return;
-  }
-  require(index == commit_index().next(), "the committed log has no gap", [&] {
-    return fmt::format("entry {} after {}", index.value, commit_index().value);
-  });
-  committed_.push_back({log_hash, term, commit_term});
-  if (const auto entry = stored_entries_.find(log_hash.value);
-      entry != stored_entries_.end() && is_configuration_entry(entry->second.payload)) {
-    const std::optional<kv::Command> command = kv::decode_command(entry->second.payload);
-    configurations_[index] = std::get<kv::ChangeConfiguration>(*command).configuration;
-  }
-}
-
-void Ledger::record_state_hash(Index index, Digest state_hash) {
-  if (state_hashes_.size() <= index.value) {
-    state_hashes_.resize(index.value + 1);
-  }
-  std::optional<Digest>& known = state_hashes_[index.value];
-  require(!known || known == state_hash, "the same log produces the same state", [&] {
-    return fmt::format("two states after entry {}", index.value);
-  });
-  known = state_hash;
-}
-
-void Ledger::check_configuration(Index snapshot_index,
-                                 Index index,
-                                 const Configuration& configuration) {
-  const auto after = configurations_.upper_bound(snapshot_index);
-  const auto known = after == configurations_.begin() ? configurations_.end() : std::prev(after);
-  require(known != configurations_.end() && known->first == index && known->second == configuration,
-          "a snapshot has the configuration that was committed at its index (S8)",
-          [&] { return fmt::format("after entry {}", snapshot_index.value); });
-}
-
-Index Ledger::last_committed_before(Term term) const {
-  Index index = commit_index();
-  while (index.value > 0 && at(index).commit_term >= term) {
-    index = index.prev();
-  }
-  return index;
 }
 
 }  // namespace graftd::sim

@@ -1,4 +1,4 @@
-#include "cmd/lessons/course.hpp"
+#include "cmd/lessons/lesson_runner.hpp"
 #include "test/support.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "cmd/lessons/course.hpp"
+#include "cmd/lessons/lesson_runner.hpp"
 
 namespace graftd::lessons {
 
