@@ -31,9 +31,9 @@ std::uint64_t digest_of_record(const std::string& name, const std::string& bytes
 
 }  // namespace
 
-Disk::Disk(StorageId storage_id, replica::RecoveredState content, Incarnation incarnations)
+Disk::Disk(StorageId storage_id, replica::RecoveredState content, Incarnation last_incarnation)
     : storage_id_(storage_id),
-      incarnation_(incarnations),
+      incarnation_(last_incarnation),
       hard_state_(std::move(content.hard_state)) {
   for (const Entry& entry : content.entries) {
     append(entry);

@@ -24,8 +24,8 @@ namespace graftd::sim {
 class Disk {
  public:
   // Creates a disk with the hard state and log entries of `content`, which must start at index 1;
-  // its snapshot is ignored. `incarnations` is the incarnation after which numbering continues.
-  Disk(StorageId storage_id, replica::RecoveredState content, Incarnation incarnations = {});
+  // its snapshot is ignored. Incarnation numbers continue after `last_incarnation`.
+  Disk(StorageId storage_id, replica::RecoveredState content, Incarnation last_incarnation = {});
 
   // Returns the ID of the simulated data directory. A wiped node gets a new one.
   StorageId storage_id() const { return storage_id_; }

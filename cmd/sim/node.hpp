@@ -213,7 +213,6 @@ class Node {
     bool timer_due_while_paused = false;
     bool crashed = false;
     bool flush_scheduled = false;
-    std::uint64_t sent_after_write = 0;  // Unused.
     bool crash_on_send = false;
     DiskSpace reported_space = DiskSpace::enough;
     Instant tick_deadline;          // When the replica wants its next tick, on the node's clock.

@@ -51,7 +51,7 @@ enum class FaultKind : std::uint8_t {
 };
 
 // The number of FaultKind values.
-constexpr std::size_t fault_kind_count = 25;
+constexpr std::size_t fault_kind_count = static_cast<std::size_t>(FaultKind::duplicate_id) + 1;
 
 // The workload that Clients generates.
 struct ClientPlan {

@@ -144,12 +144,6 @@ class Interpreter {
  private:
   using Tokens = std::vector<std::string>;
 
-  struct Link {
-    std::string from;
-    std::string to;
-    std::size_t count = 0;
-  };
-
   void execute(const Tokens& tokens);
   // Each of these four executes one group of commands, and returns false if `command` is not in its
   // group.

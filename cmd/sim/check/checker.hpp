@@ -132,10 +132,6 @@ class Checker {
   void check_event(const Node& node,
                    NodeView& view,
                    const event::Event& event,
-                   const event::QuorumCheck& body);
-  void check_event(const Node& node,
-                   NodeView& view,
-                   const event::Event& event,
                    const event::LeadershipTransfer& body);
   void check_event(const Node& node,
                    NodeView& view,

@@ -103,8 +103,6 @@ void Checker::check_event(const Node&, NodeView&, const event::Event&, const eve
   coverage_.add(Counter::votes_rejected_leader_alive, body.reason == "leader-alive" ? 1 : 0);
 }
 
-void Checker::check_event(const Node&, NodeView&, const event::Event&, const event::QuorumCheck&) {}
-
 void Checker::check_event(const Node&,
                           NodeView&,
                           const event::Event&,

@@ -311,7 +311,7 @@ std::string describe_body(const raft::ForwardRequest& request) {
             return "forward list " + describe_range(range.range);
           },
           [](const kv::TxnRequest& txn) { return "forward " + describe_command(txn.txn); },
-          [](const kv::JoinRequest& join_ids) { return "forward join " + join_ids.id.text; },
+          [](const kv::JoinRequest& join) { return "forward join " + join.id.text; },
           [](const kv::PromoteRequest& promote) { return "forward promote " + promote.id.text; },
           [](const kv::RemoveRequest& remove) { return "forward remove " + remove.id.text; },
           [](const kv::KeepAliveRequest& keep_alive) {

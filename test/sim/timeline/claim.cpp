@@ -97,8 +97,6 @@ void parse_successor(std::string_view text, Claim& claim) {
   }
   claim.successor =
       claim.successor.empty() ? name_after(text, " transferred leadership to ") : claim.successor;
-  claim.successor = claim.successor.empty() ? name_after(text, " It transferred leadership to ")
-                                            : claim.successor;
   claim.leader_changed = !claim.successor.empty();
 }
 
