@@ -344,7 +344,7 @@ void Cluster::on_log_written(Node& node, const raft::LogWrite& write) {
 }
 
 void Cluster::on_snapshot_written(Node& node, const kv::SnapshotWrite& write) {
-  checker.on_snapshot_written(node, write);
+  run_check([&] { checker.on_snapshot_written(node, write); });
 }
 
 void Cluster::on_crash(Node& node, std::string_view reason) {

@@ -153,9 +153,10 @@ void Checker::check_event(const Node& node,
   require(body.position.index > view.commit_index,
           "an installed snapshot is newer than the commit index (S3)",
           [&] { return fmt::format("{} at {}", node.id().text, body.position.index.value); });
-  require(ledger_.position_at(body.position.index) == body.position, "state machine safety", [&] {
-    return fmt::format("{} installs {}", node.id().text, body.position.index.value);
-  });
+  require(body.position.index <= ledger_.commit_index() &&
+              ledger_.position_at(body.position.index) == body.position,
+          "state machine safety",
+          [&] { return fmt::format("{} installs {}", node.id().text, body.position.index.value); });
   ledger_.record_state_hash(body.position.index, body.state_hash);
   view.applied_index = body.position.index;
   coverage_.add(Counter::snapshots_installed);
