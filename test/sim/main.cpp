@@ -81,11 +81,15 @@ void print_last_lines(const Plan& plan, RunOptions run_options) {
 
 // Returns the mode flags for a replay command, with a leading space, or an empty string.
 std::string format_mode_flags(const Arguments& arguments) {
-  if (!arguments.stream && !arguments.stream_only) {
-    return arguments.forged_messages ? " --strangers" : "";
+  std::string flags = arguments.twice ? " --twice" : "";
+  if (arguments.forged_messages) {
+    flags += " --strangers";
   }
-  return (arguments.stream_only ? " --stream-only --event-faults " : " --stream --event-faults ") +
-         arguments.event_faults;
+  if (arguments.stream || arguments.stream_only) {
+    flags += arguments.stream_only ? " --stream-only" : " --stream";
+    flags += " --event-faults " + arguments.event_faults;
+  }
+  return flags;
 }
 
 EventFaults parse_event_faults(const std::string& name) {
@@ -165,7 +169,8 @@ std::size_t coverage_counter_count(const Arguments& arguments) {
 }
 
 // Returns the coverage counters that are possible in this mode but stayed at 0 in all runs. Over
-// many seeds, such a counter shows that the random plans are too mild.
+// many seeds, such a counter shows that the random plans are too mild. With --strangers, no
+// other faults are injected, so only the counter of forged messages is required.
 std::vector<Counter> missed_counters(const Arguments& arguments,
                                      const std::vector<SeedResult>& results) {
   const bool with_forged_messages = !arguments.stream && !arguments.stream_only;
@@ -174,8 +179,9 @@ std::vector<Counter> missed_counters(const Arguments& arguments,
     const Counter counter = static_cast<Counter>(i);
     const bool model_only =
         counter == Counter::disk_rollbacks;  // The real storage does not support rollbacks.
-    const bool excluded = (model_only && arguments.storage == "real") ||
-                          (counter == Counter::forged_messages && !with_forged_messages);
+    const bool excluded =
+        (model_only && arguments.storage == "real") ||
+        (counter == Counter::forged_messages ? !with_forged_messages : arguments.forged_messages);
     if (!excluded && std::ranges::none_of(results, [&](const SeedResult& result) {
           return result.coverage.get(counter) > 0;
         })) {
@@ -302,11 +308,19 @@ int run_program(int argc, char** argv) {
   app.add_flag("--trace", arguments.trace, "print all that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   app.add_flag("--hashes", arguments.hashes, "print the trace hash of each seed");
+  CLI::Option* const stream =
+      app.add_flag("--stream", arguments.stream, "also feed the events to vizor's checker");
+  CLI::Option* const stream_only =
+      app.add_flag("--stream-only",
+                   arguments.stream_only,
+                   "like --stream, but disable the simulator's Raft checker");
+  // The stream modes disable forged messages (see run_seed()), which would leave no fault to
+  // inject.
   app.add_flag("--strangers",
                arguments.forged_messages,
-               "three healthy servers, to which strangers say anything all the time");
-  app.add_flag("--stream", arguments.stream, "let vizor's checker read the event lines, too");
-  app.add_flag("--stream-only", arguments.stream_only, "... and judge alone");
+               "send forged messages to three healthy servers instead of injecting other faults")
+      ->excludes(stream)
+      ->excludes(stream_only);
   app.add_option("--event-faults",
                  arguments.event_faults,
                  "runs in which events are lost, doubled, late or of a wrong time on their way to "

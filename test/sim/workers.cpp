@@ -2,6 +2,7 @@
 
 #include <climits>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -129,7 +130,7 @@ std::vector<SeedResult> WorkerPool::run(std::uint64_t first) {
         poll_fds.push_back({worker.result_fd, POLLIN, 0});
       }
     }
-    const bool failed = !results_.empty() && results_.back().failed;
+    const bool failed = std::ranges::any_of(results_, &SeedResult::failed);
     if (poll_fds.empty() || (failed && on_failure_ == OnFailure::stop)) {
       stop_all();
       return results_;

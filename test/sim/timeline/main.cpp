@@ -52,13 +52,6 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
     std::printf("FAILED seed %" PRIu64 ": %s\n", seed, error.c_str());
     result.failed = true;
   }
-  if (result.failed) {
-    std::printf("  replay: %s --seeds %" PRIu64 "..%" PRIu64 " --seconds %" PRId64 " --trace\n",
-                arguments.program.c_str(),
-                seed,
-                seed,
-                arguments.seconds);
-  }
   return result;
 }
 
@@ -105,7 +98,16 @@ int run_range(const Arguments& arguments) {
   std::size_t failed = 0;
   for (const SeedResult& result : results) {
     stats.merge(result.timeline);
-    failed += result.failed ? 1U : 0U;
+    if (result.failed) {  // Includes a seed whose worker died without printing anything.
+      ++failed;
+      std::printf("FAILED seed %" PRIu64 "; replay: %s --seeds %" PRIu64 "..%" PRIu64
+                  " --seconds %" PRId64 " --trace\n",
+                  result.seed,
+                  arguments.program.c_str(),
+                  result.seed,
+                  result.seed,
+                  arguments.seconds);
+    }
   }
   const bool all_covered = print_summary(stats, results.size() >= seeds_for_full_coverage);
   std::printf("%zu runs in %.1f s, %zu told wrongly\n", results.size(), elapsed.count(), failed);
