@@ -86,6 +86,9 @@ std::optional<kv::SessionKey> parse_session(const std::vector<std::string>& toke
 
 std::string Interpreter::run(const std::string& line) {
   Tokens tokens = tokenize(line);
+  if (tokens.empty()) {
+    return "";
+  }
   const bool quiet = tokens.front() == "quiet";
   if (quiet) {
     tokens.erase(tokens.begin());

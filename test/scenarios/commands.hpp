@@ -137,8 +137,8 @@ namespace graftd::scenarios {
 class Interpreter {
  public:
   // Executes one command and returns its output as newline-terminated lines, which may be none. If
-  // the command is invalid or throws, returns one line that begins with "error:". Requires: `line`
-  // is not blank.
+  // the command is invalid or throws, returns one line that begins with "error:". A blank line
+  // does nothing.
   std::string run(const std::string& line);
 
  private:

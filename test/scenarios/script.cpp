@@ -7,7 +7,9 @@ namespace graftd::scenarios {
 
 namespace {
 
-bool is_prose(const std::string& line) { return line.empty() || line.front() == '#'; }
+bool is_prose(const std::string& line) {
+  return line.find_first_not_of(" \t\r") == std::string::npos || line.front() == '#';
+}
 
 }  // namespace
 
@@ -31,7 +33,7 @@ Script parse_script(const std::string& text) {
       block.commands.push_back(line);
     }
   }
-  if (in_output) {
+  if (in_output || !block.commands.empty()) {
     script.blocks.push_back(std::exchange(block, {}));
   }
   script.trailing_prose = block.prose;

@@ -25,8 +25,8 @@ struct Script {
 };
 
 // Splits the text of a scenario file into blocks. Never fails, and does not validate the commands.
-// Drops comments and empty lines that follow a block's first command, and final commands that have
-// no "---" line.
+// Drops comments and empty lines that follow a block's first command. Final commands without a
+// "---" line form a block with an empty expected output, which never matches.
 Script parse_script(const std::string& text);
 // Returns the text of the scenario file for `script`; the inverse of parse_script().
 std::string format_script(const Script& script);
