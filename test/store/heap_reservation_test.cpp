@@ -1,5 +1,7 @@
 #include "store/heap_reservation.hpp"
 
+#include "test/support.hpp"
+
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -99,7 +101,7 @@ TEST_CASE("HugePageHeap switches to huge pages only when the heap exceeds the th
   CHECK(end_of_heap() >= large + HugePageHeap::step_bytes);
   heap.update();
   if (!has_huge_pages()) {
-    MESSAGE("skipped: this kernel has no huge pages");
+    test::skip("this kernel has no huge pages");
     return;
   }
   CHECK(is_advised_huge(small - (256 << 10)));

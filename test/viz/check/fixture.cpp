@@ -79,15 +79,16 @@ void EventTrace::elect_n1() {
 }
 
 const viz::check::Checker& EventTrace::checker() {
-  if (!checker_) {
+  if (checkers_.empty() || lines != checked_lines_) {
     std::string text;
     for (const std::string& line : lines) {
       text += line + "\n";
     }
-    checker_ = std::make_unique<viz::check::Checker>(true);
-    viz::check::check_lines(text, *checker_);
+    checked_lines_ = lines;
+    checkers_.push_back(std::make_unique<viz::check::Checker>(true));
+    viz::check::check_lines(text, *checkers_.back());
   }
-  return *checker_;
+  return *checkers_.back();
 }
 
 const viz::check::Report& EventTrace::report(const std::string& property) {

@@ -54,8 +54,8 @@ class EventTrace {
   // Returns the report of checker() for the named property. Throws if there is no such property.
   const viz::check::Report& report(const std::string& property);
   viz::check::Verdict verdict(const std::string& property);
-  // Checks `lines` as a recording on the first call and returns the same checker on later calls, so
-  // events emitted after the first call are ignored.
+  // Checks `lines` as a recording and returns the checker. If `lines` has changed since the last
+  // call, uses a new checker; references to earlier checkers and their reports stay valid.
   const viz::check::Checker& checker();
 
   std::vector<std::string> lines;
@@ -69,7 +69,8 @@ class EventTrace {
 
   std::map<std::string, Node> nodes_;
   std::int64_t time_us_ = 1'700'000'000'000'000;
-  std::unique_ptr<viz::check::Checker> checker_;
+  std::vector<std::unique_ptr<viz::check::Checker>> checkers_;
+  std::vector<std::string> checked_lines_;  // The input of the last checker.
 };
 
 }  // namespace graftd::test
