@@ -27,7 +27,7 @@ run_suite() {
   if "$@" >"$log" 2>&1; then
     passed=$((passed + 1))
     echo "sanitize: $name passed ($((SECONDS - start)) s)"
-    grep '^NOT PLAYED' "$log"
+    grep '^NOT RUN' "$log"
   else
     failed=$((failed + 1))
     echo "sanitize: $name FAILED; the end of $log:"

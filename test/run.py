@@ -289,7 +289,7 @@ def summary(results):
 def report(results, begin):
     heading("summary", begin)
     for result in results:
-        reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |# SKIP|^NOT PLAYED).*$", result.output, re.M)
+        reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |# SKIP|^NOT RUN).*$", result.output, re.M)
         for reason in reasons:
             print(f"{result.name}: {reason.strip()[:200]}")
     for result in results:

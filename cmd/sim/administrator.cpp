@@ -46,7 +46,7 @@ void Administrator::join(std::size_t node_index) {
   if (!cluster_.nodes[node_index]->running()) {
     cluster_.start(node_index);
   }
-  cluster_.trace(fmt::format("# {} is to join", cluster_.nodes[node_index]->id().text));
+  cluster_.trace(fmt::format("# adding member {}", cluster_.nodes[node_index]->id().text));
   try_join(node_index);
 }
 
@@ -128,7 +128,7 @@ void Administrator::remove_member() {
   const std::size_t node_index = cluster_.rng.pick(members);
   memberships_[node_index] = Membership::leaving;
   last_removal_ = cluster_.scheduler.now();
-  cluster_.trace(fmt::format("# {} is to leave", cluster_.nodes[node_index]->id().text));
+  cluster_.trace(fmt::format("# removing member {}", cluster_.nodes[node_index]->id().text));
   cluster_.requests.submit(
       *contact,
       kv::RemoveRequest{cluster_.nodes[node_index]->id()},
@@ -181,8 +181,7 @@ std::optional<std::size_t> Administrator::crash_random_member() {
 
 void Administrator::replace_disk(std::size_t node_index) {
   memberships_[node_index] = Membership::joining;
-  cluster_.trace(
-      fmt::format("# the disk of {} is taken away", cluster_.nodes[node_index]->id().text));
+  cluster_.trace(fmt::format("# wiping the disk of {}", cluster_.nodes[node_index]->id().text));
   cluster_.wipe(node_index);
   join(node_index);
 }
@@ -259,7 +258,7 @@ void Administrator::join_duplicate_id() {
   }
   const std::size_t node_index = cluster_.rng.pick(nodes_in_state(Membership::member));
   memberships_[node_index] = Membership::joining;
-  cluster_.trace("# another server calls itself " + cluster_.nodes[node_index]->id().text);
+  cluster_.trace("# a second server uses the node ID " + cluster_.nodes[node_index]->id().text);
   cluster_.requests.submit(*contact,
                            cluster_.make_duplicate_join_request(node_index),
                            request_timeout,
@@ -304,7 +303,7 @@ void Administrator::stop_member(std::size_t node_index) {
   }
   const std::uint64_t generation = node.generation();
   shutdown_requested_[node_index] = generation;
-  cluster_.trace(fmt::format("# {} is told to end", node.id().text));
+  cluster_.trace(fmt::format("# shutting down {}", node.id().text));
   const auto then_shut_down = [this, node_index, generation](const std::optional<kv::Response>&) {
     cluster_.scheduler.after(
         Duration(0), [this, node_index, generation] { finish_shutdown(node_index, generation); });

@@ -183,7 +183,7 @@ bool Cluster::can_roll_back_disk(std::size_t node_index) const {
 void Cluster::roll_back_disk(std::size_t node_index) {
   Disk old_disk = disk_copies_.at(node_index);
   old_disk.mark_rolled_back(nodes[node_index]->disk());
-  trace(fmt::format("# the disk of {} is put back to an older copy", nodes[node_index]->id().text));
+  trace(fmt::format("# rolling back the disk of {}", nodes[node_index]->id().text));
   nodes[node_index]->replace_disk(std::move(old_disk), nullptr);
   coverage.add(Counter::disk_rollbacks);
 }
@@ -306,7 +306,7 @@ void Cluster::deliver_forged_message(std::size_t node_index, std::size_t claimed
                             .expected_storage_id = {}};
   if (accepts_message(endpoints, to.configuration(), message.body)) {
     coverage.add(Counter::forged_messages);
-    trace("> stranger: " + describe(message));
+    trace("> forged: " + describe(message));
     to.step(raft::ReceivedMessage{std::move(message), storage_id});
   }
 }
@@ -314,7 +314,7 @@ void Cluster::deliver_forged_message(std::size_t node_index, std::size_t claimed
 void Cluster::on_response(Node& node, replica::ClientResponse response) {
   if (print_) {
     trace(fmt::format(
-        "  {} answers {}: {}", node.id().text, response.id.value, describe(response.body)));
+        "  {} responds to {}: {}", node.id().text, response.id.value, describe(response.body)));
   }
   requests.on_response(node, response);
 }
@@ -350,7 +350,7 @@ void Cluster::on_snapshot_written(Node& node, const kv::SnapshotWrite& write) {
 void Cluster::on_crash(Node& node, std::string_view reason) {
   const bool is_between_batches = reason == "killed" || reason == clean_shutdown_reason;
   coverage.add(is_between_batches ? Counter::crashes : Counter::crashes_in_batch);
-  trace(fmt::format("! {} dies: {}", node.id().text, reason));
+  trace(fmt::format("! {} stops: {}", node.id().text, reason));
   requests.on_node_crash(node);
   const std::size_t node_index = node_index_of(node.id());
   for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -366,7 +366,7 @@ void Cluster::on_crash(Node& node, std::string_view reason) {
 
 void Cluster::on_unreported_write(Node& node) {
   coverage.add(Counter::unreported_writes);
-  trace(fmt::format("# {} has more on its disk than it was told", node.id().text));
+  trace(fmt::format("# {} recovered a write that was never reported as durable", node.id().text));
 }
 
 void Cluster::on_no_space(Node&) { coverage.add(Counter::no_space_retries); }

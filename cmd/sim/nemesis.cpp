@@ -200,7 +200,7 @@ void Nemesis::crash_all() {
 
 void Nemesis::partition(const std::function<bool(std::size_t, std::size_t)>& is_cut) {
   std::set<std::pair<std::size_t, std::size_t>> cuts;
-  std::string text = "# cut";
+  std::string text = "# partition";
   for (std::size_t from = 0; from < cluster_.nodes.size(); ++from) {
     for (std::size_t to = 0; to < cluster_.nodes.size(); ++to) {
       if (from != to && is_cut(from, to)) {
@@ -291,12 +291,12 @@ void Nemesis::full_disk() {
   const DiskSpace space = cluster_.rng.chance(700'000) ? DiskSpace::none : DiskSpace::low;
   cluster_.coverage.add(Counter::full_disks);
   cluster_.trace(
-      fmt::format("# the disk of {} has space: {}", node.id().text, graftd::name_of(space)));
+      fmt::format("# free disk space of {}: {}", node.id().text, graftd::name_of(space)));
   node.set_space(space);
   const Duration duration =
       cluster_.rng.duration(cluster_.plan.fault_duration_min, 4 * cluster_.plan.fault_duration_max);
   undo_after(duration, emit_fault("disk-full", target), [this, &node] {
-    cluster_.trace(fmt::format("# the disk of {} has space again", node.id().text));
+    cluster_.trace(fmt::format("# free disk space of {}: enough", node.id().text));
     node.set_space(DiskSpace::enough);
   });
 }

@@ -20,33 +20,33 @@ constexpr int same_time_ticks_max = 1000;
 std::string_view name_of(CrashPoint point) {
   switch (point) {
     case CrashPoint::before_write:
-      return "before the write";
+      return "crash before a log write";
     case CrashPoint::write_lost:
-      return "the write lost";
+      return "crash during a log write";
     case CrashPoint::before_send:
-      return "after the write, before speaking";
+      return "crash after a log write, before sending";
     case CrashPoint::during_send:
-      return "in the middle of speaking";
+      return "crash while sending";
     case CrashPoint::after_send:
-      return "after speaking";
+      return "crash after sending";
     case CrashPoint::before_vote_write:
-      return "before the write of a vote";
+      return "crash before a vote write";
     case CrashPoint::vote_write_lost:
-      return "the write of a vote lost";
+      return "crash during a vote write";
     case CrashPoint::before_vote_send:
-      return "after the write of a vote, before speaking";
+      return "crash after a vote write, before sending";
     case CrashPoint::after_vote_send:
-      return "after speaking a vote";
+      return "crash after sending a vote";
     case CrashPoint::before_compaction:
-      return "before the write of a compaction";
+      return "crash before a compaction";
     case CrashPoint::compaction_lost:
-      return "the write of a compaction lost";
+      return "crash during a compaction";
     case CrashPoint::compaction_unreported:
-      return "after the write of a compaction, before speaking";
+      return "crash after a compaction, before sending";
     case CrashPoint::snapshot_write_lost:
-      return "the write of a state lost";
+      return "crash during a snapshot write";
     case CrashPoint::snapshot_unreported:
-      return "after the write of a state, before its report";
+      return "crash after a snapshot write, before it is reported";
   }
   return "";
 }

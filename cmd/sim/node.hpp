@@ -43,7 +43,7 @@ constexpr std::uint64_t crash_point_count =
 std::string_view name_of(CrashPoint point);
 
 // The reason to pass to Node::crash() when a node exits after a clean shutdown.
-inline constexpr std::string_view clean_shutdown_reason = "told to end";
+inline constexpr std::string_view clean_shutdown_reason = "clean shutdown";
 
 class Node;
 

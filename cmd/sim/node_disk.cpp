@@ -214,7 +214,7 @@ void Node::complete_log_write(std::uint64_t generation) {
   const raft::LogWrite write = std::move(*std::exchange(process_->pending_log_write, std::nullopt));
   if (result == WriteResult::failed) {
     in_doubt_.log = write;
-    crash("its disk failed");
+    crash("disk error");
     return;
   }
   disk_.apply(write);
@@ -283,7 +283,7 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
       std::move(*std::exchange(process_->pending_snapshot_write, std::nullopt));
   if (result == WriteResult::failed) {
     in_doubt_.snapshot = write;
-    crash("its disk failed");
+    crash("disk error");
     return;
   }
   disk_.apply(write);

@@ -109,7 +109,7 @@ RunResult run(const Plan& plan, const RunOptions& options) {
     nemesis.stop();
     clients.stop();
     administrator.join_through_members();
-    cluster.trace("# the faults are over");
+    cluster.trace("# fault injection stopped");
     LivenessCheck liveness(cluster, administrator, clients);
     liveness.run();
     if (plan.clients.lease_holders > 0) {

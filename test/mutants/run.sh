@@ -206,7 +206,7 @@ test_mutant() {
   fi
   local seeds=$seeds_max
   if [ -n "$run_scenarios" ] &&
-    ! "$dir/scenarios" --apart "$source_dir/test/scenarios" >"$dir/scenarios.log" 2>&1; then
+    ! "$dir/scenarios" --isolate "$source_dir/test/scenarios" >"$dir/scenarios.log" 2>&1; then
     by_scenario=$(sed -n 's/^FAILED .*\/\([^_/]*\)_[^/]*$/\1/p' "$dir/scenarios.log" |
       sort -u | head -4 | paste -sd' ')
   fi

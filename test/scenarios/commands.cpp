@@ -15,7 +15,7 @@ namespace graftd::scenarios {
 namespace {
 
 constexpr Duration request_timeout = std::chrono::seconds(60);
-// `settle` fails after this many messages, so that an endless exchange cannot hang the test.
+// `stabilize` fails after this many messages, so that an endless exchange cannot hang the test.
 constexpr int deliveries_max = 5000;
 
 std::vector<std::string> tokenize(const std::string& line) {
@@ -70,7 +70,7 @@ DiskSpace parse_disk_space(const std::string& token) {
       return space;
     }
   }
-  throw std::invalid_argument("no such space");
+  throw std::invalid_argument("disk space must be enough, low or none");
 }
 
 // Parses the optional "as c1:4" at the end of a write's arguments. Returns nullopt if it is absent.
@@ -107,7 +107,7 @@ void Interpreter::execute(const Tokens& tokens) {
   const Tokens args(tokens.begin() + 1, tokens.end());
   if (!execute_setup(command, args) && !execute_server(command, args) &&
       !execute_network(command, args) && !execute_client(command, args)) {
-    throw std::invalid_argument("no such command");
+    throw std::invalid_argument("unknown command");
   }
 }
 
@@ -123,7 +123,7 @@ bool Interpreter::execute_setup(const std::string& command, const Tokens& args) 
     make_log(args);
   } else if (command == "option") {
     set_option(args.at(0), parse_number(args.at(1)));
-  } else if (command == "flight") {
+  } else if (command == "in_flight") {
     for (const ScenarioCluster::Packet& packet : cluster_.in_flight) {
       cluster_.output += sim::describe(packet.message) + "\n";
     }
@@ -166,22 +166,22 @@ bool Interpreter::execute_server(const std::string& command, const Tokens& args)
     cluster_.start(id);
   } else if (command == "wipe") {
     cluster_.wipe(id);
-  } else if (command == "keep") {
+  } else if (command == "backup") {
     disk_backups_.insert_or_assign(id, cluster_.disk_of(id));
-  } else if (command == "put_back") {
+  } else if (command == "restore") {
     cluster_.restore_disk(id, disk_backups_.at(id));
-  } else if (command == "disk") {
+  } else if (command == "log_writes") {
     cluster_.hold_log_writes(id, args.at(1) == "held");
   } else if (command == "space") {
     cluster_.set_disk_space(id, parse_disk_space(args.at(1)));
   } else if (command == "durable") {
-    cluster_.output += id.text + " has its log on the disk up to " +
+    cluster_.output += id.text + " persisted its log up to " +
                        std::to_string(cluster_.status_of(id).persisted_index.value) + "\n";
-  } else if (command == "state") {
+  } else if (command == "snapshot_writes") {
     cluster_.hold_snapshot_writes(id, args.at(1) == "held");
-  } else if (command == "saved") {
+  } else if (command == "finish_snapshot_write") {
     cluster_.finish_snapshot_write(id);
-  } else if (command == "write") {
+  } else if (command == "finish_log_write") {
     cluster_.finish_log_write(id);
   } else if (command == "down" || command == "up") {
     cluster_.set_link(id, {args.at(1)}, command == "up");
@@ -194,7 +194,7 @@ bool Interpreter::execute_server(const std::string& command, const Tokens& args)
 bool Interpreter::execute_network(const std::string& command, const Tokens& args) {
   if (command == "deliver") {
     deliver_all(extract_packets(args));
-  } else if (command == "newest") {
+  } else if (command == "deliver_newest") {
     std::list<ScenarioCluster::Packet> packets = extract_packets(args);
     std::list<ScenarioCluster::Packet> newest;
     if (!packets.empty()) {
@@ -209,11 +209,11 @@ bool Interpreter::execute_network(const std::string& command, const Tokens& args
     held.splice(held.end(), extract_packets({args.begin() + 1, args.end()}));
   } else if (command == "release") {
     deliver_all(std::exchange(held_.at(args.at(0)), {}));
-  } else if (command == "again") {
+  } else if (command == "replay") {
     deliver_all(held_.at(args.at(0)));
-  } else if (command == "settle") {
+  } else if (command == "stabilize") {
     deliver_until_idle(args);
-  } else if (command == "beat") {
+  } else if (command == "tick_and_stabilize") {
     for (std::uint64_t i = 0; i < parse_number(args.at(1)); ++i) {
       cluster_.tick({args.at(0)});
       deliver_until_idle({args.begin() + 2, args.end()});
@@ -243,10 +243,10 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
   } else if (command == "join") {
     const std::string& name = args.at(1);
     const std::string mode = args.size() > 2 ? args[2] : "";
-    const std::string host = mode == "elsewhere" ? mode : name;
-    const StorageId storage_id = mode == "impostor"    ? StorageId{999}
-                                 : mode == "elsewhere" ? StorageId{}
-                                                       : cluster_.disk_of({name}).storage_id();
+    const std::string host = mode == "other_address" ? "elsewhere" : name;
+    const StorageId storage_id = mode == "wrong_storage_id" ? StorageId{999}
+                                 : mode == "other_address"  ? StorageId{}
+                                                            : cluster_.disk_of({name}).storage_id();
     const bool stay_learner = mode == "learner";
     cluster_.submit(id,
                     kv::JoinRequest{{name}, host + ":1", host + ":2", storage_id, stay_learner},
@@ -254,7 +254,7 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
   } else if (command == "promote") {
     cluster_.submit_and_confirm(id, kv::PromoteRequest{{args.at(1)}}, request_timeout);
   } else if (command == "remove") {
-    if (args.size() > 2 && args[2] == "unanswered") {
+    if (args.size() > 2 && args[2] == "no_round_trip") {
       cluster_.submit(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
     } else {
       cluster_.submit_and_confirm(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
@@ -316,18 +316,18 @@ void Interpreter::set_option(const std::string& name, std::uint64_t value) {
       {"promote_lag_max", &replica::Options::promote_lag_max},
       {"sessions_max", &replica::Options::sessions_max},
       {"snapshot_bytes_max", &replica::Options::snapshot_bytes_max},
-      {"snapshot_part_bytes_max", &replica::Options::snapshot_chunk_bytes_max},
+      {"snapshot_chunk_bytes_max", &replica::Options::snapshot_chunk_bytes_max},
       {"trailing_logs", &replica::Options::trailing_logs},
       {"uncommitted_bytes_max", &replica::Options::uncommitted_bytes_max},
   };
   if (const auto option = numeric_options.find(name); option != numeric_options.end()) {
     cluster_.options.*option->second = value;
-  } else if (name == "drop_dead_after_ms") {
+  } else if (name == "remove_unreachable_after_ms") {
     cluster_.options.remove_unreachable_after = std::chrono::milliseconds(value);
-  } else if (name == "session_life_ms") {
+  } else if (name == "session_ttl_ms") {
     cluster_.options.session_ttl = std::chrono::milliseconds(value);
   } else {
-    throw std::invalid_argument("no such option");
+    throw std::invalid_argument("unknown option");
   }
 }
 
@@ -362,7 +362,7 @@ void Interpreter::deliver_until_idle(const Tokens& names) {
   };
   for (int delivered = 0; !cluster_.in_flight.empty(); ++delivered) {
     if (delivered == deliveries_max) {
-      throw std::runtime_error("it never settles");
+      throw std::runtime_error("the cluster does not stabilize");
     }
     ScenarioCluster::Packet packet = std::move(cluster_.in_flight.front());
     cluster_.in_flight.pop_front();
@@ -383,7 +383,7 @@ void Interpreter::show_status(const NodeId& id) {
   out += std::string(name_of(status.role)) + " t" + std::to_string(status.term.value);
   const sim::Disk& disk = cluster_.disk_of(id);
   if (disk.snapshot().position.index.value > 0) {
-    out += ", state " + sim::describe(disk.snapshot().position);
+    out += ", snapshot " + sim::describe(disk.snapshot().position);
   }
   out += ", log";
   if (disk.base().index.value > 0) {

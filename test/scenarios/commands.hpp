@@ -24,7 +24,7 @@
 //   # n0 wins the first election.
 //   cluster n0 n1 n2
 //   quiet tick n0
-//   quiet settle
+//   quiet stabilize
 //   status n0
 //   ---
 //   n0: leader t2, log 1 2, commit 2, vote n0
@@ -44,10 +44,8 @@
 //   option NAME NUMBER    Sets a field of replica::Options for servers that start afterwards:
 //                         append_bytes_max, append_entries_max, history_bytes_max,
 //                         inflight_messages_max, promote_lag_max, sessions_max,
-//                         snapshot_bytes_max, trailing_logs, uncommitted_bytes_max,
-//                         snapshot_part_bytes_max (sets snapshot_chunk_bytes_max),
-//                         drop_dead_after_ms (sets remove_unreachable_after) or
-//                         session_life_ms (sets session_ttl).
+//                         snapshot_bytes_max, snapshot_chunk_bytes_max, trailing_logs,
+//                         uncommitted_bytes_max, remove_unreachable_after_ms or session_ttl_ms.
 //
 // ---- Time ----
 //
@@ -64,14 +62,16 @@
 // limits the selection to the oldest COUNT messages. A message to a server that is down is lost.
 //
 //   deliver LINK [COUNT]    Delivers the messages, oldest first. The responses stay in flight.
-//   newest LINK [COUNT]     Delivers only the newest of the messages, which reorders them.
+//   deliver_newest LINK [COUNT]
+//                           Delivers only the newest of the messages, which reorders them.
 //   drop LINK [COUNT]       Discards the messages.
 //   hold NAME LINK [COUNT]  Moves the messages out of the network and appends them to list NAME.
 //   release NAME            Delivers the messages in list NAME and empties the list.
-//   again NAME              Delivers copies of the messages in list NAME and keeps the list.
-//   settle [S...]           Delivers messages until none is in flight. If servers are listed,
+//   replay NAME             Delivers copies of the messages in list NAME and keeps the list.
+//   stabilize [S...]        Delivers messages until none is in flight. If servers are listed,
 //                           drops the messages from or to any other. Fails after 5,000 messages.
-//   beat S N [T...]         Repeats `tick S` and `settle T...` N times.
+//   tick_and_stabilize S N [T...]
+//                           Repeats `tick S` and `stabilize T...` N times.
 //   down S T                Notifies S that its connection to T broke. Drops no messages.
 //   up S T                  Notifies S that its connection to T is established.
 //
@@ -84,14 +84,14 @@
 //   delete S KEY [as CLIENT:N]
 //   get S KEY             A linearizable read.
 //   join S T [MODE]       Requests that the existing server T be added. MODE is `learner` (T is
-//                         not promoted automatically), `impostor` (the request has a wrong
-//                         storage ID) or `elsewhere` (it has other addresses and no storage ID).
-//                         With the last two, T need not exist.
+//                         not promoted automatically), `wrong_storage_id` or `other_address` (the
+//                         request has other addresses and no storage ID). With the last two, T
+//                         need not exist.
 //   promote S T           Promotes the learner T to a voter.
-//   remove S T [unanswered]
+//   remove S T [no_round_trip]
 //                         Removes T. Before a promotion or removal, the leader checks that the
 //                         members respond. Both commands deliver that round trip, except with
-//                         `unanswered`, which leaves the messages in flight.
+//                         `no_round_trip`, which leaves the messages in flight.
 //   transfer S T          Transfers leadership to T.
 //
 // ---- Processes and disks ----
@@ -101,12 +101,15 @@
 //   crash S               Stops S. Its incomplete writes are lost; its messages stay in flight.
 //   start S               Starts S from its disk.
 //   wipe S                Stops S and gives it an empty disk with a new storage ID.
-//   keep S                Saves a copy of the disk of S.
-//   put_back S            Stops S and rolls its disk back to the copy that `keep` saved.
-//   disk S held|free      Holds log writes, or completes the pending one and stops holding them.
-//   write S               Completes the pending log write, if any. Later ones are still held.
-//   state S held|free     Holds snapshot writes, or completes the pending one and stops holding.
-//   saved S               Completes the pending snapshot write, if any.
+//   backup S              Saves a copy of the disk of S.
+//   restore S             Stops S and rolls its disk back to the copy that `backup` saved.
+//   log_writes S held|free
+//                         Holds log writes, or completes the pending one and stops holding them.
+//   finish_log_write S    Completes the pending log write, if any. Later ones are still held.
+//   snapshot_writes S held|free
+//                         Holds snapshot writes, or completes the pending one and stops holding.
+//   finish_snapshot_write S
+//                         Completes the pending snapshot write, if any.
 //   space S enough|low|none
 //                         Reports the free disk space to S. `none` also holds log and snapshot
 //                         writes; the other two values release both.
@@ -114,9 +117,9 @@
 // ---- Inspection ----
 //
 //   status [S]            Prints the role, term and commit index of S or of all servers, and from
-//                         the disk the snapshot ("state"), the term of each entry, and the vote.
+//                         the disk the snapshot position, the term of each entry, and the vote.
 //   durable S             Prints the highest log index that S considers persisted.
-//   flight                Prints the messages in flight.
+//   in_flight             Prints the messages in flight.
 //   quiet COMMAND         Runs COMMAND and discards its output, except for an error.
 //
 // ---- Output ----
@@ -127,7 +130,7 @@
 //   > n0>n1 t2 ...        A message was delivered.
 //   x n0>n1 t2 ...        A message was discarded because of a storage ID mismatch.
 //   n0 t2 ...             A server emitted an event. A held log write can delay events.
-//   n0 answers: ...       A server responded to a client request.
+//   n0 responds: ...      A server responded to a client request.
 //   error: ...            The command was invalid or failed. The scenario continues.
 
 namespace graftd::scenarios {
@@ -155,7 +158,7 @@ class Interpreter {
   void make_cluster(const Tokens& names);
   void make_log(const Tokens& tokens);
   void set_option(const std::string& name, std::uint64_t value);
-  // Implements `settle`. Drops messages that involve a server outside `names`, unless `names` is
+  // Implements `stabilize`. Drops messages that involve a server outside `names`, unless `names` is
   // empty.
   void deliver_until_idle(const Tokens& names);
   void show_status(const NodeId& id);
@@ -168,7 +171,7 @@ class Interpreter {
   ScenarioCluster cluster_;
   Configuration members_;  // The configuration that `log` writes as the first entry.
   std::map<std::string, std::list<ScenarioCluster::Packet>> held_;  // The lists of `hold`, by name.
-  std::map<NodeId, sim::Disk> disk_backups_;                        // The copies that `keep` saved.
+  std::map<NodeId, sim::Disk> disk_backups_;  // The copies that `backup` saved.
 };
 
 }  // namespace graftd::scenarios

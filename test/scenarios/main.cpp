@@ -19,11 +19,11 @@ namespace graftd::scenarios {
 namespace {
 
 void print_difference(const std::string& file, const Block& block, const std::string& output) {
-  std::printf("%s: the story goes otherwise\n", file.c_str());
+  std::printf("%s: unexpected output\n", file.c_str());
   for (const std::string& command : block.commands) {
     std::printf("  %s\n", command.c_str());
   }
-  std::printf("---- expected\n%s---- but\n%s----\n", block.expected.c_str(), output.c_str());
+  std::printf("---- expected\n%s---- actual\n%s----\n", block.expected.c_str(), output.c_str());
 }
 
 // Runs one file and returns true if it passes. Stops at the first block whose output differs,
@@ -101,7 +101,7 @@ int run_program(int argc, char** argv) {
       rewrite = true;
       continue;
     }
-    if (argument == "--apart") {
+    if (argument == "--isolate") {
       isolate = true;
       continue;
     }
@@ -115,9 +115,9 @@ int run_program(int argc, char** argv) {
   std::printf("scenarios: %d passed, %d failed\n", total - failed, failed);
   if (total == 0) {
     std::printf(
-        "usage: graftd_scenarios [--rewrite|--apart] STORY|FOLDER...\n"
-        "--rewrite puts what happens into the files: read the difference before you keep "
-        "it\n--apart plays each in a process of its own, and names those that fail\n");
+        "usage: graftd_scenarios [--rewrite|--isolate] FILE|DIRECTORY...\n"
+        "  --rewrite  record the actual output as the expected output; review the diff afterward\n"
+        "  --isolate  run each file in its own process, and list the files that fail\n");
   }
   return failed == 0 && total > 0 ? 0 : 1;
 }

@@ -38,7 +38,7 @@ TEST_CASE("M7: a learner that keeps up is promoted regardless of the number of w
   Interpreter interpreter;
   std::string output = run_lines(interpreter, R"(cluster n0 n1 n2
 tick n0
-settle
+stabilize
 server n3
 join n0 n3
 deliver n0>*
@@ -73,10 +73,10 @@ TEST_CASE("S4: a follower receives one snapshot and then the entries written dur
   const std::string exchange_with_n1 = "quiet deliver n0>n1\nquiet deliver n1>n0\n";
   run_lines(
       interpreter,
-      "option snapshot_part_bytes_max 1\noption history_bytes_max 1000\ncluster n0 n1 n2\ntick "
-      "n0\nsettle n0 n1");
+      "option snapshot_chunk_bytes_max 1\noption history_bytes_max 1000\ncluster n0 n1 n2\ntick "
+      "n0\nstabilize n0 n1");
   for (int i = 0; i < 40; ++i) {
-    run_lines(interpreter, writes(1000) + "quiet settle n0 n1");
+    run_lines(interpreter, writes(1000) + "quiet stabilize n0 n1");
   }
   run_lines(interpreter, "up n0 n2");
   std::string output;
@@ -86,7 +86,7 @@ TEST_CASE("S4: a follower receives one snapshot and then the entries written dur
                   exchange_with_n1 + exchange_with_n1);
     output += run_lines(interpreter, "release to\nrelease from");
   }
-  CHECK(count_occurrences(output, "installs the state of n0") == 1);
+  CHECK(count_occurrences(output, "installs snapshot from n0") == 1);
 }
 
 }  // namespace graftd::scenarios

@@ -49,7 +49,7 @@ void ScenarioCluster::print_line(const std::string& line) {
 
 void ScenarioCluster::start(const NodeId& id) {
   Server& server = servers_.at(id);
-  const raft::Identity identity{.cluster = {"story"},
+  const raft::Identity identity{.cluster = {"scenario"},
                                 .node = id,
                                 .storage_id = server.disk.storage_id(),
                                 .incarnation = server.disk.next_incarnation(),
@@ -102,7 +102,7 @@ replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& ser
             if (auto* status = std::get_if<kv::StatusResponse>(&response.body)) {
               last_status_ = std::move(*status);
             } else {
-              print_line(id.text + " answers: " + sim::describe(response.body));
+              print_line(id.text + " responds: " + sim::describe(response.body));
             }
           },
       .emit =
@@ -247,7 +247,7 @@ void ScenarioCluster::deliver(Packet packet) {
                                  .expected_storage_id = packet.expected_storage_id};
   if (!sim::accepts_message(
           endpoints, found->second.replica->configuration(), packet.message.body)) {
-    print_line("x " + sim::describe(packet.message) + ": another directory");
+    print_line("x " + sim::describe(packet.message) + ": storage ID mismatch");
     return;
   }
   print_line("> " + sim::describe(packet.message));

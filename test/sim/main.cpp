@@ -21,10 +21,10 @@
 // replays the run.
 //
 // Flags add further checks:
-//   --storage real   runs the SQLite stores on a simulated disk, in addition to the disk model
-//   --stream         also feeds the emitted events to vizor's invariant checker
-//   --twice          runs each seed twice and compares the trace hashes, to check determinism
-//   --strangers      injects forged messages from non-members instead of the other faults
+//   --storage real      runs the SQLite stores on a simulated disk, in addition to the disk model
+//   --stream            also feeds the emitted events to vizor's invariant checker
+//   --twice             runs each seed twice and compares the trace hashes, to check determinism
+//   --forged-messages   injects forged messages from non-members instead of the other faults
 //
 // A complete range of at least 200 seeds also fails if a coverage counter stays at 0, because the
 // random plans then fail to exercise that situation.
@@ -83,7 +83,7 @@ void print_last_lines(const Plan& plan, RunOptions run_options) {
 std::string format_mode_flags(const Arguments& arguments) {
   std::string flags = arguments.twice ? " --twice" : "";
   if (arguments.forged_messages) {
-    flags += " --strangers";
+    flags += " --forged-messages";
   }
   if (arguments.stream || arguments.stream_only) {
     flags += arguments.stream_only ? " --stream-only" : " --stream";
@@ -139,7 +139,7 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
     if (const RunResult rerun =
             run(plan, {.make_storage_factory = run_options.make_storage_factory});
         rerun.trace_hash != result.trace_hash) {
-      result.violation = "the same seed gave another trace";
+      result.violation = "determinism: two runs of the same seed have different trace hashes";
     }
   }
   if (!result.violation.empty() && !arguments.count_failures) {
@@ -169,7 +169,7 @@ std::size_t coverage_counter_count(const Arguments& arguments) {
 }
 
 // Returns the coverage counters that are possible in this mode but stayed at 0 in all runs. Over
-// many seeds, such a counter shows that the random plans are too mild. With --strangers, no
+// many seeds, such a counter shows that the random plans are too mild. With --forged-messages, no
 // other faults are injected, so only the counter of forged messages is required.
 std::vector<Counter> missed_counters(const Arguments& arguments,
                                      const std::vector<SeedResult>& results) {
@@ -216,14 +216,14 @@ bool print_summary(const Arguments& arguments,
     std::printf(
         "%12" PRIu64 "  %s\n", coverage.get(counter), std::string(name_of(counter)).c_str());
   }
-  std::printf("%zu seeds, %.0f simulated seconds in %.1f, trace %016" PRIx64 "\n",
+  std::printf("%zu seeds, %.0f simulated seconds in %.1f s, trace %016" PRIx64 "\n",
               results.size(),
               static_cast<double>(simulated_us) / 1e6,
               seconds,
               hash);
   if (stream_events > 0) {
-    std::printf("vizor's checker read %" PRIu64 " events and could not tell %" PRIu64
-                " times; in %zu runs events were lost, doubled, late or of a wrong time\n",
+    std::printf("vizor's checker read %" PRIu64 " events and left %" PRIu64
+                " checks undecided; %zu runs had lost, duplicated, delayed or mistimed events\n",
                 stream_events,
                 stream_unknown,
                 stream_faulty);
@@ -252,8 +252,7 @@ std::vector<SeedResult> run_in_batches(const Arguments& arguments,
       return results;
     }
     if (std::chrono::steady_clock::now() >= deadline) {
-      std::printf("NOT PLAYED within %" PRId64 " s: seeds %" PRIu64 "..%" PRIu64
-                  " --storage %s%s\n",
+      std::printf("NOT RUN within %" PRId64 " s: seeds %" PRIu64 "..%" PRIu64 " --storage %s%s\n",
                   arguments.within_s,
                   to + 1,
                   last,
@@ -273,7 +272,7 @@ int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t las
   constexpr std::size_t seeds_for_full_coverage = 200;
   if (passed && results.size() >= seeds_for_full_coverage && results.size() == last - first + 1) {
     for (const Counter counter : missed_counters(arguments, results)) {
-      std::printf("NEVER HAPPENED: %s\n", std::string(name_of(counter)).c_str());
+      std::printf("NOT COVERED: %s\n", std::string(name_of(counter)).c_str());
       passed = false;
     }
   }
@@ -295,18 +294,18 @@ int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t las
 int run_program(int argc, char** argv) {
   Arguments arguments{.program = argv[0]};
   CLI::App app("Runs graftd's replicas on a simulated network, disk and clock");
-  app.add_option("--seed", arguments.seed, "one run");
-  app.add_option("--seeds", arguments.seeds, "many runs: FIRST..LAST");
-  app.add_option("--seconds", arguments.seconds, "simulated time with faults")
+  app.add_option("--seed", arguments.seed, "run a single seed");
+  app.add_option("--seeds", arguments.seeds, "run a range of seeds: FIRST..LAST");
+  app.add_option("--seconds", arguments.seconds, "simulated seconds of fault injection per seed")
       ->capture_default_str();
-  app.add_option("--jobs", arguments.jobs, "processes for --seeds")
+  app.add_option("--jobs", arguments.jobs, "with --seeds: number of worker processes")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
   app.add_option("--within",
                  arguments.within_s,
-                 "with --seeds: after so many real seconds begin no further 50, and say so");
-  app.add_flag("--trace", arguments.trace, "print all that happens");
-  app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
+                 "with --seeds: start no new batch of 50 seeds after this many real seconds");
+  app.add_flag("--trace", arguments.trace, "print the trace of each run");
+  app.add_flag("--twice", arguments.twice, "run each seed twice and compare the trace hashes");
   app.add_flag("--hashes", arguments.hashes, "print the trace hash of each seed");
   CLI::Option* const stream =
       app.add_flag("--stream", arguments.stream, "also feed the events to vizor's checker");
@@ -316,22 +315,23 @@ int run_program(int argc, char** argv) {
                    "like --stream, but disable the simulator's Raft checker");
   // The stream modes disable forged messages (see run_seed()), which would leave no fault to
   // inject.
-  app.add_flag("--strangers",
+  app.add_flag("--forged-messages",
                arguments.forged_messages,
                "send forged messages to three healthy servers instead of injecting other faults")
       ->excludes(stream)
       ->excludes(stream_only);
   app.add_option("--event-faults",
                  arguments.event_faults,
-                 "runs in which events are lost, doubled, late or of a wrong time on their way to "
+                 "runs in which events are lost, duplicated, delayed or mistimed before they reach "
                  "vizor's checker: none, some (a third), all")
       ->capture_default_str()
       ->check(CLI::IsMember({"none", "some", "all"}));
   app.add_flag("--count-failures",
                arguments.count_failures,
-               "with --seeds: go on after a seed that fails, without its trace");
+               "with --seeds: continue after a failed seed, and do not print its trace");
   app.add_option("--events", arguments.events, "with --seed: write the event lines to a file");
-  app.add_option("--storage", arguments.storage, "what the servers store through")
+  app.add_option(
+         "--storage", arguments.storage, "the disk model only, or also the real SQLite stores")
       ->capture_default_str()
       ->check(CLI::IsMember({"model", "real"}));
   CLI11_PARSE(app, argc, argv);
@@ -341,7 +341,7 @@ int run_program(int argc, char** argv) {
   }
   const std::size_t dots = arguments.seeds.find("..");
   if (dots == std::string::npos) {
-    std::fprintf(stderr, "--seeds wants FIRST..LAST, for example 1..1000\n");
+    std::fprintf(stderr, "--seeds must be FIRST..LAST, for example 1..1000\n");
     return 2;
   }
   return run_range(arguments,

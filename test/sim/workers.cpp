@@ -59,12 +59,12 @@ class WorkerPool {
 void WorkerPool::launch(std::uint64_t seed) {
   int fds[2];
   if (pipe(fds) != 0) {
-    throw std::runtime_error("cannot make a pipe");
+    throw std::runtime_error("cannot create a pipe");
   }
   std::fflush(stdout);
   const pid_t pid = fork();
   if (pid < 0) {
-    throw std::runtime_error("cannot start a process");
+    throw std::runtime_error("cannot fork a worker process");
   }
   if (pid == 0) {
     close(fds[0]);

@@ -81,7 +81,7 @@ void Checker::infer_commit_from_snapshot(const Node& receiver,
   });
   require(
       holder != nodes_.end(), "the last entry of a received snapshot is in some node's log", [&] {
-        return fmt::format("{} got the state at {}", receiver.id().text, last_index.value);
+        return fmt::format("{} received a snapshot at {}", receiver.id().text, last_index.value);
       });
   for (Index i = ledger_.commit_index().next(); i <= last_index; i = i.next()) {
     const Position position = *(*holder)->disk().position_at(i);

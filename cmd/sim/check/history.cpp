@@ -176,12 +176,12 @@ void ClientHistory::check_duplicate_responses(const ClientOperation& operation) 
                   duplicate->revision == first_txn->revision &&
                   duplicate->result == first_txn->result,
               "a repeated transaction returns the result of the first attempt (K7)",
-              [&] { return fmt::format("again at {}", duplicate->index.value); });
+              [&] { return fmt::format("repeated at {}", duplicate->index.value); });
     }
     if (const auto* duplicate = std::get_if<kv::AppliedResponse>(&response)) {
       require(first_applied != nullptr && duplicate->index == first_applied->index,
               "a repeated write in a session returns the index of the first attempt (K1, K4)",
-              [&] { return fmt::format("again at {}", duplicate->index.value); });
+              [&] { return fmt::format("repeated at {}", duplicate->index.value); });
     }
   }
 }

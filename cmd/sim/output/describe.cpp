@@ -62,7 +62,7 @@ std::string describe_body(const event::LeaderSeen& body) { return "leader is " +
 
 std::string describe_body(const event::Vote& body) {
   return fmt::format("{}{}{} in term {}{}",
-                     body.granted ? "grants " : "refuses ",
+                     body.granted ? "grants " : "denies ",
                      body.candidate.text,
                      body.pre_vote ? " a pre-vote" : " a vote",
                      body.term.value,
@@ -75,7 +75,7 @@ std::string describe_body(const event::HardStatePersist& body) {
 }
 
 std::string describe_body(const event::QuorumCheck& body) {
-  return body.ok ? "" : "hears no quorum, only " + join_ids(body.acks);
+  return body.ok ? "" : "lost quorum, acks from " + join_ids(body.acks);
 }
 
 std::string describe_body(const event::LeadershipTransfer& body) {
@@ -96,7 +96,7 @@ std::string describe_body(const event::LogAppend& body) {
 }
 
 std::string describe_body(const event::LogTruncate& body) {
-  return fmt::format("cuts off {} to {}", format_number(body.from), format_number(body.old_last));
+  return fmt::format("truncates {} to {}", format_number(body.from), format_number(body.old_last));
 }
 
 std::string describe_body(const event::LogCompact& body) {
@@ -104,15 +104,15 @@ std::string describe_body(const event::LogCompact& body) {
 }
 
 std::string describe_body(const event::SnapshotBegin& body) {
-  return "saves its state at " + describe(body.position);
+  return "begins snapshot at " + describe(body.position);
 }
 
 std::string describe_body(const event::SnapshotEnd& body) {
-  return "has saved its state at " + describe(body.position);
+  return "saved snapshot at " + describe(body.position);
 }
 
 std::string describe_body(const event::SnapshotInstall& body) {
-  return fmt::format("installs the state of {} at {}", body.from.text, describe(body.position));
+  return fmt::format("installs snapshot from {} at {}", body.from.text, describe(body.position));
 }
 
 std::string describe_body(const event::Progress& body) {
@@ -135,7 +135,7 @@ std::string describe_body(const event::Apply& body) {
 }
 
 std::string describe_body(const event::TxnApply& body) {
-  return fmt::format("decides {}: {}, {} keys at revision {}",
+  return fmt::format("applies transaction {}: {}, {} keys at revision {}",
                      format_number(body.index),
                      body.succeeded ? "then" : "else",
                      body.keys_changed,
@@ -178,15 +178,15 @@ Decoded decode_as(const raft::MessageBody& body) {
 
 std::string describe_body(const raft::InstallSnapshotRequest& request) {
   const auto chunk = decode_as<replica::ChunkPayload>(request);
-  std::string text = fmt::format("state at {} part {}{}",
+  std::string text = fmt::format("snapshot at {} chunk {}{}",
                                  format_position(request.position.index, request.position.term),
                                  request.chunk,
-                                 request.done ? ", the last:" : ":");
+                                 request.done ? " (last):" : ":");
   const auto sessions = std::ranges::count_if(chunk.records, [](const kv::StateRecord& record) {
     return !kv::is_history_record(record.name);
   });
   if (sessions > 0) {
-    text += fmt::format(" {} of sessions", sessions);
+    text += fmt::format(" {} metadata records", sessions);
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
     text += fmt::format(" {}={}", kv.key, kv.versioned.value);
@@ -195,25 +195,25 @@ std::string describe_body(const raft::InstallSnapshotRequest& request) {
 }
 
 std::string describe_body(const raft::InstallSnapshotReply& reply) {
-  return reply.match.value > 0 ? "has the state to " + format_number(reply.match)
-                               : fmt::format("wants part {}", reply.next_chunk);
+  return reply.match.value > 0 ? "snapshot installed to " + format_number(reply.match)
+                               : fmt::format("requests chunk {}", reply.next_chunk);
 }
 
 std::string describe_body(const raft::VoteRequest& request) {
   return fmt::format("{} last {}{}",
-                     request.pre_vote ? "pre-vote?" : "vote?",
+                     request.pre_vote ? "pre-vote request" : "vote request",
                      format_position(request.last_index, request.last_term),
                      request.transfer ? " transfer" : "");
 }
 
 std::string describe_body(const raft::VoteReply& reply) {
   return std::string(reply.pre_vote ? "pre-vote " : "vote ") +
-         (reply.granted ? "granted" : "refused");
+         (reply.granted ? "granted" : "denied");
 }
 
 std::string describe_body(const raft::WriteInProgress&) { return "write in progress"; }
 
-std::string describe_body(const raft::TimeoutNow&) { return "campaign now"; }
+std::string describe_body(const raft::TimeoutNow&) { return "timeout now"; }
 
 std::string describe_session(const std::optional<kv::SessionKey>& key) {
   return key ? fmt::format(" as {}:{}", key->client, key->sequence) : "";
@@ -253,24 +253,27 @@ std::string describe_range(const kv::KeyRange& range) {
 }
 
 std::string format_number(LeaseId id) {
-  return id == kv::lease_granted_in_txn ? "it" : std::to_string(id.value);
+  return id == kv::lease_granted_in_txn ? "(new)" : std::to_string(id.value);
 }
 
 std::string describe_operation(const kv::Operation& operation) {
   return std::visit(
       overloaded{
           [](const kv::PutOp& op) {
-            return fmt::format("put {}={}{}",
-                               op.key,
-                               op.value,
-                               op.lease == LeaseId{} ? "" : " tied to " + format_number(op.lease));
+            return fmt::format(
+                "put {}={}{}",
+                op.key,
+                op.value,
+                op.lease == LeaseId{} ? "" : " with lease " + format_number(op.lease));
           },
-          [](const kv::DeleteRangeOp& op) { return "erase " + describe_range(op.range); },
+          [](const kv::DeleteRangeOp& op) { return "delete " + describe_range(op.range); },
           [](const kv::RangeOp& op) { return "read " + describe_range(op.range); },
-          [](const kv::GrantLeaseOp& op) { return fmt::format("lease for {} us", op.ttl.count()); },
-          [](const kv::RevokeLeaseOp& op) { return "end lease " + format_number(op.id); },
-          [](const kv::UpdateOp& op) { return "change " + op.key; },
-          [](const kv::NestedTxn&) { return std::string("a transaction"); },
+          [](const kv::GrantLeaseOp& op) {
+            return fmt::format("grant lease for {} us", op.ttl.count());
+          },
+          [](const kv::RevokeLeaseOp& op) { return "revoke lease " + format_number(op.id); },
+          [](const kv::UpdateOp& op) { return "update " + op.key; },
+          [](const kv::NestedTxn&) { return std::string("nested transaction"); },
       },
       operation);
 }
@@ -308,14 +311,14 @@ std::string describe_body(const raft::ForwardRequest& request) {
             return fmt::format("forward delete {}{}", del.key, describe_session(del.session));
           },
           [](const kv::RangeRequest& range) {
-            return "forward list " + describe_range(range.range);
+            return "forward range " + describe_range(range.range);
           },
           [](const kv::TxnRequest& txn) { return "forward " + describe_command(txn.txn); },
           [](const kv::JoinRequest& join) { return "forward join " + join.id.text; },
           [](const kv::PromoteRequest& promote) { return "forward promote " + promote.id.text; },
           [](const kv::RemoveRequest& remove) { return "forward remove " + remove.id.text; },
           [](const kv::KeepAliveRequest& keep_alive) {
-            return "forward renew " + format_number(keep_alive.lease);
+            return "forward keep-alive " + format_number(keep_alive.lease);
           },
           [](const auto&) { return std::string("forward"); },
       },
@@ -323,7 +326,7 @@ std::string describe_body(const raft::ForwardRequest& request) {
 }
 
 std::string describe_body(const raft::ForwardReply& reply) {
-  return "forwarded: " + describe(decode_as<kv::Response>(reply));
+  return "forward reply: " + describe(decode_as<kv::Response>(reply));
 }
 
 }  // namespace
@@ -345,7 +348,7 @@ std::string describe(const Entry& entry) {
   const std::optional<kv::Command> command = kv::decode_command(entry.payload);
   const std::string position = describe(position_of(entry));
   if (!command) {
-    return position + " unreadable";
+    return position + " undecodable";
   }
   return position +
          std::visit([](const auto& alternative) { return " " + describe_command(alternative); },
@@ -360,7 +363,7 @@ std::string describe(const Configuration& configuration) {
       text += member.auto_promote ? "(learner, to be promoted)" : "(learner)";
     }
   }
-  return text.empty() ? "nobody" : text;
+  return text.empty() ? "none" : text;
 }
 
 std::string describe(const raft::Message& message) {
@@ -379,7 +382,7 @@ std::string describe(const kv::Response& response) {
             return "applied at " + format_number(applied.index);
           },
           [](const kv::GetResponse& get) {
-            return fmt::format("found {} of {}", get.value, get.mod_revision.value);
+            return fmt::format("found {} at revision {}", get.value, get.mod_revision.value);
           },
           [](const kv::RangeResponse& range) {
             return fmt::format("{} keys at {}", range.result.kvs.size(), range.revision.value);
@@ -391,10 +394,10 @@ std::string describe(const kv::Response& response) {
           [](const kv::KeepAliveResponse& keep_alive) {
             return "renewed " + format_number(keep_alive.lease);
           },
-          [](const kv::NotFound&) { return std::string("missing"); },
-          [](const kv::Error& error) { return "refused: " + error.message; },
-          [](const kv::UnknownOutcome& unknown) { return "unknown: " + unknown.message; },
-          [](const auto&) { return std::string("report"); },
+          [](const kv::NotFound&) { return std::string("not found"); },
+          [](const kv::Error& error) { return "rejected: " + error.message; },
+          [](const kv::UnknownOutcome& unknown) { return "unknown outcome: " + unknown.message; },
+          [](const auto&) { return std::string("other response"); },
       },
       response);
 }

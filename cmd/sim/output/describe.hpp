@@ -15,7 +15,7 @@ namespace graftd::sim {
 std::string describe(const Position& position);
 // Returns the entry's position and command, for example "4@2 put a=1".
 std::string describe(const Entry& entry);
-// Returns the member IDs with learners marked, for example "n0,n1,n2(learner)", or "nobody" if
+// Returns the member IDs with learners marked, for example "n0,n1,n2(learner)", or "none" if
 // there are no members.
 std::string describe(const Configuration& configuration);
 // Returns the sender, receiver, term and content of a message, for example "n0>n1 t2 vote granted".

@@ -229,7 +229,7 @@ void install_memory_vfs(std::uint64_t seed) {
     vfs.xCurrentTime = memory_time;
     vfs.xGetLastError = memory_last_error;
     if (sqlite3_vfs_register(&vfs, 1) != SQLITE_OK) {
-      throw std::runtime_error("SQLite takes no other files");
+      throw std::runtime_error("cannot register the simulated SQLite VFS");
     }
   }
   sqlite3_randomness(0, nullptr);  // Makes SQLite reseed its generator from the VFS.

@@ -121,7 +121,7 @@ Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
     try {
       opened.recovered = open_or_create_stores(cluster);
     } catch (const store::StoreError& error) {
-      throw InvariantViolation("a server starts with what a crash left (D4)", error.what());
+      throw InvariantViolation("a node recovers after a crash (D4)", error.what());
     }
     opened.incarnation = stores_->log.identity().incarnation;
     disk_.crash_at(0);
@@ -168,9 +168,8 @@ WriteResult RealStorage::attempt(const Action& action) {
     site_.coverage->add(Counter::disk_error_exits);
     return WriteResult::failed;
   }
-  require(!disk_.has_failed(), "a server stops when its disk has failed (D2)", [&] {
-    return site_.node.text;
-  });
+  require(
+      !disk_.has_failed(), "a node exits after a disk error (D2)", [&] { return site_.node.text; });
   if (disk_.has_crashed()) {
     site_.coverage->add(Counter::crashes_during_write);
     return WriteResult::failed;

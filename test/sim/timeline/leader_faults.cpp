@@ -7,11 +7,11 @@ std::string_view name_of(LeaderFault fault) {
     case LeaderFault::killed:
       return "killed";
     case LeaderFault::shutdown:
-      return "told to end";
+      return "clean shutdown";
     case LeaderFault::paused:
-      return "stood still";
+      return "paused";
     case LeaderFault::partitioned:
-      return "cut off";
+      return "partitioned";
     case LeaderFault::slow_disk:
       return "slow disk";
     case LeaderFault::full_disk:
@@ -19,11 +19,11 @@ std::string_view name_of(LeaderFault fault) {
     case LeaderFault::removed:
       return "removed";
     case LeaderFault::transfer_requested:
-      return "asked to hand over";
+      return "leadership transfer";
     case LeaderFault::quorum_down:
-      return "too few left";
+      return "quorum down";
     case LeaderFault::quorum_stalled:
-      return "too few awake";
+      return "quorum stalled";
   }
   return "";
 }

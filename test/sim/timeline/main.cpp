@@ -59,9 +59,9 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
 // never occurred alone, which shows that the random plans are too mild.
 bool print_summary(const TimelineStats& stats, bool require_coverage) {
   bool all_covered = true;
-  std::printf("%10s%10s%10s%10s  what had ended the reign before, alone\n",
+  std::printf("%10s%10s%10s%10s  only fault of the previous leader\n",
               "changes",
-              "proved",
+              "proven",
               "likely",
               "unknown");
   for (std::size_t i = 0; i < leader_fault_count; ++i) {
@@ -74,11 +74,11 @@ bool print_summary(const TimelineStats& stats, bool require_coverage) {
                 cause.unknown,
                 name.c_str());
     if (require_coverage && cause.changes == 0) {
-      std::printf("NEVER HAPPENED: %s\n", name.c_str());
+      std::printf("NOT COVERED: %s\n", name.c_str());
       all_covered = false;
     }
   }
-  std::printf("%10u  changes with several of them at the same time, %u with none\n",
+  std::printf("%10u  changes with several simultaneous faults, %u with none\n",
               stats.multiple_faults,
               stats.no_fault);
   return all_covered;
@@ -110,28 +110,28 @@ int run_range(const Arguments& arguments) {
     }
   }
   const bool all_covered = print_summary(stats, results.size() >= seeds_for_full_coverage);
-  std::printf("%zu runs in %.1f s, %zu told wrongly\n", results.size(), elapsed.count(), failed);
+  std::printf("%zu runs in %.1f s, %zu failed\n", results.size(), elapsed.count(), failed);
   return failed == 0 && all_covered ? 0 : 1;
 }
 
 int run_program(int argc, char** argv) {
   Arguments arguments{.events = {}, .program = argv[0]};
   std::string seeds = "1..100";
-  CLI::App app("Holds vizor's story of simulated runs against what was done to their servers");
-  app.add_option("--seeds", seeds, "FIRST..LAST")->capture_default_str();
-  app.add_option("--seconds", arguments.seconds, "simulated time with faults")
+  CLI::App app("Compares vizor's incident timeline of simulated runs with the injected faults");
+  app.add_option("--seeds", seeds, "the seeds to run: FIRST..LAST")->capture_default_str();
+  app.add_option("--seconds", arguments.seconds, "simulated seconds of fault injection per seed")
       ->capture_default_str();
-  app.add_option("--jobs", arguments.jobs, "processes")
+  app.add_option("--jobs", arguments.jobs, "number of worker processes")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
-  app.add_flag("--trace", arguments.trace, "print all that happens");
-  app.add_flag("--tell", arguments.print_timeline, "print the story");
-  app.add_flag("--count-failures", arguments.count_failures, "go on after a seed that fails");
-  app.add_option("--events", arguments.events, "write what the story hears to a file");
+  app.add_flag("--trace", arguments.trace, "print the trace of each run");
+  app.add_flag("--print-timeline", arguments.print_timeline, "print the incident timeline");
+  app.add_flag("--count-failures", arguments.count_failures, "continue after a failed seed");
+  app.add_option("--events", arguments.events, "write the events that vizor receives to a file");
   CLI11_PARSE(app, argc, argv);
   const std::size_t dots = seeds.find("..");
   if (dots == std::string::npos) {
-    std::fprintf(stderr, "--seeds wants FIRST..LAST, for example 1..1000\n");
+    std::fprintf(stderr, "--seeds must be FIRST..LAST, for example 1..1000\n");
     return 2;
   }
   arguments.first = std::stoull(seeds.substr(0, dots));

@@ -21,7 +21,7 @@ std::string format_faults(const LeaderFaults& faults) {
   for (const LeaderFault fault : faults) {
     text += (text.empty() ? "" : ", ") + std::string(name_of(fault));
   }
-  return text.empty() ? "nothing" : text;
+  return text.empty() ? "no fault" : text;
 }
 
 std::string describe(const Leadership& leadership) {
@@ -33,7 +33,8 @@ std::string format_error(const std::string& problem,
                          const Leadership& leadership,
                          const ReportedChange* reported = nullptr) {
   return problem + ": " + describe(leadership) +
-         (reported == nullptr ? "" : ", told as: " + viz::timeline::to_text(*reported->incident));
+         (reported == nullptr ? ""
+                              : ", reported as: " + viz::timeline::to_text(*reported->incident));
 }
 
 // Checks that the timeline's leadership periods contain each true leader once, and no other.
@@ -52,12 +53,14 @@ std::vector<std::string> verify_leaders(const viz::timeline::Timeline& timeline,
   std::vector<std::string> errors;
   for (const auto& [term, leader] : reported) {
     if (std::find(actual.begin(), actual.end(), std::pair(term, leader)) == actual.end()) {
-      errors.push_back(leader + " is told to have led term " + std::to_string(term));
+      errors.push_back(leader + " is wrongly reported as the leader of term " +
+                       std::to_string(term));
     }
   }
   for (const auto& [term, leader] : actual) {
     if (std::count(reported.begin(), reported.end(), std::pair(term, leader)) != 1) {
-      errors.push_back(leader + " led term " + std::to_string(term) + ", which is not told once");
+      errors.push_back(leader + " led term " + std::to_string(term) +
+                       ", which is not reported exactly once");
     }
   }
   return errors;
@@ -75,17 +78,18 @@ std::string verify_cause(const Leadership& leadership, const ReportedChange& rep
   if (claim.causes.empty()) {
     return leadership.faults.empty() || leadership.is_unobservable
                ? ""
-               : format_error("the cause is not named", leadership, &reported);
+               : format_error("no cause is reported", leadership, &reported);
   }
   if (!intersects(claim.causes, leadership.faults) &&
       !(is_guess && intersects(claim.causes, leadership.plausible))) {
-    return format_error("another cause", leadership, &reported);
+    return format_error("wrong cause", leadership, &reported);
   }
   if (is_guess && leadership.has_fault_event) {
-    return format_error("a guess at what was told", leadership, &reported);
+    return format_error(
+        "the cause is guessed although an event announced it", leadership, &reported);
   }
   if (claim.is_guess && !reported.incident->likely) {
-    return format_error("a guess that is called a fact", leadership, &reported);
+    return format_error("a guess is not marked as likely", leadership, &reported);
   }
   return {};
 }
@@ -95,10 +99,10 @@ std::string verify_change(const Leadership& leadership, const ReportedChange& re
   const Claim& claim = reported.claim;
   if (reported.incident->leader != leadership.leader ||
       (!claim.successor.empty() && claim.successor != leadership.leader)) {
-    return format_error("another successor", leadership, &reported);
+    return format_error("wrong successor", leadership, &reported);
   }
   if (!claim.subject.empty() && claim.subject != leadership.previous_leader) {
-    return format_error("it happened to another", leadership, &reported);
+    return format_error("wrong previous leader", leadership, &reported);
   }
   return verify_cause(leadership, reported);
 }
@@ -137,8 +141,8 @@ std::vector<std::string> verify_timeline(const viz::timeline::Timeline& timeline
     }
     const auto [first, last] = changes.equal_range(leadership.term);
     if (std::distance(first, last) != 1) {
-      errors.push_back(format_error("told " + std::to_string(std::distance(first, last)) + " times",
-                                    leadership));
+      errors.push_back(format_error(
+          "reported " + std::to_string(std::distance(first, last)) + " times", leadership));
     } else {
       record_stats(leadership, first->second, stats);
       errors.push_back(verify_change(leadership, first->second));
@@ -146,7 +150,8 @@ std::vector<std::string> verify_timeline(const viz::timeline::Timeline& timeline
     changes.erase(first, last);
   }
   for (const auto& [term, reported] : changes) {
-    errors.push_back("no change of leader: " + viz::timeline::to_text(*reported.incident));
+    errors.push_back("a reported leader change did not happen: " +
+                     viz::timeline::to_text(*reported.incident));
   }
   std::erase(errors, "");
   return errors;
