@@ -77,11 +77,11 @@ class Comparer {
     Row row{.section = "First difference", .label = std::move(label)};
     row.same = left == nullptr && right == nullptr;
     if (row.same) {
-      row.left = row.right = same_count + " are the same";
+      row.left = row.right = same_count + " matching";
     } else {
       fill(row, left ? *left : no_milestone, right ? *right : no_milestone);
-      row.label +=
-          same_count == "0" ? ": the first" : fmt::format(": after {} the same", same_count);
+      row.label += same_count == "0" ? ": differ from the start"
+                                     : fmt::format(": differ after the first {}", same_count);
       result_.same_histories = false;
     }
     result_.rows.push_back(std::move(row));
@@ -251,7 +251,7 @@ class Comparer {
   }
 
   void add_stat(std::string label, std::string left, std::string right) {
-    add({.section = "Figure",
+    add({.section = "Statistic",
          .label = std::move(label),
          .left = std::move(left),
          .right = std::move(right)});

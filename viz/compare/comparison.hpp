@@ -17,7 +17,7 @@
 //   leaders, one for the applied entries (by log hash), and one for the roles of each node.
 // * "Milestone": when each run elected its leaders, committed index 1, 10, 100 and so on, and
 //   began its faults. Times are relative to the run's first leader.
-// * "Figure": statistics such as message counts, latencies and the safety checker's verdict.
+// * "Statistic": values such as message counts, latencies and the safety checker's verdict.
 //
 // Only the first section decides whether the runs count as the same, so timing alone never makes
 // them differ. render_json() and render_table() format the result. All functions are pure.
@@ -26,7 +26,7 @@ namespace graftd::viz::compare {
 
 // One row of a comparison: a label, and the display text for each of the two runs.
 struct Row {
-  std::string section;  // "First difference", "Milestone" or "Figure" (a statistic).
+  std::string section;  // "First difference", "Milestone" or "Statistic".
   std::string label;
   std::string left;
   std::string right;

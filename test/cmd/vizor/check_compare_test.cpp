@@ -59,7 +59,7 @@ TEST_CASE("compare exits with 0 for runs with the same history, and with 1 other
   CHECK(compare_files({two, two}).exit_code == 0);
   const CompareResult differs = compare_files({two, three});
   CHECK(differs.exit_code == 1);
-  CHECK(differs.output.find("leaders: after 2 the same") != std::string::npos);
+  CHECK(differs.output.find("leaders: differ after the first 2") != std::string::npos);
   CHECK(differs.output.find("n1 in term 3, +0.000 s (n1/1/3)") != std::string::npos);
   const CompareResult json = compare_files({two, three, "-json"});
   CHECK(json.exit_code == 1);

@@ -112,7 +112,7 @@ test("two recordings are compared, and a click jumps to a difference", { skip },
   const part = lines.slice(0, lines.length / 2).join("\n");
   await withReplay(async ({ page }) => {
     await page.keyboard.press("8");
-    const row = page.locator('vizor-compare tr:has-text("leaders: after 1 the same")');
+    const row = page.locator('vizor-compare tr:has-text("leaders: differ after the first 1")');
     await row.waitFor();
     assert.match(await page.innerText("vizor-compare .panel-head"), /five.ndjson · \S+part.ndjson/);
     const [one, other] = await row.locator("td").allInnerTexts();

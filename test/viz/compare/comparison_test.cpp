@@ -58,8 +58,8 @@ TEST_CASE("a run is the same as itself") {
   CHECK(comparison.same_histories);
   CHECK(std::all_of(
       comparison.rows.begin(), comparison.rows.end(), [](const auto& row) { return row.same; }));
-  CHECK(find_row(comparison, "applied entries").left == "2 are the same");
-  CHECK(find_row(comparison, "leaders").left == "1 are the same");
+  CHECK(find_row(comparison, "applied entries").left == "2 matching");
+  CHECK(find_row(comparison, "leaders").left == "1 matching");
   CHECK(find_row(comparison, "nodes").left == "3");
   CHECK(find_row(comparison, "leaders elected").left == "1");
   CHECK(find_row(comparison, "commit index").left == "2");
@@ -82,7 +82,7 @@ TEST_CASE("the first differing entry is reported with its events, and timestamps
   const Comparison comparison = compare(left, later);
   CHECK_FALSE(comparison.same_histories);
   CHECK(find_row(comparison, "leaders").same);
-  const Row& row = find_row(comparison, "applied entries: after 1 the same");
+  const Row& row = find_row(comparison, "applied entries: differ after the first 1");
   CHECK_FALSE(row.same);
   CHECK(row.left.starts_with("different entry 2, +0.0"));
   CHECK(row.left_id.starts_with("n1/1/"));
@@ -96,12 +96,12 @@ TEST_CASE("a longer history differs from its prefix") {
   longer.emit("n2", "role.change", 2, R"("from":"candidate","to":"leader","votes":["n2","n3"])");
   const Comparison comparison = compare(left, longer);
   CHECK_FALSE(comparison.same_histories);
-  const Row& leaders = find_row(comparison, "leaders: after 1 the same");
+  const Row& leaders = find_row(comparison, "leaders: differ after the first 1");
   CHECK(leaders.left == "nothing");
   CHECK(leaders.left_id == "");
   CHECK(leaders.right.starts_with("n2 in term 2, +"));
   CHECK(leaders.right_id.starts_with("n2/1/"));
-  CHECK(find_row(comparison, "roles of n1: after 2 the same")
+  CHECK(find_row(comparison, "roles of n1: differ after the first 2")
             .right.starts_with("follower in term 2"));
   CHECK(find_row(comparison, "leader 2").left == "nothing");
   CHECK(find_row(comparison, "index 1 committed").same);
@@ -112,9 +112,9 @@ TEST_CASE("a comparison is rendered as a table and as JSON") {
   const EventTrace right = make_trace("00000000000000cc");
   const Comparison comparison = compare(left, right);
   const std::string table = render_table(comparison, "a.ndjson", "b.ndjson");
-  CHECK(table.find("*  applied entries: after 1 the same") != std::string::npos);
+  CHECK(table.find("*  applied entries: differ after the first 1") != std::string::npos);
   CHECK(table.find("First differences\n") != std::string::npos);
-  CHECK(table.find("Figures\n") != std::string::npos);
+  CHECK(table.find("Statistics\n") != std::string::npos);
   const auto parsed = boost::json::parse(render_json(comparison, "a\"", "b")).as_object();
   CHECK(parsed.at("names").at(0) == "a\"");
   const auto& rows = parsed.at("rows").as_array();

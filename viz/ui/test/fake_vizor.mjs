@@ -25,11 +25,12 @@ const TYPES = { ".html": "text/html; charset=utf-8", ".js": "text/javascript", "
 const COMPARISON = {
   names: ["five.ndjson", "<b>other</b>.ndjson"],
   rows: [
-    { part: "First difference", what: "leaders: after 1 the same", one: "node1 in term 3, +4.1 s",
+    { part: "First difference", what: "leaders: differ after the first 1",
+      one: "node1 in term 3, +4.1 s",
       other: "nothing", id: "node1/1/247", other_id: "", same: false },
-    { part: "First difference", what: "roles of <script>alert(1)</script>", one: "4 are the same",
-      other: "4 are the same", id: "", other_id: "", same: true },
-    { part: "Figure", what: "events", one: "3300", other: "1650", id: "", other_id: "",
+    { part: "First difference", what: "roles of <script>alert(1)</script>", one: "4 matching",
+      other: "4 matching", id: "", other_id: "", same: true },
+    { part: "Statistic", what: "events", one: "3300", other: "1650", id: "", other_id: "",
       same: false },
   ],
 };
