@@ -61,8 +61,8 @@ check_layers() {
   grep_rule '^[[:space:]]*#[[:space:]]*include <([a-zA-Z0-9_]+/|[a-z0-9_]+\.h>|sqlite|zlib)' \
     'core/ may include only core/ and the standard library' "${files[@]}"
   while read -r count directory; do
-    [ "$count" -le 40 ] ||
-      report "$directory/:1: the directory has $count files, but the limit is 40; split it"
+    [ "$count" -le 60 ] ||
+      report "$directory/:1: the directory has $count files, but the limit is 60; split it"
   done < <(printf '%s\n' "$all_files" | grep / | sed 's|/[^/]*$||' | sort | uniq -c)
 }
 

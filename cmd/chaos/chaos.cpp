@@ -9,7 +9,7 @@
 #include "cmd/chaos/signals.hpp"
 #include "cmd/chaos/status.hpp"
 #include "cmd/chaos/system_host.hpp"
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"

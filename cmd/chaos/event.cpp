@@ -1,6 +1,6 @@
 #include "cmd/chaos/event.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "core/event/json_line.hpp"
 #include "core/time_format.hpp"
 #include "net/url_userinfo.hpp"

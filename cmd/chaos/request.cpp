@@ -1,8 +1,8 @@
 #include "cmd/chaos/request.hpp"
 
 #include "cmd/chaos/host.hpp"
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>

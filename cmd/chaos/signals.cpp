@@ -1,7 +1,7 @@
 #include "cmd/chaos/signals.hpp"
 
 #include "cmd/chaos/host.hpp"
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <fmt/core.h>
 

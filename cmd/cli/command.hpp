@@ -1,7 +1,7 @@
 #pragma once
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/command_spec.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -21,7 +21,7 @@
 // arguments are called operands.
 //
 // A flag takes its value from the command line, else from its environment variable, else from the
-// configuration file. Invalid input is reported by throwing UsageError (bad_usage.hpp). Commands
+// configuration file. Invalid input is reported by throwing UsageError (usage_error.hpp). Commands
 // receive their environment and streams as parameters, so that tests and vizor can run them
 // in-process.
 //

@@ -1,6 +1,6 @@
 #include "cmd/cli/config_file.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <fmt/core.h>
 

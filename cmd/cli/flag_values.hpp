@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "core/duration.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"

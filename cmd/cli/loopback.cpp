@@ -1,7 +1,7 @@
 #include "cmd/cli/loopback.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <fmt/core.h>
 

@@ -1,8 +1,8 @@
 #include "cmd/bench/cleanup.hpp"
 #include "cmd/bench/run.hpp"
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
 

@@ -1,11 +1,11 @@
 // `graftd client check linearizable`: concurrent clients read, write and compare-and-set temporary
 // keys through all endpoints. The recorded history of each key is then checked for linearizability.
 // The exit code is 0 if all histories are linearizable, and 1 if one is not or cannot be decided.
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/random.hpp"

@@ -1,7 +1,7 @@
 #include "cmd/client/client.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/options.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"

@@ -1,8 +1,8 @@
 // `graftd client check etcd`: the command-line front end of cmd/modelcheck.
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/modelcheck/workload.hpp"
 

@@ -1,7 +1,7 @@
 #include "cmd/client/login.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "net/password_hash.hpp"
 
 #include <boost/json.hpp>

@@ -1,5 +1,5 @@
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"

@@ -1,6 +1,6 @@
 // `graftd client migrate`: the command-line front end of cmd/migrate. It copies a running etcd and
 // mirrors its changes until the process is killed.
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/migrate/migration.hpp"
 

@@ -1,6 +1,6 @@
 #include "cmd/client/responses.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "core/overloaded.hpp"
 
 #include <boost/json.hpp>

@@ -1,7 +1,7 @@
 #include "cmd/cli/backup_file.hpp"
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/kv/backup.hpp"

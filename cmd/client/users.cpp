@@ -1,6 +1,6 @@
 // The subcommands user, role and token.
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/output.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/login.hpp"
 
 #include <boost/json.hpp>

@@ -1,9 +1,9 @@
 // The subcommand watch, which prints changes to keys, or runs a program for each change, until it
 // is interrupted. If a node fails, the watch resumes on another endpoint after the last revision
 // seen.
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/client/subprocess.hpp"
 #include "net/http/client.hpp"

@@ -1,9 +1,9 @@
 #include "cmd/node/addresses.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/loopback.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/logging/log.hpp"
 
 #include <fmt/core.h>

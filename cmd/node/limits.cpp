@@ -1,7 +1,7 @@
 #include "cmd/node/limits.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <fmt/core.h>
 

@@ -1,7 +1,7 @@
 #include "cmd/node/open_store.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/bootstrap.hpp"

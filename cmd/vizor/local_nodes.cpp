@@ -1,10 +1,10 @@
 #include "cmd/vizor/local_nodes.hpp"
 
 #include "cmd/chaos/subprocess.hpp"
-#include "cmd/cli/bad_usage.hpp"
 #include "cmd/cli/config_file.hpp"
 #include "cmd/cli/environment.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "core/host_port.hpp"
 #include "net/url_userinfo.hpp"
 

@@ -1,6 +1,6 @@
 #include "cmd/vizor/tail_targets.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <fmt/core.h>
 

@@ -1,6 +1,6 @@
 #include "cmd/cli/flag_values.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 
 #include <doctest/doctest.h>
 

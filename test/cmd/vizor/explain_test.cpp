@@ -1,6 +1,6 @@
 #include "cmd/vizor/explain.hpp"
 
-#include "cmd/cli/bad_usage.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "cmd/subcommands.hpp"
 #include "test/cmd/command_line.hpp"
 #include "test/store/scratch.hpp"
