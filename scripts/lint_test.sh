@@ -88,8 +88,8 @@ write_file test/net/a.cpp '#include "cmd/subcommands.hpp"\n'
 expect 'a test includes a higher layer' 'test/net/a.cpp:1: a test of net/ may not include cmd/'
 mkdir "$tree/core/new" && write_file core/new/a.cpp '#include "core/good.hpp"\n'
 expect 'an undeclared module' 'core/new/a.cpp:1: the module core/new is not listed'
-for ((i = 0; i < 41; i++)); do write_file "cmd/$i.txt" 'a\n'; done
-expect 'too many files' 'cmd/:1: the directory has 41 files'
+for ((i = 0; i < 61; i++)); do write_file "cmd/$i.txt" 'a\n'; done
+expect 'too many files' 'cmd/:1: the directory has 61 files'
 
 write_file core/a.cpp 'auto now = std::chrono::steady_clock::now();\n'
 expect 'a clock in core' 'core/a.cpp:1: core/ must not read a clock'
