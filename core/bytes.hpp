@@ -100,7 +100,8 @@ class ByteReader {
   // memory use. The longest list that a member sends has a quarter of this many items.
   static constexpr std::uint64_t items_max = 1 << 20;
 
-  // Creates a reader of `bytes` whose lists may have at most `items` items in total.
+  // Creates a reader of `bytes`. `items` limits the sum of all list lengths that list_size() reads;
+  // beyond it, the reader fails.
   explicit ByteReader(std::string_view bytes, std::uint64_t items = items_max)
       : input_(bytes), items_left_(items) {}
 

@@ -21,8 +21,9 @@ struct Member {
   StorageId storage_id;      // Identifies the member's data directory; 0 if not known yet.
   // If true, the leader promotes this learner to a voter once the learner has caught up.
   bool auto_promote = false;
-  // The member's votes and acknowledgments from incarnations before this one are void, because its
-  // data directory was rolled back or replaced (core/raft/incarnations.cpp). 0 if all count.
+  // The earliest incarnation (process start) of this member whose votes and acknowledgments count;
+  // 0 if all count. It is raised when the member's data directory was rolled back or replaced
+  // (core/raft/incarnations.cpp).
   Incarnation min_incarnation{};
   bool operator==(const Member&) const = default;
 };
@@ -56,7 +57,7 @@ class ByteWriter;
 void write_configuration(ByteWriter& out, const Configuration& configuration);
 // Decodes a configuration written by write_configuration(). Malformed input fails the reader.
 Configuration read_configuration(ByteReader& in);
-// Encodes a member's role, flags, addresses, storage ID and minimum incarnation.
+// Encodes all fields of `member`, in the format that read_member() decodes.
 void write_member(ByteWriter& out, const Member& member);
 // Decodes a member written by write_member(). Malformed input or an unknown flag fails the reader.
 Member read_member(ByteReader& in);

@@ -117,13 +117,14 @@ struct Incarnation {
   Incarnation next() const { return {value + 1}; }
 };
 
-// The upper limit for incarnations. They are derived from the Unix time in microseconds, so this is
-// the year 2255. A peer that reports a higher value is rejected, because no later start could
-// exceed it.
+// The highest valid Incarnation (the number that identifies one start of a node). Incarnations are
+// derived from the Unix time in microseconds, so this is the year 2255. A peer that reports a
+// higher value is rejected, because no later start could exceed it.
 constexpr Incarnation incarnation_max{std::uint64_t{1} << 53};
 
-// Identifies a peer message among all that its sender ever sends: the sender's incarnation and a
-// counter. Together with the sender's name it forms the message's `id` in the event stream.
+// Identifies a peer message among all that its sender ever sends: the sender's incarnation (which
+// changes at every restart) and a counter. Together with the sender's name it forms the message's
+// `id` in the event stream.
 struct MessageId {
   Incarnation incarnation;
   std::uint64_t number = 0;

@@ -42,6 +42,7 @@ namespace graftd::store {
 // Owns a POSIX file descriptor and closes it on destruction. A negative value means no descriptor.
 class FileDescriptor {
  public:
+  // Takes ownership of the descriptor `get`. The default, -1, creates an empty object.
   explicit FileDescriptor(int get = -1) : descriptor_(get) {}
 
   ~FileDescriptor();

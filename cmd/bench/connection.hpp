@@ -47,9 +47,9 @@ class Connection {
   // read or write failed).
   using CompletionHandler = std::function<void(std::string_view failure)>;
 
-  // Does not connect yet. The first request goes to targets[first_target % targets.size()].
-  // `targets` must not be empty and must outlive this object. `timeout` applies to each request and
-  // is enforced by check_deadline().
+  // Creates the connection on `loop` without connecting yet. The first request goes to
+  // targets[first_target % targets.size()]. `targets` must not be empty and must outlive this
+  // object. `timeout` applies to each request and is enforced by check_deadline().
   Connection(boost::asio::io_context& loop,
              const std::vector<Target>& targets,
              std::size_t first_target,

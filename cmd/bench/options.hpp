@@ -38,7 +38,7 @@ struct Options {
   KeyDistribution distribution = KeyDistribution::uniform;
   std::size_t value_bytes = 100;
   unsigned reads_percent = 0;  // From 0 to 100; the other requests are writes.
-  bool sessions = false;       // Each connection writes in its own client session.
+  bool sessions = false;       // Writes carry an Idempotency-Key, for deduplication.
   bool keep_keys = false;      // Do not delete the written keys afterward.
   Api api = Api::graftd;
   std::uint64_t seed = 1;  // Random seed for keys and values.

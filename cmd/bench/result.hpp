@@ -68,7 +68,7 @@ struct Result {
 };
 
 // Formats `result` for the terminal: a table of throughput and latency percentiles, followed by the
-// longest gap and the error counts.
+// longest time without a successful request and the error counts.
 std::string to_text(const Result& result);
 // Formats `result` as one line of JSON with a trailing newline:
 // {"seconds":...,"writes":{"count":...,"per_second":...,"p50_us":...},...}

@@ -56,8 +56,8 @@ class CertificateDirectory {
   // Step 2 of a CA rotation: reissues every certificate from the new CA, valid for `days` days, and
   // makes that CA the signer. Throws unless trust_next_ca() has run.
   void switch_ca(int days) const;
-  // Step 3 of a CA rotation: removes all CAs except the signer from every ca.crt. Throws if a new
-  // CA is still waiting for switch_ca().
+  // Step 3 of a CA rotation: removes every CA except the one that signs (ca.key) from every ca.crt.
+  // Throws if trust_next_ca() has run but switch_ca() has not.
   void retire_old_cas() const;
 
   // Returns the trusted CA certificates, followed by the issued certificates in order of name. The

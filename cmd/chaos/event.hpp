@@ -11,7 +11,7 @@
 
 namespace graftd::chaos {
 
-// The beginning or end of a fault, as reported to the user and to vizor.
+// The beginning or end of a fault, as reported to the user and to vizor, the web UI.
 struct FaultEvent {
   bool is_begin = true;     // False if the fault has ended.
   std::string id;           // The fault's ID.
@@ -27,13 +27,13 @@ struct FaultEvent {
 // tools read, and the event header that vizor needs to show the fault in the web UI.
 std::string format_event_line(const FaultEvent& event, std::int64_t now_ms);
 
-// Returns the POST request that sends the event `line` to the vizor at `url`, for example
-// "http://vizor:8090" or "vizor:8090/log". The port defaults to 8090 and the path to /log. Throws
-// cli::UsageError if `url` is invalid.
+// Returns the POST request that sends `line`, from format_event_line(), to vizor (the web UI) at
+// `url`, for example "http://vizor:8090" or "vizor:8090/log". The port defaults to 8090 and the
+// path to /log. Throws cli::UsageError if `url` is invalid.
 HttpRequest make_vizor_request(const std::string& url, const std::string& line);
 
-// Posts the event `line` to the vizor at `url`; does nothing if `url` is empty. A failed delivery
-// only prints a warning to `err`, because the fault itself is unaffected.
+// Posts `line`, from format_event_line(), to vizor (the web UI) at `url`; does nothing if `url` is
+// empty. A failed delivery only prints a warning to `err`, because the fault itself is unaffected.
 void notify_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err);
 
 }  // namespace graftd::chaos

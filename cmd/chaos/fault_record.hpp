@@ -11,8 +11,9 @@
 
 namespace graftd::chaos {
 
-// The on-disk record of a kernel fault. It is written before the fault is injected and removed
-// after the fault is undone, so that another process can undo the fault if this one dies.
+// The on-disk record of a fault that is injected with tc, nftables or iptables. It is written
+// before the fault is injected and removed after the fault is undone, so that another process can
+// undo the fault if this one dies.
 struct FaultRecord {
   Fault fault;
   std::uint64_t network_namespace = 0;     // Inode number of the fault's network namespace.

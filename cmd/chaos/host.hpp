@@ -69,7 +69,7 @@ struct Listener {
   std::vector<std::string> argv;  // The command line, including argv[0].
 };
 
-// An HTTP request with a JSON body, addressed to a node or to vizor.
+// An HTTP request with a JSON body, addressed to a node or to vizor, the web UI.
 struct HttpRequest {
   std::string method;
   HostPort address;

@@ -45,22 +45,24 @@ struct ClearRequest {
 // concurrent processes are serialized by RecordLock.
 class Injector {
  public:
-  // `host` and the streams in `output` must outlive this object.
+  // `store` holds the on-disk records of the active faults. `host` and the streams in `output` must
+  // outlive this object.
   Injector(Host& host, RecordStore store, Output output)
       : host_(host), store_(std::move(store)), output_(output) {}
 
-  // Injects a fault, replacing any fault with the same ID, after undoing stale faults. If the
-  // request has a duration and is not detached, blocks for that time and then undoes the fault.
-  // Returns ok, interrupted if a signal ended the fault early, or undo_failed. Throws Error if the
-  // fault cannot be injected.
+  // Undoes stale faults as collect_stale() does, then injects a fault, replacing any with the same
+  // ID. If the request has a duration and is not detached, blocks for that time and then undoes the
+  // fault. Returns ok, interrupted if a signal ended the fault early, or undo_failed. Throws Error
+  // if the fault cannot be injected.
   ExitCode apply(const ApplyRequest& request);
   // Undoes the faults that `request` selects. A request without filters also removes graftd's
   // qdiscs, ifb device and nftables table if they have no record. Returns undo_failed if a recorded
   // fault could not be undone, otherwise ok. Throws Error if a requested ID is unknown.
   ExitCode clear(const ClearRequest& request);
-  // Implements `chaos gc`: undoes the faults whose owner process has died or that have expired
-  // without an owner, and deletes the records of network namespaces that are gone. Returns
-  // undo_failed if a stale fault remains, otherwise ok.
+  // Implements `chaos gc`: undoes the faults that are stale: the process that should undo them
+  // (FaultRecord::owner) has died, or they have no such process and have expired. Also deletes the
+  // records of network namespaces that are gone. Returns undo_failed if a stale fault remains,
+  // otherwise ok.
   ExitCode collect_stale();
 
  private:

@@ -51,12 +51,13 @@ struct NodeFaultRequest {
   std::string vizor_url;  // Receives the begin and end events; empty for none.
 };
 
-// Injects an in-process fault into a node over HTTP. If the fault has a duration and the request is
-// not detached, blocks for that time and then removes the fault. Returns ok, or interrupted if a
-// signal ended the fault early. Throws Error if the node is unreachable or rejects the request.
+// Asks a node over HTTP to delay, drop or otherwise disturb its own Raft messages. If the fault has
+// a duration and the request is not detached, blocks for that time and then removes the fault.
+// Returns ok, or interrupted if a signal ended the fault early. Throws Error if the node is
+// unreachable or rejects the request.
 ExitCode apply_on_node(Host& host, const NodeFaultRequest& request, const Output& output);
-// Removes the in-process faults with the given IDs from a node, or all of them if `ids` is empty,
-// and returns ok. Throws Error if an ID is unknown or the request fails.
+// Removes the Raft message faults (see LinkFault) with the given IDs from a node, or all of them if
+// `ids` is empty, and returns ok. Throws Error if an ID is unknown or the request fails.
 ExitCode clear_on_node(Host& host,
                        const NodeTarget& target,
                        const std::vector<std::string>& ids,
@@ -65,8 +66,8 @@ ExitCode clear_on_node(Host& host,
 ExitCode dry_run_clear_on_node(const NodeTarget& target,
                                const std::vector<std::string>& ids,
                                const Output& output);
-// Prints a node's in-process faults as the JSON that the node returns for `GET /chaos`, and returns
-// ok. Throws Error if the request fails.
+// Prints a node's Raft message faults (see LinkFault) as the JSON that the node returns for `GET
+// /chaos`, and returns ok. Throws Error if the request fails.
 ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& output);
 
 }  // namespace graftd::chaos

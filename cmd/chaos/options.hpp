@@ -29,13 +29,13 @@ struct Options {
   bool json = false;
   bool force = false;
   bool all_frames = false;
-  bool seed_compatible = false;  // Run the exact tc command of the original Go demo.
+  bool seed_compatible = false;  // See Shaping::seed_compatible in fault.hpp.
   bool ipv6 = false;
-  std::uint64_t limit = 100'000;  // netem's queue limit in packets.
-  std::string distribution;       // The distribution of the jitter.
-  std::string state;              // Percentages of the 4-state Markov loss model.
-  std::string gemodel;            // Percentages of the Gilbert-Elliott loss model.
-  bool ecn = false;
+  std::uint64_t limit = 100'000;      // netem's queue limit in packets.
+  std::string distribution;           // The distribution of the jitter.
+  std::string state;                  // Percentages of the 4-state Markov loss model.
+  std::string gemodel;                // Percentages of the Gilbert-Elliott loss model.
+  bool ecn = false;                   // Mark packets with ECN instead of dropping them.
   std::string delay;                  // For `reorder`: the delay of the other packets.
   std::optional<std::uint32_t> gap;   // For `reorder`: reorder every Nth packet.
   std::optional<std::uint64_t> seed;  // Random seed.

@@ -60,7 +60,7 @@ struct ObservedState {
 // The tc classifiers (filter types) that can select a fault's packets. A kernel may lack some.
 enum class Classifier { matchall, u32, flower };
 
-// Options that restrict or widen the commands that the planner may choose.
+// Limits the tc commands that plan_apply() and plan_undo() may choose.
 struct PlanPolicy {
   bool force = false;  // Allow replacing a root qdisc that graftd did not create.
   // The classifiers that the planner may use. The caller removes those that the kernel lacks.
@@ -130,8 +130,9 @@ std::vector<Fault> egress_faults(const std::vector<Fault>& active,
                                  const std::string& device,
                                  const std::string& except_id);
 
-// Returns the tc class ID of the band that holds a device's outgoing fault number `position` (from
-// 0), in the prio qdisc `prio_handle`. For example, ("6a10:", 0) yields "6a10:4".
+// Returns the tc class ID of one fault's band in the prio qdisc `prio_handle`. `position` is the
+// fault's index among the device's outgoing faults. Bands 1 to 3 carry unaffected packets. For
+// example, ("6a10:", 0) yields "6a10:4".
 std::string band_class_id(const std::string& prio_handle, std::size_t position);
 
 // Returns the tc steps that apply `fault` to outgoing packets. They replace the device's root qdisc
@@ -176,9 +177,10 @@ struct FilterMatch {
   std::vector<std::string> args;  // The classifier's name and its match arguments.
 };
 
-// Returns the tc filter matches for the packets that `selector` and the port of `fault` select in
-// `direction`, preferring a classifier in `available`. IPv4 filters get `priority` and IPv6 filters
-// `priority` + 1, because tc allows only one protocol and one classifier per priority.
+// Returns the tc filter matches for the packets to (egress) or from (ingress) the peers in
+// `selector`, restricted to `fault.port` if that is set. Prefers a classifier in `available`. IPv4
+// filters get `priority` and IPv6 filters `priority` + 1, because tc allows only one protocol and
+// one classifier per priority.
 std::vector<FilterMatch> build_filter_matches(const PacketSelector& selector,
                                               const Fault& fault,
                                               Direction direction,

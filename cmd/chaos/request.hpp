@@ -24,8 +24,9 @@ std::optional<NodeTarget> parse_node_target(const std::string& text);
 // cli::UsageError for invalid flags, and Error if a name cannot be resolved.
 ApplyRequest make_apply_request(const Options& options, Host& host);
 
-// Builds the request for an in-process fault in the node `target` from the command line. Throws
-// cli::UsageError for invalid flags and for faults that only the kernel can inject.
+// Builds the request for a fault that the node `target` applies to its own Raft messages, from the
+// command line. Throws cli::UsageError for invalid flags and for faults that only the kernel can
+// inject.
 NodeFaultRequest make_node_request(const Options& options, const NodeTarget& target, Host& host);
 
 }  // namespace graftd::chaos

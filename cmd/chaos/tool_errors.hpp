@@ -50,8 +50,8 @@ StepsResult run_steps(Host& host, const std::vector<Step>& steps);
 // not harmless. Used for undo, where as much as possible must be removed.
 StepsResult run_all_steps(Host& host, const std::vector<Step>& steps);
 
-// Formats `steps` as shell commands for the user, one string per command. An if_absent step is
-// joined to its probe with "||".
+// Formats `steps` as shell commands for the user, one string per command. A step that runs only if
+// the preceding existence test fails (Step::Kind::if_absent) is joined to that test with "||".
 std::vector<std::string> format_steps(const std::vector<Step>& steps);
 // Concatenates `lines`, with `indent` before each line and a newline after it.
 std::string join_lines(const std::vector<std::string>& lines, const std::string& indent);

@@ -57,7 +57,8 @@ class Command : public CLI::App {
   // UsageError, or another exception with a message for the user.
   using Action = std::function<int(const Invocation&)>;
 
-  // Creates a command without flags or an action, and the subcommands listed in `spec.commands`.
+  // Creates the command that `spec` describes, with the subcommands listed in `spec.commands`. It
+  // has no flags or action yet.
   explicit Command(CommandSpec spec);
 
   // Adds a subcommand and returns it; this command owns it. If `action` is empty, the subcommand
@@ -141,7 +142,8 @@ class Command : public CLI::App {
   // Returns the subcommand with this name or alias, or null.
   const Command* find_command(const std::string& name_or_alias) const;
 
-  // Returns the flags declared on this command itself that the help lists.
+  // Returns the flags declared on this command, without inherited flags and those hidden from the
+  // help.
   std::vector<const CLI::Option*> own_flags() const;
 
   // Returns the flags that this command's help lists, beginning with the inherited ones.

@@ -31,8 +31,8 @@ class CommandLine {
   // Returns the selected command; after an error in parse(), the innermost one that was recognized.
   const Command& command() const { return *command_; }
 
-  // Returns true if parse() found -h or -help, or a command that defaults to its help, so that
-  // run() will print the help instead of running the action.
+  // Returns true if run() will print the help instead of running the action: parse() found -h or
+  // -help, or a command with CommandSpec::defaults_to_help was given no arguments.
   bool wants_help() const { return wants_help_; }
 
  private:

@@ -52,8 +52,9 @@ struct CommandSpec {
   // The operands are user data. -h after an operand is an error, because `del "$key"` must not exit
   // with 0 and do nothing if the key is "-h".
   bool operands_are_data = false;
-  // The operands are KEY VALUE pairs. If a value is due, the last argument is that value even if it
-  // looks like a flag, so that `put KEY "$value"` is safe. Only -flag=value remains a flag.
+  // The operands are KEY VALUE pairs. If the last argument follows a KEY, it is taken as the VALUE
+  // even if it looks like a flag, so that `put KEY "$value"` is safe. Only -flag=value remains a
+  // flag.
   bool operands_are_pairs = false;
 };
 

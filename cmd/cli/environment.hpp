@@ -27,8 +27,8 @@ constexpr std::string_view default_env_prefix = "GRAFTD_";
 std::string env_var_for_flag(std::string_view flag, std::string_view prefix = default_env_prefix);
 
 // Returns true if `value`, read from an environment variable, may be used as the value of a flag.
-// Returns false if it is empty or is a service address such as GRAFTD_CHAOS_PORT=tcp://..., which
-// Kubernetes sets for a service named graftd-chaos.
+// Returns false if it is empty or is a Kubernetes service address ("tcp://..."). Kubernetes sets
+// such variables itself, for example GRAFTD_CHAOS_PORT for a service named graftd-chaos.
 bool is_flag_value(std::string_view value);
 
 // Returns the names of this process's environment variables, except those that are empty or hold a

@@ -26,14 +26,15 @@ std::string unknown_flag_message(const Command& command, const std::string& argu
 // string.
 std::string third_party_flag_hint(const Command& command, const std::string& typed);
 
-// Returns the flag of `command`, or of another subcommand of its top-level command, of which `name`
-// is probably a misspelling; returns an empty string if there is none. Both names are without
-// dashes. Dangerous flags such as -force are never suggested for a misspelling.
+// Returns the flag that the user probably meant by the unknown flag `name`, or an empty string if
+// none is similar. Considers the flags of `command` and of the other subcommands of its top-level
+// command. Both names are without dashes. Never suggests a dangerous flag such as -force.
 std::string similar_flag(const Command& command, const std::string& name);
 
-// Throws UsageError if one of `variables`, the names of the environment variables that are set,
-// looks like a typo: no graftd command reads it, but it is close to the variable of an unset flag
-// of the top-level command that `command` belongs to. Call it after parsing.
+// Throws UsageError if an environment variable looks misspelled. `variables` are the names of those
+// that are set. A name looks misspelled if no graftd command reads it, but it resembles the
+// variable of a flag that is not set. Only the flags of `command.program()`, the top-level command,
+// are compared. Call it after parsing.
 void reject_misspelled_variables(const Command& command, const std::vector<std::string>& variables);
 
 // Returns the element of `names` with the smallest edit distance to `word`, or an empty string if

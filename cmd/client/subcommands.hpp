@@ -17,7 +17,7 @@ namespace graftd::client {
 struct Subcommand {
   cli::CommandSpec spec;
   int (*run)(Context& context);  // Returns the exit code.
-  bool is_read_only = false;     // -w may repeat the subcommand, but not its nested commands.
+  bool is_read_only = false;     // Allows -w (repeat), except for nested commands.
 };
 
 // Returns all subcommands of `graftd client`, in the order in which the help lists them.

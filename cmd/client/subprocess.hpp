@@ -11,8 +11,8 @@
 
 namespace graftd::client {
 
-// Environment variables as (name, value) pairs, which a child process gets in addition to, or in
-// place of, the inherited ones.
+// Environment variables for a child process, as (name, value) pairs. They are added to the
+// inherited environment and override variables of the same name.
 using EnvVars = std::vector<std::pair<std::string, std::string>>;
 
 // The size limit of one "NAME=value" environment entry (Linux's MAX_ARG_STRLEN). spawn_program()

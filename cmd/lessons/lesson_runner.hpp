@@ -21,7 +21,8 @@ class LessonRunner {
   explicit LessonRunner(SmallCluster& cluster) : cluster_(cluster) {}
 
   // Starts or restarts `lesson`, abandons any current lesson, and undoes all faults in the cluster.
-  // The first step runs in poll() once the cluster is healthy. `lesson` must outlive this object.
+  // The first step runs in poll() once SmallCluster::is_healthy() is true. `lesson` must outlive
+  // this object.
   void begin(const Lesson& lesson);
   // Advances the current lesson by at most one step. Call it regularly as simulated time passes.
   // Does nothing if no lesson is running.

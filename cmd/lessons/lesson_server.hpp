@@ -38,9 +38,9 @@ namespace graftd::lessons {
 // thread-safe: use it only on the event loop's thread.
 class LessonServer final : public viz::server::LessonCluster {
  public:
-  // The most commands that the server accepts. The simulator's checker keeps every committed entry
-  // in memory, so the cluster cannot accept writes forever. Later commands get a 409 response that
-  // asks the user to restart the program.
+  // The maximum number of web UI commands that the server accepts in its lifetime. The simulator's
+  // checker keeps every committed entry in memory, so the cluster cannot accept writes forever.
+  // Later commands get a 409 response that asks the user to restart the program.
   static constexpr std::size_t commands_max = 10'000;
   // The largest key, and the largest value, that a put command accepts.
   static constexpr std::size_t text_bytes_max = 100;

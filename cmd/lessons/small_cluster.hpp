@@ -26,7 +26,8 @@ class SmallCluster {
   static constexpr Duration bootstrap_time = std::chrono::seconds(8);
 
   // Starts the initial voters. `wall_start` is the nodes' wall-clock time, since the Unix epoch, at
-  // simulated time 0. `on_line` receives every node, client and fault event line.
+  // simulated time 0. `on_line` receives every event of the nodes, the clients and the faults as a
+  // line of JSON.
   SmallCluster(Duration wall_start, sim::EventEmitter::LineCallback on_line);
 
   // Runs the simulation up to the simulated time `time`. Throws sim::InvariantViolation if the
@@ -58,9 +59,9 @@ class SmallCluster {
   void restore(std::size_t node_index);
   // Undoes all faults: heals all partitions, resumes paused nodes and restarts stopped ones.
   void restore_all();
-  // Submits a put of `pair` to the node, with a timeout of 5 simulated seconds. `on_response` runs
-  // once with the response, or with nullopt if the node goes down first. Requires: the node is
-  // running.
+  // Submits a put of `pair` to the node, with a timeout of 5 simulated seconds. The optional
+  // `on_response` runs once with the response, or with nullopt if the node goes down first.
+  // Requires: the node is running.
   void write(
       std::size_t node_index,
       const kv::PutOp& pair,

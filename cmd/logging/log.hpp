@@ -50,8 +50,8 @@ void log_error(const std::string& text, const Fields& fields = {});
 // once in ten minutes, so the caller may report the problem repeatedly. Thread-safe.
 void log_persistent_warning(const std::string& text, const Fields& fields = {});
 
-// Returns a callback for libraries that report free text. It logs `text` with the reported text in
-// the field `detail`.
+// Returns a callback for libraries that report free-form strings. Each call logs the constant
+// message `text` at `level`, with the callback's argument in the field `detail`.
 std::function<void(const std::string&)> detail_logger(Level level, const std::string& text);
 
 // Detects messages that were logged recently. It remembers many messages, not only the last one,

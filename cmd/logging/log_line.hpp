@@ -31,6 +31,7 @@ struct Layout {
 struct Field {
   Field(std::string name, std::string text) : key(std::move(name)), value(std::move(text)) {}
 
+  // Creates a numeric field, whose value is not quoted in JSON.
   Field(std::string name, std::uint64_t number)
       : key(std::move(name)), value(std::to_string(number)), is_number(true) {}
 

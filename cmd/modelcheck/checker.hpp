@@ -38,8 +38,8 @@
 namespace graftd::modelcheck {
 
 // Checks `history` against the model of the etcd API and returns the violations. The report is
-// inconclusive if the history is too short, if the last write failed, or if the watches missed some
-// revisions.
+// inconclusive if too few items could be checked, if the run's final write failed, or if the
+// watches did not deliver all revisions up to that write.
 Report check_history(const History& history);
 
 // Compares the reads of `history` with `timeline`, checks that the revisions in all response

@@ -22,8 +22,9 @@ void run_lease_client(Run& run, std::size_t client_id);
 void run_compaction_client(Run& run, std::size_t client_id);
 
 // Keeps several watches open on changing endpoints, and records their responses in `run`. Returns
-// when the watches have delivered Run::final_revision, or about eight seconds after that revision
-// was set. `client_id` must be unique within the run; it selects the first endpoint.
+// when the watches have delivered the run's last write (Run::final_revision), or about eight
+// seconds after that revision was set. `client_id` must be unique within the run; it selects the
+// first endpoint.
 void run_watch_client(Run& run, std::size_t client_id);
 
 }  // namespace graftd::modelcheck

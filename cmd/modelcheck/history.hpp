@@ -15,7 +15,7 @@ namespace graftd::modelcheck {
 
 namespace pb = etcdserverpb;
 
-// A revision as the etcd API encodes it.
+// An MVCC revision of the store, as the signed integer that the etcd API uses.
 using Rev = std::int64_t;
 
 // The outcome of a recorded call, as the client saw it.
@@ -73,8 +73,8 @@ struct WatchStream {
   std::string endpoint;
   std::vector<pb::WatchCreateRequest> requests;  // In the order in which they were sent.
   std::deque<WatchMessage> messages;             // In the order in which they arrived.
-  // If not 0, the member served reads at this revision for seconds while the stream stayed open,
-  // so every event up to this revision is overdue.
+  // The stream must have delivered every event up to this revision, because the member served reads
+  // at it for seconds while the stream stayed open. 0 if there is no such requirement.
   Rev overdue_revision = 0;
 };
 

@@ -21,7 +21,7 @@ struct Execution {
 // Returns the response and the events that a correct server produces for `request` on `state`. The
 // request's writes get `revision`. The revision field of a Range is ignored, so the caller passes
 // the state at that revision. The API does not specify the order of keys with equal sort values, so
-// the model orders them as in `observed`, the real server's response.
+// the model orders them as in `observed`, the real server's response, which may be omitted.
 Execution execute(const pb::RequestOp& request,
                   const State& state,
                   Rev revision,

@@ -26,15 +26,16 @@ struct Report {
   std::vector<std::string> inconclusive;         // Reasons why the run cannot count as a pass.
   std::vector<std::string> notes;                // Remarks that do not affect the verdict.
 
-  // Records a violation of `rule`. `subject` identifies the operation or the watch, and `expected`
-  // and `actual` describe the correct and the observed behavior.
+  // Counts a violation of the rule named `rule`, and keeps its description if it is one of the
+  // first two. `subject` identifies the operation or the watch, and `expected` and `actual`
+  // describe the correct and the observed behavior.
   void add(const std::string& rule,
            const std::string& subject,
            const std::string& expected,
            const std::string& actual);
 
-  // Returns `fail` if any rule was violated, otherwise `inconclusive` if a reason for that was
-  // recorded, otherwise `pass`.
+  // Returns `fail` if any rule was violated, otherwise `inconclusive` if the list of that name is
+  // not empty, otherwise `pass`.
   Verdict verdict() const;
 };
 

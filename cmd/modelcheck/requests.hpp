@@ -27,8 +27,8 @@ class RequestGenerator {
   // revision.
   pb::WatchCreateRequest watch();
 
-  // Remembers the key-value pairs of a Range response, so that the comparisons in later
-  // transactions have a chance to succeed. Ignores other responses.
+  // Remembers the key-value pairs of a Range response, so that later transactions can compare
+  // against real values and revisions and sometimes succeed. Ignores other responses.
   void observe(const pb::ResponseOp& response);
 
   // Returns a put of a unique value to the key prefix + `name`, attached to `lease` unless that is

@@ -50,8 +50,8 @@ void raise_to(std::atomic<Rev>& value, Rev minimum);
 // Call::result, not thrown. Not thread-safe.
 class Session {
  public:
-  // `first_endpoint` is an index into the run's endpoints, modulo their number. `run` must outlive
-  // this object.
+  // Does not connect yet. `first_endpoint` is an index into the run's endpoints, modulo their
+  // number. `run` must outlive this object.
   Session(Run& run, std::size_t first_endpoint) : run_(run), endpoint_(first_endpoint) {}
 
   ~Session() { close_watch(); }
@@ -85,6 +85,7 @@ class Session {
   // close_watch(), switch_endpoint() or a failure. is_watching() is false if opening it failed.
   void open_watch();
 
+  // Returns true while a stream from open_watch() is open.
   bool is_watching() const { return watch_.has_value(); }
 
   // Sends `request` on the watch stream, and records it if it creates a watch. Does nothing if the

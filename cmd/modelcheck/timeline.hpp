@@ -39,8 +39,9 @@ class Timeline {
   // Returns all changes by revision.
   const std::map<Rev, Change>& changes() const { return changes_; }
 
-  // Returns the last revision up to which watches on the whole prefix left no gap. Later revisions
-  // may contain writes that no client observed, so nothing is compared with the model there.
+  // Returns the revision up to which the timeline is complete, because the watches on the whole
+  // prefix delivered every event. Later revisions may contain writes that no client observed, so
+  // nothing is compared with the model there.
   Rev horizon() const { return horizon_; }
 
  private:
@@ -49,10 +50,10 @@ class Timeline {
   std::map<std::string, std::vector<const pb::Event*>> events_by_key_;  // Points into changes_.
 };
 
-// Builds the timeline by replaying the writes of `history` on the model in revision order.
-// `watches` supply the writes with an unknown outcome and the lease expirations. Adds violations to
-// `report` for wrong responses to writes, early lease expirations, and revisions that no request
-// and no lease explains. The result points into `history`.
+// Builds the timeline by replaying the writes of `history` on the model in revision order. The
+// events in `watches` show which writes with an unknown outcome took effect, and when leases
+// expired. Adds violations to `report` for wrong responses to writes, early lease expirations, and
+// revisions that no request and no lease explains. The result points into `history`.
 Timeline build_timeline(const History& history,
                         const std::vector<WatchLog>& watches,
                         Report& report);

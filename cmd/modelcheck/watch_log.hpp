@@ -33,9 +33,9 @@ struct WatchLog {
   std::vector<Delivery> deliveries{};
   bool is_canceled = false;
 
-  // Returns the first revision whose events the watch must deliver: its start revision if it has
-  // one, otherwise the revision after `created_revision`, or that of its first event if that is
-  // earlier.
+  // Returns the first revision whose events the watch must deliver. This is the request's start
+  // revision if it has one. Otherwise it is the lower of `created_revision` + 1 and the revision of
+  // the first event received.
   Rev first_revision() const;
 
   // Returns whether the event is in the watch's key range and passes its filters.

@@ -12,7 +12,7 @@ namespace graftd::node {
 // warns the operator about insecure settings. Use it only on the loop's thread.
 class AuthStateUpdater {
  public:
-  // Both arguments must outlive this object.
+  // Prepares to copy the auth state of `replica` to `service`. Both must outlive this object.
   AuthStateUpdater(auth::AuthService& service, const replica::Replica& replica)
       : service_(service), replica_(replica) {}
 
@@ -20,9 +20,10 @@ class AuthStateUpdater {
   // change is in effect by the time it is acknowledged.
   void refresh();
 
-  // Once the replica has caught up, passes its auth state to the service and marks the service as
-  // caught up. Also logs a warning if the TLS and authentication settings leave the node
-  // unprotected. Call it about once a second with the replica's current status.
+  // Once the replica has caught up with the cluster, passes its users, roles and tokens to the auth
+  // service and marks the service as caught up. Also logs a warning if authentication is enabled
+  // but TLS is not required, or the reverse. Call it about once a second with the replica's current
+  // status.
   void on_tick(const kv::StatusResponse& status);
 
   // Writes an audit record for a peer connection from `remote_address` whose handshake was rejected

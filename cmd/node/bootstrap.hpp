@@ -33,9 +33,9 @@ namespace graftd::node {
 // if the port cannot be opened.
 std::vector<peers::ClusterMismatch> listen_for_claims(const Options& options);
 
-// Returns those of the client addresses in `claim` at which a node of the claimed cluster responds;
-// empty if there is none. A claim is a handshake from another cluster, which anyone can forge.
-// Queries at most 8 addresses. Blocks, and stops early once `canceled` is true.
+// `claim` is a peer handshake from another cluster that lists this node as a member; anyone can
+// forge one. Queries up to 8 of its client addresses, and returns those at which a node of that
+// cluster really responds, possibly none. Blocks, and stops early once `canceled` is true.
 std::vector<HostPort> verify_claim_endpoints(const peers::ClusterMismatch& claim,
                                              const std::atomic<bool>& canceled);
 
@@ -82,11 +82,11 @@ const HostPort& select_bootstrap_node(const std::vector<HostPort>& peers);
 // polling, without a timeout. Throws StartupError if -peers does not list this node exactly once.
 std::optional<std::vector<HostPort>> wait_for_bootstrap_node(const Options& options);
 
-// The name of the marker file in the data directory of a node whose new -peers cluster has not had
-// a majority of -peers as voters yet. The bootstrap node must be ready before the others start, so
-// it cannot know whether they already have a cluster. While the file exists, the node rejects
-// writes and linearizable reads and may leave for another cluster. The member count cannot replace
-// the file, because a cluster that was shrunk later has acknowledged writes.
+// The name of a marker file in the data directory. The file exists from the creation of a cluster
+// with -peers until a majority of -peers are voters in it. Meanwhile the node rejects writes and
+// linearizable reads, and may leave if the other peers turn out to have a cluster already. The
+// member count cannot replace the file, because a cluster that was shrunk later has acknowledged
+// writes.
 constexpr const char* awaiting_quorum_marker = "awaiting-quorum";
 // The name of the marker file that exists while wipe_data_directory() deletes a node's data, so
 // that the next start can finish an interrupted wipe.
@@ -96,10 +96,11 @@ constexpr const char* wiping_marker = "wiping";
 std::size_t quorum_size(const std::vector<HostPort>& peers);
 
 // Queries the client addresses `others` for a cluster that this node should join instead of
-// `own_cluster`, which has `own_members` members and is still awaiting its quorum. A cluster is
-// better if it has keys, has more members, or is equally large and older, so two new clusters never
-// leave for each other. Returns the first such cluster that has a leader, or nullopt, and logs a
-// warning about clusters that do not qualify. Blocks, and stops early once `canceled` is true.
+// `own_cluster`, a new cluster with `own_members` members that a majority of -peers has not joined
+// yet. A cluster is better if it has keys, has more members, or is equally large and older, so two
+// new clusters never leave for each other. Returns the first such cluster that has a leader, or
+// nullopt, and logs a warning about clusters that do not qualify. Blocks, and stops early once
+// `canceled` is true.
 std::optional<OtherCluster> find_better_cluster(const std::vector<HostPort>& others,
                                                 const ClusterId& own_cluster,
                                                 std::size_t own_members,

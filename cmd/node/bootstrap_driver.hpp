@@ -16,8 +16,9 @@
 
 namespace graftd::node {
 
-// Connects a BootstrapMachine to a running node: builds its inputs from the replica and executes
-// its actions. Once the node is shutting down, only requests still reach the machine.
+// Connects a running node to its BootstrapMachine, which decides whether the node may serve clients
+// and stays in its cluster. Builds the machine's inputs from the replica and executes its actions.
+// Once the node is shutting down, only client requests still reach the machine.
 //
 // Use it only on the loop's thread. Everything that it holds by reference must outlive it.
 class BootstrapDriver {
@@ -32,14 +33,16 @@ class BootstrapDriver {
                   peers::Network& peers,
                   Shutdown& shutdown);
 
-  // Returns the response to a request that must not reach the replica in the current state, or
-  // nullopt. While reads are rejected, a status request gets a report that includes the reason.
+  // Returns an error response for a write or linearizable read while a new -peers cluster awaits
+  // its initial quorum or the node is leaving its cluster. A status request then gets the local
+  // status with `unavailable_reason` set. Returns nullopt if the caller should pass `request` to
+  // the replica.
   std::optional<replica::ClientResponse> intercept(const kv::Request& request);
 
-  // Runs the periodic checks with the replica's current `status`: whether the cluster has reached
-  // its initial quorum, whether -peers has a better cluster, and whether the local log has
-  // diverged. May start a background query, which can stop the node later. Call it about once a
-  // second.
+  // Checks, with the replica's current `status`, whether a majority of -peers has joined this new
+  // cluster, whether those peers have another cluster that this node should join instead, and
+  // whether the local log has committed entries that the cluster has lost. May start a background
+  // query, which can stop the node later. Call it about once a second.
   void on_tick(const kv::StatusResponse& status);
   // Handles a handshake from a peer of another cluster that lists this node as a member. If this
   // node may have bootstrapped a duplicate cluster, verifies the claim in the background, and may
@@ -49,7 +52,8 @@ class BootstrapDriver {
   // Reports the new number of members, including those being removed, to the state machine.
   void on_members_changed(std::size_t members) { machine_.on_members_changed(members); }
 
-  // Returns the cluster that the node must join after it has stopped, if any.
+  // Returns the cluster that the node must join after it has stopped and emptied its data
+  // directory, or nullopt if the node is not leaving.
   const std::optional<OtherCluster>& destination() const { return machine_.destination(); }
 
  private:

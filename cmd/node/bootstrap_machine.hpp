@@ -48,7 +48,7 @@
 
 namespace graftd::node {
 
-// A cluster that this node could join.
+// A running cluster that this node could join after it has emptied its data directory.
 struct OtherCluster {
   ClusterId cluster;
   std::vector<HostPort> endpoints;  // Client addresses at which the cluster responds.
@@ -113,8 +113,8 @@ class BootstrapMachine {
 
   State state() const { return state_; }
 
-  // Returns the cluster to join in the state leaving, otherwise nullopt. After a divergence, this
-  // is the node's own cluster.
+  // Returns the cluster to join in the state `leaving`, otherwise nullopt. This is the node's own
+  // cluster if the node must rejoin because it has committed entries that the cluster has lost.
   const std::optional<OtherCluster>& destination() const { return destination_; }
 
   // Returns false if on_request() would accept every request without effect, which is almost always
@@ -134,24 +134,28 @@ class BootstrapMachine {
   // the cluster ever had more than one.
   void on_members_changed(std::size_t members);
 
-  // Call it about once a second. While the cluster awaits its initial quorum, returns search_peers
-  // if the configuration is known and committed. Once the quorum is reached, returns
-  // remove_quorum_marker until the file is gone. Otherwise returns none.
+  // Returns the next periodic action for a new -peers cluster. Until a majority of -peers are
+  // voters or the store has keys, returns search_peers, provided that the configuration is known
+  // and committed. After that, returns remove_quorum_marker until on_quorum_marker_removed() is
+  // called. Otherwise returns none. Call it about once a second.
   Action on_tick(const View& view);
 
-  // Reports that the caller has completed the action remove_quorum_marker.
+  // Reports that the caller has deleted the awaiting-quorum marker file, so that on_tick() stops
+  // returning remove_quorum_marker.
   void on_quorum_marker_removed() { has_quorum_marker_ = false; }
 
-  // Reports that the action search_peers, begun when this cluster had `members_at_search` members,
-  // has found `better`. Returns leave if the node still awaits its initial quorum and its
-  // configuration is committed and has the same size; otherwise none.
+  // Reports that a search of -peers has found `better`, a cluster that this node should join
+  // instead of its own new one. `members_at_search` is the size of the node's own cluster when the
+  // search began. Returns leave if the node is still in the state awaiting_quorum and its
+  // configuration is committed and still has that size; otherwise none.
   Action on_better_cluster(const OtherCluster& better,
                            std::size_t members_at_search,
                            const View& view);
 
-  // Reports that a peer from another cluster, `cluster`, has dialed this node and so claims it as a
-  // member. Anyone can forge that, so this returns verify_claim if this node may have bootstrapped
-  // a duplicate of that cluster, and otherwise none.
+  // Reports an unverified peer handshake in which another cluster, `cluster`, addresses this node
+  // as its member. Returns verify_claim if this node may have created a duplicate of that cluster:
+  // its state is `bootstrapped`, and it is alone or `cluster` is older than its own. Otherwise
+  // returns none.
   Action on_claim(const ClusterId& cluster, const View& view) const;
   // Reports that the leader of `other` has confirmed that this node is one of its members. Returns
   // leave if this node has always been alone in its cluster and has accepted no writes. Returns
@@ -165,8 +169,8 @@ class BootstrapMachine {
   // consecutive samples say so and there is a leader; otherwise none.
   Action on_divergence_sample(bool diverged, bool has_leader);
   // Reports that the leader of `own_cluster` has confirmed that it lacks an entry committed here.
-  // Returns leave, so that the node rejoins with an empty log, unless the latest sample shows no
-  // divergence or the node is already stopping.
+  // Returns leave, so that the node rejoins with an empty log. Returns none if the latest
+  // on_divergence_sample() reported no divergence or the node is already stopping.
   Action on_divergence_verified(const OtherCluster& own_cluster);
 
  private:

@@ -102,8 +102,9 @@ http::ServerOptions make_http_options(const Options& options);
 // outlive the requests that it handles.
 class HttpRouter {
  public:
-  // `mailbox` must run its tasks on this router's thread. `auth_service` and `mailbox` must outlive
-  // this object.
+  // Creates the router for one thread. `mailbox` is a queue through which other threads post tasks,
+  // and must run them on this router's thread. `auth_service` and `mailbox` must outlive this
+  // object.
   HttpRouter(const Options& options,
              HttpCallbacks callbacks,
              auth::AuthService& auth_service,
@@ -162,8 +163,8 @@ class ClientServer {
   // Returns the authentication state that all threads of this server share.
   auth::AuthService& auth_service() { return auth_service_; }
 
-  // Ends the etcd streams whose clients require a leader. Call it when the node has lost contact
-  // with the leader.
+  // Ends the etcd streams that were opened with etcd's require-leader option (WithRequireLeader).
+  // Call it when the node has lost contact with the leader.
   void end_leader_bound_streams();
 
   // Returns the connection and request statistics of all threads combined.

@@ -40,8 +40,8 @@ std::uint64_t parse_count(const std::string& flag,
 // that names `flag`.
 Duration parse_timeout(const std::string& flag, const std::string& text);
 
-// Returns the default of -http-threads: a quarter of the cores, at most 4. With 0, the event loop
-// serves clients itself.
+// Returns the default of -http-threads: a quarter of the hardware threads, rounded down, and at
+// most 4. A result of 0 means that the event loop serves clients itself.
 std::size_t http_threads_default();
 
 }  // namespace graftd::node

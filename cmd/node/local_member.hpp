@@ -33,10 +33,10 @@ class LocalMember {
   // a configuration; empty for other nodes. Call it once, before the other methods.
   void connect(Configuration known_members);
 
-  // Sends a join request in the background to the addresses in `options.join`, if any, and
-  // otherwise announces a changed address through the replica. With `must_join`, the node is not a
-  // member yet and stops if it cannot become one. An existing member stops only if the cluster
-  // rejects it.
+  // Asks the members at `options.join`, in the background, to add this node or record its
+  // addresses. If that list is empty or the node is the only member, submits a changed address
+  // through the local replica. Pass `must_join` if the node is not a member yet; it then stops if
+  // the join fails. An existing member stops only if the cluster rejects it.
   void join(bool must_join);
 
   // Makes a background join request give up at its next retry. Does not wait for it.
@@ -50,8 +50,9 @@ class LocalMember {
   // it about once a second with the replica's current status.
   void check_removal(const kv::StatusResponse& status);
 
-  // Announces the node's address if the configuration has another one. A node that runs on an old
-  // copy of its data directory learns that only from the log. Call it about once a second.
+  // Submits a request to update this node's peer and client addresses if the cluster configuration
+  // lists different ones. That happens when a node runs on an old copy of its data directory. Does
+  // nothing until the replica has caught up. Call it about once a second.
   void check_address(const kv::StatusResponse& status);
 
   // Returns the members that the node keeps peer connections to.

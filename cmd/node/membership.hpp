@@ -58,9 +58,9 @@ std::string format_endpoints(const std::vector<HostPort>& endpoints);
 // of 300 ms.
 std::optional<boost::json::object> fetch_status(const HostPort& endpoint,
                                                 const std::string& query = "");
-// Returns the cluster ID, node ID and storage ID of the node at the client address `endpoint`, or
-// nullopt if none responds. The other fields of the result are empty. Blocks, with timeouts of 300
-// ms.
+// Returns the cluster ID, node ID and storage ID (which identifies the data directory) of the node
+// at the client address `endpoint`, or nullopt if none responds. The other fields of the result are
+// empty. Blocks, with timeouts of 300 ms.
 std::optional<raft::Identity> fetch_identity(const HostPort& endpoint);
 // Returns the cluster ID of the node at the client address `endpoint`, or nullopt if none responds.
 // Blocks, with timeouts of 300 ms.
@@ -111,8 +111,9 @@ class RemovalDetector {
   // configuration change, because a membership may last less than one tick.
   void set_members(const Configuration& members);
 
-  // Checks for a removal, and starts a background query if the node has no leader. Call it about
-  // once a second. `is_committed` says whether the replica's latest configuration is committed.
+  // Checks whether this node was removed from the cluster, and if so calls `on_removed`. After two
+  // calls without a leader, also asks the other members in the background. Call it about once a
+  // second. `is_committed` says whether the replica's latest configuration is committed.
   void on_tick(const kv::StatusResponse& status, bool is_committed);
 
  private:

@@ -37,28 +37,30 @@ struct OpenedStore {
   // True if the node has never been a member, so it must stop unless the cluster adds it.
   bool must_join = false;
   BootstrapRecord bootstrap{};
-  // Deletes the marker file that makes the node await a quorum. Blocks; thread-safe.
+  // Deletes the file awaiting_quorum_marker (bootstrap.hpp). Blocks; thread-safe.
   std::function<void()> remove_quorum_marker{};
 };
 
-// Returns the lower bound for the incarnation number of a node that starts at `now`: microseconds
-// since 1970, which JavaScript represents exactly. The result is clamped, so that a clock that is
-// centuries off leaves room for later incarnations.
+// Returns the lower bound for the incarnation of a node that starts at `now`. An incarnation is a
+// number that identifies one run of a node and increases with each restart. The bound is `now` in
+// microseconds since 1970, clamped so that a clock that is centuries off leaves room for later
+// runs.
 //
 // A counter in the data directory would not suffice. The directory may have been lost or restored
 // from an older copy, and event and message IDs must not repeat. Two copies of one directory that
 // start together, as after a power failure, must also get different incarnations.
 Incarnation incarnation_at(std::chrono::system_clock::time_point now);
-// Returns the lower bound for the incarnation number of a node that starts now: the wall clock in
-// microseconds since 1970. See incarnation_at().
+// Returns the lower bound for the incarnation (the number that identifies one run of a node) of a
+// node that starts now: the wall clock in microseconds since 1970. See incarnation_at().
 Incarnation next_incarnation();
 
 // The name of the marker file that exists while `graftd restore` fills a data directory. A node
 // refuses to start on such a directory, because the data is incomplete.
 constexpr const char* restoring_marker = "restoring";
 
-// Runs the local checks of open_store() without modifying the directory or contacting other nodes.
-// Throws StartupError or store::StoreError if the node could not start on `directory`.
+// Checks that a node with `options` could start on the contents of `directory`, without modifying
+// the directory or contacting other nodes. Throws StartupError or store::StoreError if not, for
+// example after an interrupted restore.
 void check_store(const Options& options, store::DataDirectory& directory);
 
 // Opens the node's data in `directory`, applying -force-new-cluster if it is set. If the directory
@@ -68,8 +70,8 @@ void check_store(const Options& options, store::DataDirectory& directory);
 // outlive the result.
 OpenedStore open_store(const Options& options, store::DataDirectory& directory);
 
-// Parses the value of -bump-revision, the number of revisions to skip. Throws cli::UsageError
-// unless it is positive and at most half of json_safe_limit.
+// Parses the value of -bump-revision, the number of revisions to skip after a restore or
+// -force-new-cluster. Throws cli::UsageError unless it is a number from 1 to 2^52.
 std::uint64_t parse_revision_bump(const std::string& text);
 // Returns the command that advances the revision after a restore or -force-new-cluster, so that the
 // revisions of lost writes are not reused. `amount` is the value of -bump-revision, or 0 to advance

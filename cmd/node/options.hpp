@@ -85,8 +85,8 @@ struct Options {
   std::vector<std::string> warnings;
 };
 
-// Throws cli::UsageError if `id`, the value of -id, is too long or has a character that is not
-// allowed in the name of a node.
+// Throws cli::UsageError if `id`, the value of -id, is longer than 64 bytes, begins with '-', or
+// has a character other than ASCII letters, digits, '.', '_' and '-'.
 void validate_node_id(const std::string& id);
 
 // Adds `node` and `node check` to the root command `graftd`. Both parse and validate the same

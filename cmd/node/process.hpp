@@ -13,7 +13,8 @@ namespace graftd::node {
 // its name or its data. A restart does not help; an operator must intervene.
 constexpr int exit_rejected = 4;
 
-// Why a run of a node ended, and what the caller must do with the data directory.
+// The result of Process::run(): why the node stopped, and what the caller must do with the data
+// directory.
 struct RunResult {
   int exit_code = 0;
   // True if the cluster rejected the node before it ever was a member. The caller then wipes the

@@ -66,9 +66,10 @@ class RunningNode {
   RunningNode(const RunningNode&) = delete;
   RunningNode& operator=(const RunningNode&) = delete;
 
-  // Passes a client request to the replica; `done` receives the response on the loop. If the
-  // request is rejected because the cluster awaits its initial quorum or the node is leaving it,
-  // `done` runs before this call returns.
+  // Passes a client request to the replica; `done` receives the response on the event loop.
+  // `origin` has its tracing and authorization metadata. If the request is rejected because a new
+  // -peers cluster has no majority yet or the node is leaving its cluster, `done` runs before this
+  // call returns.
   void submit(kv::Request&& request,
               Instant deadline,
               auth::RequestOrigin&& origin,

@@ -31,8 +31,8 @@ class Shutdown {
     nodelog::SystemdNotifier& systemd;
   };
 
-  // `submit` passes the requests of stop_gracefully() to the replica. A leadership transfer may
-  // take twice `election_timeout`.
+  // Does not stop anything yet. stop_gracefully() uses `submit` to request a leadership transfer
+  // from the replica, and waits for at most twice `election_timeout` for it.
   Shutdown(Components components, SubmitFunction submit, Duration election_timeout);
 
   // Stops with exit code 0. A leader first transfers its leadership, so that the other members
@@ -43,11 +43,12 @@ class Shutdown {
   // the event loop stops once the requests in progress have finished or timed out.
   void stop(int exit_code);
 
-  // Stops a node that will run again in this process. Neither the service manager nor the log
-  // reports a stop.
+  // Begins to stop a node that will run again in this process, for example to join another cluster.
+  // Unlike stop(), it does not notify systemd or log that the node is stopping.
   void stop_for_restart();
 
-  // Returns true once the node has begun to stop. A leadership transfer does not count.
+  // Returns true once the node has begun to stop. It is still false during the leadership transfer
+  // with which stop_gracefully() begins.
   bool in_progress() const { return state_ != State::running; }
 
   // Returns the code passed to the first stop(), or 0 if there was none.

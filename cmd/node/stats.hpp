@@ -50,7 +50,9 @@ class StatsCollector {
   // log write since the previous call. Call it once per `interval`.
   event::NodeStat sample();
 
-  // Returns the input for OperatorLog::on_tick(). The result holds a reference to `status`.
+  // Returns the input for OperatorLog::on_tick(): `status`, the status of the members, the start of
+  // the log write in progress, and any failure to deliver events. The result holds a reference to
+  // `status`.
   nodelog::OperatorLog::StatusSample status_sample(const kv::StatusResponse& status,
                                                    Instant now) const;
 
@@ -74,9 +76,10 @@ class StallDetector {
   // Records when the replica's next timer tick is due.
   void on_tick_scheduled(Instant due) { tick_due_ = due; }
 
-  // Call it whenever the replica runs. Returns the time since the previous call if that is at least
-  // a second and the scheduled tick is at least 500 ms overdue; otherwise nullopt. Reports at most
-  // one stall per scheduled tick.
+  // Records that the replica runs at `now`; call it each time. Returns the length of a stall of the
+  // process, or nullopt if there was none. A stall is a gap of at least a second since the previous
+  // call that left the tick from on_tick_scheduled() at least 500 ms overdue. Reports at most one
+  // stall per scheduled tick.
   std::optional<Duration> on_activity(Instant now);
 
   // Returns the time passed to the latest on_activity().

@@ -39,7 +39,7 @@ namespace graftd::nodelog {
 // problems. It does not influence the node. Use it only on the event loop's thread.
 class OperatorLog {
  public:
-  // How long each condition must last before it is logged.
+  // How long each problem, such as a lost peer or a slow disk write, must last before it is logged.
   struct Thresholds {
     // A peer that was connected is disconnected. A restart is quicker than this.
     Duration peer_lost = std::chrono::seconds(1);
@@ -77,7 +77,8 @@ class OperatorLog {
     std::optional<EventStall> event_stall;  // nullopt while events are being delivered.
   };
 
-  // `self` is this node's ID. `logger` receives the messages that pass the rate limit.
+  // `self` is this node's ID. `thresholds` sets how long a problem must last to be logged. `logger`
+  // receives the messages that pass the rate limit.
   OperatorLog(NodeId self, Thresholds thresholds, RateLimiter::Logger logger);
 
   // Sets the members known at startup. Call it before the other methods. `index` is the log index
@@ -88,21 +89,23 @@ class OperatorLog {
   // Logs the leader changes, committed membership changes and Raft errors among the replica's
   // `events`, and ignores the rest.
   void on_events(const std::vector<event::Event>& events);
-  // Records the new state of the connection to peer `id`; `reason` is the error if it is not up. A
-  // loss is logged by on_tick() once it has lasted long enough, and the recovery from a logged loss
-  // immediately.
+  // Records the new state of the connection to peer `id`; `reason` is the error if it is not up.
+  // on_tick() logs a disconnection once it has lasted for Thresholds::peer_lost. If it did, this
+  // method logs the reconnection.
   void on_link_change(const NodeId& id,
                       peers::LinkState state,
                       const std::string& reason,
                       Instant now);
   // Logs that disk space has become low, is exhausted or has recovered.
   void on_disk_space_change(const replica::DiskSpaceChange& change, Instant now);
-  // Records that a write to the Raft log took `elapsed`. on_tick() summarizes slow writes at most
-  // once a minute.
+  // Records that a write to the Raft log took `elapsed`. on_tick() summarizes the writes that took
+  // Thresholds::slow_write or longer, at most once a minute.
   void on_log_written(Duration elapsed);
 
-  // Logs the conditions that have outlasted their thresholds, and the messages that the rate limit
-  // deferred. Call it about once a second.
+  // Warns about each problem that has lasted longer than its limit in Thresholds: a disconnected or
+  // unresponsive peer, a missing leader, a stalled write to the Raft log, or undeliverable events.
+  // Also summarizes slow log writes and logs the deferred messages that the rate limit now allows.
+  // Call it about once a second.
   void on_tick(const StatusSample& sample, Instant now);
 
   // Logs all messages that the rate limit has deferred. Call it before the node exits.

@@ -13,10 +13,10 @@
 
 namespace graftd::nodelog {
 
-// Limits log messages per topic. A message is logged at once unless its topic has had 10 messages
-// or an identical one in the last minute. Otherwise it is deferred until the limit allows it,
-// replacing any earlier deferred message. The last message logged for a topic therefore describes
-// its final state, however often that changed. Not thread-safe.
+// Limits log messages per topic, a name that the caller chooses, such as "peer node1". A message is
+// deferred if its topic has had 10 messages, or an identical one, in the last minute; otherwise it
+// is logged at once. A topic keeps only its newest deferred message and logs it when the limit
+// allows. The last message logged for a topic therefore describes its final state. Not thread-safe.
 class RateLimiter {
  public:
   // Writes a message that has passed the rate limit to the log.

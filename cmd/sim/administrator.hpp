@@ -13,6 +13,10 @@ namespace graftd::sim {
 // arbitrary nodes, and joins are retried until they succeed. The methods only start an operation,
 // which proceeds as the scheduler runs. They do nothing if the operation is impossible or unsafe at
 // the moment.
+//
+// The cluster can safely lose a voter's data if all members store the same committed configuration
+// with at least three voters, no join or removal is in progress or has just ended, and no member is
+// still recovering from a disk rollback.
 class Administrator {
  public:
   // `cluster` must outlive this object.
@@ -28,23 +32,24 @@ class Administrator {
   // one member is left. If the outcome is unknown, the node is joined again.
   void remove_member();
   // Crashes a random member, gives it an empty disk and joins it again under the same node ID. Does
-  // nothing unless the cluster can safely lose a voter's data.
+  // nothing if losing a voter's data is unsafe: with fewer than three voters, or during a
+  // membership change (see the class comment).
   void wipe_member();
   // Crashes a random member, corrupts its files and checks that recovery either fails or returns
-  // the complete data (only with real storage). Then gives the node an empty disk and joins it
-  // again. Does nothing unless the cluster can safely lose a voter's data.
+  // the complete data; the check needs the production storage code (see Storage). Then gives the
+  // node an empty disk and joins it again. Does nothing if wipe_member() would do nothing.
   void corrupt_member_disk();
   // Crashes a random member and restarts it on the copy of its disk that was made before its last
-  // start. Does nothing unless the cluster can safely lose a voter's data and the other members can
-  // detect the rollback.
+  // start. Does nothing if wipe_member() would do nothing, or if the other members could not detect
+  // the rollback (see Cluster::can_roll_back_disk()).
   void roll_back_member_disk();
   // Crashes one member or all of them and joins them again with different Raft addresses: either
   // unused ones or each other's. Does nothing while a join is in progress.
   void change_addresses();
-  // Sends a join request for a second node that has the ID of a random member but a different
-  // storage ID. The cluster may accept the request if that member is unreachable, so unless the
-  // request is rejected, the member is wiped and joined again. Does nothing unless the cluster can
-  // safely lose a voter's data.
+  // Sends a join request for a second node that has the ID of a random member but a different data
+  // directory. The cluster may accept the request if that member is unreachable. Unless the request
+  // is rejected, the member is therefore wiped and joined again. Does nothing if wipe_member()
+  // would do nothing.
   void join_duplicate_id();
   // Sends a leadership transfer request to a random running node. The request usually names a
   // random node as the target; otherwise the leader chooses one. The outcome is ignored.
@@ -53,11 +58,12 @@ class Administrator {
   // emits NodeStop and exits. Does nothing if the node is down, paused or already shutting down.
   void stop_member(std::size_t node_index);
 
-  // Returns true if stop_member() was last called for the node while its Node::generation() was
-  // `generation`.
+  // Returns true if the node's latest stop_member() shutdown was for the process `generation`, a
+  // value of Node::generation(), which changes at every start and crash.
   bool is_shutdown_requested(std::size_t node_index, std::uint64_t generation) const;
-  // Returns true if the node's latest clean shutdown that reached the point of submitting NodeStop
-  // belongs to Node::generation() `generation`.
+  // Returns true if stop_member() has passed the final NodeStop event to the node's process
+  // `generation`, a value of Node::generation(). A stalled disk can still hold the event back. Only
+  // the latest such process of each node is remembered.
   bool has_emitted_stop(std::size_t node_index, std::uint64_t generation) const;
 
   // Returns the simulated time at which the last request of transfer_leadership() ended, the

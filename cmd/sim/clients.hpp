@@ -24,6 +24,8 @@ using ResponseCallback = std::function<void(const std::optional<kv::Response>& r
 // crashes.
 class RequestTracker {
  public:
+  // `scheduler` runs the deadline checks, and `coverage` counts requests and responses. Both must
+  // outlive this object.
   RequestTracker(Scheduler& scheduler, Coverage& coverage)
       : scheduler_(scheduler), coverage_(coverage) {}
 
@@ -61,7 +63,8 @@ class RequestTracker {
 // ClientHistory, which is checked at the end of the run.
 class Clients {
  public:
-  // Copies `plan`. All other arguments must outlive this object.
+  // Creates the clients that `plan` describes; they are idle until start(). Copies `plan`. All
+  // other arguments must outlive this object.
   Clients(const Nodes& nodes,
           const ClientPlan& plan,
           RequestTracker& requests,

@@ -22,7 +22,8 @@ namespace graftd::sim {
 class Cluster final : public NodeObserver {
  public:
   // Creates the plan's voters and spare nodes, all down and with empty disks. If `storage_factory`
-  // is empty, the nodes use only the Disk model.
+  // is empty, the nodes keep their data only in the in-memory Disk model and do not run the
+  // production storage code.
   explicit Cluster(const Plan& plan, StorageFactory storage_factory = {});
 
   // Gives the initial voters their first configuration and starts them. If
@@ -34,16 +35,17 @@ class Cluster final : public NodeObserver {
   // Gives a node an empty disk with a new storage ID; the node ID stays the same. See failure case
   // M16 (docs/internals/reliability.md). Requires: the node is down.
   void wipe(std::size_t node_index);
-  // Returns true if the node's disk can be rolled back in a way that the cluster can detect: the
-  // node is running, a copy of the same disk from before a restart exists, and every other member
-  // is reachable and has stored the node's current incarnation. Always false with real storage.
+  // Returns true if the node's disk can be replaced with an older copy and the cluster would detect
+  // that. The node must be running and have a copy from before a restart. Every other member must
+  // be reachable and have stored the node's current incarnation (the number of its latest start).
+  // Always false if the cluster has a StorageFactory.
   bool can_roll_back_disk(std::size_t node_index) const;
   // Replaces a node's disk with the copy made before its last start. Requires: can_roll_back_disk()
   // returned true and the node has been crashed since.
   void roll_back_disk(std::size_t node_index);
   // Corrupts a node's files and checks that recovery either fails or returns the complete data.
-  // Does nothing without real storage. Requires: the node is down, and is wiped before it starts
-  // again.
+  // Does nothing unless the cluster has a StorageFactory, because the Disk model has no files.
+  // Requires: the node is down, and is wiped before it starts again.
   void recover_corrupted_disk(std::size_t node_index);
   // Notifies node `to`, after a random network delay, that its connection to node `peer` came up or
   // went down. Does not affect the delivery of messages.
@@ -75,8 +77,8 @@ class Cluster final : public NodeObserver {
   // Returns a random running node, which may be paused, or null if all nodes are down.
   Node* random_running_node();
   // Delivers one random forged message to node `node_index` under the ID of node `claimed_sender`,
-  // but with a wrong storage ID. Does nothing if the receiver is down or accepts_message() rejects
-  // the message.
+  // but with a wrong storage ID (the ID of the sender's data directory). Does nothing if the
+  // receiver is down or accepts_message() rejects the message.
   void deliver_forged_message(std::size_t node_index, std::size_t claimed_sender);
   // Returns the request that adds the node to the cluster with its current addresses and storage
   // ID.

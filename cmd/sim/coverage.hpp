@@ -79,7 +79,7 @@ enum class Counter : std::uint8_t {
   no_space_retries,  // Log writes that found the disk full.
   // The remaining counters advance only with real storage.
   crashes_during_write,
-  torn_files,
+  torn_files,         // Crashes that left a write partly on disk.
   unreported_writes,  // Starts that found a write whose completion was never reported.
   interrupted_starts,
   clean_shutdowns,
@@ -90,14 +90,16 @@ enum class Counter : std::uint8_t {
 
 // The number of Counter values.
 constexpr std::size_t counter_count = static_cast<std::size_t>(Counter::harmless_corruptions) + 1;
-// The number of leading Counter values that can advance in a run without real storage.
+// The number of leading Counter values that can advance in a run that does not use the production
+// storage code (see Storage in disk.hpp).
 constexpr std::size_t counter_count_without_storage =
     static_cast<std::size_t>(Counter::no_space_retries) + 1;
 
 // Returns the counter's label in the simulator's coverage report.
 std::string_view name_of(Counter counter);
 
-// One count per Counter, initially 0, for one run or the sum of several runs.
+// Counts how often the simulation reached each situation of interest, such as an election or a log
+// truncation: one count per Counter, initially 0, for one run or the sum of several runs.
 class Coverage {
  public:
   void add(Counter counter, std::uint64_t amount = 1) {

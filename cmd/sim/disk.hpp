@@ -17,56 +17,61 @@
 
 namespace graftd::sim {
 
-// An in-memory model of a node's durable state: exactly the writes that have completed. Without
-// real storage the node recovers from this model; with real storage the model defines what recovery
-// must return. A write that violates the store's contract (a gap in the log, a wrong log hash, a
-// changed vote) throws InvariantViolation.
+// An in-memory model of a node's durable state: exactly the writes that have completed. Normally
+// the node recovers from this model. With real storage (the production code; see Storage), the
+// model defines what recovery must return. A write that violates the store's contract (a gap in the
+// log, a wrong log hash, a changed vote) throws InvariantViolation.
 class Disk {
  public:
   // Creates a disk with the hard state and log entries of `content`, which must start at index 1;
-  // its snapshot is ignored. Incarnation numbers continue after `last_incarnation`.
+  // its snapshot is ignored. `storage_id` identifies the simulated data directory. Each start of
+  // the node gets a number, its incarnation; the first is above `last_incarnation`, which is 0 for
+  // a new node.
   Disk(StorageId storage_id, replica::RecoveredState content, Incarnation last_incarnation = {});
 
   // Returns the ID of the simulated data directory. A wiped node gets a new one.
   StorageId storage_id() const { return storage_id_; }
 
-  // Records a node start by incrementing the incarnation, and returns the new incarnation.
+  // Records a node start and returns its incarnation: the number that identifies the start, one
+  // above the previous one.
   Incarnation next_incarnation();
 
-  // Records a node start whose incarnation the real storage chose. The number must exceed
-  // incarnation() and may skip numbers, because an interrupted start can use one up.
+  // Records a node start whose incarnation (start number) was chosen by Storage::open(). The number
+  // must exceed incarnation() and may skip numbers, because an interrupted start can use one up.
   void record_incarnation(Incarnation incarnation);
 
-  // Returns the latest incarnation. The node's next start gets a higher one.
+  // Returns the number that identifies the node's latest start. The next start gets a higher one.
   Incarnation incarnation() const { return incarnation_; }
 
-  // Returns the recent incarnations recorded on this disk, newest first, and at most
-  // raft::incarnation_history_max of them.
+  // Returns the numbers of the node's recent starts as recorded on this disk, newest first, and at
+  // most raft::incarnation_history_max of them.
   const std::vector<Incarnation>& incarnations() const { return incarnations_; }
 
-  // Marks this disk as an old copy that has been restored in place of `newer`. Later incarnations
-  // continue after that of `newer`.
+  // Marks this disk as an old copy that has been restored in place of `newer`. The node's next
+  // start still gets a higher incarnation (start number) than any on `newer`.
   void mark_rolled_back(const Disk& newer);
 
-  // Returns the latest incarnation whose writes were lost in a rollback, or 0 if this disk was
-  // never rolled back.
+  // Returns the number of the node's last start before this disk was restored from an old copy, or
+  // 0 if it never was. The writes of that start are lost.
   Incarnation lost_incarnation() const { return lost_incarnation_; }
 
-  // Returns true if this disk was rolled back and `member`, the node's entry in a configuration,
-  // has not yet readmitted the node with a min_incarnation above the lost incarnation.
+  // Returns true if this disk was restored from an old copy and the cluster has not yet readmitted
+  // the node. `member` is the node's entry in a configuration; readmission raises its
+  // min_incarnation above lost_incarnation().
   bool is_rolled_back(const Member& member) const {
     return lost_incarnation_ != Incarnation{} && member.min_incarnation <= lost_incarnation_;
   }
 
-  // Returns the latest incarnation of each peer that this node has persisted.
+  // Returns the latest start number (incarnation) that this node has persisted for each peer. It is
+  // used to detect that a peer's disk was restored from an old copy.
   const raft::PeerIncarnations& peer_incarnations() const { return peer_incarnations_; }
 
   // Makes a log write durable. Throws InvariantViolation if the write violates the log store's
   // contract.
   void apply(const raft::LogWrite& write);
-  // Makes a snapshot delta or a received chunk durable. Chunks replace the stored snapshot only
-  // when the last one is applied. Throws InvariantViolation if the write violates the state store's
-  // contract.
+  // Makes a snapshot write durable: either the changes since the node's previous snapshot, or one
+  // chunk of a snapshot from the leader. Chunks replace the stored snapshot only when the last one
+  // is applied. Throws InvariantViolation if the write violates the state store's contract.
   void apply(const kv::SnapshotWrite& write);
 
   // Returns the state with which a node starts, following the rules of the real store: the log is
@@ -104,8 +109,8 @@ class Disk {
     Configuration configuration;
   };
 
-  // Returns the latest stored configuration at or before `index`. If there is none, returns the
-  // oldest one known, which is empty unless the log was reset to a snapshot.
+  // Returns the latest stored configuration at or before `index`. If there is none, returns an
+  // empty configuration, or the snapshot's if the log was reset to a snapshot.
   const ConfigurationEntry& configuration_at(Index index) const;
 
   // Returns the latest stored configuration, committed or not. The result is empty if there is
@@ -178,22 +183,23 @@ class Storage {
   Storage& operator=(const Storage&) = delete;
   virtual ~Storage() = default;
 
-  // The incarnation that open() assigned to this start, and the data that it recovered.
+  // The result of open(): the number that identifies this start of the node, and the recovered
+  // data.
   struct OpenResult {
     Incarnation incarnation;
     replica::RecoveredState recovered;
   };
 
   // Opens the storage for a node start, creating it on the first call, and records a new
-  // incarnation.
+  // incarnation (start number). Returns that number and the recovered data.
   virtual OpenResult open(const ClusterId& cluster) = 0;
   // Corrupts the stored files and tries to open them. Returns the recovered state, or nullopt if
   // the storage refused to open. The storage must not be used afterward.
   virtual std::optional<replica::RecoveredState> open_corrupted(const ClusterId& cluster) = 0;
   // Makes one synchronous attempt to persist a log write. Requires: the storage is open.
   virtual WriteResult write(const raft::LogWrite& write) = 0;
-  // Makes one synchronous attempt to persist a snapshot delta or chunk. Requires: the storage is
-  // open.
+  // Makes one synchronous attempt to persist the changes since the previous snapshot, or a chunk of
+  // a received snapshot. Requires: the storage is open.
   virtual WriteResult write(const kv::SnapshotWrite& write) = 0;
   // Simulates the end of the node's process, at any point during the given in-flight writes. Either
   // pointer is null if no such write is in flight. Call open() before the next write.

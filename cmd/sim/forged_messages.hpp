@@ -10,9 +10,9 @@ namespace graftd::sim {
 // fields. `near_term` and `last_index` are the receiver's term and last log index, so that some of
 // the values are plausible.
 //
-// The attacker does not know the member's storage ID, so the receiver must ignore forged replies.
-// Messages that only a peer certificate can keep out are never generated: a complete snapshot, a
-// forwarded client request, or entries with valid log hashes.
+// The attacker does not know the ID of the member's data directory (its storage ID), so the
+// receiver must ignore forged replies. Messages that only a peer certificate can keep out are never
+// generated: a complete snapshot, a forwarded client request, or entries with valid log hashes.
 raft::Message forge_message(
     Rng& rng, const NodeId& claimed_sender, const NodeId& to, Term near_term, Index last_index);
 

@@ -17,9 +17,10 @@ namespace graftd::sim {
 // and undoes the fault after a random duration, so several faults can overlap. The nemesis also
 // restarts every node that goes down.
 //
-// Overlapping storms, and overlapping latency increases on one disk, do not nest: the first one to
-// be undone ends them all, although the end event of each is emitted at its own time. Changing this
-// would change the run of every seed, including the seeds that test/mutants depends on.
+// Overlapping storms (periods of heavy packet loss, duplication and delay), and overlapping latency
+// increases on one disk, do not nest: the first one to be undone ends them all, although the end
+// event of each is emitted at its own time. Changing this would change the run of every seed,
+// including the seeds that test/mutants depends on.
 class Nemesis {
  public:
   // Installs itself as the cluster's crash_handler. Both arguments must outlive this object.

@@ -52,14 +52,15 @@ class Network {
     return links_[from * servers_ + to].cuts > 0;
   }
 
-  // Applies `conditions` to all links instead of the plan, until end_storm() is called.
+  // Applies the loss, duplication and delay in `conditions` to all links instead of the
+  // constructor's plan, until end_storm() is called.
   void begin_storm(const NetworkPlan& conditions) { conditions_ = conditions; }
 
   // Restores the plan's network conditions after begin_storm().
   void end_storm() { conditions_ = plan_; }
 
-  // Ends any storm and stops dropping, duplicating and excessively delaying packets. Does not heal
-  // cut links.
+  // Undoes begin_storm() and stops dropping, duplicating and excessively delaying packets. Does not
+  // heal cut links.
   void stop_faults();
 
   // Packet counts since the network was created.
@@ -94,8 +95,8 @@ class Network {
   Stats stats_;
 };
 
-// The identities at both ends of a message, for accepts_message(). Storage IDs distinguish a wiped
-// node from its predecessor with the same node ID.
+// The identities at both ends of a message, for accepts_message(). A storage ID identifies a data
+// directory, and so distinguishes a wiped node from its predecessor with the same node ID.
 struct Endpoints {
   NodeId from;
   StorageId from_storage_id;
@@ -112,7 +113,8 @@ struct PeerInfo {
 };
 
 // Returns the Raft input that node `to` receives when it completes a peer handshake with node
-// `from`.
+// `from`. It carries the identity and recent start numbers (incarnations) of `from`, and the latest
+// start of `to` that `from` knows, so that a disk restored from an old copy is detected.
 inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& to) {
   return {.id = from.id,
           .storage_id = from.disk.storage_id(),
@@ -120,8 +122,8 @@ inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& 
           .our_last_incarnation = from.replica.last_incarnation_of(to.id, to.disk.storage_id())};
 }
 
-// Returns true if a message may be delivered, given the storage IDs at both ends. `receiver` is the
-// receiving node's configuration.
+// Returns true if a message may be delivered, given the storage IDs (data directory IDs) at both
+// ends. `receiver` is the receiving node's configuration.
 //
 // A wiped node is a different node with the same ID: see failure case M16
 // (docs/internals/reliability.md). The configuration of the leader or candidate, which counts the

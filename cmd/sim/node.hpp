@@ -15,9 +15,9 @@
 
 namespace graftd::sim {
 
-// The points in the processing of a batch at which Node::arm_crash() can make a node crash. A batch
-// sends the messages that need no fsync, writes the log, and then sends the messages that had to
-// wait for the write. See failure cases V1 and D1 (docs/internals/reliability.md).
+// The points in the processing of a batch of inputs at which Node::arm_crash() can make a node
+// crash. A batch sends the messages that need no fsync, writes the log, and then sends the messages
+// that had to wait for the write. See failure cases V1 and D1 (docs/internals/reliability.md).
 enum class CrashPoint : std::uint8_t {
   before_write,           // After the first messages, before the log write starts.
   write_lost,             // While the log write is in flight.
@@ -63,7 +63,7 @@ class NodeObserver {
   virtual void on_events(Node& node, std::vector<event::Event> events) = 0;
   // Called when a log write has become durable, after it was applied to Node::disk().
   virtual void on_log_written(Node& node, const raft::LogWrite& write) = 0;
-  // Called when a snapshot delta or chunk has become durable, after it was applied to Node::disk().
+  // Called when a snapshot write has become durable, after it was applied to Node::disk().
   virtual void on_snapshot_written(Node& node, const kv::SnapshotWrite& write) = 0;
   // Called when `node` has crashed or shut down. `reason` is the argument of Node::crash().
   virtual void on_crash(Node& node, std::string_view reason) = 0;
@@ -89,19 +89,19 @@ class Node {
   // Creates a node that is down. `scheduler`, `rng` and `observer` must outlive it.
   Node(NodeId id, Disk disk, Clock clock, Scheduler& scheduler, Rng& rng, NodeObserver& observer);
 
-  // Reads the state for the next start() from the disk and records a new incarnation. With real
-  // storage, throws InvariantViolation if the result differs from the Disk model. Must be called
-  // before every start().
+  // Reads the state for the next start() from the disk and records a new incarnation (start
+  // number). If the node has a Storage, throws InvariantViolation if the result differs from the
+  // Disk model. Must be called before every start().
   void recover(const ClusterId& cluster);
   // Corrupts the node's files and tries to recover from them. Throws InvariantViolation if recovery
-  // succeeds with wrong or incomplete data. Does nothing without real storage. Requires: the node
-  // is down, and its disk is replaced before it starts again.
+  // succeeds with wrong or incomplete data. Does nothing if the node has no Storage (see
+  // replace_disk()). Requires: the node is down, and its disk is replaced before it starts again.
   void recover_corrupted_disk(const ClusterId& cluster);
   // Starts a new replica with the state that recover() has read. Requires: the node is down.
   void start(const ClusterId& cluster, replica::Options options);
   // Ends the process at once, discards all volatile state, and passes `reason` to the observer.
-  // In-flight writes are lost, or with real storage may or may not be durable. Does nothing if the
-  // node is down. May be called from an observer callback.
+  // In-flight writes are lost, except that on a Storage they may or may not be durable. Does
+  // nothing if the node is down. May be called from an observer callback.
   void crash(std::string_view reason);
 
   // Makes the node crash the next time it reaches `point`. Replaces any armed point; any crash
@@ -121,13 +121,13 @@ class Node {
   // Replaces the node's disk. If `storage` is not null, the node writes to it, and `disk` models
   // what it must contain. Requires: the node is down.
   void replace_disk(Disk disk, std::unique_ptr<Storage> storage);
-  // Stops injecting I/O errors into the node's real storage, if it has one.
+  // Stops injecting I/O errors into the node's Storage (see replace_disk()), if it has one.
   void stop_disk_faults();
   // Sets the free space on the node's disk; with DiskSpace::none, writes wait until there is space
   // again. The replica notices the change after a delay.
   void set_space(DiskSpace space);
 
-  // Returns the actual free space on the disk, as last set by set_space().
+  // Returns the actual level of free space on the disk, as last set by set_space().
   DiskSpace space() const { return space_; }
 
   // Returns how long the current log write has been in flight, or 0 if there is none or the node is

@@ -60,8 +60,8 @@ struct ClientPlan {
   Duration think_time_max{};  // Longest pause between two operations of a client.
   Duration timeout_min{};     // Each request's timeout is drawn from this range.
   Duration timeout_max{};
-  std::uint64_t get_ppm = 0;          // Gets per million non-MVCC operations.
-  std::uint64_t delete_ppm = 0;       // Deletes per million non-MVCC operations. The rest are puts.
+  std::uint64_t get_ppm = 0;          // Gets per million gets, puts and deletes.
+  std::uint64_t delete_ppm = 0;       // Deletes per million of the same. The rest are puts.
   std::uint64_t local_get_ppm = 0;    // Local (possibly stale) reads per million gets.
   std::uint64_t pairs_max = 1;        // Most keys written by one put.
   std::uint64_t value_bytes_max = 0;  // Most padding bytes added to a value.
@@ -107,12 +107,13 @@ struct Plan {
   Duration duration{};  // Length of the fault phase, after which the cluster must recover.
 };
 
-// Derives a plan from `seed`, with a fault phase of length `duration`. Each kind of fault is
-// disabled in about half of all plans or more, so that many combinations occur.
+// Derives a plan from `seed`, in which faults are injected for `duration` of simulated time. Each
+// kind of fault is enabled in at most about half of all plans, so that many combinations occur.
 // FaultKind::clean_shutdown is never enabled.
 Plan random_plan(std::uint64_t seed, Duration duration);
 // Derives a plan from `seed` with three voters whose only fault is a constant stream of forged
-// messages. Client writes are not required to succeed.
+// messages (see forge_message()), for `duration` of simulated time. Client writes are not required
+// to succeed.
 Plan random_forgery_plan(std::uint64_t seed, Duration duration);
 
 // Returns an upper bound for one round of election in simulated time: the longest randomized

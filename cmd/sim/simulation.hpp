@@ -73,8 +73,8 @@ struct RunOptions {
   bool stream_checker_only = false;
   // Faults to inject into the event lines on their way to vizor's checker.
   EventFaults event_faults = EventFaults::none;
-  // If set, is called with the plan's seed and provides real storage for the nodes, which is
-  // checked against the Disk model.
+  // If set, is called with the plan's seed and makes the nodes run the production storage code,
+  // which is checked against the in-memory Disk model.
   std::function<StorageFactory(std::uint64_t seed)> make_storage_factory;
 };
 
@@ -102,7 +102,7 @@ std::string describe(const Plan& plan);
 // The recovery phase of a run: checks that the cluster makes progress once all faults have stopped.
 class LivenessCheck {
  public:
-  // The arguments must outlive this object. Stop the nemesis and the clients before calling run().
+  // The arguments must outlive this object. Call Nemesis::stop() and Clients::stop() before run().
   LivenessCheck(Cluster& cluster, Administrator& administrator, Clients& clients);
 
   // Advances simulated time until a leader exists, a new write is committed, all joins are

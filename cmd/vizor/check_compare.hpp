@@ -13,7 +13,8 @@ namespace graftd::vizor {
 // is standard input. Throws std::runtime_error if a file is a directory or cannot be opened.
 std::string read_event_files(const std::vector<std::string>& files);
 
-// Adds `vizor check`, which checks recorded events and exits with 1 if an invariant is violated.
+// Adds `vizor check`, which checks a cluster's recorded events against Raft's invariants and exits
+// with 1 if one is violated.
 void add_check_command(cli::Command& vizor);
 
 // Adds `vizor compare`, which compares two recorded runs and exits with 1 if their histories

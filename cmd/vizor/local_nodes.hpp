@@ -6,10 +6,10 @@
 
 namespace graftd::vizor {
 
-// Returns true if `address` ("host:port") is on this machine, and every visible process that
-// listens on its port is a graftd of the current user that is configured to send events to the
-// local vizor on `vizor_port`. The web UI uses this to decide which nodes it may control. The
-// evidence comes from /proc, because any client can send events that claim an address.
+// Returns true if the node at `address` ("host:port") runs on this machine and sends its events to
+// the local vizor on `vizor_port`. Every visible process that listens on the node's port must be a
+// graftd of the current user with a matching -vizor setting. Reads /proc, because any client can
+// send events with a false address. The web UI uses this to decide which nodes it may control.
 bool reports_to_this_vizor(const std::string& address, std::uint16_t vizor_port);
 
 // The command line, environment and working directory of a process, from which its settings can be

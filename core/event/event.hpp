@@ -76,8 +76,17 @@ struct Vote {
   Term term;  // The term that the candidate is campaigning for.
   bool granted = false;
   bool pre_vote = false;
-  // Why the vote was rejected: "stale-term", "already-voted", "log-behind", "leader-alive",
-  // "leader", "disk-full", "disk-busy", or "forgot" (the voter's data directory was rolled back).
+  // Why this node rejected the request; empty if it was granted.
+  //   "stale-term"     The candidate's term is older than this node's.
+  //   "already-voted"  This node voted for another candidate in this term. Never for a pre-vote.
+  //   "log-behind"     The candidate's log is less up to date than this node's.
+  //   "leader-alive"   This node is the leader or has recently had a message from it (thesis
+  //                    §4.2.3). Leadership transfers and the leader's own requests skip this check.
+  //   "leader"         This node is the leader, and the request was not rejected as "leader-alive".
+  //   "disk-full"      This node has no disk space to persist a vote. Pre-votes only.
+  //   "disk-busy"      This node has been waiting for an earlier vote to become durable for more
+  //                    than half a heartbeat interval. Pre-votes only.
+  //   "forgot"         This node's data directory was rolled back, so it may have lost a vote.
   std::string_view reason;
   Index candidate_last;  // The index of the candidate's last log entry.
   Term candidate_last_term;
@@ -221,12 +230,12 @@ struct LogPersist {
   std::int64_t us = 0;      // Duration of the write; set when the write completes.
 };
 
-// Event `progress`: the leader updated its replication progress for a peer.
+// Event `progress`: the leader updated its record of how much of the log a peer has.
 struct Progress {
   NodeId peer;
   Index match;                 // The highest index known to be replicated on the peer.
   Index next;                  // The index of the next entry to send.
-  std::string_view state;      // "probe", "replicate" or "snapshot".
+  std::string_view state;      // "probe" (searching for `match`), "replicate" or "snapshot".
   std::uint64_t inflight = 0;  // Number of unacknowledged AppendEntries messages.
 };
 
@@ -314,7 +323,7 @@ struct ClientResponse {
 
 // ---- Faults ----
 
-// Event `fault.begin`: an injected fault or a shortage of disk space began.
+// Event `fault.begin`: a fault that was injected for testing, or a shortage of disk space, began.
 struct FaultBegin {
   std::string id;    // Matches the FaultEnd event of the same fault.
   std::string kind;  // For example "partition", "delay" or "disk-full".

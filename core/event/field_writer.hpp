@@ -113,8 +113,8 @@ class FieldWriter {
   // Writes a node's name as a string field, or nothing if the name is empty.
   FieldWriter& node(std::string_view name, const NodeId& value) { return text(name, value.text); }
 
-  // Writes the ID of a message that `from` sent as a string field of the form
-  // "sender.incarnation.number", for example "node0.3.17".
+  // Writes the ID of a peer message as a string field of the form "sender.incarnation.number", for
+  // example "node0.3.17". `from` is the sender.
   FieldWriter& message_id(std::string_view name, const NodeId& from, MessageId id) {
     write_key(name);
     append_ascii_json_string(out_, from.text);

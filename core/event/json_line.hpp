@@ -26,9 +26,9 @@ inline constexpr std::size_t line_bytes_max = 16384;
 // (such as "entries_n").
 void append_json_line(const Event& event, const std::string& cluster_id, std::string& out);
 
-// The envelope of an event line: the fields that precede the type-specific object "d". Besides
-// nodes, clients, the fault injector and vizor emit events, and they leave the optional fields that
-// do not apply to them unset.
+// The fields that start every JSON event line, before the type-specific object "d". Events come
+// from nodes, but also from clients, the fault injector and vizor (the web UI). A source leaves an
+// optional field unset if the field does not apply to it.
 struct Header {
   std::optional<std::string_view> cluster_id;
   std::string_view node;  // The name of the node or other source.

@@ -20,8 +20,8 @@ struct Context {
 // peer messages share. Not thread-safe.
 class Recorder {
  public:
-  // Creates a recorder for one incarnation of `node` that records the events of level `trace` and
-  // below.
+  // Creates a recorder for one incarnation (process start) of `node`. It records the events of
+  // level `trace` and below.
   Recorder(NodeId node, Incarnation incarnation, TraceLevel trace);
 
   // Returns true at TraceLevel::full. Check it before building an expensive event that only this
@@ -33,8 +33,8 @@ class Recorder {
     return trace_ != TraceLevel::off && describe(body).trace_level <= trace_;
   }
 
-  // Starts a new step of the replica and resets the cause of subsequent events: to none by default,
-  // or to the sequence number of an earlier event whose work this step continues.
+  // Call at the start of each Replica::step(). Sets Event::cause for the events recorded from now
+  // on. `cause` is the sequence number of the earlier event that led to this step, or 0 for none.
   void begin_step(std::uint64_t cause = 0) { cause_ = cause; }
 
   // Returns the sequence number of the event that is the cause of events recorded now, or 0 if
@@ -69,8 +69,8 @@ class Recorder {
   // The furthest that a peer's clock may be ahead of this node's for merge_clock() to adopt it.
   static constexpr Duration clock_skew_max = std::chrono::minutes(10);
 
-  // Returns the ID of a message that `from` sent as "sender.incarnation.number", for example
-  // "node0.3.17".
+  // Formats the ID of a peer message as "sender.incarnation.number", for example "node0.3.17".
+  // `from` is the sender.
   std::string format_message_id(const NodeId& from, MessageId id) const;
 
  private:

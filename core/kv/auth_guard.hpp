@@ -8,10 +8,10 @@
 
 namespace graftd::kv {
 
-// The part of an authorization decision that depends on replicated state. The member that receives
-// a request authorizes it against the users and roles that the member has applied, and attaches a
-// guard. The guard is checked against the state in which the request takes effect: when its entry
-// is applied, or when its read is served.
+// The conditions under which a request's authorization is still valid: the users and roles have not
+// changed, and any lease that the request uses has only permitted keys. The member that receives
+// the request authorizes it and attaches an AuthGuard. The conditions are checked when the request
+// takes effect: when its log entry is applied, or when its read is served.
 struct AuthGuard {
   // The modification revision of the users and roles (auth_state_key) that were used; 0 if there
   // were none. If they have changed since, the request is rejected and must be authorized again.

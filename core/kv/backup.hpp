@@ -22,7 +22,6 @@
 namespace graftd::kv {
 
 // The first chunk of a backup file: the backup's origin and the store's leases.
-
 struct BackupHeader {
   ClusterId cluster;         // The cluster that was backed up.
   Revision revision;         // The revision at which the keys were read.

@@ -108,8 +108,8 @@ struct CompactHistory {
 };
 
 // A command that records how long leases have gone without a keep-alive, so that the next leader
-// can continue the countdown (core/replica/lease_countdown.hpp). Times are on the lease clock
-// (core/kv/leases.hpp).
+// can continue the countdown (core/replica/lease_countdown.hpp). Times are on the lease clock,
+// which runs only while a leader is in contact with a quorum (Leases::clock()).
 struct LeaseCheckpoint {
   Duration clock{};  // The lease clock when the checkpoint was taken.
   Index as_of{};     // The leader's applied index; leases granted after it are not changed.
@@ -128,10 +128,11 @@ struct BumpRevision {
   bool operator==(const BumpRevision&) const = default;
 };
 
-// Returns the revision that follows `revision` after `bump`. Without a fixed distance that is the
-// wall clock in microseconds: no store writes a million revisions per second, so the clock stays
-// ahead of every revision since the previous jump. The result is greater than `revision`, and stays
-// far enough below json_safe_limit for 2^40 more writes unless `revision` is that close already.
+// Returns the revision to which `bump` moves a store that is at `revision`: `revision` plus
+// bump.amount, or bump.wall_us if the amount is 0. The clock is normally ahead of every revision
+// used so far, because no store writes a million revisions per second. If it is not ahead, the
+// store jumps by at least 10^9. The result is capped at 2^40 below json_safe_limit, but is always
+// greater than `revision`.
 Revision bumped_revision(Revision revision, const BumpRevision& bump);
 
 // The decoded payload of a Raft log entry.
@@ -145,9 +146,9 @@ using Command = std::variant<Noop,
                              LeaseCheckpoint,
                              BumpRevision>;
 
-// Returns the log entry payload for `command`, which starts with a CommandKind byte. If `guard` is
-// given, it is encoded as a prefix before that byte. The encoding is part of the storage and wire
-// formats.
+// Returns the log entry payload for `command`, which starts with a CommandKind byte. `guard` holds
+// the authorization conditions to check when the entry is applied; if given, it is encoded as a
+// prefix before that byte. The encoding is part of the storage and wire formats.
 std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard = {});
 // Returns the AuthGuard that prefixes an encoded command, or nullopt if there is none. Requires:
 // is_decodable(payload).
@@ -158,8 +159,8 @@ std::string_view without_guard(std::string_view payload);
 // Returns the transaction in `command`, whether or not it is wrapped in a SessionWrite. Returns
 // null if the command is not a transaction.
 const Txn* find_txn(const Command& command);
-// Returns a hash of the wrapped write, without the session key, the stamp and Txn::new_lease_id.
-// Sessions compares it to distinguish a retry from a different write with the same sequence number.
+// Returns a hash of `command.write`, ignoring Txn::new_lease_id. The Sessions class compares these
+// hashes to distinguish a retry from a different write with the same sequence number.
 Digest digest_of_write(const SessionWrite& command);
 // Decodes a log entry payload, skipping its AuthGuard. Returns nullopt if the command or the guard
 // is malformed or of an unknown kind.
@@ -193,7 +194,7 @@ enum class CommandKind : std::uint8_t {
 };
 
 // Calls `on_put(key, value)` or `on_delete(key)` for each write of an encoded Put or Delete, in
-// order, with views into `payload`. The command may have a guard and may be in a SessionWrite. A
+// order, with views into `payload`. An AuthGuard prefix or a SessionWrite wrapper is skipped. A
 // no-op or a configuration causes no calls, and a configuration is not validated.
 //
 // Returns false if the payload is malformed, possibly after some calls, or if it is a command for

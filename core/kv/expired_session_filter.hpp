@@ -38,7 +38,8 @@ class ExpiredSessionFilter {
     auto operator<=>(const PageKey&) const = default;
   };
 
-  // The filter's state apart from its pages. All fields describe the current generation.
+  // The number, name count and start time of the current generation: the newer of the two Bloom
+  // filters, to which names are added.
   struct Counters {
     std::uint64_t generation = 0;
     std::uint64_t name_count = 0;  // The number of names added to this generation.
@@ -46,9 +47,9 @@ class ExpiredSessionFilter {
     bool operator==(const Counters&) const = default;
   };
 
-  // Adds the hash of a client name. `time_us` is the current time on the session clock. First
-  // starts a new generation, dropping the older one, if the current one is full and is older than
-  // `ttl_us`, the session TTL.
+  // Adds the hash of a client name to the newer of the two Bloom filters (generations). If that one
+  // is full and older than `ttl_us`, the session TTL, first drops the older one and starts a new
+  // one. `time_us` is the current time on the SessionClock.
   void add(Digest name, std::int64_t time_us, std::int64_t ttl_us);
   // Returns true if the hash of a client name may have been added to either generation. False
   // positives are possible, but false negatives are not.

@@ -68,13 +68,14 @@ class History {
   static constexpr std::size_t discard_batch_max = 2000;
   // Advances retained() to the lesser of compacted() and `keep_from`, and frees up to
   // discard_batch_max older changes. `keep_from` is the oldest revision that a watch or a snapshot
-  // transfer still needs. Returns true if no change older than compacted() is left.
+  // transfer still needs; the default means that none is needed. Returns true if no change older
+  // than compacted() is left.
   bool discard_compacted(Revision keep_from = {json_safe_limit});
   // Discards all changes and makes `revision` the compacted revision. Used when BumpRevision moves
   // the store to `revision`, which has no changes of its own.
   void restart_at(Revision revision);
-  // Returns the revision of the change that follows the oldest `changes` changes, or of the last
-  // change if there are not that many. Returns compacted() if the history is empty.
+  // Skips the oldest `changes` changes and returns the revision of the next one, or of the newest
+  // change if none is left. Returns compacted() if the history is empty.
   Revision revision_after(std::size_t changes) const;
 
   // Returns the estimated memory use, including compacted changes that are not freed yet.
@@ -134,8 +135,9 @@ class History {
     std::vector<std::uint64_t> compacted;  // The numbers of fully compacted pages, to delete.
   };
 
-  // Closes the open page and returns the pages that were added or fully compacted since the
-  // previous call. Call it when saving a snapshot.
+  // Returns the history pages to write and to delete since the previous call, and treats them as
+  // saved from now on. The partly filled last page is closed and included. Call it when saving a
+  // snapshot.
   Unsaved drain_unsaved();
 
   // A cursor for encoding the history page by page while a snapshot is sent to a follower. Create
@@ -161,9 +163,10 @@ class History {
   // numbers are independent of those of the saved pages. Requires: no unread change was freed.
   std::optional<Page> read_page(Reader& reader) const;
 
-  // Call after a snapshot that is older than this history has replaced the one on disk. `saved` is
-  // that snapshot's history and `latest` its revision. Adopts its page list and marks all later
-  // changes as unsaved. The changes in memory stay as they are.
+  // Makes the next drain_unsaved() return all changes after revision `latest`. Call it after the
+  // snapshot on disk has been replaced by one that is older than this history. `saved` is that
+  // snapshot's history, whose list of pages is adopted, and `latest` is its revision. The changes
+  // in memory stay as they are.
   void rebase_on(const History& saved, Revision latest);
 
   // Frees up to `changes` changes, so that a large obsolete history can be destroyed in steps

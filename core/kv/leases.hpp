@@ -30,8 +30,8 @@ struct Lease {
 // Returns true if every key of the lease is in one of the ranges. Takes logarithmic time per range.
 bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges);
 
-// Reads a TTL or a time on the lease clock. Fails the reader if the value is negative or so large
-// that adding two of them could overflow.
+// Decodes a lease's TTL or a time on the lease clock (Leases::clock()). Fails the reader if the
+// value is negative or so large that adding two of them could overflow.
 Duration read_lease_duration(ByteReader& in);
 
 // The leases of a store, which are part of the replicated state. This class only records them: the

@@ -23,7 +23,7 @@
 namespace graftd::kv {
 
 // Matches a client request with its response. The member that receives the request assigns the IDs
-// consecutively; they are unique within one incarnation of that member.
+// consecutively; they are unique only until that member restarts.
 struct RequestId {
   std::uint64_t value = 0;
   auto operator<=>(const RequestId&) const = default;
@@ -92,8 +92,9 @@ struct WatchRequest {
   Revision start_revision{};
   bool prev_kv = false;              // Also return the value that each change replaced.
   bool respond_immediately = false;  // Return an empty batch instead of waiting for events.
-  // Continues a watch that this member has accepted. It is exempt from the overload limits, and may
-  // read history that is compacted but still in memory.
+  // True if this request asks for the next batch of a watch that this member is already serving.
+  // Such a request is not rejected for overload, and may read history that is compacted but still
+  // in memory.
   bool is_continuation = false;
   bool require_leader = false;  // Fail with no_quorum if the member has lost its leader.
 };
@@ -151,7 +152,7 @@ struct MembersRequest {
 // Asks the receiving member for its own state. It is never forwarded. The response is a
 // StatusResponse.
 struct StatusRequest {
-  Index entry_index{};  // A log entry whose position to report too, or 0.
+  Index entry_index{};  // If not 0, also report this log entry's term and log hash.
 };
 
 // Any request that a client can submit to a replica. Each is answered by one Response.
@@ -292,10 +293,11 @@ struct StatusResponse {
   std::uint64_t rejected_messages = 0;
   // Milliseconds since the last message from a leader: 0 on the leader, -1 if there was none.
   std::int64_t leader_contact_ms = -1;
-  // True if this member has applied its own commit index and recent_leader_commit.
+  // True if this member has applied all entries up to both its own commit index and
+  // recent_leader_commit. False while the leader's commit index is unknown.
   bool caught_up = false;
-  // True if this member committed entries that the cluster has since lost, because other members
-  // were rolled back (core/raft/incarnations.cpp).
+  // True if this member committed entries that the cluster no longer has. That can happen when the
+  // data directories of other members revert to older copies (core/raft/incarnations.cpp).
   bool diverged = false;
   Index recent_leader_commit;      // A recent commit index of the leader, or 0 if unknown.
   std::string unavailable_reason;  // Why key requests are rejected; empty if they are not.
@@ -315,9 +317,9 @@ enum class ErrorCode : std::uint8_t {
   compacted,        // The requested revision has been compacted.
   future_revision,  // The requested revision is newer than the current one.
   key_not_found,    // The key of an UpdateOp does not exist.
-  duplicate_key,    // A transaction writes the same key twice.
+  duplicate_key,    // A branch of a transaction puts a key twice, or puts and deletes it.
   forbidden,        // The caller lacks a permission.
-  auth_changed,     // The request's AuthGuard is stale; net/auth authorizes it again.
+  auth_changed,     // Users or roles changed after authorization; net/auth checks again.
   unauthenticated,  // The caller is unknown. Never sent between members.
 };
 

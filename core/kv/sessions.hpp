@@ -39,8 +39,8 @@ inline std::size_t approximate_record_bytes(std::string_view name, std::string_v
 // sessions. Only the first stamp of a cluster comes from a wall clock.
 class SessionClock {
  public:
-  // Moves the clock forward to `time_us`, a stamp from the log or a snapshot that was seen at
-  // `now`. Does nothing if `time_us` is 0 or the clock is already past it.
+  // Sets the clock so that it reads `time_us` at `now`. `time_us` is a SessionStamp::time_us from
+  // the log or a snapshot. Does nothing if `time_us` is 0 or the clock is already past it.
   void observe(std::int64_t time_us, Instant now) {
     if (time_us > 0 &&
         (!sample_ || time_us > sample_->time_us + (now - sample_->observed_at).count())) {
@@ -134,9 +134,9 @@ class Sessions {
   // snapshot. The cost depends on the number of changes, not on the number of sessions.
   StateRecordChanges drain_changes();
 
-  // Call after an older snapshot, whose sessions are `saved`, has replaced the one on disk. Makes
-  // drain_changes() also delete the records of those sessions once they have expired here. The
-  // other pending changes already cover everything after that snapshot.
+  // Call after the snapshot on disk has been replaced by one that is older than this table. `saved`
+  // holds that snapshot's sessions. Once such a session has expired in this table, drain_changes()
+  // reports its record as deleted.
   void rebase_on(const Sessions& saved);
 
   // Returns all records of the sessions, the expired-session filter and the clock, for a full

@@ -98,8 +98,9 @@ inline std::size_t approximate_bytes(std::string_view key,
 // the view, so the view holds at most one old value per key.
 class SnapshotView {
  public:
-  // Call before `key` changes. Saves `old`, its present value or nullopt if it does not exist,
-  // unless the view has already read or saved that key.
+  // Saves the value of `key` in the view; call it before the key changes. `old` is the current
+  // value, or nullopt if the key does not exist. Does nothing if the view has already read or saved
+  // that key.
   void preserve(std::string_view key, const std::optional<VersionedValue>& old);
 
   // Returns true if preserve() would save a value for `key`. Check it first to avoid a needless
@@ -140,8 +141,8 @@ class StateMachine {
   };
 
   // Applies the command in the committed log entry at `index`. Entries must be applied in log
-  // order, and `payload` must be decodable. The caller must first filter out commands with a stale
-  // guard (is_stale()) and retried writes (Sessions::register_write()).
+  // order, and `payload` must be decodable. The caller must first filter out commands whose
+  // authorization is outdated (is_stale()) and retried writes (Sessions::register_write()).
   ApplyResult apply(Index index, const Payload& payload);
 
   // Returns the current value of `key`, or null if the key does not exist. The pointer is valid

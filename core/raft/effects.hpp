@@ -46,9 +46,10 @@ struct PeerLinkChange {
 // sends to peers in the handshake. Older incarnations cannot be checked for a rollback.
 constexpr std::size_t incarnation_history_max = 64;
 
-// Returns true if `incarnation` belongs to the history `incarnations` of a data directory (newest
-// first), or is too old to check because the history is full and begins after it. False means that
-// the directory is an older copy that never saw that incarnation (see incarnations.cpp).
+// Returns true if `incarnation` (a process start) is in `incarnations`, the history of a data
+// directory, newest first. Also returns true if it is too old to check, because the history is full
+// and begins after it. False means that the directory was rolled back to a copy from before that
+// start (see incarnations.cpp).
 bool includes_incarnation(const std::vector<Incarnation>& incarnations, Incarnation incarnation);
 
 // The input that reports a completed handshake with a peer, on an inbound or outbound connection.
@@ -97,7 +98,8 @@ struct Rollback {
   // An incarnation (process start) of the peer that its directory no longer knows. The peer counts
   // again once its Member::min_incarnation is greater.
   Incarnation lost_incarnation{};
-  // True if the peer's incarnations are intact, but it has lost entries that it acknowledged.
+  // True if the rollback was detected by the loss of entries that the peer had acknowledged, and
+  // not by a gap in its history of incarnations.
   bool lost_entries = false;
   // The term in which the peer itself reported the rollback to this server as its leader, or 0. A
   // peer that knows of its rollback grants no votes.
@@ -160,6 +162,8 @@ struct Effects {
 
 // The context of one call into Raft: the current time, and the batch that receives the output.
 struct StepContext : event::Context {
+  // Creates the context for a call at time `time`. Raft appends the call's disk writes, messages
+  // and events to `effects`, which is not cleared and must outlive this object.
   StepContext(Timestamps time, Effects& effects)
       : event::Context{time, effects.events}, out(effects) {}
 

@@ -4,21 +4,32 @@
 #include <string>
 #include <utility>
 
-// Detects data directories that were rolled back to an older copy, and readmits their servers.
+// Detects disk rollbacks, and readmits the affected servers.
 //
-// Restoring or cloning a machine brings back a directory that is intact but outdated. The restored
-// server has lost granted votes and acknowledged entries, and only the peers can detect that. Every
-// process start has a unique incarnation number, and a server persists the latest incarnation of
-// each peer that it sees in a handshake. An older copy lacks that incarnation in its history, so
-// each peer recognizes the copy, and the next handshake informs the copy too.
+// Terms.
+//   incarnation       A number that identifies one process start. A data directory stores the
+//                     history of its recent incarnations and sends it in every handshake.
+//   record            The latest incarnation of a peer that this server has seen and persisted.
+//   rollback          A data directory was replaced by an older copy, for example by restoring or
+//                     cloning a machine. The directory is valid, but the rolled-back server may
+//                     lack votes that it granted and entries that it acknowledged.
+//   lost incarnation  An incarnation that ran but is missing from the rolled-back history.
+//   fenced            A peer is fenced while this server, having detected its rollback, counts
+//                     neither its votes nor its acknowledgments toward a quorum.
+//   readmission       The configuration change that makes a fenced member a learner and raises its
+//                     Member::min_incarnation above the lost incarnation, which is then superseded.
+//                     This voids its earlier votes and acknowledgments, and ends the fencing.
 //
-// The server is then fenced: neither its votes nor its acknowledgments count toward a quorum. The
-// leader readmits the server as a learner with a higher Member::min_incarnation, which voids all
-// earlier votes and acknowledgments. The learner becomes a voter again after catching up (thesis
-// §4.2.1).
+// Events label a readmission, and the step-down of a rolled-back leader, as "forgot". Log lines
+// describe a rollback as "older copy" or "lost data".
 //
-// A copy that was taken after the latest process start has a complete history. The leader detects
-// such a copy when it rejects an entry that it had acknowledged.
+// Detection. Only the peers can detect a rollback: their record of the server is missing from the
+// history that it sends. The next handshake informs the rolled-back server too. A copy that was
+// taken after the latest process start has a complete history. The leader detects that rollback
+// when the server rejects an entry that it had acknowledged.
+//
+// Recovery. The peers fence the server and the leader readmits it. A former voter is promoted again
+// after catching up (thesis §4.2.1).
 
 namespace graftd::raft {
 
@@ -95,7 +106,7 @@ bool Raft::is_fenced(const NodeId& peer) const {
 }
 
 // A reply that was in flight when its sender exited describes a data directory that may since have
-// been replaced by an older copy.
+// been rolled back.
 bool Raft::is_reply_from_old_incarnation(const Message& message) const {
   const bool is_reply = std::holds_alternative<AppendReply>(message.body) ||
                         std::holds_alternative<InstallSnapshotReply>(message.body) ||
@@ -108,6 +119,8 @@ bool Raft::is_reply_from_old_incarnation(const Message& message) const {
          handshake->second.incarnation != message.id.incarnation;
 }
 
+// Checks for a rollback in both directions: first the peer's record against this server's history,
+// then this server's record against the peer's history.
 void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
   const Member* member = configuration().find(peer.id);
   handshakes_.erase(peer.id);
@@ -116,21 +129,26 @@ void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
   if (peer.incarnations.empty()) {
     return;
   }
+  // Remember which incarnation is connected, even for a non-member, which may be about to join.
   if (evict_if_full(handshakes_)) {
     handshakes_.emplace(
         peer.id, PeerIncarnation{peer.storage_id, peer.incarnations.front(), peer.max_version});
   }
+  // A server with a member's name but another data directory is not that member. Its history says
+  // nothing about the member, and must not replace the member's record.
   if (is_other_storage) {
     return;
   }
-  // Only members may report a rollback, because a non-member could use a false report to keep this
-  // server from voting. The exception is a configuration of at most one server: a copy from before
-  // the other members joined knows none of them.
+  // Check whether this server was rolled back. Only members may report that, because a non-member
+  // could use a false report to keep this server from voting. The exception is a configuration of
+  // at most one server: this server may have been rolled back to before the other members joined.
   const bool can_report_rollback = member != nullptr || configuration().members.size() <= 1;
   if (can_report_rollback && peer.our_last_incarnation &&
       !includes_incarnation(incarnations_, *peer.our_last_incarnation)) {
     on_own_rollback(ctx, peer.id, *peer.our_last_incarnation);
   }
+  // Check whether the peer was rolled back. If so, keep the old record, so that later handshakes
+  // detect the rollback too.
   const PeerIncarnation* known = find_peer_incarnation(peer.id, peer.storage_id);
   if (known != nullptr && !includes_incarnation(peer.incarnations, known->incarnation) &&
       !is_superseded(peer.id, known->incarnation)) {
@@ -140,6 +158,8 @@ void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
           "its data directory is an older copy");
     return;
   }
+  // Update the record if the peer's history includes it, or if there is no record that must be
+  // kept.
   const bool is_intact =
       known != nullptr && includes_incarnation(peer.incarnations, known->incarnation);
   if (is_intact ||
@@ -150,9 +170,14 @@ void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
   }
 }
 
-// An older copy ran briefly, and the up-to-date directory is back. That is harmless if the copy has
-// responded to no leader or candidate but this one, which is assumed if the copy reported the
-// rollback in this leader's term. The peer's Progress describes the log of the copy and is reset.
+// Handles a rollback that was undone: the peer ran briefly from a rolled-back directory, and is now
+// back with the up-to-date one. Unfencing it is safe only if it responded to no other leader or
+// candidate meanwhile. All of the following must hold:
+//   * The peer itself reported the rollback to this leader in the current term. This is taken to
+//     mean that it responded to no other server.
+//   * The peer was fenced for a lost incarnation, not for missing entries. A handshake cannot show
+//     that entries are back.
+//   * The handshake is from the same data directory, and includes the lost incarnation again.
 void Raft::maybe_unfence(const PeerHandshake& peer) {
   const auto rollback = rollbacks_.find(peer.id);
   if (!is_leader() || rollback == rollbacks_.end() || rollback->second.reported_in_term != term() ||
@@ -162,6 +187,7 @@ void Raft::maybe_unfence(const PeerHandshake& peer) {
   }
   rollbacks_.erase(rollback);
   if (leader_state().peers.contains(peer.id)) {
+    // The old Progress is fenced and describes the rolled-back log, so start over.
     Progress& progress = leader_state().peers.at(peer.id);
     const std::optional<Instant> last_contact = progress.last_contact;
     progress = Progress(log_.last_index().next());
@@ -169,6 +195,8 @@ void Raft::maybe_unfence(const PeerHandshake& peer) {
   }
 }
 
+// Non-members can connect under any number of names, so the table is bounded. A member's record is
+// never evicted, because it is needed to detect that member's rollback.
 bool Raft::evict_if_full(PeerIncarnations& incarnations) const {
   if (incarnations.size() < tracked_peers_max) {
     return true;
@@ -210,10 +238,10 @@ void Raft::on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation inc
   }
 }
 
-// Divergence is the worst result of a rollback. A rolled-back server and a member that had been
-// offline formed a majority that lacked committed entries, while every server that could have
-// detected the rollback was unreachable. The cluster continued from that log, and no message can
-// repair it. A server that still has the lost entries acknowledges nothing of the new log, and must
+// Divergence is the worst result of a rollback. Suppose that every server that could detect the
+// rollback is unreachable. The rolled-back server and a member that had been offline can then form
+// a majority that lacks committed entries. The cluster continues from that log, and no message can
+// repair it. A server that still has those entries acknowledges nothing of the new log, and must
 // rejoin with an empty data directory.
 bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request) {
   const auto conflicts = [&](Index index, Term leader_term) {

@@ -38,8 +38,8 @@ struct AppendReply {
   Index hint_index;
   Term hint_term;
   std::uint64_t round = 0;  // Echoes AppendRequest::round.
-  // If the sender knows that its data directory was rolled back, the incarnation that the directory
-  // has lost (core/raft/incarnations.cpp). Otherwise 0.
+  // If the sender knows that its data directory was rolled back to an older copy, the incarnation
+  // (process start) that the copy lacks (core/raft/incarnations.cpp). Otherwise 0.
   Incarnation lost_incarnation{};
 };
 

@@ -23,8 +23,8 @@ class Progress {
   //   snapshot   The follower needs entries that the leader has compacted, and is sent a snapshot.
   enum class State : std::uint8_t { probe, replicate, snapshot };
 
-  // A `request_round` argument that is newer than every heartbeat round, so that the reply is never
-  // treated as stale.
+  // The default `request_round` of on_accepted() and on_rejected(). It is newer than every
+  // heartbeat round, so it skips the check for replies from before the current probe.
   static constexpr std::uint64_t latest_round = std::numeric_limits<std::uint64_t>::max();
 
   // Starts in the probe state with a match index of 0. `next` is the first index to send.
@@ -35,12 +35,12 @@ class Progress {
   // Returns the highest index that the follower is known to store (matchIndex), or 0.
   Index match() const { return match_; }
 
-  // Returns the match index that counts toward a commit quorum: match(), or 0 if the follower is
-  // fenced because its disk was rolled back.
+  // Returns the match index that counts toward a commit quorum: match(), or 0 if fence() has
+  // excluded the follower from quorums because its disk was rolled back to an older copy.
   Index quorum_match() const { return fenced_ ? Index{} : match_; }
 
-  // Returns the heartbeat round that counts toward a quorum that confirms the leader: acked_round,
-  // or 0 if the follower is fenced because its disk was rolled back.
+  // Returns the highest heartbeat round that the follower has acknowledged, for confirming the
+  // leadership. Returns 0 if fence() has excluded the follower from quorums after a disk rollback.
   std::uint64_t quorum_round() const { return fenced_ ? 0 : acked_round; }
 
   // Returns the index of the next entry to send (nextIndex).
@@ -58,13 +58,17 @@ class Progress {
   // the window. Requires: the state is not `snapshot`.
   void on_sent(Index last, std::uint64_t bytes);
   // Handles a reply that acknowledges the log up to `match`. Raises match(), frees room in the
-  // window, and enters the replicate state unless the request was sent before the current probe.
-  // `message` is the ID of the reply, and `request_round` is the heartbeat round that it echoes.
+  // pipelining window, and enters the replicate state unless the request was sent before the
+  // current probe. `request_round`, the heartbeat round that the reply echoes, decides that; the
+  // default skips the check. `message` is the reply's ID, kept for is_ack_retracted(); the default
+  // records none.
   void on_accepted(Index match, MessageId message = {}, std::uint64_t request_round = latest_round);
-  // Handles the rejection of a request whose prev_index was `prev`. `hint` is the last index at
-  // which the logs may agree, and `request_round` is the heartbeat round that the reply echoes.
-  // Enters the probe state, moves next() back and returns true. Returns false and changes nothing
-  // if the reply is stale or the follower is waiting for a snapshot.
+  // Handles the rejection of an AppendEntries request whose prev_index was `prev`. `hint` is the
+  // last index at which the logs may agree. Enters the probe state, moves next() back and returns
+  // true. Returns false and changes nothing if the follower is waiting for a snapshot or the reply
+  // is stale: `prev` is already acknowledged or no longer outstanding, or `request_round` (the
+  // heartbeat round that the reply echoes) is before the one given to set_probe_round(). The
+  // default `request_round` skips the round check.
   bool on_rejected(Index prev, Index hint, std::uint64_t request_round = latest_round);
 
   // Records the heartbeat round in which the probe after a rejection is sent. Replies that echo an
@@ -89,7 +93,8 @@ class Progress {
   // heartbeat, so that a lost probe is repeated.
   void allow_probe() { probe_sent_ = false; }
 
-  // Returns slowest_write, or 0 if it was reported more than 10 s ago.
+  // Returns the longest disk wait that the follower has recently reported with WriteInProgress, or
+  // 0 if that report is 10 s old or more.
   Duration recent_slowest_write(Instant now) const {
     return now - slowest_write_at < std::chrono::seconds(10) ? slowest_write : Duration{};
   }
@@ -120,7 +125,6 @@ class Progress {
 };
 
 // The state of an election: undecided, impossible to win, or won by a majority.
-
 enum class VoteOutcome { pending, lost, won };
 
 // Returns the size of a majority of `voters` servers. Any two such majorities overlap.

@@ -60,10 +60,27 @@
 // transfers leadership. A server that cannot write at all drops the messages that depend on a
 // write. Joint consensus and leader leases are not implemented.
 //
+// Threat model. Members are trusted: Byzantine faults are not tolerated. A "forged" message is one
+// that no correct member sent. It may come from a non-member that can reach the peer port, from
+// another program, or from a member with corrupt memory. Raft drops the messages that it can
+// recognize as invalid, so that they do not crash the server or exhaust the range of terms. It
+// cannot recognize a plausible message in a member's name; that takes authentication in the
+// transport (mTLS; see docs/operations/security.md).
+//
 // Interface. The caller (core/replica) passes each input to the Raft class along with the current
 // time, and executes the resulting Effects (effects.hpp). Commands, snapshot chunks and forwarded
 // requests are opaque bytes, so Raft does not depend on the state machine. Log (log.hpp) holds the
 // entries, Progress (progress.hpp) tracks each follower, and message.hpp defines the messages.
+//
+// Source files of the Raft class.
+//   raft.cpp          construction, input dispatch, terms, roles, timers and sending
+//   election.cpp      pre-votes and votes
+//   replication.cpp   proposals, AppendEntries and the commit index
+//   read_index.cpp    linearizable reads
+//   membership.cpp    configuration changes; also check-quorum, leadership transfer and disk space
+//   snapshot.cpp      log compaction, and the effect of a snapshot on the log
+//   incarnations.cpp  detection of disk rollbacks, and recovery from them
+//   validation.cpp    rejection of invalid and forged messages
 
 namespace graftd::raft {
 
@@ -213,12 +230,15 @@ class Raft {
 
   Term term() const { return hard_state_.term; }
 
-  // Returns true if a peer has reported that this server's data directory is an older copy, and no
-  // leader has readmitted it as a learner yet. Meanwhile it neither votes nor campaigns.
+  // Returns true if a peer has reported that this server's data directory was rolled back (replaced
+  // by an older copy), and no leader has yet readmitted this server by making it a learner.
+  // Meanwhile this server neither votes nor campaigns. See incarnations.cpp.
   bool is_rolled_back() const;
-  // Returns true if the leader's log conflicts with entries that this follower has committed. That
-  // happens if a majority that included a rolled-back disk lost those entries. The server cannot
-  // follow that leader and must rejoin with an empty data directory.
+  // Returns true if this server has received an AppendEntries request that conflicts with an entry
+  // that it has committed. This can happen after a disk rollback, if servers that lack the entry
+  // elect a leader. This server cannot follow that leader and must rejoin with an empty data
+  // directory. A later valid AppendEntries clears the condition, because the conflicting request
+  // may have been forged. Always false on a leader.
   bool has_diverged() const;
   // Returns the latest recorded incarnation (process start) of `server`, or null if there is none
   // or it belongs to a data directory other than `storage_id`. The pointer is valid until the next
@@ -227,9 +247,10 @@ class Raft {
   // Returns true if every other member supported wire version `version` at its latest recorded
   // handshake. Returns false if a member has no recorded handshake.
   bool all_members_support(std::uint8_t version) const;
-  // Returns the Member::min_incarnation for a server that joins with the data directory
-  // `storage_id`: its latest recorded incarnation (process start), or 0 if there is none. The
-  // server has granted no votes and acknowledged no entries as a member before that incarnation.
+  // Returns the value to store in Member::min_incarnation when `server` joins with the data
+  // directory `storage_id`: its latest recorded incarnation (process start), or 0 if there is none.
+  // A disk rollback that loses only earlier incarnations is harmless, because they did not vote or
+  // acknowledge entries as this member.
   Incarnation min_incarnation_for_join(const NodeId& server, StorageId storage_id) const;
 
   // Returns the candidate for which this server has voted in the current term, or nullopt.
@@ -250,9 +271,9 @@ class Raft {
   // itself, if none has arrived in this term, or if the connection has broken since.
   std::optional<Instant> last_leader_contact() const { return last_leader_contact_; }
 
-  // Returns the commit index that a leader reported one to two election timeouts before its latest
-  // message, or nullopt if no AppendEntries has arrived. Status reports use it to decide whether
-  // this follower is caught up.
+  // Returns the leader's commit index as it was about one to two election timeouts before the
+  // latest AppendEntries, or nullopt if none has arrived. Status reports treat a follower that has
+  // applied this index as caught up, even though constant writes keep it behind the newest one.
   std::optional<Index> recent_leader_commit() const { return leader_commit_.recent_commit(); }
 
   Index commit_index() const { return commit_; }
@@ -285,18 +306,20 @@ class Raft {
   // Reports that a snapshot up to `position` is durable, which allows compact() to remove the
   // entries that it includes. Ignored if a newer snapshot was reported before.
   void on_snapshot_written(Position position);
-  // Removes up to 1,024 of the oldest entries per batch of Effects. Only entries that the snapshot
-  // on disk includes are removed, and Options::trailing_logs of those are retained. If
-  // `needed_after` is set, the entries after it are kept for a follower that is receiving a
-  // snapshot, unless the log has grown too large.
+  // Compacts the log by removing up to 1,024 of its oldest entries; does nothing if `ctx.out`
+  // already holds a compaction. Only entries that the snapshot on disk includes are removed, and up
+  // to Options::trailing_logs of those are retained. If `needed_after` is set, the entries after it
+  // are kept for a follower that is receiving a snapshot, unless the log exceeds ten times the sum
+  // of Options::snapshot_bytes_max and Options::trailing_bytes_max.
   void compact(StepContext& ctx, std::optional<Index> needed_after);
 
   // Returns true if this server's log has a committed entry at `position.index` with a different
   // term or hash. Returns false if that index is uncommitted or before the base of the log.
   bool conflicts_with_committed(const Position& position) const;
   // Returns true if a snapshot that ends at `position` need not be installed, because that entry is
-  // already committed or is in the log. In the latter case, commits up to it (thesis figure 5.3,
-  // rule 6). Requires: conflicts_with_committed(position) is false.
+  // already committed or is in the log. Side effect: if the entry is in the log but uncommitted,
+  // advances the commit index to it, because a snapshot holds only committed entries (thesis figure
+  // 5.3, rule 6). Requires: conflicts_with_committed(position) is false.
   bool try_skip_snapshot(StepContext& ctx, const Position& position);
   // Discards the whole log and continues from a snapshot that was received from the leader `from`
   // and is already durable. `state_hash` is only reported in an event. Requires: this server is not
@@ -441,7 +464,7 @@ class Raft {
   // ---- Rolled-back data directories (incarnations.cpp) ----
   //
   // Returns true if `server` was added or readmitted after `incarnation` (its
-  // Member::min_incarnation is greater), so that losing the state of that incarnation is harmless.
+  // Member::min_incarnation is greater), so that a rollback that lost that incarnation is harmless.
   bool is_superseded(const NodeId& server, Incarnation incarnation) const;
   // Returns true if `peer` is a member that is excluded from quorums, because its data directory
   // was rolled back and it has not been readmitted yet.
@@ -451,8 +474,8 @@ class Raft {
   // Returns true if `message` is a reply from a member, sent by another incarnation than the one in
   // that member's latest handshake. Such a reply must be ignored.
   bool is_reply_from_old_incarnation(const Message& message) const;
-  // Makes room for one more record, evicting that of a non-member if `incarnations` has
-  // tracked_peers_max records. Returns false if it is full and all records belong to members.
+  // Returns true if `incarnations` has room for one more record. If it is full (tracked_peers_max),
+  // first erases the record of a non-member; returns false if all records belong to members.
   bool evict_if_full(PeerIncarnations& incarnations) const;
   // Records `incarnation` as the latest one of `peer`, and persists it if it has changed. Does
   // nothing if the table has no room for a new peer.
@@ -465,9 +488,10 @@ class Raft {
   // Returns true if `request` conflicts with an entry that this server has committed. In that case
   // sets diverged_ and, if it was not set before, logs an error.
   bool detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request);
-  // On the leader, lifts the fence of a peer that has returned with its up-to-date data directory.
+  // On the leader, counts a fenced peer toward quorums again, without a readmission, if the
+  // handshake shows that its up-to-date data directory is back and that is safe.
   void maybe_unfence(const PeerHandshake& peer);
-  // Excludes the member `peer` from quorums because it has lost data, and logs `reason`. Does
+  // Excludes the member `peer` from quorums because it was rolled back, and logs `reason`. Does
   // nothing for a non-member or for a rollback that a readmission has superseded.
   void fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason);
   // Proposes to demote one fenced member to a learner with a higher Member::min_incarnation, which
@@ -682,7 +706,7 @@ class Raft {
   Incarnation incarnation_;
   std::vector<Incarnation> incarnations_;  // This directory's history, newest first.
   PeerIncarnations peer_incarnations_;     // The latest of each peer, as persisted.
-  std::map<NodeId, Rollback> rollbacks_;   // The peers that were found to have lost data.
+  std::map<NodeId, Rollback> rollbacks_;   // The peers that were found to be rolled back.
   PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
   Incarnation lost_incarnation_{};  // The incarnation that this server's disk has lost, or 0.
   bool diverged_ = false;           // See has_diverged().

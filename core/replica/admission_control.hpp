@@ -15,16 +15,19 @@ class AdmissionControl {
   // The requests that the member is already holding, from which check() decides on overload.
   struct Load {
     std::uint64_t requests = 0;  // Pending requests, not counting parked watches.
-    std::uint64_t watches = 0;   // Parked watches.
+    std::uint64_t watches = 0;   // Parked watches: watch requests that wait for a change.
     std::uint64_t bytes = 0;     // The approximate total size of both kinds.
   };
 
   // `options` must outlive this object.
   explicit AdmissionControl(const Options& options) : options_(options) {}
 
-  // Returns nullopt if the request is admitted. Otherwise returns `busy` for overload,
-  // `bad_request` for a size or TTL beyond its limit, or `duplicate_key` for a transaction that
-  // writes a key twice. The continuation of an accepted watch is always admitted.
+  // Returns nullopt if `request` is admitted, and otherwise one of these errors:
+  //   busy           `load` leaves no room under the limits on pending requests, bytes or watches.
+  //   bad_request    A key, value, operation count or lease TTL is outside its limits.
+  //   duplicate_key  A transaction branch puts a key twice, or both puts and deletes it.
+  // A watch is a series of long polls. Those after the first (kv::WatchRequest::is_continuation)
+  // are always admitted, so that overload does not break an established watch.
   std::optional<kv::Error> check(const kv::Request& request, const Load& load) const;
 
  private:

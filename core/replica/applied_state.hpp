@@ -34,17 +34,18 @@ class AppliedState {
   // free incrementally.
   kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
 
-  // Makes the next save relative to an older snapshot that has replaced the one on disk. `store`
-  // and `sessions` are the contents of that snapshot. The state itself is unchanged. See failure
-  // cases S3 and S4 (docs/internals/reliability.md).
+  // Makes the next drain_unsaved() return the changes relative to `store` and `sessions`. Call it
+  // when a snapshot with those contents was received and written to disk, but was not installed
+  // because the log had caught up. The applied state itself is unchanged. See failure cases S3 and
+  // S4 (docs/internals/reliability.md).
   void rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions);
 
   // Returns the changes since the previous call, as the disk write that brings the snapshot on disk
   // up to date. `metadata` must describe the current state.
   kv::SnapshotDelta drain_unsaved(kv::SnapshotMetadata metadata);
 
-  // Advances the session clock to the latest timestamp in the applied entries. Call it after
-  // applying a batch.
+  // Advances the clock that timestamps writes in client sessions (session_time_us()) to the latest
+  // timestamp in the applied entries. Call it after applying a batch.
   void sync_session_clock(Instant now) { session_clock_.observe(sessions_.time_us(), now); }
 
   // Returns the timestamp for a new write in a session, in microseconds since 1970.

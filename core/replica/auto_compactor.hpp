@@ -22,8 +22,9 @@ class AutoCompactor {
   AutoCompactor(const Options& options, raft::Raft& raft, AppliedState& state)
       : options_(options), raft_(raft), state_(state) {}
 
-  // Frees some compacted history older than `keep_from`. Once all of it is freed, the leader
-  // proposes the next compaction if one is due and the previous one has been applied.
+  // Frees part of the memory of compacted MVCC history, but no revision from `keep_from` on, which
+  // watches or snapshot transfers still read. Once all of it is freed, the leader proposes the next
+  // compaction if one is due and the previous one has been applied.
   void advance(StepContext& ctx, Revision keep_from);
 
   // Returns true if the MVCC history is larger than its hard limit, which is ten times

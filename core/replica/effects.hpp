@@ -27,8 +27,8 @@ struct ClientRequest {
   kv::Request request;
   Instant deadline;
   std::string op_id;  // The client's own ID for the operation, reported in events; may be empty.
-  // The auth state under which the request was authorized. It is checked again when the request
-  // takes effect. nullopt skips that check.
+  // The revision of the users and roles under which the request was authorized, and the leases that
+  // it may use. Both are checked again when the request takes effect. nullopt skips that check.
   std::optional<kv::AuthGuard> guard{};
 };
 
@@ -107,6 +107,8 @@ struct Effects : raft::Effects {
 // The context of one call of Replica::step(): the current time, and the batch that receives the
 // output.
 struct StepContext : raft::StepContext {
+  // Creates the context for a step at time `time`. The step appends its output to `effects`, which
+  // is not cleared and must outlive this object.
   StepContext(Timestamps time, Effects& effects) : raft::StepContext(time, effects), out(effects) {}
 
   Effects& out;  // Refers to raft::StepContext::out, with the derived type.

@@ -46,9 +46,10 @@ class Forwarder {
                                     const raft::ForwardReply& reply,
                                     kv::Response&& response);
 
-  // Sends the leader's responses that were held until this member applied their entries. If
-  // `keeping_up` is false, sends all held responses: they are still correct, and catching up may
-  // take longer than the client waits.
+  // Responds to the forwarded requests whose response was held until this member applied the
+  // leader's state (phase::Applying). Pass false for `keeping_up` if this member has no leader or
+  // is receiving a snapshot. All held responses are then sent: they are still correct, and catching
+  // up may take longer than the client waits.
   void release_responses(StepContext& ctx, bool keeping_up);
 
   // Handles a broken connection from `peer`. Queues the retryable requests that were forwarded to
@@ -66,7 +67,8 @@ class Forwarder {
   bool accept(const raft::Message& message, StorageId storage_id);
 
   // Makes accept() reject all requests up to the current term. Call it when the data directory
-  // turns out to be an old copy, because this member may have executed any of them.
+  // turns out to be rolled back to an older copy, because this member may have executed any of
+  // them.
   void on_state_lost() { untracked_term_ = raft_.term(); }
 
  private:

@@ -40,8 +40,8 @@ class LeaderTracker {
   // election timeouts without a leader (LeaderContact::lost).
   bool update_contact(Instant now);
 
-  // Refreshes last_contact() from Raft, which clears its own value when the term changes or the
-  // connection breaks.
+  // Copies the time of the leader's last message from Raft into last_contact(). Keeps the previous
+  // time if Raft has cleared its own, as it does when the term changes or the connection breaks.
   void update_last_contact();
 
   // Returns whether this member is in contact with a leader, as of the last update_contact().

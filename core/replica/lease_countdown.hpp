@@ -30,8 +30,9 @@ class LeaseCountdown {
  public:
   explicit LeaseCountdown(const Options& options) : options_(options) {}
 
-  // Starts a timer for each of `leases`, continuing from their checkpoints. Requires: this member
-  // is the leader and has applied all entries of earlier terms.
+  // Starts a timer for each of `leases`, from the deadline that an earlier leader saved in the log
+  // or else with the full TTL. Requires: this member is the leader and has applied all entries of
+  // earlier terms.
   void start(const kv::Leases& leases, Instant now);
   // Drops all timers. The countdown stays inactive until the next start().
   void stop();
@@ -45,8 +46,9 @@ class LeaseCountdown {
   // quorum. Must be called before the other functions whenever time has passed.
   void advance(Instant now, bool has_quorum);
 
-  // Returns when the next lease expires or an early checkpoint is due. Returns nullopt if no timer
-  // is running, the lease clock is paused, or that time has already passed.
+  // Returns when the next lease expires or, early in a term, when poll_checkpoint() should next
+  // run, if that is sooner. Returns nullopt if no timer is running, the lease clock is paused for
+  // lack of a quorum, or that time has already passed.
   std::optional<Instant> next_deadline() const;
 
   // Starts the timer of a lease with its full TTL.
@@ -58,8 +60,9 @@ class LeaseCountdown {
   std::optional<Duration> time_left(LeaseId id) const;
 
   // Handles a keep-alive by restarting the lease's timer with its full TTL. `applied` is the
-  // leader's applied index. If this returns a checkpoint, the keep-alive may be acknowledged only
-  // after that checkpoint is committed. Requires: time_left(id) has a value.
+  // leader's applied index. Returns nullopt if the keep-alive may be acknowledged at once. If the
+  // log holds a deadline for the lease, returns a checkpoint entry that clears it and must be
+  // committed first. Requires: time_left(id) has a value.
   std::optional<kv::LeaseCheckpoint> renew(LeaseId id, const kv::Lease& lease, Index applied);
 
   // Stops the timer of a lease until resume() finds the entry at index `renewal` applied. The

@@ -21,6 +21,8 @@ void Lessor::on_applied(const AppliedState::Result& result) {
 
 void Lessor::advance(StepContext& ctx) {
   constexpr std::size_t revoke_batch_max = 100;
+  // Only a leader times leases, and only once it has committed an entry in its term. Until then its
+  // state may lack grants and checkpoints of earlier terms.
   if (!raft_.has_committed_in_term()) {
     countdown_.stop();
     return;
@@ -28,7 +30,11 @@ void Lessor::advance(StepContext& ctx) {
   if (!countdown_.is_started()) {
     countdown_.start(state_.store().leases(), ctx.now.mono);
   }
+  // Restart the timers of leases whose keep-alive was waiting for an entry that is now applied.
   countdown_.resume(state_.store().leases(), state_.index());
+  // Propose nothing if there are no timers, during a leadership transfer (the successor must catch
+  // up with the log), or while disk space is short (the leader accepts no writes). Expired leases
+  // keep their timers and are revoked later.
   if (countdown_.empty() || raft_.is_transferring() || raft_.disk_space() != DiskSpace::enough) {
     return;
   }

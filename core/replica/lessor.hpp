@@ -19,14 +19,17 @@ class Lessor {
   Lessor(const Options& options, raft::Raft& raft, const AppliedState& state)
       : raft_(raft), state_(state), countdown_(options) {}
 
-  // Advances the lease clock. Call it at the start of each step, before any other function.
+  // Advances the clock on which leases expire, which runs only on a leader that is in contact with
+  // a quorum. Call it at the start of each step, before any other function.
   void advance_clock(Instant now);
 
   // Starts and stops timers for the leases that an applied entry granted and revoked.
   void on_applied(const AppliedState::Result& result);
 
-  // Starts or stops the countdown according to this member's role. On the leader, proposes the
-  // revocation of up to 100 expired leases, and a checkpoint if one is due.
+  // Runs the lease timers if this member is a leader that has committed an entry in its term, and
+  // otherwise drops them. Proposes the revocation of up to 100 expired leases and, if due, a
+  // checkpoint (an entry that saves lease deadlines for the next leader). Proposes nothing during a
+  // leadership transfer or while disk space is short.
   void advance(StepContext& ctx);
 
   // Returns when advance() must run next to expire a lease or write a checkpoint, or nullopt if no
@@ -38,11 +41,14 @@ class Lessor {
   // (docs/internals/reliability.md).
   //
   // Returns a kv::KeepAliveResponse, kv::NotFound if the lease is unknown or has expired, or a
-  // checkpoint that must be committed first. In that case the caller proposes the checkpoint, calls
-  // suspend(), and responds with keep_alive_response() once the entry is applied.
+  // checkpoint if the log holds a deadline for the lease, which that checkpoint clears. The caller
+  // then proposes the checkpoint, calls suspend(), and responds with keep_alive_response() once the
+  // entry is applied.
   std::variant<kv::Response, kv::LeaseCheckpoint> renew(LeaseId id);
 
-  // Stops the timer of a lease until the entry that is now last in the log is applied.
+  // Stops the timer of a lease until the entry that is now last in the log is applied, and then
+  // restarts it with the full TTL. Call it after proposing the checkpoint that renew() returned, so
+  // that a slow commit does not expire the lease.
   void suspend(LeaseId id) { countdown_.suspend(id, raft_.log().last_index()); }
 
   // Returns a kv::LeasesResponse with one lease and its keys, or with all leases but no keys if

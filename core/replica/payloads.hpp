@@ -16,8 +16,8 @@
 
 namespace graftd::replica {
 
-// The decoded payload of a raft::ForwardRequest: a client request, and the auth state under which
-// the follower authorized it, if any.
+// The decoded payload of a raft::ForwardRequest: a client request, and the kv::AuthGuard with which
+// the leader checks that the follower's authorization still holds. nullopt skips that check.
 struct GuardedRequest {
   kv::Request request;
   std::optional<kv::AuthGuard> guard{};
@@ -30,8 +30,9 @@ struct ChunkPayload {
   std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
 };
 
-// Encodes a request and its auth guard as the `data` of a raft::ForwardRequest. Status requests and
-// watches must not be forwarded.
+// Encodes `request` as the `data` of a raft::ForwardRequest. `guard` lets the leader check that the
+// request's authorization still holds; nullopt skips that check. Status requests and watches must
+// not be forwarded.
 std::string encode_request(const kv::Request& request,
                            const std::optional<kv::AuthGuard>& guard = {});
 

@@ -20,8 +20,10 @@ class Proposer {
            Responder& responder)
       : options_(options), raft_(raft), state_(state), pending_(pending), responder_(responder) {}
 
-  // Appends `command`, with the request's auth guard, and moves the request to phase::Proposed.
-  // Responds with `busy` instead if the log or its uncommitted part is at its limit. Leader only.
+  // Appends `command` to the log for the pending request and moves the request to phase::Proposed.
+  // The entry carries the request's kv::AuthGuard, so that its authorization is checked again when
+  // it is applied. Responds with `busy` instead if the log or its uncommitted part is at its size
+  // limit. Leader only.
   void propose(StepContext& ctx, PendingId pending_id, const kv::Command& command);
 
   // Appends the command for a pending put, delete or transaction request to the log, or responds

@@ -32,8 +32,9 @@ class ReadService {
         lessor_(lessor),
         proposer_(proposer) {}
 
-  // Serves a request from the applied state, without confirming the leader. Fails with
-  // `auth_changed` or `forbidden` if the request's auth guard no longer allows it.
+  // Responds to a pending read from the applied state, without confirming the leader. Fails with
+  // `auth_changed` if users or roles have changed since the request was authorized, or with
+  // `forbidden` if it names a lease with keys that the client may not access (see kv::AuthGuard).
   void serve(StepContext& ctx, PendingId pending_id);
 
   // Queues a pending read for confirmation by a quorum (ReadIndex) and moves it to phase::Reading.

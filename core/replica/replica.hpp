@@ -15,7 +15,8 @@
 //
 // Design. Replica::step() takes one input and appends effects (disk writes, messages, responses and
 // events), which Loop (replica_loop.hpp) executes in a safe order. A coordinator in replica.cpp
-// routes the input to a component, and then lets the components catch up in a fixed order:
+// routes the input to a component, and then applies committed entries and runs the components'
+// pending work (Replica::Impl::advance() defines the order). The components are:
 //
 //   AppliedState          the store and the client sessions; applies committed entries
 //   PendingRequests       the requests without a response, and what each is waiting for
@@ -50,7 +51,10 @@
 //   * At the end of each step, all committed entries are applied.
 //   * Only a leader that a quorum has confirmed serves a linearizable read or renews a lease.
 //
-// Authentication, wire protocols and storage are outside this module.
+// Authentication, permission checks, wire protocols and storage are outside this module. The
+// replica does enforce a request's kv::AuthGuard (core/kv/auth_guard.hpp) when it applies the write
+// or serves the read. It rejects the request if users or roles have changed since the permission
+// check, or if the request uses a lease with keys outside the permitted ranges.
 
 namespace graftd::replica {
 

@@ -28,9 +28,9 @@ class Responder {
   // rejected on arrival. Records no event.
   void respond_to_client(StepContext& ctx, kv::RequestId id, kv::Response response);
 
-  // Completes a request whose deadline has passed, other than a parked watch. The response is
-  // kv::UnknownOutcome if the request may still take effect. `has_leader`, whether this member
-  // knows a leader, selects the error message.
+  // Completes a request whose deadline has passed, other than a watch that waits for changes (see
+  // WatchHub::expire()). The response is kv::UnknownOutcome if the request may still take effect.
+  // `has_leader`, whether this member knows a leader, selects the error message.
   void respond_timed_out(StepContext& ctx, PendingId pending_id, bool has_leader);
 
  private:

@@ -40,7 +40,8 @@ SnapshotManager::SnapshotManager(const NodeId& self,
       next_check_(next_check_after(now)) {}
 
 void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_after) {
-  // A transfer ends with its leader's term, unless only the last disk write remains.
+  // A transfer ends with its leader's term, unless the last chunk has been received (`metadata` is
+  // set) and only its disk write remains.
   if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
     incoming_.reset();
   }
@@ -127,10 +128,11 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     return;
   }
   if (incoming_ && incoming_->metadata) {
-    // A complete snapshot is being written and must not be interrupted. See failure case S14
-    // (docs/internals/reliability.md).
+    // The last chunk has been received (`metadata` is set), and its write must not be interrupted.
+    // See failure case S14 (docs/internals/reliability.md).
     return;
   }
+  // If the log already has the snapshot's last entry, this advances the commit index to it.
   if (raft_.try_skip_snapshot(ctx, request.position)) {
     incoming_.reset();
     raft_.send_snapshot_reply(
@@ -206,7 +208,7 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
     incoming_.reset();
     return;
   }
-  incoming_->metadata = chunk.metadata;
+  incoming_->metadata = chunk.metadata;  // nullopt except in the last chunk.
   incoming_->has_unwritten_chunk = true;
   kv::SnapshotChunk snapshot_chunk{.first = incoming_->durable_chunks == 0,
                                    .records = std::move(chunk.records),
@@ -232,7 +234,7 @@ void SnapshotManager::on_chunk_written(StepContext& ctx,
   }
   incoming_->has_unwritten_chunk = false;
   ++incoming_->durable_chunks;
-  if (incoming_->metadata) {
+  if (incoming_->metadata) {  // That was the last chunk.
     install(ctx, std::move(*std::exchange(incoming_, std::nullopt)), on_restored);
   } else {
     raft_.send_snapshot_reply(
@@ -249,6 +251,7 @@ void SnapshotManager::install(StepContext& ctx,
                               IncomingSnapshot snapshot,
                               const std::function<void()>& on_restored) {
   const kv::SnapshotMetadata& metadata = *snapshot.metadata;
+  // The log may have caught up during the write. This call can advance the commit index.
   if (raft_.try_skip_snapshot(ctx, metadata.position)) {
     raft_.on_snapshot_written(metadata.position);
     state_.rebase_unsaved(snapshot.store, snapshot.sessions);

@@ -80,7 +80,8 @@ class SnapshotManager {
     bool has_unwritten_chunk = false;  // The next chunk is loaded but not durable yet.
     // That chunk, while it waits for another write to complete.
     std::optional<kv::SnapshotChunk> queued_chunk{};
-    std::optional<kv::SnapshotMetadata> metadata{};  // Set once the last chunk is loaded.
+    // Only the last chunk carries the metadata, so a value also means "last chunk received".
+    std::optional<kv::SnapshotMetadata> metadata{};
   };
 
   // The two kinds of write that can be in flight.

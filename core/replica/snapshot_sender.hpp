@@ -44,9 +44,10 @@ class SnapshotSender {
   std::optional<Index> log_needed_after(Instant now);
 
   // Returns the oldest revision of the MVCC history that a snapshot transfer has yet to read, or
-  // json_safe_limit if there is none. The caller must keep that history in memory: a snapshot must
-  // carry the history that the leader had at its index, or members would disagree on what is
-  // compacted. A silent follower pins nothing, and its transfer restarts if the history is freed.
+  // json_safe_limit (higher than any revision) if there is none. The caller must keep that history
+  // in memory: a snapshot must carry the history that the leader had at its index, or members would
+  // disagree on what is compacted. A follower that has stopped replying is not counted, and its
+  // transfer restarts if the history is freed.
   Revision oldest_pinned(Instant now) const;
 
  private:

@@ -39,8 +39,10 @@ class WatchHub {
                                     Instant now,
                                     bool leader_lost);
 
-  // Unparks the watches whose keys have changed since the last call and returns their responses, in
-  // order of arrival. Call it after the store has changed and before compacted history is freed.
+  // Returns the responses for the waiting (parked) watches whose keys have changed since the last
+  // call, in order of arrival, and removes those watches. `leader_lost` is true if the member has
+  // had no leader for three election timeouts. Call it after the store has changed and before
+  // compacted history is freed.
   std::vector<Result> notify(Instant now, bool leader_lost);
 
   // Ends a parked watch at its deadline. Returns an empty batch with the revision to continue at.
@@ -50,9 +52,10 @@ class WatchHub {
   // arrival. Call it when the member has had no leader for three election timeouts.
   std::vector<Result> on_leader_lost();
 
-  // Returns the oldest revision that must stay in memory for watches, or json_safe_limit if there
-  // is none. Each batch of events pins its revisions for one to two seconds. Otherwise a compaction
-  // between two polls would cancel a watch that is keeping up.
+  // Returns the oldest revision that must stay in memory for watches, or json_safe_limit (higher
+  // than any revision) if there is none. The revisions of each returned batch of events are kept
+  // for one to two seconds. Otherwise a compaction between two polls would cancel a watch that is
+  // keeping up.
   Revision oldest_pinned(Instant now);
 
   // Returns the number of parked watches, that is, watch requests that are waiting for a change.

@@ -18,16 +18,15 @@
 
 namespace graftd::api {
 
-// Parses GET /v1/snapshot, which has no parameters of its own and never fails. The returned request
-// is only a placeholder: the caller serves the route with handle_backup().
+// Parses GET /v1/snapshot, which has no parameters of its own. Never fails. The returned request is
+// only a placeholder: the caller serves the route with handle_backup().
 ParseResult parse_backup(const RouteRequest& input);
 
 // Decides whether a backup pauses between two chunks to let concurrent writes through.
 //
 // At full speed a backup monopolizes the replica's event loop, and each write waits behind several
-// chunks. But the backup reads the MVCC history at its starting revision, and must finish before
-// that revision is compacted because of the history's size or age. So it stops pausing when
-// compaction comes closer.
+// chunks. However, the backup reads at its starting revision and fails if that revision is
+// compacted. The throttle therefore stops pausing when compaction approaches that revision.
 class BackupThrottle {
  public:
   // The length of one pause between two chunks of a backup.
@@ -35,7 +34,8 @@ class BackupThrottle {
   // The limit on the sum of all pauses of one backup.
   static constexpr Duration total_pause_max = std::chrono::seconds(60);
 
-  // Creates a throttle for a backup that starts when the member has the status `initial`.
+  // Creates a throttle for one backup. `initial` is the member's status at the start of the backup,
+  // from which should_pause() measures the growth and compaction of the MVCC history.
   explicit BackupThrottle(const kv::StatusResponse& initial)
       : initial_revisions_(initial.revisions), initial_history_percent_(initial.history_percent) {}
 

@@ -50,7 +50,8 @@ std::string_view name_of(kv::ErrorCode code);
 // been applied.
 constexpr std::string_view outcome_unknown_code = "outcome_unknown";
 
-// Formats `storage_id` as 16 hex digits, the form used in events and in the body of POST /join.
+// Formats `storage_id`, the random ID of a data directory, as 16 hex digits. This form is used in
+// events and in the body of POST /join.
 std::string to_text(StorageId storage_id);
 
 }  // namespace graftd::api

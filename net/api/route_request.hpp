@@ -40,7 +40,8 @@ inline const std::string* find_parameter(const RouteRequest& input, std::string_
 }
 
 // Parses all of `text` as an unsigned decimal number into `number`. Returns false if `text` is not
-// such a number or the number is less than `min`; `number` may have been overwritten then.
+// such a number or the number is less than `min`, so 0 is rejected by default. `number` may be
+// overwritten even on failure.
 bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min = 1);
 
 // Parses a duration with units, such as "500ms" or "1m30s" (see parse_duration() in

@@ -157,8 +157,8 @@ struct RouteInfo {
 std::vector<RouteInfo> list_routes();
 
 // Returns the maximum request body size for `path` in bytes: 0 if its POST route takes no body, 64
-// KiB for other priority paths, or nullopt for the server's default. Intended for
-// http::ServerOptions::body_limit_for_path.
+// KiB for the other cluster, health and auth routes (see is_priority_path()), or nullopt for the
+// server's default. Intended for http::ServerOptions::body_limit_for_path.
 std::optional<std::size_t> body_limit_for(const std::string& path);
 // Returns true if `path` is a cluster, health or auth route, which the server still serves while
 // overload makes it reject data requests. Intended for http::ServerOptions::is_priority.

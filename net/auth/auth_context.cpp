@@ -372,7 +372,9 @@ void AuthContext::reauthorize() {
 }
 
 kv::Error AuthContext::audit_denial(kv::Error error) {
-  // Drops the advice.
+  // Logs the reason without the advice for the client. This relies on every denial message having
+  // the form "REASON; ADVICE", with no "; " inside the advice. A message without "; " is logged
+  // whole.
   const std::string reason = error.message.substr(0, error.message.rfind("; "));
   authorizer_.service().audit({.user = user_,
                                .remote_address = credentials_.remote_address,

@@ -78,21 +78,28 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
               RequiredPermission required_permission,
               std::string action);
 
-  // Identifies the client and checks the route's permission. Call it before submitting requests.
-  // `done` receives nullopt on success, `unauthenticated` or `forbidden` (both audited) on denial,
-  // or another error, such as `busy` or `no_quorum`, if the check could not be made. `done` runs
-  // before this call returns unless a token must be hashed or the leader must be queried.
+  // Authenticates the client by its token or certificate, and also authorizes the route: the client
+  // must have required_permission(). Key access is checked later, by Authorizer::submit(), so call
+  // this first.
+  //
+  // `done` receives nullopt on success, `unauthenticated` or `forbidden` on denial, or another
+  // error, such as `busy` or `no_quorum`, if the check could not be made. Denials and allowed
+  // administrative requests are written to the audit log. `done` runs before this call returns
+  // unless a token must be hashed or the leader must be queried.
   void authenticate(AuthCallback done);
 
-  // Sets a callback for a long-lived request such as a watch. The callback runs at most once, when
-  // a change of the auth state makes authorize_route() fail. Replaces any earlier callback.
+  // Sets the callback that ends a long-lived request, such as a watch, when the client loses
+  // required_permission(), for example because its token is revoked. The callback runs at most
+  // once, with the denial. Replaces any earlier callback.
   void on_access_revoked(std::function<void(const kv::Error&)> callback);
 
-  // Checks the route's permission for the identified client against this member's current auth
-  // state. Returns nullopt if access is allowed, otherwise the error. Does not write to the audit
-  // log.
+  // Checks that the client identified by authenticate() has required_permission(), according to
+  // this member's current users, roles and tokens. Returns nullopt if access is allowed, otherwise
+  // the error. Does not write to the audit log.
   AuthResult authorize_route();
-  // Writes the denial of this request to the audit log and returns `error` unchanged.
+  // Writes the denial of this request to the audit log and returns `error` unchanged. The message
+  // must have the form "REASON; ADVICE" or contain no "; ", because only the text before the last
+  // "; " is logged.
   kv::Error audit_denial(kv::Error error);
   // Writes `action` to the audit log as an allowed action of this client.
   void audit_allowed(std::string action);
@@ -105,7 +112,8 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Returns true if the client presented a verified TLS certificate of any kind.
   bool has_certificate() const { return credentials_.certificate != nullptr; }
 
-  // Returns true if the client's certificate was issued to a client, not to a member or to vizor.
+  // Returns true if the client presented a verified certificate that was issued to a user, not to a
+  // cluster member or another server.
   bool has_client_certificate() const {
     return has_certificate() && !credentials_.certificate->is_member &&
            !credentials_.certificate->is_server;
@@ -139,7 +147,9 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
 
   // Returns true if the node has not caught up and this route needs the leader's auth state.
   bool needs_fresh_auth_state();
-  // Returns true for the first `forbidden` error of this context, and false otherwise.
+  // Returns true if the caller should reload the users and roles through the leader and check
+  // again, instead of reporting `denial`. Only a `forbidden` error qualifies. Returning true uses
+  // up this context's only such refresh, so all later calls return false.
   bool should_refresh_before_denial(const kv::Error& denial);
   // Hashes the token's secret unless the result is cached, then calls finish_authentication().
   void verify_token(const AuthCallback& done);
@@ -149,8 +159,10 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   const AccessToken* find_token();
   // Returns true for a member certificate, without a token, on a join or observe route.
   bool is_member_request() const;
-  // Returns the permissions that restrict key access, or null if all keys are accessible. The
-  // pointer is valid until the next call of Authorizer::current_state().
+  // Returns the permissions that limit which keys the user may access. Null means full access:
+  // authentication is disabled or the user is an administrator. An unknown user gets empty
+  // permissions, which allow no key. The pointer is valid until the next call of
+  // Authorizer::current_state().
   const Permissions* key_restrictions();
   // Checks that the identified user exists and has the route's permission.
   AuthResult authorize_user(const ActiveAuthState& active) const;

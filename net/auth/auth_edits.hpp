@@ -47,9 +47,9 @@ std::optional<kv::Error> add_token(AuthState& state,
 std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id);
 
 // Returns `conflict` if the change from `before` to `after` would lock out all administrators,
-// otherwise nullopt. That is the case if authentication would be enabled without any administrator,
-// or if the change enables it and no administrator has a password or a token. `acting_user`, who
-// makes the change, is assumed to have credentials.
+// otherwise nullopt. There are two such cases. Either `after` has authentication enabled but no
+// administrator, or the change enables authentication while no administrator has a password or a
+// token. `acting_user`, who makes the change, is assumed to have credentials.
 std::optional<kv::Error> check_lockout(const AuthState& before,
                                        const AuthState& after,
                                        const std::string& acting_user);

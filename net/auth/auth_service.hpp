@@ -23,8 +23,8 @@ struct AuditRecord {
   std::string denial_reason{};  // Empty if the action was allowed.
 };
 
-// One revision of the auth state, with each user's effective permissions precomputed. A node
-// authorizes requests against the newest one that it knows.
+// One revision of the cluster's users, roles and tokens, with each user's effective permissions
+// precomputed. A node authorizes requests against the newest one that it knows.
 struct ActiveAuthState {
   // The mod revision of kv::auth_state_key, or 0 if no auth state has been stored.
   Revision revision{};
@@ -75,8 +75,9 @@ class AuthService {
   // is at least as new as it was before the restart.
   void mark_caught_up() { has_caught_up_ = true; }
 
-  // Returns true once mark_caught_up() has been called. Until then the auth state may be older than
-  // it was before the node restarted.
+  // Returns true once this node has caught up with a leader since it started (see
+  // mark_caught_up()). Until then its users, roles and tokens may be older than they were before
+  // the restart.
   bool has_caught_up() const { return has_caught_up_; }
 
   // The queue for a hash job. `token` jobs (verifying tokens, hashing new secrets) run before

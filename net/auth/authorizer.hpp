@@ -19,9 +19,11 @@ class AuthContext;
 // Metadata that accompanies a client's request to the replica, for tracing, latency metrics and
 // authorization.
 struct RequestOrigin {
-  std::string op_id;                     // The client's trace ID (X-Graftd-Trace); may be empty.
-  Instant received_at{};                 // When the first byte arrived; 0 means now.
-  std::optional<kv::AuthGuard> guard{};  // Set by AuthContext when it allows the request.
+  std::string op_id;      // The client's trace ID (X-Graftd-Trace); may be empty.
+  Instant received_at{};  // When the first byte arrived; 0 means now.
+  // Set by AuthContext when it allows the request. Lets the replica reject the request if the users
+  // and roles have changed since then.
+  std::optional<kv::AuthGuard> guard{};
 };
 
 // Receives the response to a replica request, which may be an error. Called once per request.
@@ -80,8 +82,8 @@ class Authorizer {
   // reference is valid until the next call of this function.
   const ActiveAuthState& current_state();
 
-  // Returns true if this node has no TLS certificates and knows no stored auth state. There is
-  // nothing to check then, so key requests may be submitted without an AuthContext.
+  // Returns true if this node has no TLS certificates and knows of no users, roles or tokens ever
+  // having been stored. Every client is allowed then, so submit() needs no AuthContext.
   bool can_skip_auth() const {
     return service_.tls_mode() == TlsMode::disabled && service_.revision() == Revision{};
   }
@@ -103,14 +105,14 @@ class Authorizer {
 
   // ---- Refreshing the auth state ----
 
-  // Brings the node's auth state up to date with a linearizable read, and marks the node as caught
-  // up. `done` receives nullopt on success, or an error such as `no_quorum` if the read fails or
-  // does not finish by `deadline`.
+  // Brings this node's copy of the users, roles and tokens up to date with a linearizable read, and
+  // then calls AuthService::mark_caught_up(). `done` receives nullopt on success, or an error such
+  // as `no_quorum` if the read fails or does not finish by `deadline`.
   void refresh_state(Instant deadline, AuthCallback done);
-  // Brings the node's auth state up to date with a linearizable read, within limits that make it
-  // safe to call for an unauthenticated client, whose token may be too new for this member. `done`
-  // receives nullopt on success, an error after at most refresh_timeout, or `busy` at once if
-  // pending_refreshes_max calls are in flight.
+  // Brings this node's copy of the users, roles and tokens up to date with a linearizable read.
+  // Unlike refresh_state(), it limits time and concurrency, so unauthenticated clients may trigger
+  // it. `done` receives nullopt on success, an error after at most refresh_timeout, or `busy` at
+  // once if pending_refreshes_max calls are in flight.
   void try_refresh_state(AuthCallback done);
 
   // ---- Secrets ----

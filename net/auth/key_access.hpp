@@ -46,7 +46,7 @@ bool can_write(const Permissions& permissions, const kv::KeyRange& range);
 
 // Describes the first part of `access` that `permissions` do not allow, such as `write "a"`, for an
 // error message. Returns nullopt if all of it is allowed. Does not check the keys that are attached
-// to leases; the replica does that with the request's kv::AuthGuard.
+// to leases: only the replica knows those, so it checks them when it executes the request.
 std::optional<std::string> first_denied_access(const Permissions& permissions,
                                                const KeyAccess& access);
 

@@ -27,12 +27,12 @@
 
 namespace graftd::discovery {
 
-// An entry of the address book: the last known addresses of one server, and the storage ID and
-// incarnation with which that server announced them.
+// An entry of the address book: the last known addresses of one server. The entry also records the
+// data directory (`storage_id`) and the process start (`incarnation`) that announced them.
 struct PeerAddress {
   StorageId storage_id;
-  // The incarnation in which the server announced these addresses, or 0 for a hint from another
-  // source, such as a configuration.
+  // The server's incarnation, a number that increases with each restart, when it announced these
+  // addresses. 0 if the addresses are only a hint from another source, such as a configuration.
   Incarnation incarnation;
   std::string raft_address;  // "host:port" for peer connections.
   std::string http_address;  // "host:port" for clients; may be empty.
@@ -47,10 +47,10 @@ class AddressBook {
   // The maximum number of entries. A full book ignores additional servers.
   static constexpr std::size_t servers_max = 64;
 
-  // Stores `address` for the server `id` if the book has no entry for it or only one with a lower
-  // incarnation. Returns true if the book changed. Ignores an invalid Raft address, a new server if
-  // the book is full, and an incarnation above incarnation_max, which no later update could
-  // correct.
+  // Stores `address` for the server `id` if the book has no entry for it, or only one from an
+  // earlier start of that server (a lower `incarnation`). Returns true if the book changed. Ignores
+  // an invalid Raft address, and a new server if the book is full. Also ignores an incarnation
+  // above incarnation_max, because no later update could replace it.
   bool update(const NodeId& id, const PeerAddress& address);
 
   // Returns the entry for the server `id`, or null if there is none.

@@ -12,15 +12,17 @@
 
 namespace graftd::discovery {
 
-// Returns true if a server with `storage_id` has a different data directory than the one with which
-// `member` joined, for example because its disk was wiped. Returns false if either storage ID is
+// Returns true if `storage_id`, the ID of a server's data directory, differs from the one with
+// which `member` joined, for example because its disk was wiped. Returns false if either ID is
 // unknown (0).
 bool is_replaced(StorageId storage_id, const Member& member);
 
 // Returns the addresses at which the server `self` should try to reach `peer`, in order; never
-// empty. An address in `book` comes before the configured one if the peer announced it, and after
-// it if it is only a hint. If `self` has moved, its own configured address comes last, in case the
-// two swapped addresses. Requires: `peer` is in `configuration`.
+// empty. Requires: `peer` is in `configuration`.
+//
+// The peer's address in `book` comes before its configured address if the peer itself announced it,
+// and otherwise after. If `self` has moved, the configured address of `self` comes last, in case
+// the two servers swapped addresses.
 std::vector<std::string> dial_addresses(const NodeId& peer,
                                         const NodeId& self,
                                         const Configuration& configuration,
@@ -35,10 +37,12 @@ struct LocalView {
   std::function<bool(const NodeId&)> is_connected_to;
 };
 
-// Merges `update`, received from the peer `sender` (empty if unknown), into `book`. Returns true if
-// `book` changed. Ignores entries for this server itself, for a member's replaced data directory,
-// and for a connected peer other than `sender`. The last rule keeps any process that can send a
-// handshake from redirecting a working link.
+// Merges the addresses in `update`, received from the peer `sender` (empty if unknown), into
+// `book`. Returns true if `book` changed.
+//
+// Ignores the entry for this server, and entries whose data directory ID differs from the one in
+// the configuration. Also ignores entries for connected peers other than `sender`, so that a third
+// party cannot redirect a working connection.
 bool merge_addresses(AddressBook& book,
                      const AddressBook& update,
                      const NodeId& sender,

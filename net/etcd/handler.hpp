@@ -56,7 +56,8 @@ using ProtoMessage = google::protobuf::Message;
 template <class Response>
 using Responder = std::function<void(std::variant<Response, grpc::Status>)>;
 
-// The properties of a call that the transport determines.
+// What the transport (gRPC or the JSON gateway) passes to Handler::open() for one call: the
+// client's credentials, whether the client requires a leader, and the response encoding.
 struct CallOptions {
   auth::Credentials credentials;
   // True if the client sent the metadata "hasleader: true".

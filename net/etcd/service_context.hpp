@@ -26,7 +26,7 @@ struct Options {
   std::function<replica::LeaderContact()> leader_contact = [] {
     return replica::LeaderContact::present;
   };
-  // How long a new stream that requires a leader waits for an election to finish.
+  // How long a new stream with etcd's "hasleader" metadata waits for an election to finish.
   Duration election_timeout = std::chrono::milliseconds(500);
   // A put with a longer key or value is rejected with "request is too large".
   std::size_t key_bytes_max = 1024;
@@ -54,12 +54,13 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // permissions. `authorizer` must outlive this object and its copies.
   ServiceContext(auth::Authorizer& authorizer, Options options);
 
-  // Returns a copy of this context that authorizes its requests as the client of `auth_context`, or
-  // does not authorize them if `auth_context` is null.
+  // Returns a copy of this context whose requests are checked against the permissions of the client
+  // in `auth_context`. If `auth_context` is null, the copy skips the permission checks.
   std::shared_ptr<ServiceContext> with_auth_context(
       std::shared_ptr<auth::AuthContext> auth_context) const;
 
-  // Returns the client on whose behalf requests are submitted, or null if they are not authorized.
+  // Returns the client on whose behalf requests are submitted. Null means that requests skip the
+  // permission checks.
   const std::shared_ptr<auth::AuthContext>& auth_context() const { return auth_context_; }
 
   auth::Authorizer& authorizer() { return authorizer_; }
@@ -75,8 +76,8 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   void submit(kv::Request request, Duration timeout, ResponseCallback done);
 
   // Fills in the cluster ID, member ID, Raft term and revision of an etcd response header from
-  // `result`. `revision` must be that of the state that produced the response; without it, the
-  // header has the revision of this member's state when the replica responded.
+  // `result`. Pass as `revision` the revision at which the request read or wrote. If it is nullopt,
+  // the header gets this member's revision at the time of the response.
   void write_header(etcdserverpb::ResponseHeader& header,
                     const replica::ClientResponse& result,
                     std::optional<Revision> revision = {}) const;

@@ -7,9 +7,10 @@
 
 namespace graftd::etcd {
 
-// Submits `txn` to the replica. If it is applied, whichever branch ran, calls `on_success(response,
-// txn_response)` with a ProtoResponse whose header is filled in; `on_success` must then call
-// `respond`. Otherwise passes the error to `respond`.
+// Submits `txn` to the replica. Once it is applied, calls `on_success(response, txn_response)`,
+// even if its comparisons were false. `response` is a ProtoResponse with only the header filled in;
+// `on_success` must complete it and pass it to `respond`. On an error, calls `respond` with the
+// error instead.
 template <class ProtoResponse, class Callback>
 void submit_txn(ServiceContext& context,
                 kv::Txn txn,

@@ -50,8 +50,8 @@ class ResultCursor {
   }
 
   // Returns the next result, which must be that of a range read, and advances. `limit` is the
-  // read's maximum number of keys, or 0 for no limit. If the store cut the result short of that,
-  // is_complete() becomes false.
+  // number of keys that the client asked for, or 0 for all. If the store's size limit truncated the
+  // result to fewer keys, is_complete() becomes false.
   const kv::RangeResult& next_range(std::uint64_t limit = 0);
 
   // Advances past the next result without reading it.
@@ -70,14 +70,14 @@ class ResultCursor {
   bool is_complete_ = true;
 };
 
-// Consumes from `results` the results that add_operation() caused for the put `request`, and sets
-// the previous key-value pair in `out` if it was requested. Does not write the header.
+// Fills in `out`, except for its header, for the put `request`: sets the previous key-value pair if
+// prev_kv was requested. Advances `results` past the results of the put's store operations.
 void write_result(etcdserverpb::PutResponse& out,
                   const etcdserverpb::PutRequest& request,
                   ResultCursor& results);
-// Consumes from `results` the results that add_operation() caused for the delete `request`, and
-// writes the number of deleted keys and any requested previous values to `out`. Does not write the
-// header.
+// Fills in `out`, except for its header, for the delete `request`: sets the number of deleted keys,
+// and their previous values if prev_kv was requested. Advances `results` past the results of the
+// delete's store operations.
 void write_result(etcdserverpb::DeleteRangeResponse& out,
                   const etcdserverpb::DeleteRangeRequest& request,
                   ResultCursor& results);

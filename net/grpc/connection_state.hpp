@@ -29,7 +29,8 @@ nghttp2_nv http2_field(std::string_view name, std::string_view value);
 class Connection : public http::UpgradedConnection,
                    public std::enable_shared_from_this<Connection> {
  public:
-  // Takes over the socket in `handoff`. No I/O happens until start().
+  // Takes over the socket in `handoff`. `factory` creates the handler of each RPC. No I/O happens
+  // until start().
   Connection(http::ConnectionHandoff handoff, const Limits& limits, CallFactory factory)
       : socket_(std::move(handoff.socket)),
         remote_(std::move(handoff.remote)),

@@ -46,6 +46,7 @@ class HeaderScanner {
   // an oversized request line (414).
   bool has_request_line() const { return lines_ > 0; }
 
+  // Prepares the scanner for the next request's header.
   void reset() { *this = {}; }
 
  private:

@@ -27,6 +27,7 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 struct Request {
   std::string method;  // Uppercase.
   std::string target;  // The path, followed by '?' and the query if there is one.
+  // The part of `target` before the '?'.
   std::string path;
   std::string query;  // Without the '?'.
   Headers headers;

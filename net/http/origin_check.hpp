@@ -21,12 +21,22 @@ namespace graftd::http {
 // by IP address, by a name without a dot ("localhost" or a container name), or by a name in
 // `hosts`.
 
+// The host names and paths that check_origin() uses to block two attacks by websites that a user
+// has open in a browser.
+//
+// Cross-site request forgery (CSRF): another site's page sends a request to this server. Such
+// requests are rejected unless the page's host is in `hosts` or the user merely followed a link.
+//
+// DNS rebinding: a site points its own domain name at this server, so that its requests look
+// same-origin. Browsers must therefore address the server by IP address, by a name without a dot
+// (such as "localhost"), or by a name in `hosts`.
 struct OriginCheckOptions {
   // The server's own host names, from the -host flag. Pages served from these hosts may send
   // requests regardless of the port, even if a proxy has rewritten the Host header.
   std::vector<std::string> hosts;
-  // Paths with this prefix serve the web UI. For them the Host header is checked for every client,
-  // not only for recognized browsers. Empty if there are no such paths.
+  // The path prefix of the web UI, or empty if there is none. The DNS rebinding check applies to
+  // every request under this prefix. Elsewhere it applies only to requests with headers that
+  // browsers send, such as Origin (see is_browser_header()).
   std::string ui_path_prefix;
 };
 

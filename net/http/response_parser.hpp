@@ -47,7 +47,9 @@ class ResponseParser {
   // the beginning of the next. Returns errors as feed() does.
   boost::system::error_code start_next_response();
 
+  // Returns true once the status line and all headers have been parsed.
   bool is_header_done() const;
+  // Returns true once the whole response, including its body, has been parsed.
   bool is_done() const;
 
   // Returns true if the connection can carry another request: the response allows keep-alive, and

@@ -168,9 +168,9 @@ struct ServerOptions {
   std::function<void(const RejectedClient&)> on_rejected;
 };
 
-// The current resource usage that is checked against the limits in ServerOptions. All servers on
-// one port share one instance. Checking and incrementing are separate steps, so each server may
-// exceed a limit by one request. Thread-safe.
+// The connections, requests and bytes currently in use, which are checked against the limits in
+// ServerOptions. All servers on one port share one instance. Checking and incrementing are separate
+// steps, so each server may exceed a limit by one request. Thread-safe.
 struct Load {
   std::atomic<std::size_t> connections = 0;
   std::atomic<std::size_t> in_flight_requests = 0;

@@ -20,6 +20,7 @@ class Session;
 // connection has an asynchronous operation pending. Internal to net/http, and used only on the
 // server's thread.
 struct Server::State : std::enable_shared_from_this<State> {
+  // Stores the arguments of the Server constructor. Does not listen yet.
   State(boost::asio::io_context& io,
         ServerOptions server_options,
         Handler request_handler,
@@ -40,9 +41,9 @@ struct Server::State : std::enable_shared_from_this<State> {
   // Closes the session that has been idle the longest. Returns false if none has been idle for
   // ServerOptions::idle_eviction_after.
   bool evict_idle_session();
-  // Returns true if a new connection may use one of the slots reserved for priority requests. If
-  // all are taken, tries to free one by closing the oldest reserved session without a complete
-  // request.
+  // Returns true if there is room for a new connection among ServerOptions::connections_reserved,
+  // the extra connections for health checks and administration. If all are taken, tries to make
+  // room by closing the oldest one that has not sent a complete request.
   bool acquire_reserved_slot();
   // Closes the session whose pending response has made no progress for the longest time.
   void evict_slowest_reader();

@@ -99,10 +99,12 @@ class Session : public std::enable_shared_from_this<Session> {
   // otherwise closes the connection.
   void check_deadline(SteadyClock::time_point now);
   // Begins a graceful shutdown: closes an idle connection, ends a stream that is waiting for its
-  // next chunk, and answers a deferred request with 503. Any other request in flight may finish.
+  // next chunk, and answers a long poll (Response::deferred) with 503. Any other request in flight
+  // may finish.
   void close_when_idle();
-  // Returns true unless a request is with the handler or its response is being written. Only such a
-  // session may be evicted from a reserved slot.
+  // Returns false while the handler is processing a request or its response is being written, and
+  // true otherwise, even if a request has partly arrived. Only if it is true may the server close
+  // this connection to free one of ServerOptions::connections_reserved.
   bool has_no_request() const;
   // Returns the time since which the connection has been idle, or time_point::max() if it is not
   // idle.

@@ -41,6 +41,7 @@ void append_frame(std::string_view payload, std::string& out);
 // nullopt. Memory grows with the bytes actually received, never with the length in a header.
 class FrameDecoder {
  public:
+  // Creates a decoder that fails on a frame whose payload exceeds `payload_bytes_max`.
   explicit FrameDecoder(std::size_t payload_bytes_max = frame_payload_bytes_max)
       : payload_bytes_max_(payload_bytes_max) {}
 
@@ -105,8 +106,8 @@ struct Limits {
   Duration redial_max = std::chrono::milliseconds(400);
   // A link that has been up for this long is redialed without delay when it breaks.
   Duration stable_after = std::chrono::seconds(1);
-  // How long one peer must keep reporting a later incarnation of this server before
-  // Callbacks::on_superseded runs.
+  // How long one peer must keep reporting that a newer process has taken this server's place before
+  // Callbacks::on_superseded is called.
   Duration superseded_after = std::chrono::seconds(3);
   // The time allowed for sending the queued messages to a peer that has left the configuration.
   Duration drain_timeout = std::chrono::seconds(1);

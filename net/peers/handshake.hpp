@@ -74,15 +74,15 @@ struct HandshakeError {
 // Hello or HelloResponse, and closes the connection.
 constexpr std::size_t hello_bytes_max = 16384;
 
-// Returns a Hello from this server to the member `to`. The caller fills in `your_last_incarnation`
-// and `addresses`.
+// Returns the first handshake frame that this server sends when it dials the member `to`. The
+// caller fills in Hello::your_last_incarnation and Hello::addresses.
 Hello make_hello(const raft::Identity& self_identity, const NodeId& to);
 
-// Converts an accepted Hello to the Raft input that reports the dialing peer's identity,
-// incarnations and protocol version.
+// Converts an accepted Hello to the input for the Raft state machine that describes the dialing
+// peer: its identity, its recent process starts (incarnations) and its protocol version.
 raft::PeerHandshake to_peer_handshake(const Hello& hello);
-// Converts an accepting HelloResponse to the Raft input that reports the responding peer's
-// identity, incarnations and protocol version.
+// Converts an accepting HelloResponse to the input for the Raft state machine that describes the
+// responding peer: its identity, its recent process starts (incarnations) and its protocol version.
 raft::PeerHandshake to_peer_handshake(const HelloResponse& response);
 
 // Returns an address book that contains only this server's own addresses, or an empty one if
@@ -133,16 +133,17 @@ std::string replaced_storage_message(const NodeId& node);
 std::optional<HandshakeError> validate_hello(const Hello& hello,
                                              const raft::Identity& self_identity);
 
-// Chooses between two processes with the same node ID and storage ID: `connected` already has a
-// link to this server, and `newcomer` requests one. Returns nullopt if the newcomer replaces that
-// link, or else the error with which the newcomer is rejected.
+// Chooses between two processes that present the same node ID and data directory ID. `connected`
+// already has a connection to this server, and `newcomer` requests one. Returns nullopt if the
+// newcomer replaces that connection, or else the error with which the newcomer is rejected.
 //
-// If the later incarnation's history includes the earlier one, the later one wins, and an earlier
-// newcomer is rejected as `superseded`. Otherwise one process runs on an old copy of the data
-// directory. The newcomer then wins only if its history alone includes `last_known`, the
-// incarnation that this server has recorded. If the newcomer loses, the status is `rejected` rather
-// than `superseded`, which would make it exit, because the existing link may belong to a dead
-// machine.
+// Each Hello lists the recent process starts (incarnations) on its data directory. If the newer
+// process lists the older one, the newer one wins, and an older newcomer gets `superseded`, which
+// makes it exit.
+//
+// Otherwise one process runs on an old copy of the directory. The newcomer then wins only if it
+// lists `last_known`, the latest start that this server has recorded, and `connected` does not. A
+// losing newcomer gets `rejected` and keeps running, because `connected` may be a dead machine.
 std::optional<HandshakeError> check_duplicate_process(const Hello& connected,
                                                       const Hello& newcomer,
                                                       std::optional<Incarnation> last_known);

@@ -110,8 +110,8 @@ struct AcceptorHandlers {
   // Called for a Hello that passed validation, before any other callback for that link. Returns the
   // response that identifies this server.
   std::function<HelloResponse(const Hello&)> on_hello;
-  // Returns the latest incarnation that this server has recorded for the Hello's node ID and
-  // storage ID, if any.
+  // Returns the latest incarnation (the number of a process start) that this server has recorded
+  // for the Hello's node ID and data directory, or nullopt if there is none.
   std::function<std::optional<Incarnation>(const Hello&)> last_incarnation_of;
   // Called for a Hello from another cluster that is addressed to this server's node ID.
   std::function<void(const Hello&)> on_cluster_mismatch;
@@ -151,8 +151,8 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   // Returns the port that is bound. Requires: listen() has succeeded.
   std::uint16_t port() const;
 
-  // Adopts the cluster configuration `next`. Closes the links of peers that were removed from it or
-  // whose storage ID differs from the one in `next`, and calls on_down for each.
+  // Adopts the cluster configuration `next`. Closes the connections of peers that were removed from
+  // it or whose data directory ID differs from the one in `next`, and calls on_down for each.
   void set_configuration(const Configuration& next);
 
   // Sends `update`, a complete frame that carries member addresses, on every accepted link.

@@ -155,6 +155,8 @@ struct DelayedMessage {
 // netem's `limit`. Not thread-safe.
 class DelayedMessages {
  public:
+  // Creates a queue that holds at most `messages_max` messages and about `bytes_max` bytes, over
+  // all peers.
   explicit DelayedMessages(std::size_t messages_max = 16384,
                            std::size_t bytes_max = std::size_t{64} << 20)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
@@ -165,9 +167,10 @@ class DelayedMessages {
   // pushed too, even without a delay, or it would overtake that message.
   bool has_pending(LinkDirection direction, const NodeId& peer) const;
 
-  // Moves `message` into the queue until `due`, or until the earlier messages for this direction
-  // and peer are due if that is later. `from` is the sender's storage ID for an incoming message.
-  // Returns false, leaving `message` unchanged, if the queue is full.
+  // Moves `message` into the queue and holds it until `due`, or longer if it would otherwise
+  // overtake an earlier message with the same direction and peer. For an incoming message, `from`
+  // is the ID of the sender's data directory; omit it for an outgoing one. Returns false, leaving
+  // `message` unchanged, if the queue is full.
   bool push(LinkDirection direction,
             const NodeId& peer,
             raft::Message& message,

@@ -68,9 +68,9 @@ enum class LinkState : std::uint8_t {
 // Returns "up", "down", "refused" (for `rejected`) or "unreachable".
 std::string_view name_of(LinkState state);
 
-// Describes a handshake from another cluster that expects this server to be one of its members. If
-// this server has just bootstrapped a cluster, it may in fact be that member and have lost its
-// disk.
+// Describes a handshake in which a member of another cluster dialed this server as one of that
+// cluster's members. This can mean that this server belonged to that cluster, lost its disk, and
+// then bootstrapped a new cluster by mistake.
 struct ClusterMismatch {
   ClusterId cluster;  // The other cluster.
   NodeId sender;      // The member of that cluster that dialed this server.
@@ -95,8 +95,9 @@ struct Callbacks {
   // Reports a peer's identity after an accepted handshake in either direction, before the link is
   // reported up and before any message from that link.
   std::function<void(raft::PeerHandshake)> on_handshake = {};
-  // Returns the latest incarnation that the replica has recorded for a peer's node ID and storage
-  // ID, if any. The result is sent to that peer in the handshake.
+  // Returns the latest incarnation (the number of a process start) that the replica has recorded
+  // for a peer's node ID and data directory, or nullopt if there is none. The handshake sends it to
+  // that peer, which can then detect that its disk was rolled back.
   std::function<std::optional<Incarnation>(const NodeId&, StorageId)> last_incarnation_of = {};
   // Called when a member of another cluster dials this server as one of its own members.
   std::function<void(const ClusterMismatch&)> on_cluster_mismatch = {};
@@ -138,9 +139,9 @@ class Network {
   // Sets the members to stay connected to. Dials those that are new or have moved, and closes the
   // links of removed members after briefly trying to send their queued messages.
   void set_configuration(const Configuration& configuration);
-  // Records the addresses in `members` as hints, which are dialed if a member's configured address
-  // fails. A hint never replaces an entry of the address book, and does not change the set of
-  // members.
+  // Records the addresses in `members` as fallbacks, which are dialed if a member's configured
+  // address fails. Never replaces an address that was learned earlier, and does not change the set
+  // of members.
   void learn_addresses(const Configuration& members);
   // Sends `message` to `message.to` without blocking, subject to the injected faults. Delivery is
   // not guaranteed. A message that is dropped before it reaches the socket is reported to on_drop,

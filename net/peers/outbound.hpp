@@ -62,9 +62,10 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
                std::shared_ptr<tls::Certificates> certificates,
                OutboundHandlers handlers);
 
-  // Sets the peer's "host:port" addresses, which are tried in rotation, and its expected storage
-  // ID. If either has changed, dials the first address immediately, unless the link is up at that
-  // address and the storage ID is unchanged. Requires: `addresses` is not empty.
+  // Sets the peer's "host:port" addresses, which are tried in rotation, and the expected ID of its
+  // data directory. If either has changed, dials the first address immediately. An established
+  // connection to that address is kept if `storage_id` is unchanged. Requires: `addresses` is not
+  // empty.
   void set_target(std::vector<std::string> addresses, StorageId storage_id);
   // Queues `message` for the peer. Passes it to on_drop instead if the link is closed or draining,
   // the message is too large, or the queue is full.

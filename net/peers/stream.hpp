@@ -95,6 +95,8 @@ std::size_t approximate_message_bytes(const raft::Message& message);
 // plus at most one pending address update. Not thread-safe.
 class SendQueue {
  public:
+  // Creates a queue for at most `messages_max` messages and `bytes_max` bytes, as estimated by
+  // approximate_message_bytes().
   SendQueue(std::size_t messages_max, std::size_t bytes_max)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
 
@@ -104,7 +106,7 @@ class SendQueue {
   // Returns the number of queued messages.
   std::size_t messages() const { return messages_.size(); }
 
-  // Returns the total approximate_message_bytes() of the queued messages.
+  // Returns the estimated size of the queued messages (see approximate_message_bytes()).
   std::size_t bytes() const { return bytes_; }
 
   // Moves `message` to the back of the queue. Returns false, leaving `message` unchanged, if that

@@ -14,8 +14,8 @@ namespace graftd::sinks {
 // Returns an estimate of the memory that `event` occupies, for enforcing the queue's size limit.
 std::size_t approximate_event_bytes(const event::Event& event);
 
-// A run of dropped events of one incarnation, as an inclusive range of sequence numbers
-// (event::Event::seq). `from` and `to` are meaningful only if `count` is not 0.
+// Consecutive events that were dropped instead of exported, as an inclusive range of sequence
+// numbers (event::Event::seq). `from` and `to` are meaningful only if `count` is not 0.
 struct LostEvents {
   std::uint64_t from = 0;
   std::uint64_t to = 0;

@@ -81,8 +81,9 @@ class Runner {
   using GapCallback = std::function<void(event::TraceGap)>;
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  // Starts the delivery thread. `name`, such as "vizor", identifies the sink in the thread name and
-  // in gap and stall reasons. `on_gap` may be empty.
+  // Starts the thread that delivers lines to `sink`. `name`, such as "vizor", identifies the sink
+  // in the thread name and in error reasons. `on_gap` is called for each range of dropped events,
+  // and may be empty.
   Runner(std::string name, std::unique_ptr<Sink> sink, RunnerLimits limits, GapCallback on_gap);
   // Calls finish() with a deadline of now, and waits for the thread to exit.
   ~Runner();
@@ -150,7 +151,8 @@ std::unique_ptr<Sink> make_file_sink(const std::string& path);
 // succeeds, a sink keeps writing to the old file. Async-signal-safe.
 void request_reopen() noexcept;
 
-// The failure reason that the vizor sink reports when vizor responds with 401 or 403.
+// The failure reason that is reported when vizor, the cluster visualizer, rejects exported events
+// with 401 or 403.
 constexpr std::string_view vizor_token_required_message =
     "vizor accepts events only with a member certificate or an ingest token: -vizor "
     "https://NAME:TOKEN@HOST:PORT";

@@ -108,7 +108,7 @@ class EventStream {
   EventStream& operator=(const EventStream&) = delete;
 
   // Queues `events` for export without waiting for a sink. Call it from one thread only. All events
-  // must belong to the same incarnation and be pushed in order of their sequence numbers.
+  // must come from the same run of the node and be pushed in order of their sequence numbers.
   void push(std::vector<event::Event>&& events);
 
   // Delivers the remaining events, retrying until `deadline`, and stops the threads. Do not call

@@ -82,9 +82,9 @@ class Session {
   // input is needed. In both cases, call flush() next. It is CPU-intensive and may read the
   // certificate files, so keep it off event loops.
   std::optional<HandshakeResult> handshake();
-  // Returns the outcome to report if the connection ended before the handshake finished. The status
-  // is `plaintext` if a peer closed it without sending anything, as a member without TLS does, and
-  // otherwise `disconnected`.
+  // Returns the outcome to report if the connection ended before the handshake finished. For
+  // Role::peer_client, the status is `plaintext` if the dialed member sent nothing, as a member
+  // without TLS does. In all other cases it is `disconnected`.
   HandshakeResult disconnect_result() const;
   // Sends the buffered TLS output to the file descriptor `socket` without blocking. Returns no
   // error if all of it was sent, would_block if some remains, or the socket's error.

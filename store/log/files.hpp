@@ -37,12 +37,14 @@ std::string encode_identity_file(const IdentityFile& identity_file);
 // format version or does not match its checksum.
 std::optional<IdentityFile> decode_identity_file(std::string_view bytes);
 
-// Returns the position of the last entry of the log `recovered`, or its base if it has no entries.
+// Returns the position of the last entry of the log `recovered`. If the log has no entries, returns
+// its base: the position of the last compacted entry, or all zeros if there is none.
 Position last_position(const raft::RecoveredLog& recovered);
 
 // An open raft.db that has passed the startup checks, together with its contents; the result of
 // open_and_verify_log(). It cannot be copied or moved, because `statements` refers to `database`.
 struct VerifiedLog {
+  // Takes ownership of the open raft.db. It verifies nothing; open_and_verify_log() does that.
   explicit VerifiedLog(Database opened) : database(std::move(opened)) {}
 
   VerifiedLog(const VerifiedLog&) = delete;
@@ -57,8 +59,8 @@ struct VerifiedLog {
   bool wal_is_torn = false;
 };
 
-// Creates raft.db with `identity` and the hard state, base and entries of `initial`. Durable on
-// return; after a crash the file is either complete or absent. Throws StoreError.
+// Creates raft.db with `identity` and the term, vote, start position and entries of `initial`.
+// Durable on return; after a crash the file is either complete or absent. Throws StoreError.
 void create_log_database(DataDirectory& directory,
                          const raft::Identity& identity,
                          const raft::RecoveredLog& initial);

@@ -10,15 +10,16 @@
 
 namespace graftd::store::log {
 
-// Reads the `incarnations` file. Appends the incarnations of the node `identity.node` to
-// `identity.incarnations`, newest first, and returns those of its peers. A missing file counts as
-// empty. Throws StoreError if the file is unreadable or corrupt.
+// Reads the `incarnations` file; an incarnation is the number that identifies one start of a node.
+// Appends those of `identity.node` to `identity.incarnations`, newest first, and returns the last
+// known one of each peer. A missing file counts as empty. Throws StoreError if the file is
+// unreadable or corrupt.
 raft::PeerIncarnations read_incarnations_file(const DataDirectory& directory,
                                               raft::Identity& identity);
 
-// Atomically replaces the `incarnations` file with this node's `identity.incarnations` and the last
-// known incarnations of its `peers`. Durable on return. Throws StoreError; after a NoSpaceError the
-// old file is intact.
+// Atomically replaces the `incarnations` file, which lists the numbers of this node's recent starts
+// (`identity.incarnations`) and of each peer's last known start (`peers`). Durable on return.
+// Throws StoreError; after a NoSpaceError the old file is intact.
 void write_incarnations_file(DataDirectory& directory,
                              const raft::Identity& identity,
                              const raft::PeerIncarnations& peers);

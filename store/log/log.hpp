@@ -60,15 +60,16 @@ class LogStore {
   static NodeId stored_node_id(const DataDirectory& directory);
 
   // Initializes `directory` for a node's first start, with the hard state and entries of `initial`,
-  // and opens the log. The first incarnation is `identity.incarnation` + 1. `identity.cluster` may
-  // be empty for a node that has not joined a cluster yet. A crash never leaves a partially created
-  // log. Throws StoreError.
+  // and opens the log. This start gets the number `identity.incarnation` + 1. `identity.cluster`
+  // may be empty for a node that has not joined a cluster yet. A crash never leaves a partially
+  // created log. Throws StoreError.
   static LogStore create(DataDirectory& directory,
                          raft::Identity identity,
                          const raft::RecoveredLog& initial);
-  // Opens and verifies an existing log, then durably records a new incarnation that is greater than
-  // both the stored one and `min_previous`. Throws StoreError if the data is missing or corrupt, or
-  // does not belong to `expected_node`.
+  // Opens and verifies an existing log, then durably records a new incarnation (the number that
+  // identifies this start of the node). It is one more than the greater of the stored one and
+  // `min_previous`, so the default just increments it. Throws StoreError if the data is missing or
+  // corrupt, or does not belong to `expected_node`.
   static LogStore open(DataDirectory& directory,
                        const NodeId& expected_node,
                        Incarnation min_previous = {});
@@ -89,14 +90,15 @@ class LogStore {
   // between installing a leader's snapshot and resetting the log. Call it before
   // release_recovered() and before any write.
   void align_with_snapshot(const Position& snapshot_position);
-  // Moves out the hard state, entries and peer incarnations that were read at startup. Call it
-  // once, before the first write(). The snapshot is not included; StateStore provides it.
+  // Moves out what was read at startup: the hard state, the entries and each peer's last known
+  // incarnation (start number). Call it once, before the first write(). The snapshot is not
+  // included; StateStore provides it.
   raft::RecoveredLog release_recovered();
 
   // Makes this node the only voter of the new cluster `cluster`, to recover from a permanent loss
   // of quorum. Keeps all entries, committed or not, and appends two in a new term: a configuration
-  // that contains only `self`, and `bump`. The change is atomic and durable; a failed write aborts
-  // the process.
+  // that contains only `self`, and `bump`, which moves the MVCC revision past any lost writes. The
+  // change is atomic and durable; a failed write aborts the process.
   //
   // Returns the position of the last entry before the change. Returns nullopt and changes nothing
   // if the log has never held an entry. Call it before release_recovered().

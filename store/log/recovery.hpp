@@ -24,9 +24,9 @@ void check_format(Database& database);
 // ends where the hard state row says. Throws CorruptionError at the first problem. Writes nothing.
 StoredLog read_log(PreparedStatements& statements);
 
-// Returns a digest of the term, the vote, the base and the last position stored in raft.db. It is
-// recorded at a clean shutdown to detect later that raft.db was replaced by an older copy; a copy
-// with the same digest is equivalent.
+// Returns a hash of the term, the vote and the log's start and end positions in raft.db. The hash
+// is recorded at a clean shutdown, so that the next start can detect that raft.db was replaced by
+// an older copy.
 Digest compute_rows_digest(Database& database);
 
 }  // namespace graftd::store::log

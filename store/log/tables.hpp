@@ -18,8 +18,8 @@ constexpr std::int64_t format_version = 2;
 // file(1).
 constexpr std::int64_t application_id = 0x67726674;
 
-// Creates the tables of raft.db and stores `identity` and the hard state, base and entries of
-// `initial`, all in one transaction. Requires: `database` is empty.
+// Creates the tables of raft.db and stores `identity` and the term, vote, start position and
+// entries of `initial`, all in one transaction. Requires: `database` is empty.
 void create_tables(Database& database,
                    const raft::Identity& identity,
                    const raft::RecoveredLog& initial);

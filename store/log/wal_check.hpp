@@ -22,8 +22,9 @@ namespace graftd::store::log {
 bool is_unused_wal(std::string_view wal);
 
 // Returns true if `wal`, the contents of a WAL file, has an invalid header or no complete
-// transaction. Such a WAL must be truncated before use: SQLite would overwrite it from the start
-// with the same salts, and leftover frames would then look like later transactions.
+// transaction. Such a WAL must be truncated before use. Otherwise SQLite would overwrite it from
+// the start with the same salts (the values that mark a frame as current), and leftover frames
+// would look like later transactions.
 bool lacks_complete_transaction(std::string_view wal);
 
 // Returns a description of the corruption in `wal`, the contents of a WAL file: an invalid header,

@@ -24,6 +24,7 @@ namespace graftd::store::state {
 // the result of open_and_verify_state(). It cannot be copied or moved, because `statements` refers
 // to `database`.
 struct VerifiedState {
+  // Takes ownership of the open state.db. It verifies nothing; open_and_verify_state() does that.
   explicit VerifiedState(Database opened) : database(std::move(opened)) {}
 
   VerifiedState(const VerifiedState&) = delete;
@@ -57,7 +58,8 @@ class KeyLoader {
   // The approximate number of bytes that can be queued for load() before the reader thread blocks.
   static constexpr std::size_t buffer_bytes = std::size_t{2} << 20;
 
-  // `generation` is the snapshot generation of the rows, which their checksums include.
+  // Creates a loader for the rows of one snapshot. `generation` is the number that tags those rows
+  // (SnapshotRow::generation); it is needed to verify their checksums.
   explicit KeyLoader(std::uint64_t generation) : generation_(generation) {}
 
   // ---- Reader thread ----

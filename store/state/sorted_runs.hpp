@@ -55,8 +55,8 @@ class BlockReader {
 // newest write to each key, which may be a tombstone. Holds one block per run in memory.
 class MergingIterator {
  public:
-  // Reads the runs `run_numbers` (oldest first) of the snapshot generation `generation`.
-  // `statements` must outlive the iterator.
+  // Creates an iterator over the sorted runs `run_numbers` (oldest first). `generation` selects the
+  // snapshot that they belong to (SnapshotRow::generation). `statements` must outlive the iterator.
   MergingIterator(PreparedStatements& statements,
                   std::uint64_t generation,
                   const std::vector<std::uint64_t>& run_numbers);
@@ -96,7 +96,8 @@ class MergingIterator {
   std::vector<Cursor*> consumed_;  // Cursors that the next call of next() must advance.
 };
 
-// The number and size of one sorted run in state.db.
+// The number and size of one sorted run in state.db: a sequence of puts and tombstones in key
+// order, as in an LSM tree.
 struct Run {
   std::uint64_t number = 0;      // Newer runs have higher numbers.
   std::uint64_t bytes = 0;       // The total size of the run's blocks.
@@ -108,8 +109,9 @@ struct Run {
 // transaction. Call flush() before committing.
 class RunWriter {
  public:
-  // Continues `run` in the snapshot generation `generation`. For a new run, set only `run.number`.
-  // `statements` must outlive the writer.
+  // Creates a writer that appends to the sorted run `run`; for a new run, set only `run.number`.
+  // `generation` selects the snapshot that it belongs to (SnapshotRow::generation). `statements`
+  // must outlive the writer.
   RunWriter(PreparedStatements& statements, std::uint64_t generation, const Run& run)
       : statements_(statements), generation_(generation), run_(run) {}
 
@@ -132,8 +134,8 @@ class RunWriter {
 // ones in small steps. Not thread-safe.
 class SortedRuns {
  public:
-  // Reads the list of runs of the snapshot generation `generation`. `database` and `statements`
-  // must outlive this object.
+  // Reads the list of sorted runs of the snapshot whose rows are tagged with `generation`
+  // (SnapshotRow::generation). `database` and `statements` must outlive this object.
   SortedRuns(Database& database, PreparedStatements& statements, std::uint64_t generation);
 
   // Stores `writes`, which must be sorted by key, as a new run in the caller's transaction; large
@@ -145,8 +147,8 @@ class SortedRuns {
   // committed.
   void add(const Run& run) { runs_.push_back(run); }
 
-  // Switches to the runs of `generation` after a new snapshot has been installed, and abandons any
-  // merge in progress. The caller deletes the rows of the old generation.
+  // Switches to the runs of a newly installed snapshot, whose rows are tagged with `generation`,
+  // and abandons any merge in progress. The caller deletes the rows of the old snapshot.
   void begin_generation(std::uint64_t generation);
 
   // Returns the number of runs, including the output of a merge in progress.
@@ -157,9 +159,9 @@ class SortedRuns {
   static constexpr std::size_t runs_max = 128;
 
   // Performs one step of a merge, in a transaction of its own. Starts a merge if there are at least
-  // `run_threshold` runs, or if the newer runs together reach 32 MiB and the size of the oldest.
-  // Returns false if there was nothing to do. After a SqliteError the step has had no effect and
-  // may be retried.
+  // `run_threshold` runs, or if the runs after the oldest total at least 32 MiB and are together at
+  // least as large as the oldest. Returns false if there was nothing to do. After a SqliteError the
+  // step has had no effect and may be retried.
   bool merge_step(std::size_t run_threshold);
 
  private:

@@ -45,8 +45,8 @@ Digest large_value_checksum(std::uint64_t generation,
                             std::string_view key,
                             std::string_view value,
                             Revision revision);
-// Returns the checksum stored in the `metadata` row that holds the record `name` with the contents
-// `bytes` in the snapshot generation `generation`.
+// Returns the checksum stored in the `metadata` row that has these column values. Such a row holds
+// one kv::StateRecord, for example a lease or a session.
 Digest record_checksum(std::uint64_t generation, std::string_view name, std::string_view bytes);
 // Returns the checksum stored with `block` in the `run` table. It covers all other columns.
 Digest row_checksum(std::uint64_t generation, const RunBlock& block);
@@ -133,18 +133,19 @@ struct PreparedStatements {
       "max(generation) FROM metadata), 0), coalesce((SELECT max(generation) FROM run), 0))"};
 };
 
-// Replaces the `snapshot` row in the caller's transaction, which makes `row.generation` the current
-// generation.
+// Replaces the `snapshot` row in the caller's transaction. From then on, the current snapshot
+// consists of the rows of the other tables that are tagged with `row.generation`.
 void write_snapshot_row(PreparedStatements& statements, const SnapshotRow& row);
-// Inserts or replaces the `large_value` row of `key` in the snapshot generation `generation`, in
-// the caller's transaction. `revision` is the key's modification revision.
+// Inserts or replaces the row of `key` in `large_value`, the table for values of 1,000 bytes or
+// more, in the caller's transaction. `generation` selects the snapshot (SnapshotRow::generation),
+// and `revision` is the key's modification revision.
 void write_large_value(PreparedStatements& statements,
                        std::uint64_t generation,
                        std::string_view key,
                        std::string_view value,
                        Revision revision);
-// Inserts `block` of a sorted run, with its checksum, into the snapshot generation `generation`, in
-// the caller's transaction.
+// Inserts `block` of a sorted run, with its checksum, into the `run` table in the caller's
+// transaction. `generation` selects the snapshot (SnapshotRow::generation).
 void write_run_block(PreparedStatements& statements,
                      std::uint64_t generation,
                      const RunBlock& block);
@@ -152,9 +153,9 @@ void write_run_block(PreparedStatements& statements,
 // `read_next_block` statement for `generation`. The block's bytes are valid until `query` is
 // stepped or reset. Throws CorruptionError if the row does not match its checksum.
 RunBlock read_run_block(Statement& query, std::uint64_t generation);
-// Inserts or replaces the record `name` in the `metadata` table of the snapshot generation
-// `generation`, in the caller's transaction. A record is opaque state other than keys, such as a
-// lease, a session or a page of MVCC history.
+// Inserts or replaces the record `name` in the `metadata` table, in the caller's transaction. A
+// record is opaque state other than keys, such as a lease, a session or a page of MVCC history.
+// `generation` selects the snapshot (SnapshotRow::generation).
 void write_record(PreparedStatements& statements,
                   std::uint64_t generation,
                   std::string_view name,

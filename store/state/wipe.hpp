@@ -11,7 +11,6 @@ namespace graftd::store::state {
 // Deletes both databases, their WALs, and the `incarnations` and `identity` files, so that
 // `directory` can be initialized again. Other files are kept. The stores must be closed. Throws
 // StoreError.
-
 void remove_stores(DataDirectory& directory);
 
 // Moves the node's databases and its `incarnations` and `identity` files into a new subdirectory

@@ -10,8 +10,8 @@
 
 namespace graftd::viz::check {
 
-// Counts of the lines in a recording. Blank lines and arrival markers count as neither events nor
-// unparsed lines.
+// Counts of the lines in a file of recorded events. Blank lines and receive timestamps (see
+// is_arrival_marker()) count as neither events nor unparsed lines.
 struct FileStats {
   std::uint64_t events = 0;
   std::uint64_t unparsed = 0;             // Lines that could not be parsed as an event.
@@ -32,9 +32,9 @@ inline bool is_arrival_marker(std::string_view line) {
 // concatenated files) and calls `on_line` for each. Skips lines that are not events. The views
 // point into `text`. Returns the line counts.
 //
-// The events of one node are ordered by incarnation and sequence number, and nodes are merged by
-// hybrid logical clock. If every event has a position `n` and these ascend, vizor or the simulator
-// has already ordered the recording, and nodes are merged by `n` instead.
+// The events of one node are ordered by incarnation (process run) and sequence number, and nodes
+// are merged by hybrid logical clock. If every event has a position `n` and these ascend, vizor or
+// the simulator has already ordered the recording, and nodes are merged by `n` instead.
 FileStats for_each_event_line(std::string_view text,
                               const std::function<void(std::string_view line)>& on_line);
 

@@ -52,8 +52,8 @@ namespace graftd::viz::check {
 // reached. Events of different nodes are not ordered relative to each other. Not thread-safe.
 class ReorderBuffer {
  public:
-  // Receives each released event, with Event::lost_before and Event::duplicate_incarnation filled
-  // in.
+  // Receives each event once it is in its node's order. Event::lost_before and
+  // Event::duplicate_incarnation have been filled in.
   using EventCallback = std::function<void(Event)>;
 
   // Pass false for `wait_for_gaps` if each node's events arrive in order. A gap then counts as a
@@ -72,14 +72,15 @@ class ReorderBuffer {
   static constexpr std::int64_t gap_timeout_us = 2'000'000;
 
   // Adds an event that arrived at `now_us` and calls `on_event`, before returning, for each event
-  // that is now in order. Discards the event if it is a duplicate or if its gap has already been
-  // skipped.
+  // that is now in order. Discards the event if it is a duplicate or has already been counted as
+  // lost.
   void add(Event event, std::int64_t now_us, const EventCallback& on_event);
-  // For each node that has waited at least gap_timeout_us, treats the first gap as lost events and
-  // passes the events that follow it to `on_event`.
+  // Stops waiting for overdue events. For each node whose next event has been missing for at least
+  // gap_timeout_us, counts that run of missing events as lost and passes the buffered events that
+  // follow it to `on_event`.
   void expire(std::int64_t now_us, const EventCallback& on_event);
-  // Treats all gaps as lost events and passes every buffered event to `on_event`. Call it at the
-  // end of the stream.
+  // Counts all events that are still missing as lost, and passes every buffered event to
+  // `on_event`. Call it at the end of the stream.
   void flush(const EventCallback& on_event);
 
  private:
@@ -121,7 +122,8 @@ class ReorderBuffer {
 
 namespace graftd::viz::check {
 
-// A finding, together with the property that it belongs to.
+// A violation of a safety property, or a reason why the property could not be checked, together
+// with the property's names.
 struct PropertyFinding {
   std::string property;  // Property::name, such as "election-safety".
   std::string title;     // Property::title, such as "Election safety".
@@ -140,13 +142,14 @@ class Checker {
 
   // Adds an event, which is checked as soon as the earlier events of its node have arrived or count
   // as lost. `now_us` is the arrival time in microseconds and is used only for timeouts; pass 0 for
-  // a recording. Ignores events of a cluster that has been superseded.
+  // a recording. An event with a new cluster ID resets the checker; later events with the old ID
+  // are ignored.
   void add(Event event, std::int64_t now_us);
-  // Advances the time to `now_us` (microseconds): stops waiting for overdue events and retries the
-  // deferred checks. Call it periodically on a live stream.
+  // Advances the time to `now_us` (microseconds): counts overdue events as lost, and retries the
+  // checks that are waiting for another node's events. Call it periodically on a live stream.
   void tick(std::int64_t now_us);
-  // Marks the end of the stream: checks all buffered events and resolves the deferred checks with
-  // the available evidence.
+  // Marks the end of the stream: checks all buffered events, and makes a last attempt at the checks
+  // that were waiting for further events.
   void finish();
 
   // Returns all properties with their results so far.
@@ -160,7 +163,8 @@ class Checker {
   // still buffered.
   std::uint64_t events() const { return events_; }
 
-  // Returns the findings of all properties that were added since the previous call.
+  // Returns the findings (violations, and reasons why a check could not be decided) that were added
+  // to any property since the previous call.
   std::vector<PropertyFinding> drain_new_findings();
 
  private:

@@ -32,7 +32,8 @@ class EntryTree {
   // Maximum number of different entries stored per index. Further ones are not stored.
   static constexpr std::size_t forks_max = 16;
 
-  // One of the entries that logs have had at a given index.
+  // One version of the log entry at some index. An index has several versions if the logs of the
+  // nodes have diverged there.
   struct Fork {
     std::uint64_t log_hash = 0;  // The cumulative hash of the log through this entry.
     std::uint64_t term = 0;      // 0 if unknown.
@@ -59,8 +60,8 @@ class EntryTree {
   Tristate contains(const EntryId& last_entry, const EntryId& entry) const;
 
   // Marks `entry` and its known predecessors as committed, as reported by the event `ref`. If a
-  // different entry is already committed at one of those indexes, returns its log hash; otherwise
-  // returns nullopt.
+  // different entry is already committed at one of those indexes, which is a safety violation,
+  // returns that other entry's log hash and event. Otherwise returns nullopt.
   std::optional<AgreedHash> record_commit(const EntryId& entry, EventRef ref);
   // Records the hash of a state machine that has applied the log through `index`, as reported by
   // the event `ref`. Returns the hash recorded earlier for that index if it differs, otherwise

@@ -45,7 +45,7 @@ struct Other {};
 struct Start {
   std::optional<bool> full_trace;  // True at trace level `full`; nullopt if the event does not say.
   std::uint64_t storage_id = 0;    // The random ID of the data directory; 0 if unknown.
-  // The last earlier incarnation that the data directory records; 0 if unknown.
+  // The number of the node's previous run, according to the data directory; 0 if unknown.
   std::uint64_t previous_incarnation = 0;
   std::vector<Voter> voters;       // The voters of the restored configuration, sorted.
   std::uint64_t config_index = 0;  // The log index of that configuration.
@@ -62,7 +62,7 @@ struct Gap {
   std::uint64_t to = 0;
 };
 
-// A `node.stat` event: the node's periodic status report.
+// A `node.stat` event: the node's periodic report of its log position and state machine hash.
 struct Stat {
   std::uint64_t applied = 0;  // The applied index.
   std::uint64_t last_index = 0;
@@ -236,15 +236,16 @@ struct Event {
   bool duplicate_incarnation = false;
 };
 
-// Returns the event's ID, "node/incarnation/seq", for example "node0/1/42".
+// Returns the event's ID, "node/incarnation/seq". For example, "node0/1/42" is event 42 of the
+// first run of node0.
 std::string event_id(const Event& event);
 
 // Returns true for the events that clients emit: `op.invoke` and `op.return`.
 bool is_client_event(const Event& event);
 
-// Returns the key of the ordered stream that `event` belongs to. For a server, this is the node
-// name, because its incarnations follow each other. For a client, it is "name/incarnation", because
-// several clients may use one name at the same time.
+// Returns a key that groups the events whose sequence numbers must be put in order together. For a
+// server, this is the node name, because its runs follow each other. For a client, it is
+// "name/incarnation", because several client processes may use one name at the same time.
 std::string stream_key(const Event& event);
 
 // Parses one JSON object of the event stream. Returns nullopt if `seq` is missing or 0. Other

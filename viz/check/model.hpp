@@ -86,10 +86,10 @@ struct NodeModel : RecentState {
   // The latest entry that the node reported as committed. It survives a restart with the same data
   // directory.
   std::optional<EntryId> committed;
-  // The state before the restart. Set only while the rules examine the `node.start` event, and only
-  // if that state can be trusted.
+  // The state before the restart. Set only while the rules examine the `node.start` event, and not
+  // if the node is a clone or started from an older copy of its data directory.
   std::optional<PreviousIncarnation> previous;
-  // Incarnation -> storage ID, or 0 if unknown.
+  // The data directory's ID in each incarnation (process run) of the node; 0 if unknown.
   std::map<std::uint64_t, std::uint64_t> storage_ids;
 };
 
@@ -105,14 +105,14 @@ struct Conflict {
   EventRef other;  // The earlier event.
 };
 
-// The knowledge about past events that all rules share: the state of each node, and the merged
-// logs. For each event, call invalidate() and record_entries(), then run the rules, then call
-// apply(). This order ensures that no rule sees state that a lost event, a restart or a cloned node
-// has made unreliable. Not thread-safe.
+// The knowledge about past events that all property checks (Rule) share: the state of each node,
+// and the merged logs. For each event, call invalidate() and record_entries(), then run the rules,
+// then call apply(). This order ensures that no rule sees state that a lost event, a restart or a
+// cloned node has made unreliable. Not thread-safe.
 class Model {
  public:
-  // A node whose latest event is this much older than the newest event of any node does not hold
-  // back the compaction of entries().
+  // A node counts as down if its latest event is this much older than the newest event of any node.
+  // Old log entries are then discarded from entries() even if that node has not applied them.
   static constexpr std::int64_t liveness_window_us = 30'000'000;
   // Compaction of entries() keeps this many indexes below the lowest applied index of the live
   // nodes.
@@ -120,14 +120,14 @@ class Model {
   // Number of recent incarnations per node whose storage IDs are remembered.
   static constexpr std::size_t incarnations_max = 64;
 
-  // Discards the state of the event's node that may be out of date because the node restarted, was
-  // cloned or lost events since its previous event. Adds the node if it is new. Call it for each
-  // event before the rules run.
+  // Discards what is known about the event's node if that may be out of date: the node has
+  // restarted, some of its events were lost, or a second process is using its name. Adds the node
+  // if it is new. Call it for each event before the property checks (Rule::on_event()) run.
   void invalidate(const Event& event);
 
-  // Returns true if `event` is the start of a node whose data directory has no record of the node's
-  // latest known incarnation. The directory is then an older copy and may have lost votes and
-  // acknowledged entries. Call it before invalidate().
+  // Returns true if `event` shows a node starting from an older copy of its data directory, such as
+  // a backup, which may lack votes and acknowledged entries. Such a directory has no record of the
+  // node's most recent run that the model has seen. Call it before invalidate().
   bool is_stale_storage(const Event& event) const;
 
   // Adds the log entries, commits and state hashes that `event` reports to entries(), and replaces
@@ -148,9 +148,10 @@ class Model {
   // called.
   const NodeModel& emitter(const Event& event) const { return nodes_.at(event.node); }
 
-  // Returns the ID of the data directory that `node` used in `incarnation`. Returns 0 if that ID is
-  // unknown, or if the ID is unknown for any observed incarnation from `from` through
-  // `incarnation`. Requires: `from` <= `incarnation`.
+  // Returns the random ID of the data directory that `node` used in `incarnation` (one run of its
+  // process), or 0 if that is unknown. Also returns 0 if the ID is unknown for any observed
+  // incarnation from `from` on, up to `incarnation`, because the directory may have been replaced
+  // then. Requires: `from` <= `incarnation`.
   std::uint64_t storage_id_of(const std::string& node,
                               std::uint64_t incarnation,
                               std::uint64_t from) const;
@@ -162,6 +163,7 @@ class Model {
   // value last passed to set_now(), or 0 if the caller supplies no times.
   std::int64_t now_us() const { return now_us_; }
 
+  // Sets the time, in microseconds, by which checks that wait for further events time out.
   void set_now(std::int64_t now_us) { now_us_ = now_us; }
 
   // Returns a compact reference to `event`. Adds the event's node if it is new.

@@ -14,8 +14,8 @@
 
 namespace graftd::viz::check {
 
-// The result of checking a property. `unknown` means that no violation was found, but some checks
-// lacked evidence.
+// The result of checking a safety property. `unknown` means that no violation was found, but some
+// checks could not be decided, for example because events were lost.
 enum class Verdict : std::uint8_t { holds, violated, unknown };
 
 // Returns "holds", "violated" or "unknown".
@@ -28,12 +28,12 @@ struct Finding {
   std::vector<std::string> evidence;  // The IDs ("node/incarnation/seq") of the relevant events.
 };
 
-// The accumulated results for one property. It counts all checks but stores only the first few
-// findings.
+// The accumulated results for one safety property. It counts all checks, but stores the details (a
+// Finding) of only the first few that failed or could not be decided.
 class Report {
  public:
-  // Once this many findings are stored, only violations are added, up to twice this number in
-  // total.
+  // Once this many findings are stored, undecided checks add no more. Violations are still stored
+  // until the total is twice this number.
   static constexpr std::size_t findings_max = 16;
   // Maximum number of distinct reasons for which record_unknown() stores a finding.
   static constexpr std::size_t reasons_max = 16;
@@ -44,12 +44,12 @@ class Report {
   // Counts one check that found a violation and stores a finding if there is room. `evidence` holds
   // the IDs of the events that prove the violation.
   void record_violation(std::string message, std::vector<std::string> evidence);
-  // Counts one check that could not be decided because evidence is missing. Stores at most one
-  // finding per distinct `reason`. `evidence` holds the IDs of the affected events.
+  // Counts one check that could not be decided, for example because events were lost. Stores at
+  // most one finding per distinct `reason`. `evidence` holds the IDs of the affected events.
   void record_unknown(std::string reason, std::vector<std::string> evidence);
 
-  // Returns `violated` if any check found a violation, otherwise `unknown` if any lacked evidence,
-  // otherwise `holds`.
+  // Returns `violated` if any check found a violation, otherwise `unknown` if any could not be
+  // decided, otherwise `holds` (also if nothing has been checked).
   Verdict verdict() const;
 
   // Returns the total number of checks: passes, violations and unknowns.
@@ -58,7 +58,7 @@ class Report {
   // Returns the number of checks that found a violation.
   std::uint64_t violations() const { return violations_; }
 
-  // Returns the number of checks that lacked evidence.
+  // Returns the number of checks that could not be decided, for example because events were lost.
   std::uint64_t unknowns() const { return unknowns_; }
 
   // Returns the stored findings, oldest first.
@@ -78,7 +78,7 @@ class Report {
   std::set<std::string> reasons_;
 };
 
-// Whether a deferred check can keep waiting for evidence.
+// Whether a check that needs further events (see DeferredChecks) can keep waiting for them.
 enum class WaitStatus : std::uint8_t {
   pending,    // More evidence may arrive.
   timed_out,  // Last attempt: the check waited too long, or too many are waiting.
@@ -98,9 +98,9 @@ class Rule {
   // Checks `event` and records the results in `report`. The node states in `model` are those before
   // the event, but model.entries() and model.conflicts() already include it.
   virtual void on_event(const Event& event, const Model& model, Report& report) = 0;
-  // Retries the checks that were deferred for lack of evidence and records the results in `report`.
-  // Called periodically; `at_end` is true when no more events will arrive. The default does
-  // nothing.
+  // Retries the checks that on_event() postponed because they need further events, and records the
+  // results in `report`. Called periodically; `at_end` is true when no more events will arrive. The
+  // default does nothing.
   virtual void resolve(const Model& model, Report& report, bool at_end);
 };
 
@@ -120,7 +120,7 @@ class DeferredChecks {
  public:
   // If more checks than this are waiting, resolve() treats the oldest ones as timed out.
   static constexpr std::size_t checks_max = 1024;
-  // How long a check may wait for evidence, measured by Model::now_us().
+  // How long a check may wait for the events that it needs, measured by Model::now_us().
   static constexpr std::int64_t timeout_us = 10'000'000;
 
   // Queues `check`. Its timeout starts at model.now_us().
@@ -168,15 +168,17 @@ void keep_highest(Map& map, std::size_t limit) {
 // Returns a new instance of every property, in the order of docs/reference/invariants.md.
 std::vector<Property> all_properties();
 
-// Appends the properties `election-safety`, `one-vote` and `election-quorum`.
+// Appends the checks for at most one leader per term (`election-safety`), one vote per node and
+// term (`one-vote`), and a majority of votes for every leader (`election-quorum`).
 void add_election_properties(std::vector<Property>& properties);
-// Appends the properties `leader-append-only`, `log-matching`, `state-machine-safety` and
-// `snapshots`.
+// Appends the checks of logs and state machines: `leader-append-only`, `log-matching`,
+// `state-machine-safety` and `snapshots`. docs/reference/invariants.md defines them.
 void add_log_properties(std::vector<Property>& properties);
-// Appends the properties `leader-completeness`, `commit-rule`, `commit-quorum` and
-// `commit-verified`.
+// Appends the checks of committed entries: `leader-completeness`, `commit-rule`, `commit-quorum`
+// and `commit-verified`. docs/reference/invariants.md defines them.
 void add_commit_properties(std::vector<Property>& properties);
-// Appends the properties `persist-before-reply` and `durability`.
+// Appends the checks that a node writes votes and entries to disk before it acknowledges them
+// (`persist-before-reply`), and still has them after a restart (`durability`).
 void add_durability_properties(std::vector<Property>& properties);
 // Appends the property `monotonic`: a node's term, commit index and applied index never decrease.
 void add_progress_properties(std::vector<Property>& properties);

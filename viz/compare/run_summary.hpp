@@ -33,9 +33,10 @@ struct RunSummary {
   std::vector<Milestone> leaders;                       // One per election won, in order.
   std::map<std::string, std::vector<Milestone>> roles;  // The role changes of each node.
   std::map<std::uint64_t, AppliedEntry> entries;        // By log index.
-  std::vector<Milestone> commits;  // The first commits of index 1, 10, 100 and so on.
-  std::vector<Milestone> faults;   // One per `fault.begin` event.
-  std::uint64_t nodes = 0;         // Distinct event sources, including clients and chaos.
+  // When the commit index first reached 1, 10, 100 and so on.
+  std::vector<Milestone> commits;
+  std::vector<Milestone> faults;  // One per `fault.begin` event.
+  std::uint64_t nodes = 0;        // Distinct event sources, including clients and chaos.
   std::uint64_t term_max = 0;
   std::uint64_t commit_index = 0;  // The highest on any node.
   std::uint64_t messages_sent = 0;

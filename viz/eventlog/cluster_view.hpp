@@ -87,8 +87,8 @@ class ClusterView {
   // Updates the node states, faults, violations and counters with `event`. Call it once for every
   // event, in journal order.
   void apply(const ingest::StoredEvent& event);
-  // Overwrites the three fields of counters() that apply() cannot maintain, because they count
-  // input that never became an event. The arguments are totals, not increments.
+  // Sets the counts of input documents that never became events: duplicates, unparsable documents,
+  // and documents rejected because of the limit on nodes. The arguments are totals, not increments.
   void set_ingest_counters(std::uint64_t duplicates,
                            std::uint64_t malformed,
                            std::uint64_t rejected);
@@ -109,10 +109,9 @@ class ClusterView {
   // of all known nodes if no configuration has been reported.
   std::vector<std::string> voters() const;
 
-  // Returns how far the nodes' clocks are ahead of vizor's clock (negative if they are behind), or
-  // 0 if no node is known. The result is the median over the nodes, so that one wrong clock does
-  // not make all other nodes appear silent. The delivery delay of events is not compensated and
-  // lowers the result.
+  // Estimates how far the nodes' clocks are ahead of vizor's clock (negative if they are behind).
+  // Returns 0 if no node is known. The result is the median over the nodes, so that one wrong clock
+  // does not distort it. It is too low by the delivery delay of events.
   std::int64_t median_clock_offset_us() const;
 
  private:

@@ -50,15 +50,16 @@ namespace graftd::viz::eventlog {
 // thread-safe. Reads no clock: `now_us` is the caller's time in microseconds since the Unix epoch.
 class EventLog {
  public:
-  // Creates an empty log whose journal evicts old events according to `limits`.
+  // Creates an empty log that evicts its oldest events when they exceed `limits`.
   explicit EventLog(JournalLimits limits = {});
 
   // Accepts events that arrived at `now_us`, in any order, and passes them to the safety checker
   // and the reorder buffer. They reach the journal and the view in a later flush_ordered() call.
   void add(std::vector<ingest::StoredEvent> events, std::int64_t now_us);
-  // Appends the events that the reorder buffer is ready to release, together with any gap events
-  // and new findings of the safety checker, to the journal, the view and the timeline. Returns true
-  // if anything was appended. Call it periodically, even when no events arrive.
+  // Appends the events from add() whose position in the order is now settled to the journal, and
+  // updates the cluster view and the timeline. Also appends events that report lost input and new
+  // results of the safety checker. Returns true if anything was appended. Call it periodically,
+  // even when no events arrive.
   bool flush_ordered(std::int64_t now_us);
   // Appends one event of a recording immediately, bypassing the reorder buffer. The caller must
   // supply the events in order. The event's own wall-clock time serves as its arrival time.

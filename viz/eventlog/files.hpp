@@ -53,8 +53,8 @@ class EventFiles {
   EventFiles(const EventFiles&) = delete;
   EventFiles& operator=(const EventFiles&) = delete;
 
-  // Receives one stored document from for_each_line(), with the default node name and the arrival
-  // time that were passed to append(). The views are valid only during the call.
+  // Receives one stored document from for_each_line(), with the `node` and `arrived_us` that were
+  // passed to append(). The views are valid only during the call.
   using LineCallback =
       std::function<void(std::string_view line, std::string_view node, std::int64_t arrived_us)>;
   // Calls `on_line` for each stored document, oldest first. Only the documents in the newest
@@ -62,7 +62,8 @@ class EventFiles {
   void for_each_line(std::uint64_t bytes_max, const LineCallback& on_line) const;
 
   // Buffers one JSON document for writing, and flushes if the buffer has reached 256 KiB. `node` is
-  // the node name to assume if the document contains none.
+  // the node name that the sender gave for the whole request, or empty. It is stored with the
+  // document, as is the arrival time `arrived_us`.
   void append(std::string_view document, std::string_view node, std::int64_t arrived_us);
   // Writes the buffered documents without fsync, rotates the file if it is full, and deletes files
   // that exceed the size or age limit. Call it periodically. A write error does not throw: the

@@ -21,7 +21,7 @@ std::string health_json(const ClusterView& view,
 
 // Returns the cluster state at `now_us` (health verdict, leader, nodes, faults, counters and
 // violations) as the object that health_json() serializes, for embedding in a larger document.
-// `timeline` supplies the verdict and may be null.
+// `timeline` supplies the verdict; if it is null, the verdict has the level "warn" and no text.
 boost::json::object health_object(const ClusterView& view,
                                   std::int64_t now_us,
                                   const timeline::Timeline* timeline);

@@ -44,6 +44,7 @@ class Journal {
   // are sent to a web UI client when it connects.
   static constexpr std::size_t uncompressed_blocks = 24;
 
+  // Creates an empty journal that evicts its oldest events when they exceed `limits`.
   explicit Journal(JournalLimits limits = {});
 
   // Returns the number of the oldest event that has not been evicted, or next() if the journal is
@@ -70,8 +71,9 @@ class Journal {
   // nullopt if there is none. Does not decompress anything.
   std::optional<std::uint64_t> find_last_of_type(std::string_view type, std::uint64_t before) const;
 
-  // Returns true if a keyframe is due, which is once every keyframe_interval events. The caller
-  // must then call add_keyframe() before it appends the next event.
+  // Returns true if a keyframe (a snapshot of the cluster state) is due, which is once every
+  // keyframe_interval events. The caller must then call add_keyframe() before it appends the next
+  // event.
   bool needs_keyframe() const { return next() % keyframe_interval == 0; }
 
   // Calls `callback(number, arrived_us, type_id)` for every event in the journal, oldest first,
@@ -103,9 +105,9 @@ class Journal {
     std::string state;         // JSON, as produced by health_json().
   };
 
-  // Returns the newest keyframe at or before event `number`; failing that, the oldest keyframe; or
-  // null if there are no keyframes. A keyframe is evicted with its event, so all events after the
-  // result are available. The pointer is valid until the next append().
+  // Returns the newest keyframe (snapshot of the cluster state) at or before event `number`, or the
+  // oldest keyframe if all are later. Returns null if there are none. All events after the result
+  // are still in the journal. The pointer is valid until the next append().
   const Keyframe* find_keyframe(std::uint64_t number) const;
 
   // Returns the number of events of each type among the event numbers [from, to). Evicted events

@@ -28,11 +28,11 @@ namespace graftd::viz::eventlog {
 // Not thread-safe. `now_us` is vizor's time in microseconds since the Unix epoch.
 class ReorderBuffer {
  public:
-  // How long an event is held for earlier events of other nodes, not counting the extra time for
-  // clock skew.
+  // How long an event is buffered in case an earlier event of another node is still in transit.
+  // Events of a node whose clock is ahead are buffered longer (see skew_us_max).
   static constexpr std::int64_t hold_us = 50'000;
-  // The largest lead over the slowest node's clock that is compensated by holding a node's events
-  // longer.
+  // The largest clock skew that is compensated. If a node's clock is ahead of the slowest node's by
+  // up to this much, its events are buffered longer by that difference.
   static constexpr std::int64_t skew_us_max = 1'000'000;
   // The buffer stops waiting for a node that has sent no event for this long. A healthy node sends
   // at least one event per second.
@@ -47,8 +47,9 @@ class ReorderBuffer {
   // Buffers `event` and sets its arrival time to `now_us`. If an event with a later timestamp has
   // already been released, marks `event` as late; the next drain_ordered() call then releases it.
   void add(ingest::StoredEvent event, std::int64_t now_us);
-  // Moves the events that need no longer be held at `now_us` to the end of `out`, in order. Late
-  // events, whose position in the order has already been passed, come first.
+  // Moves to the end of `out`, in order, the events that are ready at `now_us`: every live node has
+  // reported an event at least as late, or the wait (hold_us plus clock skew) is over. Events that
+  // arrived too late to be put in order come first.
   void drain_ordered(std::int64_t now_us, std::vector<ingest::StoredEvent>& out);
 
   // Returns the number of buffered events, including late ones.

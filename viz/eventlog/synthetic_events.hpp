@@ -33,7 +33,7 @@ class GapDetector {
   void record_reported_drop(const ingest::StoredEvent& event);
   // Returns a "trace.gap" event for each range of sequence numbers that is missing just before
   // `event`; usually there is none. Call it for every event in journal order. The first event seen
-  // from a node never indicates a gap, but a later incarnation is expected to start at number 1.
+  // from a node never indicates a gap, but after a restart the node is expected to start at 1.
   std::vector<ingest::StoredEvent> detect(const ingest::StoredEvent& event);
 
  private:
@@ -57,11 +57,10 @@ ingest::StoredEvent make_finding_event(const check::PropertyFinding& finding,
                                        std::uint64_t seq,
                                        std::int64_t now_us);
 
-// Turns a log line in which one node reports on a peer into an inferred event of that peer. Logs of
-// other Raft implementations often reveal only this way that the peer granted a vote, follows the
-// leader, or is not listening. Returns nullopt if `line` has no peer report, if `view` already
-// reflects the report, or if the peer is not in `view`; an unknown peer may be just an ID or
-// address that cannot be matched to a node.
+// Turns a log line in which one node reports on a peer into an inferred event of that peer. In the
+// logs of other Raft implementations, such a line is often the only sign that the peer granted a
+// vote, follows the leader, or is down. Returns nullopt if `line` has no peer report, if `view`
+// already reflects the report, or if the peer is not a node in `view`.
 std::optional<ingest::StoredEvent> event_from_peer_report(const ingest::StoredEvent& line,
                                                           const ClusterView& view);
 

@@ -48,8 +48,9 @@ class Correlator {
   // proves the violation. `invariant` is the name of the Raft invariant, and `text` describes the
   // violation.
   void emit_violation(const LogRecord& record, std::string_view invariant, std::string text);
-  // Resolves all deferred decisions and delivers the remaining observations. Call it once, after
-  // the last record.
+  // Converts the records that were held back for more context, such as a startup that later lines
+  // might have extended, and delivers all remaining observations. Call it once, after the last
+  // record.
   void finish();
 
  private:

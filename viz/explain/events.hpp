@@ -22,14 +22,16 @@ class EventBuilder {
   EventBuilder(const MemberNames& names, std::function<void(ingest::StoredEvent)> on_event)
       : names_(&names), on_event_(std::move(on_event)) {}
 
-  // Processes the next record. A `line` record emits the open event and begins a new one, whose ID
-  // is `location` (such as "node0.log:17"). A `native` record emits the open event and then its own
-  // event. Any other record adds details to the open event, and is ignored if there is none.
+  // Processes the next record. A RecordKind::line record emits the event under construction and
+  // begins a new one, whose ID is `location` (such as "node0.log:17"). A RecordKind::native record
+  // (a structured graftd event) emits the event under construction and then its own. Any other
+  // record adds details to the event under construction, and is ignored if there is none.
   void add(const LogRecord& record, const std::string& location);
-  // Call this instead of add() to omit a line. Emits the open event, so that the omitted line's
-  // remaining records are ignored instead of being added to that event.
+  // Call this instead of add() to omit a line. Emits the previous line's event, so that the omitted
+  // line's remaining records are ignored instead of being added to that event.
   void skip();
-  // Emits the open event, if there is one. Call it after the last record.
+  // Emits the event of the last line, if it has not been emitted yet. Call it after the last
+  // record.
   void finish();
 
  private:

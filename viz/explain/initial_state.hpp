@@ -29,12 +29,14 @@ class InitialStates {
   struct InitialState {
     MemberKey leader = 0;
     std::uint64_t term = 0;
-    // How long before the member's first record the earliest event in its first records began.
+    // How far, in microseconds, this state must be dated back from the member's first record to
+    // precede the events that its first records describe. An event can begin before it is logged.
     std::int64_t lookback_us = 0;
   };
 
-  // Collects the evidence about the initial state in `record`. `run` identifies the record's log
-  // (see RecordSpool::begin_run()). Requires: the records of each run are passed in log order.
+  // Notes what `record` reveals about the start of its log: an earlier leader, a term or the
+  // voters. `run` identifies the record's log (see RecordSpool::begin_run()). Requires: the records
+  // of each run are passed in log order.
   void observe(std::uint32_t run, const LogRecord& record);
   // Computes the initial state of each member for find(). Call it after the last observe() and
   // after MemberNames::finalize().

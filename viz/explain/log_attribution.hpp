@@ -18,11 +18,12 @@ namespace graftd::viz::explain {
 // the other logs narrow the choice. Not thread-safe.
 class LogAttribution {
  public:
-  // Maximum number of log segments that are considered. Further segments are not attributed to a
-  // server by this class.
+  // Maximum number of log segments (parts of a log with one writer; see MemberLog) that are
+  // considered. This class does not identify the writers of further segments.
   static constexpr std::size_t logs_max = 256;
 
-  // The evidence about the writer of one log segment, collected line by line with observe().
+  // The clues to which server wrote one log segment (a part of a log with one writer; see
+  // MemberLog), collected line by line with observe().
   struct LogInfo {
     std::uint32_t file_index = 0;    // The index in LogAnalyzer::files().
     std::string title;               // The name of the file (without extensions), pod or host.
@@ -42,12 +43,12 @@ class LogAttribution {
     void observe(const ParsedLine& parsed);
   };
 
-  // Stores the evidence of a finished log segment for finalize(). Ignores segments without
-  // hashicorp/raft lines, and segments beyond logs_max.
+  // Stores `info`, the clues to the writer of a completely read log segment, for finalize().
+  // Ignores segments without hashicorp/raft lines, and segments beyond logs_max.
   void add(LogInfo info);
-  // Identifies the writer of each stored segment where possible, and merges the segment's
-  // placeholder key with that server in `names`. Call it after all logs have been read and before
-  // MemberNames::finalize().
+  // Identifies, where possible, the server that wrote each log segment passed to add(), and records
+  // in `names` that LogInfo::segment denotes that server. Call it after all logs have been read and
+  // before MemberNames::finalize().
   void finalize(MemberNames& names);
 
  private:

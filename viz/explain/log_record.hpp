@@ -34,8 +34,8 @@ enum class RecordKind : std::uint8_t {
   native,
   // The logging member's process is starting. One start can produce several of these records.
   //   subtype: a PriorData
-  //   arg1:    1 for the first line of a new process; 0 for a later line of the same start; 2 for a
-  //            first line whose next `started` record is part of the same start despite arg1 == 1
+  //   arg1:    1 for the first line of a new process; 0 for a later line of the same start. 2 is
+  //            like 1, but the next `started` record belongs to this start even if its arg1 is 1.
   started,
   // The logging member has loaded its Raft state from disk at startup.
   //   term: the stored term; 0 for an empty data directory
@@ -221,8 +221,8 @@ struct RecordHeader {
   MemberKey peer = 0;            // The other member that the record is about, or 0; see RecordKind.
   std::uint32_t file_index = 0;  // The index in LogAnalyzer::files().
   std::uint32_t line_number = 0;  // Starts at 1.
-  // When the line was written, raised if necessary so that it never decreases within a RecordSpool
-  // run.
+  // When the line was written. If the log's timestamps step back slightly, the value is raised so
+  // that it never decreases within a run (see RecordSpool::begin_run()).
   std::int64_t logged_us = 0;
   // The earliest and latest time at which the event began, which can be long before the line was
   // written.

@@ -154,8 +154,9 @@ class LogAnalyzer {
   // logs come from a single member, whose timestamps are left unchanged. Valid after finish().
   bool corrects_timestamps() const { return !context_.clock_skew.has_single_source(); }
 
-  // Returns the sorted names of the members that have logs but whose clocks could not be compared
-  // with the others. Empty if only one member has a log. Valid after for_each_observation().
+  // Returns the sorted names of the members that have logs but whose clock offsets are unknown,
+  // because no election, clock drift warning or connection event relates their clocks to the
+  // others. Empty if only one member has a log. Valid after for_each_observation().
   std::vector<std::string> uncompared_clocks() const;
   // Returns the sorted names of the members whose logs are skipped because they belong to a cluster
   // other than cluster_id(). Empty unless the input mixes several clusters. Valid after finish().

@@ -56,8 +56,8 @@ class MemberLog {
   // Drops the records of a line that does not name its writer if several members write to this log.
   // Throws std::runtime_error if the RecordSpool cannot store the records.
   void add(const logformat::LogTime& time, ParsedLine& parsed, std::uint32_t line_number);
-  // Stores the buffered records and finishes the current segment. Call it after the last line; the
-  // destructor does not.
+  // Passes the records that are still buffered, and what is known about the log's writer, to the
+  // ParseContext. Call it after the last line; the destructor does not.
   void flush();
 
  private:

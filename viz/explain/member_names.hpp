@@ -52,10 +52,10 @@ class MemberNames {
   // rank. Does nothing if `member` is 0, or if `name` is empty or too long.
   void add_name(MemberKey member, NameRank rank, std::string_view name);
 
-  // Merges the logs that are named after a server with that server, and gives each member its most
-  // preferred name. Members that would have the same name fall back to less preferred names, unless
-  // they share both the configured name and the address. Call it once, after all logs have been
-  // read.
+  // Chooses each member's display name: the one with the highest NameRank. First, a log that is
+  // named after a known server is attributed to that server. Members that would have the same name
+  // fall back to lower ranks, unless they share both the configured name and the address. Call it
+  // once, after all logs have been read.
   void finalize();
 
   // Returns true if a server ID is known for the member that `key` denotes.

@@ -38,12 +38,12 @@ class ObservationSorter {
   void finish();
 
   // Records that a candidate began to campaign for `term` at `from_us`. Nothing in a term precedes
-  // its first campaign, so an observation of `term` whose time range includes that moment is moved
-  // forward to it.
+  // its first campaign, so an observation of `term` whose imprecise time range includes `from_us`
+  // is treated as starting no earlier than that.
   void record_campaign(std::uint64_t term, std::int64_t from_us);
   // Records that the leadership transfer that leads to `term` began at `from_us`. Nothing in that
-  // term precedes the transfer, so an observation of `term` whose time range includes that moment
-  // is moved forward to it.
+  // term precedes the transfer, so an observation of `term` whose imprecise time range includes
+  // `from_us` is treated as starting no earlier than that.
   void record_transfer(std::uint64_t term, std::int64_t from_us);
 
  private:

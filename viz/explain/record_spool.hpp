@@ -18,8 +18,8 @@ namespace graftd::viz::explain {
 // Records that exceed the memory limit are spilled to an unlinked temporary file. Not thread-safe.
 class RecordSpool {
  public:
-  // Maximum number of runs. Beyond this limit, begin_run() returns the last run again, so its
-  // records may be replayed out of order.
+  // Maximum number of runs (time-ordered sequences of records). Beyond this limit, begin_run()
+  // returns the last run again, so its records may be replayed out of order.
   static constexpr std::size_t runs_max = 1024;
   // A run is stored in blocks, and a block is closed when it reaches this size. Only closed blocks
   // are spilled to the temporary file.

@@ -33,8 +33,9 @@ struct LogDocument {
 };
 
 // Extracts the log line and its metadata from a collector's JSON document. Returns nullopt if
-// `object` contains neither the line's text nor decoded hclog fields. A nonempty `node` overrides
-// the node name in the document. Without either, the name is the short container ID or "unknown".
+// `object` contains neither the line's text nor the already parsed fields of a HashiCorp JSON log
+// line (hclog). A nonempty `node` overrides the node name in the document. Without either, the name
+// is the short container ID or "unknown".
 std::optional<LogDocument> parse_log_document(const boost::json::object& object,
                                               std::string_view node);
 
@@ -60,7 +61,8 @@ std::optional<std::uint64_t> cross_path_key(const LogDocument& document);
 // This class buffers the chunks until the line is complete. Not thread-safe.
 class LineReassembler {
  public:
-  // Maximum number of incomplete lines. One more releases all buffered lines as they are.
+  // Maximum number of incomplete lines. If it is exceeded, add() outputs all buffered lines without
+  // waiting for their remaining chunks.
   static constexpr std::size_t lines_max = 256;
   // A line that grows beyond this size is released without waiting for more chunks.
   static constexpr std::size_t line_bytes_max = 1 << 20;

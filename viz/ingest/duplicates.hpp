@@ -16,8 +16,8 @@
 
 namespace graftd::viz::ingest {
 
-// Tracks which sequence numbers of one incarnation of a node have been seen, within a sliding
-// window that ends at the highest one.
+// Detects duplicate event sequence numbers from one run of a node. It remembers the numbers within
+// a sliding window that ends at the highest one seen.
 class SeqWindow {
  public:
   // The number of consecutive sequence numbers that the window covers.
@@ -35,13 +35,13 @@ class SeqWindow {
 // Detects duplicates of graftd's own events by their ID: node, incarnation and sequence number.
 class SeenEvents {
  public:
-  // Maximum number of incarnations tracked per node. One more evicts the lowest.
+  // Maximum number of incarnations (process runs) tracked per node. One more evicts the oldest.
   static constexpr std::size_t incarnations_max = 4;
   // Maximum number of nodes tracked. One more evicts the node whose name sorts first.
   static constexpr std::size_t nodes_max = 32;
 
-  // Records an event ID. Returns false if it is a duplicate. An ID that has been evicted counts as
-  // new.
+  // Records the ID of an event: its node, the node's run (`incarnation`) and its number within that
+  // run. Returns false if it is a duplicate. An ID that has been evicted counts as new.
   bool insert(const std::string& node, std::uint64_t incarnation, std::uint64_t seq);
 
  private:
@@ -52,6 +52,7 @@ class SeenEvents {
 // most twice as many.
 class SeenHashes {
  public:
+  // Remembers at least the last `keys_max` distinct hashes, and at most twice as many.
   explicit SeenHashes(std::size_t keys_max) : keys_max_(keys_max) {}
 
   // Adds `hash`. Returns false if it is already in the set.
@@ -91,8 +92,8 @@ enum class IngestPath : std::uint8_t {
 
 // Detects a log line that has already arrived by a different IngestPath, without dropping a line
 // that the program really logged twice. Lines count as equal if they have the same container,
-// stream, text and millisecond, which is all that every path preserves. Each path delivers a line
-// once, so the nth of several equal lines on one path is the nth on every other.
+// stream, text and millisecond, which is all that every path preserves. Equal lines are counted per
+// path, and a line is new only if it raises its path's count above that of every other path.
 class CrossPathDeduplicator {
  public:
   // Remembers at least the last `keys_max` distinct keys, and at most twice as many.

@@ -53,7 +53,8 @@ struct FaultChange {
   std::vector<std::string> nodes;  // The affected nodes; empty if unknown.
 };
 
-// What one node's hashicorp/raft log line reveals about another node, the peer.
+// What one node's hashicorp/raft log line reveals about another node (the peer), for example that
+// the peer granted a vote or is unreachable.
 struct PeerReport {
   // What the logging node observed.
   // `granted_vote`: the peer voted for it.
@@ -84,8 +85,8 @@ struct StoredEvent {
   Origin origin = Origin::text;
   std::string cluster_id;  // Empty if unknown.
   std::string node;        // The name of the node, client or other source.
-  // `node`, `incarnation` and `seq` identify a native event. The two numbers are 0 if the input has
-  // none, as in a log line.
+  // `node`, `incarnation` (which run of the process) and `seq` (the number within that run)
+  // identify a graftd event. The two numbers are 0 if the input has none, as in a log line.
   std::uint64_t incarnation = 0;
   std::uint64_t seq = 0;
   // The key for ordering events across nodes, in nanoseconds since the Unix epoch: the hybrid
@@ -122,8 +123,8 @@ struct StoredEvent {
   std::optional<timeline::Observation> observation;
 };
 
-// Returns the event's ID, "node/incarnation/seq", for example "node0/1/42". Returns "" if the event
-// has no sequence number.
+// Returns the event's ID, "node/incarnation/seq". For example, "node0/1/42" is event 42 of the
+// first run of node0. Returns "" if the event has no sequence number.
 std::string event_id(const StoredEvent& event);
 
 }  // namespace graftd::viz::ingest

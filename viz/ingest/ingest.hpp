@@ -70,6 +70,8 @@ struct IngestResult {
 // Ingester::ingest_batch() advances it. It cannot be copied or moved, because `splitter` points
 // into `text`.
 struct BodyCursor {
+  // `bytes` is the decompressed body. A nonempty `node_name` overrides the node name in the
+  // documents of log collectors.
   BodyCursor(std::string bytes, std::string_view node_name)
       : text(std::move(bytes)), node(node_name), splitter(text, line_bytes_max) {}
 
@@ -89,15 +91,15 @@ struct BodyCursor {
 // result and never causes a failure. Not thread-safe.
 class Ingester {
  public:
-  // Maximum number of cluster members whose events are accepted. A further member replaces the one
-  // that has been silent longest, if that has lasted evict_after_us; otherwise its events are
-  // rejected.
+  // Maximum number of cluster members whose events are accepted. At the limit, a new member
+  // replaces the one that has been silent longest, provided that it has been silent for
+  // evict_after_us. Otherwise the new member's events are rejected.
   static constexpr std::size_t members_max = 16;
   // How long a member must be silent before a new one may take its slot when members_max is
   // reached.
   static constexpr std::int64_t evict_after_us = 10'000'000;
-  // At least this many recent log lines are remembered to detect their arrival by a second
-  // IngestPath.
+  // At least this many recent log lines are remembered, so that a line is dropped if it arrives
+  // again by another route, such as both Filebeat and the Docker API.
   static constexpr std::size_t cross_path_keys_max = 1 << 18;
 
   // Receives the verbatim JSON text of an accepted element, the `node` that was passed with its
@@ -112,7 +114,7 @@ class Ingester {
   // Prepares `body` for ingest_batch() and returns a cursor, which is never null. Decompresses the
   // body if `encoding` (the Content-Encoding header) or its first bytes indicate gzip; if that
   // fails, the cursor has no elements and its result reports the error. A nonempty `node` overrides
-  // the node name in log documents, but not in native events.
+  // the node name in log documents, but not in graftd's own events.
   std::unique_ptr<BodyCursor> open(std::string body,
                                    std::string_view encoding,
                                    std::string_view node);

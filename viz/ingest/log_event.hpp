@@ -26,8 +26,9 @@ StoredEvent event_from_json_line(const LogDocument& document,
 // node name and the time. The line is truncated to 64 KiB.
 StoredEvent event_from_text_line(const LogDocument& document, std::string_view line);
 
-// Returns the beginning of the JSON object for an event that was derived from a log line. The
-// object is left open, and the caller appends the "d" field and the closing brace. Example:
+// Serializes the common fields (node, type, term and so on) of an event that was derived from a log
+// line. The JSON object is left open: the caller appends the type-specific details as the field
+// "d", and the closing brace. Example:
 // {"node":"a","type":"role.change","term":2,"inferred":{"role":"leader","term":2}
 std::string format_envelope_json(const StoredEvent& event);
 

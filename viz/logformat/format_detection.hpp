@@ -16,7 +16,7 @@ bool parse_json_format(Line& line);
 
 // Parses `text`, the part of a line after its timestamp, as etcd's capnslog, graftd's text log or
 // hclog text. Fills in `line`, except for its time. Returns false if `text` matches none of these
-// formats, which suggests that the timestamp belongs to an envelope.
+// formats, which suggests that a wrapper such as Docker or journald added the timestamp.
 bool parse_text_format(std::string_view text, Line& line);
 
 // Parses a whole line of etcd's Raft library, such as "raft2026/12/18 21:18:09 INFO: ...", into the

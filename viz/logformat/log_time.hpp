@@ -41,11 +41,11 @@ std::optional<LogTime> parse_epoch_time(std::string_view text);
 // invalid or out of range.
 std::optional<std::int64_t> parse_duration_us(std::string_view text);
 
-// Combines a line's own timestamp, `inner`, with the timestamp of its envelope (such as Docker's or
-// journald's), `outer`. If either is nullopt, returns the other. Otherwise returns `inner`, which
-// is closer to the event, with one correction for programs that log local time without a zone: if
-// `outer` differs from such a time by about a multiple of 15 minutes, that offset is added. The
-// more precise `outer` then replaces a whole-second time if it lies within the same second.
+// Chooses the time of a line from its own timestamp, `inner`, and the timestamp that a wrapper such
+// as Docker or journald added, `outer`. If either is nullopt, returns the other. Otherwise returns
+// `inner`, which is closer to the event. If `inner` has no zone and differs from `outer` by about a
+// multiple of 15 minutes, it is taken for local time and corrected by that offset. If it also has
+// only whole seconds and `outer` lies within that second, returns the more precise `outer`.
 std::optional<LogTime> reconcile_times(const std::optional<LogTime>& inner,
                                        const std::optional<LogTime>& outer);
 

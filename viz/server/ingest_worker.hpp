@@ -51,8 +51,9 @@ class IngestWorker {
   // Returns the current time in microseconds since the Unix epoch. Called on the worker thread; it
   // must use the same clock as the owner.
   using TimeSource = std::function<std::int64_t()>;
-  // Receives, on the owner's thread, the events that are not part of a job's final result: those of
-  // a body that is still being parsed, and those of split log lines whose remainder never arrived.
+  // Receives, on the owner's thread, the events parsed so far from a body that is not finished yet.
+  // Also receives the events for long log lines that Docker split and whose remaining chunks never
+  // arrived.
   using EventsCallback = std::function<void(std::vector<ingest::StoredEvent>)>;
   // Receives, on the owner's thread, the result of a finished job: the counts for the whole body,
   // and the events that were not already passed to the EventsCallback.
@@ -77,8 +78,9 @@ class IngestWorker {
   struct Job {
     std::string body;
     std::string encoding;  // The Content-Encoding header, such as "gzip"; may be empty.
-    std::string node;      // The node name for documents that do not contain one.
-    DoneCallback done;     // Runs on the owner's thread.
+    // If not empty, overrides the node name in log documents, but not in graftd's own events.
+    std::string node;
+    DoneCallback done;  // Runs on the owner's thread.
     // True if the worker may interleave this body with other jobs. Leave it false if the sender
     // relies on its bodies being parsed in order.
     bool preemptible = false;

@@ -61,6 +61,7 @@ struct UiClient {
 // The state and request handlers of Server. All methods run on the event loop's thread; the worker
 // threads post their results to it. Must be owned by a shared_ptr.
 struct Server::Impl : std::enable_shared_from_this<Impl> {
+  // Only initializes the members. Call start() once a shared_ptr owns the object.
   Impl(boost::asio::io_context& io, Options server_options);
 
   // Completes construction: creates the authenticator, the HTTP server and the workers, loads
@@ -117,17 +118,18 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Handles GET /api/compare: returns the precomputed comparison of two recordings
   // (Options::comparison_json), or an empty table if there is none.
   http::Response handle_compare() const;
-  // Handles GET /api/lessons: returns the Raft lessons, or an empty list if vizor was not started
-  // with `graftd vizor lessons`.
+  // Handles GET /api/lessons: returns the interactive Raft lessons, or an empty list if vizor was
+  // not started with `graftd vizor lessons`.
   http::Response handle_lessons() const;
   // Handles GET /api/histogram: returns event counts by type for the newest `bins` intervals of
   // `width_ms` each, or for the whole journal if the query has the parameter `all`.
   http::Response handle_histogram(const http::Request& request) const;
   // Handles GET /metrics: returns vizor's own metrics in the Prometheus text format.
   http::Response handle_metrics() const;
-  // Handles POST /api/command: passes a command from the web UI to the lesson cluster, or validates
-  // it and runs it on the command worker, and responds with the outcome. Responds with 403 if
-  // commands are disabled.
+  // Handles POST /api/command, a fault injection or write from the web UI, and responds with the
+  // outcome. The command goes to the simulated cluster of the Raft lessons if there is one.
+  // Otherwise it is validated and run on a worker thread. Responds with 403 if commands are
+  // disabled.
   void handle_command(const http::Request& request, const http::Responder& respond);
   // Handles POST /api/explain: analyzes the uploaded log files on a worker thread and responds with
   // their incident timeline and events, or with a busy error if too many uploads are pending.
@@ -137,7 +139,8 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // 429 if the queue is full.
   void handle_ingest(http::Request request, const http::Responder& respond);
 
-  // Returns true if POST /api/command is enabled, either for real nodes or for the lesson cluster.
+  // Returns true if the web UI may inject faults and write keys (POST /api/command), either on real
+  // nodes or on the simulated cluster of the Raft lessons.
   bool accepts_commands() const { return command_worker != nullptr || lesson_cluster != nullptr; }
 
   // Returns the time at which the cluster state is evaluated for display: the current time, or the
@@ -158,25 +161,25 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
 
   // ---- Event log and web UI clients (server.cpp) ----
   //
-  // Adds parsed events to the event log and makes sure that a tick follows soon to order and
-  // publish them.
+  // Adds parsed events to the event log and makes sure that tick() runs soon to order them and send
+  // them to the web UI clients.
   void on_events(std::vector<ingest::StoredEvent> events);
   // Does the periodic work: reloads the tokens, moves ordered events into the journal, sends each
   // web UI client its next message, and schedules the next tick.
   void tick();
   // Schedules tick() after `delay`, replacing the tick that is currently scheduled.
   void schedule_tick(Duration delay);
-  // Reschedules the next tick with the short interval if the timer is waiting with the long, idle
-  // interval.
+  // Makes tick() run in 8 ms if it is scheduled with the idle interval of 250 ms. Otherwise does
+  // nothing.
   void tick_soon();
-  // Recomputes those of timeline_delta, cached_health and cached_checks that are out of date. All
-  // web UI clients share these values.
+  // Recomputes the incident timeline, the cluster state JSON and the safety check results, each
+  // only if its cached copy is out of date. All web UI clients share these copies.
   void refresh_ui_state(std::int64_t now_us);
   // Registers a new WebSocket as a web UI client. Closes it instead if it lacks the view permission
   // or the client limit has been reached.
   void accept_client(std::unique_ptr<http::WebSocket> socket);
-  // Handles a text message from the web UI client `id`. Answers a hello message with the welcome
-  // message; ignores other messages, and any that arrive during a send.
+  // Handles a text message from the web UI client `id`. Answers the client's opening "hello" with a
+  // "welcome" (see Subscriber). Ignores other messages, and any that arrive during a send.
   void on_client_message(std::uint64_t id, const std::string& text);
   // Sends the web UI client `id` its next update, if one is due. Does nothing if the client has
   // disconnected or a send is in progress.

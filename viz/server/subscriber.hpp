@@ -34,8 +34,8 @@ struct UiFeatures {
 //   story    the changes to the incident timeline
 class Subscriber {
  public:
-  // The number of recent events that a new client receives. The start is moved back to the
-  // preceding keyframe, so it may get more.
+  // The number of recent events that a new client receives. It may get more, because it starts at
+  // the preceding snapshot of the cluster state (eventlog::Journal::Keyframe).
   static constexpr std::uint64_t tail_events = 2000;
   // A client that is more than this many events behind the end of the journal skips ahead to the
   // recent events.
@@ -60,15 +60,16 @@ class Subscriber {
              std::string instance_id,
              UiFeatures features = {});
 
-  // Handles the client's "hello" message and returns the "welcome" message, or nullopt if `text` is
-  // not a valid hello. A client that already has events from this server instance resumes after
-  // them. Any other client gets a keyframe and starts near the end of the journal.
+  // Handles the client's opening "hello" message and returns the "welcome" reply, or nullopt if
+  // `text` is not a valid hello. A client that already has events from this run of the server
+  // resumes after them. Any other client gets a snapshot of the cluster state and starts near the
+  // end of the journal.
   std::optional<std::string> handle_hello(std::string_view text, std::int64_t now_us);
 
-  // Returns the next "skip", "checks", "events" or "state" message for the client and treats it as
-  // sent. Returns nullopt if none is due or the client has not sent its hello. `health` is the JSON
-  // of the cluster state at the end of the journal, and `checks` is the complete current "checks"
-  // message.
+  // Returns the next message for the client and treats it as sent: new events, a notice of skipped
+  // events, the cluster state, or the safety checker's results. Returns nullopt if none is due or
+  // the client has not sent its hello. `health` is the JSON of the cluster state at the end of the
+  // journal, and `checks` is the complete message with the checker's current results.
   std::optional<std::string> next_message(const std::string& health,
                                           const std::string& checks,
                                           std::int64_t now_us);

@@ -51,6 +51,7 @@ struct TrackedContainer {
 // runs start_sync(), handle_container_list(), inspect_next() for each container that is new or
 // needs its log reopened, and finish_sync(). In all methods `id` is a Docker container ID.
 struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
+  // Stores the arguments. Nothing is sent to the Docker daemon until connect() is called.
   Impl(boost::asio::io_context& io, DockerOptions docker_options, Env source_env);
 
   // Cancels all timers and requests. Callbacks that are already queued do nothing afterwards.
@@ -58,9 +59,11 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
 
   // ---- Daemon connection and container discovery (docker_collector.cpp) ----
   //
-  // Negotiates the API version with the daemon, then subscribes to its events and starts a sync.
+  // Negotiates the API version with the daemon, then subscribes to its events and lists the
+  // containers.
   void connect();
-  // Opens the daemon's stream of container events. Each event schedules a sync.
+  // Opens the daemon's stream of container events. Each event schedules start_sync(), which lists
+  // the containers again.
   void watch_events();
   // Closes all requests and log streams, logs `error` unless it is a repeated failure, and
   // schedules connect() with exponential backoff.
@@ -72,8 +75,8 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
                     std::function<void(unsigned status, std::string body)> done);
   // Returns `path` prefixed with the negotiated API version, for example "/v1.44/events".
   std::string api_target(const std::string& path) const;
-  // Starts a sync by requesting the container list. If a sync is already running, arranges for
-  // another one to follow.
+  // Starts a sync, which lists the containers and opens the selected logs that are not open yet. If
+  // a sync is already running, arranges for another one to follow.
   void start_sync();
   // Parses the daemon's container list, and starts inspecting the containers that are new or whose
   // log must be reopened.
@@ -86,10 +89,11 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Stores a container's details, and adds it to to_open if it is selected, may have unread output,
   // and its retry delay has passed.
   void handle_inspection(const std::string& id, const InspectedContainer& details);
-  // Opens the logs of the containers in to_open, up to containers_max, and schedules the next sync.
+  // Opens the logs of the containers in to_open until options.containers_max are open, and
+  // schedules the next listing of the containers.
   void finish_sync();
-  // Schedules start_sync() after `delay`, unless the daemon is disconnected or an earlier sync is
-  // scheduled.
+  // Schedules start_sync(), which lists the containers and opens their logs, after `delay`. Does
+  // nothing if the daemon is disconnected or an earlier call is scheduled.
   void schedule_sync(Duration delay);
 
   // ---- Reading logs and delivering lines (docker_logs.cpp) ----
@@ -102,11 +106,11 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Handles the end of the container's log response and, unless the container is gone, schedules a
   // retry. `error` is empty if the response was complete.
   void on_log_end(const std::string& id, unsigned status, const std::string& error);
-  // Schedules a sync that reopens the container's log after the log ended or failed: immediately
-  // the first time, then with exponential backoff.
+  // Schedules the reopening of the container's log after the log ended or failed: immediately the
+  // first time, then with exponential backoff.
   void schedule_log_retry(TrackedContainer& container);
-  // Converts the lines that are neither empty nor repeated to JSON documents and queues them in the
-  // merger.
+  // Converts the log lines of container `id` to JSON documents and queues them in `merger`, which
+  // interleaves all logs by timestamp. Skips empty lines and those already read before a reopen.
   void enqueue_lines(const std::string& id, const std::vector<DockerLine>& lines);
   // Reports that the container's log cannot be read, both in vizor's log and as a line in the
   // container's output.
@@ -116,15 +120,17 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Queues the container's last lines that lack a newline. Call it when the container has exited or
   // been removed.
   void flush_partial_lines(const std::string& id);
-  // Passes the next batch of documents to env.deliver, unless one is still being ingested. Retries
-  // later if the ingest queue is full or the merger is holding documents back.
+  // Passes the next batch of log lines to env.deliver, unless a batch is still being ingested.
+  // Retries later if the ingest queue is full or `merger` is waiting for older lines of another
+  // log.
   void deliver_next();
   // Schedules deliver_next() after a short delay, unless it is already scheduled.
   void schedule_delivery();
-  // Removes up to about 256 KiB of documents from the merger, oldest first, and returns them one
-  // per line. Returns an empty string if none is ready.
+  // Removes up to about 256 KiB of queued log lines from `merger`, oldest first, and returns them
+  // as one JSON document per line. Returns an empty string if none is ready.
   std::string next_batch();
-  // Resumes the paused log streams whose queues in the merger are no longer full.
+  // Resumes reading the container logs that were paused because too many of their lines were queued
+  // in `merger`, if their queues now have room.
   void resume_logs();
 
   boost::asio::io_context& loop;

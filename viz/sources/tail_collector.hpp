@@ -71,9 +71,10 @@ class TailDocumentBuilder {
   TailDocumentBuilder(std::string node, std::string source)
       : node_(std::move(node)), source_(std::move(source)) {}
 
-  // Returns one document for each of `lines`, which were read together. `generation` is the file's
-  // TailFile::generation(). `now_us` is used for lines to which no timestamp can be assigned from a
-  // neighbor.
+  // Returns one document for each of `lines`, which were read together. `generation` counts the
+  // file's rotations and truncations (TailFile::generation()); it keeps a line that recurs at the
+  // same offset from being dropped as a duplicate. A line without a timestamp gets that of a
+  // neighboring line, or else `now_us`.
   std::vector<TailDocument> build(const std::vector<TailLine>& lines,
                                   std::uint64_t generation,
                                   std::int64_t now_us);

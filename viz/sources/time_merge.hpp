@@ -18,11 +18,11 @@ class TimeMerger {
   // The number of queued bytes per log above which is_full() returns true. push() does not enforce
   // this limit.
   static constexpr std::size_t bytes_max = 1 << 20;
-  // pop() stops waiting for the backlog of a log that has produced nothing for this long.
+  // pop() stops waiting for older lines from a log that has produced nothing for this long.
   static constexpr std::int64_t idle_timeout_us = 1'000'000;
 
-  // Registers `log` as reading its backlog, so that pop() waits for its lines. The backlog ends
-  // with the first line whose timestamp is at or after `now_us`.
+  // Starts merging the log named `log`. pop() waits for its backlog (the lines written before
+  // `now_us`), which ends with the first line whose timestamp is at or after `now_us`.
   void open(const std::string& log, std::int64_t now_us);
   // Queues `document`, a line of `log` with the timestamp `time_ns`. The documents of one log keep
   // their order. The log need not be open, but pop() waits only for open logs.

@@ -43,15 +43,15 @@ class ActivityTracker {
   // Returns true if `member` has emitted routine graftd events, such as the statistics that a node
   // reports once per second, so that more are expected. This does not refer to Raft heartbeats.
   bool emits_heartbeats(const std::string& member) const;
-  // Returns true if a gap from `from_us` to `to_us` would have been recorded as a silence, because
-  // it exceeds the threshold that applied to `member` at `from_us`. Returns false for an unknown
-  // member.
+  // Returns true if a gap in the events of `member` from `from_us` to `to_us` would count as a
+  // Silence, that is, if it is longer than the gaps that were normal for the member at `from_us`.
+  // Returns false for an unknown member.
   bool would_detect_silence(const std::string& member,
                             std::int64_t from_us,
                             std::int64_t to_us) const;
-  // Returns true if `member` emits graftd events, but the newest event time of the cluster has
-  // advanced by more than default_threshold_us since its last one arrived. The member's own
-  // timestamps are not compared with those of others, so a constant clock skew does not matter.
+  // Returns true if `member` has stopped emitting graftd events: since its last event arrived, the
+  // newest timestamp from any member has advanced by more than default_threshold_us. A constant
+  // clock skew does not affect the result. Returns false for a member known only from text logs.
   bool is_silent(const std::string& member) const;
   // Returns the time of the newest observation from `member`, in microseconds since the Unix epoch,
   // or nullopt if there has been none.

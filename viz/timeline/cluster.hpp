@@ -86,17 +86,18 @@ class Cluster {
   // Creates an empty model that tracks at most `members_max` members and ignores any others.
   explicit Cluster(std::size_t members_max) : members_max_(members_max) {}
 
-  // Completes `obs` from the model; call it before observe(). Derives the added, promoted and
-  // removed members of a MembershipChanged that only lists the new configuration, and turns a
-  // LeaderContact into a Following if the leader of that term is known.
+  // Adds details to `obs` that only the model knows; call it before observe(). If a
+  // MembershipChanged lists only the new configuration, derives its added, promoted and removed
+  // members. Turns a LeaderContact into a Following if the leader of that term is known.
   void fill_in(Observation& obs) const;
   // Updates the model with the next observation, adding any member that is not known yet.
   void observe(const Observation& obs);
-  // Returns a model for a different cluster on the same servers. The copy has the same member
-  // slots, but none of the members belongs to it yet, and it has no leader.
+  // Returns a model for a different cluster on the same servers. The copy lists the same servers in
+  // the same order in members(), but none of them belongs to it yet, and it has no leader.
   Cluster empty_copy() const;
-  // Appends the slots that `other` has beyond those of this model, marked as not in this cluster,
-  // so that a slot means the same server in both. Requires: the common slots already match.
+  // Extends members() with the additional entries at the end of other.members(), marked as not in
+  // this cluster, so that an index (slot) denotes the same server in both models. Requires: the
+  // entries that both already have are in the same order.
   void align_slots_with(const Cluster& other);
   // Applies the state changes that only depend on the time `now_us`: ends pauses that are over,
   // expires old reports of a lost leader, and marks a member as isolated if it has had no leader
@@ -106,7 +107,8 @@ class Cluster {
   // only for a member that is not in the cluster.
   void erase_member(std::size_t slot);
 
-  // Returns all tracked members in slot order, including those that are not in the cluster.
+  // Returns all tracked members, including those that are not in the cluster. A member's index here
+  // (its slot) is also its index in every MemberStates vector.
   const std::vector<MemberInfo>& members() const { return members_; }
 
   // Returns the member called `name`, or null if it is not tracked. The pointer is valid until the
@@ -120,14 +122,14 @@ class Cluster {
   // Returns true if `member` belongs to the cluster and has run before, but is down, silent,
   // paused, partitioned, unreachable for its peers, or still acting as the leader of an old term.
   bool is_unavailable(const MemberInfo& member) const;
-  // Returns true if `member` is in the cluster, its own events or log lines are part of the input,
-  // and it is neither down nor silent.
+  // Returns true if `member` is in the cluster and is still supplying its own events or log lines:
+  // it has supplied some, and has neither exited nor unexpectedly stopped emitting them.
   static bool is_reporting(const MemberInfo& member);
-  // Returns the number of members that supply their own events or logs and are neither down nor
-  // silent.
+  // Returns the number of cluster members that are still supplying their own events or log lines;
+  // see is_reporting().
   std::size_t reporting_count() const;
   // Returns true if the last known leader is available and still acts as the leader. If its own log
-  // is missing, the reports of its followers decide.
+  // is missing, it counts as the leader until its followers report that they have lost it.
   bool has_leader() const;
   // Returns the number of voters in the current configuration, available or not.
   std::size_t voter_count() const;
@@ -139,15 +141,16 @@ class Cluster {
   // Returns true if a majority of the voters is available. If partial text logs do not reveal the
   // size of the cluster, one available voter is enough.
   bool has_quorum() const;
-  // Returns the current role, term and availability of every tracked member, in slot order.
+  // Returns the current role, term and availability of each member, in the order of members().
   MemberStates states() const;
 
   // Returns true if any observation came from a text log rather than from a graftd event. The logs
   // of some members may then be missing.
   bool is_inferred() const { return inferred_; }
 
-  // Returns true if the input is complete enough to assume that an unreported event did not happen:
-  // it consists of graftd events, or more than half as many members have logs as there are voters.
+  // Returns true if the input is complete enough to assume that an unreported event did not happen.
+  // That is always so for graftd events. With text logs, the number of members that have a log must
+  // exceed half the number of voters.
   bool has_enough_logs() const;
   // Returns the earliest time at which advance() will end a member's pause, or nullopt if no pause
   // with a known end is in progress. No observation marks the end of such a pause.

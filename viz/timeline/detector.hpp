@@ -29,8 +29,9 @@ class IncidentDetector {
   // Advances the detector's time to `now_us` (microseconds since the Unix epoch) without a new
   // observation. Timeouts may open or close incidents. The time never moves backward.
   void advance(std::int64_t now_us);
-  // Ends every member pause that is over by `until_us`, advancing to the end of each in turn so
-  // that the incident closes at the correct time. Does not advance beyond the last of them.
+  // Calls advance() for each time, up to `until_us`, at which a paused member process is known to
+  // resume, so that its incident closes at that time. Unlike advance(), does not move the
+  // detector's time beyond the last such resume.
   void advance_to_resumes(std::int64_t until_us);
 
   // Returns the model of the cluster that is being reported on, as of the last observation.
@@ -44,9 +45,9 @@ class IncidentDetector {
   // which they were opened.
   const std::vector<RawIncident>& incidents() const { return incidents_; }
 
-  // Removes and returns the incidents that ended before `before_us`, which the caller considers
-  // final. If more than 64 incidents are held, also removes the oldest closed ones, up to the
-  // excess.
+  // Removes and returns the incidents that ended before `before_us`. If more than 64 incidents are
+  // held, also removes and returns the oldest closed ones that ended later, to get back to 64. Open
+  // incidents are never extracted.
   std::vector<RawIncident> extract_finished(std::int64_t before_us);
   // Removes the member at index `slot` of cluster().members() from the model and from all stored
   // member states, to make room for a new member. Later slots shift down by one.

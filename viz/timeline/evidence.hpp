@@ -49,8 +49,9 @@ const Observation* find_first_by_member(const CauseInput& input, Predicate match
   });
 }
 
-// Returns the start of the first fault that targets `input.member`, began by `input.until_us` and
-// satisfies `matches(fault)`, or null if there is none.
+// Returns the observation that begins the first Fault (such as an injected kill or partition) that
+// targets `input.member`, began by `input.until_us` and satisfies `matches(fault)`. Returns null if
+// there is none.
 template <class Predicate>
 const Observation* find_fault(const CauseInput& input, Predicate matches) {
   return find_first<Fault>(input, [&](const Observation& obs, const Fault& fault) {
@@ -60,12 +61,13 @@ const Observation* find_fault(const CauseInput& input, Predicate matches) {
   });
 }
 
-// Returns an exit at the very start of the incident `raw` that is known only from a later restart,
-// or null if there is none. The true start of such an outage is unknown. An empty `member` matches
-// any member.
+// Returns the Exited observation of `member` at the very start of the incident `raw` if that exit
+// was not logged but inferred from a later restart; otherwise returns null. The true start of such
+// an outage is unknown. An empty `member` matches any member.
 const Observation* find_unlogged_exit(const RawIncident& raw, std::string_view member = {});
-// Returns one evidence reference for each peer that lost its connection to `input.member` by
-// `input.until_us`, other than by a timeout. When a process exits, all its peers notice at once.
+// Returns the Observation::evidence of one report from each peer that lost its connection to
+// `input.member` by `input.until_us`, other than by a timeout. Such losses suggest that the
+// member's process exited, which all its peers notice at once.
 std::vector<std::string> lost_connection_evidence(const CauseInput& input);
 // Returns the first start of the process of `input.member` since the incident began, or null if
 // there is none.
@@ -77,9 +79,9 @@ bool exited_after_failover(const CauseInput& input);
 // if there is none. The reply proves that the member was running, even if a stalled disk held back
 // its own events.
 const Observation* find_vote_reply(const CauseInput& input);
-// Returns true if the incident's missing voters were all down and another leader was elected before
-// any of them restarted. A quorum therefore existed, and the cluster has more voters than have been
-// reported, which is briefly the case after each join.
+// Returns true if a member other than `input.member` was elected while all voters in
+// RawIncident::missing were down and had not restarted. This shows that the quorum only seemed
+// lost: the cluster had more voters than were reported, as it briefly does after each join.
 bool was_elected_without_missing(const CauseInput& input);
 // Returns the observation in which `input.member` stepped down as leader because it could not reach
 // a quorum, or null if there is none.

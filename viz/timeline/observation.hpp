@@ -127,8 +127,9 @@ struct VoteReplyReceived {
   std::string from;
 };
 
-// Observation body: the member's connection to `peer` was established or lost. Builder also creates
-// these without a reporting member, to mark the start and end of a silence of `peer`.
+// Observation body: the member's connection to `peer` was established (`up`) or lost. Builder also
+// creates these with an empty Observation::member, to mark when `peer` stopped and resumed emitting
+// events.
 struct Connection {
   // How a connection was lost, which hints at the state of the peer.
   enum class Loss : std::uint8_t {
@@ -166,8 +167,9 @@ struct MembershipChanged {
   bool is_add = false;      // The change adds a member, even if `added` does not name it.
 };
 
-// Observation body: the member discarded `count` uncommitted log entries, starting at
-// `first_index`.
+// Observation body: the member discarded `count` uncommitted Raft log entries, starting at
+// `first_index`. If a text log does not state the number, `count` is estimated from the member's
+// last logged index, and is 0 if no estimate is possible.
 struct LogTruncated {
   std::uint64_t first_index = 0;
   std::uint64_t count = 0;
@@ -197,6 +199,7 @@ struct Paused {
 struct SnapshotInstalled {
   std::string from;
   std::uint64_t bytes = 0;  // The size of the snapshot; 0 if not reported.
+  // How long the transfer took; 0 if not reported.
   std::int64_t duration_us = 0;
 };
 
@@ -234,7 +237,7 @@ struct Fault {
   std::vector<std::string> members;  // The targets; for a fault on one link, both ends.
 };
 
-// Observation body: `events` events of the member were lost and are missing from the input.
+// Observation body: the member's event stream has a gap, in which `events` events were lost.
 struct EventGap {
   std::uint64_t events = 0;
 };
@@ -286,8 +289,8 @@ struct Observation {
   std::string member;        // The reporting member; empty if the source is not a member.
   std::string cluster_id{};  // The ID of the member's cluster; empty if not reported.
   std::uint64_t term = 0;    // The member's term after the event; 0 if not reported.
-  // A reference to the source: an event ID (node/incarnation/sequence) such as "node0/2/165", or a
-  // file and line such as "node0.log:17".
+  // A reference to the source: a file and line such as "node0.log:17", or an event ID such as
+  // "node0/2/165" (the node, which run of its process, and the event's sequence number).
   std::string evidence;
   bool inferred = false;  // Derived from a text log rather than from a graftd event.
   Body body;

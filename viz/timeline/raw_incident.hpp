@@ -52,7 +52,7 @@ struct RawIncident {
   bool quorum_lost_later = false;    // The quorum was lost while this incident was open.
   bool election_unobserved = false;  // No available log shows the election of `leader_after`.
   bool start_unknown = false;        // The leader was lost at an unknown time before `from`.
-  // Only followers reported the loss; the leader had no log yet.
+  // Only followers reported the loss of the leader, whose own log had not appeared in the input.
   bool reported_by_followers = false;
 };
 

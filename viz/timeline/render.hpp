@@ -93,8 +93,8 @@ std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis);
 // Returns true if the input includes the log of every voter. Otherwise a leader may have been
 // elected without any log showing it.
 bool has_all_voter_logs(const IncidentAnalysis& analysis);
-// Returns true if the new leader is known only from the text log of the old leader after its
-// return, so that the time of the election is unknown.
+// Returns true if the time of the new leader's election is unknown, because the first sign of that
+// leader is a line that the old leader wrote to its text log after it came back.
 bool is_election_time_unknown(const IncidentAnalysis& analysis);
 // Returns the voters that were unavailable while the quorum was lost, or the incident's affected
 // members if the quorum was not lost.
@@ -102,8 +102,9 @@ std::vector<std::string> missing_members(const IncidentAnalysis& analysis);
 // Returns one word for the state of the voters that were missing from the quorum: "down",
 // "partitioned" or "paused" if all shared that state, otherwise "unavailable".
 std::string describe_missing(const IncidentAnalysis& analysis);
-// Returns the state of every member at time `at_us` of the incident, in the cluster's current slot
-// order. The state of the subject reflects the diagnosed cause rather than its own reports.
+// Returns the state of every member at time `at_us` of the incident, in the order of
+// Cluster::members(). The state of `analysis.subject`, the member that the incident is about,
+// reflects the diagnosed cause rather than that member's own reports.
 MemberStates states_at(const IncidentAnalysis& analysis, std::int64_t at_us);
 // Returns true if `state` is down, partitioned or paused.
 bool is_unavailable(const MemberState& state);
@@ -116,8 +117,9 @@ std::size_t slot_of(const Cluster& cluster, const std::string& name);
 // Returns true if the incident begins with an exit that is known only from a later restart, so that
 // the outage really started at an unknown earlier time.
 bool is_start_unobserved(const IncidentAnalysis& analysis);
-// Returns true if it is unknown when an unavailable follower recovered, because its log is missing
-// and a member that could have reported the recovery was itself unavailable in the meantime.
+// Returns true if it is unknown when the unavailable follower `analysis.subject` recovered. That is
+// the case if its own log is missing, few other members have logs, and one of those members was
+// itself unavailable for part of the incident and so could have missed the recovery.
 bool is_end_unobserved(const IncidentAnalysis& analysis);
 // Returns true if the input suffices to say whether and for how long writes were unavailable. With
 // text logs, that usually takes the logs of a majority of the voters.
@@ -143,8 +145,8 @@ Incident render_membership_change(const RawIncident& raw, const RenderContext& c
 // Renders an incident of category minor_event, such as a snapshot installation, a clock jump or a
 // quota alarm, as an incident with a single step.
 Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx);
-// Returns an Incident with the given `kind` and `level` and with the ID, times, members and prior
-// states of `raw`. The caller fills in the texts and steps.
+// Returns an Incident with the given `kind` (such as "member-added") and severity `level`, and with
+// the ID, times, members and prior states of `raw`. The caller fills in the texts and steps.
 Incident make_incident(const RawIncident& raw, std::string kind, Level level);
 // Returns a step with the given `icon` and `text` and with the time, member and states of `record`.
 Step make_step(const ObservationRecord& record, Icon icon, Text text);

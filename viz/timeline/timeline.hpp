@@ -99,7 +99,8 @@ struct Step {
 // One entry of the timeline, ready for display: a failure, a leader change, a membership change or
 // another notable event, with its cause, impact and steps.
 struct Incident {
-  // The evidence reference of the incident's first event. It stays the same as the incident grows.
+  // The Observation::evidence of the incident's first event, such as "node0.log:17". It stays the
+  // same as the incident grows.
   std::string id;
   TimeRange from;
   std::optional<TimeRange> to;  // nullopt if the incident is ongoing or its end is unknown.

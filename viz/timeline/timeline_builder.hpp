@@ -52,9 +52,10 @@ class Builder {
   std::unique_ptr<Impl> impl_;
 };
 
-// Converts a graftd event to an observation. `event` is the complete JSON line, with its envelope
-// and the details in "d". Other event types from a member yield Alive. Returns nullopt if the event
-// lacks a type or time, has invalid details, or is a routine event from a non-member.
+// Converts a graftd event to an observation. `event` is the whole JSON line, not only the details
+// in its "d" field. A member's event of a type that the timeline does not interpret yields an Alive
+// observation. Returns nullopt if such an event comes from a non-member, or if an event lacks a
+// type or time or has invalid details.
 std::optional<Observation> parse_observation(const boost::json::object& event);
 
 }  // namespace graftd::viz::timeline

@@ -30,8 +30,8 @@ class WriteTracker {
   void observe(const Observation& obs, const ClientWrite& write);
 
   // Returns the count and median latency of the writes that committed between `from_us` and
-  // `to_us`, rounded outward to whole seconds. Returns nullopt if there were none, or if data for
-  // the start of the interval has been evicted.
+  // `to_us`; the interval is widened to whole seconds. Returns nullopt if there were none, or if
+  // the interval starts before the retained data (the last 3,600 seconds that had writes).
   std::optional<Stats> stats_between(std::int64_t from_us, std::int64_t to_us) const;
   // Summarizes the slow (20 ms or more) or failed writes that were in flight at any time between
   // `from_us` and `to_us`. Returns nullopt if there were none among the last 512 such writes.

@@ -25,8 +25,8 @@ std::size_t node_index_of(const NodeId& id);
 // the first violation. The checker also updates the Raft-related coverage counters.
 class Checker {
  public:
-  // `servers` is the final size of `nodes`, which may be filled later. `nodes` and `coverage` must
-  // outlive this object.
+  // Creates a checker for `servers` nodes. `nodes` may still be empty and be filled later. `nodes`
+  // and `coverage` must outlive this object.
   Checker(const Nodes& nodes, std::size_t servers, Coverage& coverage);
 
   // Records where the node's stored log ends, for comparison with its NodeStart event. Call it
@@ -42,15 +42,15 @@ class Checker {
   // Checks that a snapshot that has just been stored matches the committed log in its position,
   // state hash and configuration. Ignores all chunks but the last.
   void on_snapshot_written(const Node& node, const kv::SnapshotWrite& write);
-  // Adds `entries` to the ledger's stored entries. Call it for entries that are placed on a disk
-  // without a log write, such as the initial configuration.
+  // Keeps copies of `entries` for Ledger::stored_entry(). Call it for entries that are placed on a
+  // disk without a log write, such as the initial configuration.
   void record_entries(const std::vector<Entry>& entries);
 
   // Returns the position of the entry at `index` on the node's disk, whether it is in the log or
   // covered by the snapshot. Returns nullopt if the disk does not have the entry.
   std::optional<Position> stored_position(const Node& node, Index index) const;
   // Checks a batch of events that `node` has emitted, including its elections, commits, applied
-  // entries and configuration changes, and records the commits in the ledger.
+  // entries and configuration changes, and records the commits in ledger().
   void on_events(const Node& node, const std::vector<event::Event>& events);
 
   // Returns the cluster-wide record of the entries that have been stored and committed so far.

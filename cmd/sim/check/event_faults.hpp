@@ -19,9 +19,10 @@ enum class EventFaults : std::uint8_t {
   all,   // In every run.
 };
 
-// Simulates an unreliable path from the nodes to vizor's checker. Event lines can be lost, singly
-// or in bursts, duplicated or delayed, and some nodes' timestamps are skewed. The channel has its
-// own random number generator, so it does not affect what the cluster does.
+// Simulates an unreliable path from the nodes to the invariant checker of vizor, the web UI
+// (viz/check). Event lines can be lost, singly or in bursts, duplicated or delayed, and some nodes'
+// timestamps are skewed. The channel has its own random number generator, so it does not affect
+// what the cluster does.
 class EventChannel {
  public:
   // Derives the fault rates from `seed`. If `faults` does not select this seed, all lines pass
@@ -37,8 +38,9 @@ class EventChannel {
   // Removes and returns all lines that are still delayed, as (source, line) pairs.
   std::vector<std::pair<std::string, std::string>> drain();
 
-  // Shifts the event's hybrid logical clock forward or back by one hour if its node incarnation was
-  // randomly chosen to have a wrong clock. Client events are never changed.
+  // Shifts the event's hybrid logical clock forward or back by one hour if its node was randomly
+  // chosen to have a wrong clock. The choice is made once per start of a node. Client events are
+  // never changed.
   void skew_clock(viz::check::Event& event);
 
  private:

@@ -26,10 +26,12 @@ class ClientHistory {
   // response arrived, for example because the node crashed.
   void record_return(std::size_t operation, const std::optional<kv::Response>& response);
 
-  // Records the response to a session write that was resent after it had been acknowledged. check()
-  // compares it with the original response.
+  // Records the response to a write that was acknowledged and then resent with the same session and
+  // sequence number, to test deduplication. check() compares it with the original response.
   void record_duplicate(std::size_t operation, const kv::Response& response);
 
+  // Returns the number of operations that have been invoked, including those that have not
+  // returned.
   std::size_t size() const { return operations_.size(); }
 
   // Returns the request of the operation with number `operation`.

@@ -26,9 +26,9 @@ class KeyModel {
     std::optional<kv::TxnResult> txn_result;  // Set only for a transaction that was applied.
   };
 
-  // Applies the next committed log entry. `command` is its decoded payload without any session
-  // wrapper. If `is_applied` is false (a session write that was a duplicate or was rejected), the
-  // entry has no effect.
+  // Applies the next committed log entry. `command` is its decoded payload; for a write in a client
+  // session, pass the inner command. If `is_applied` is false, because session deduplication
+  // skipped or rejected the write, the entry has no effect.
   ApplyResult apply(const Entry& entry, const kv::Command& command, bool is_applied = true);
 
   // Returns the keys as of `revision`, even if it is compacted; a future revision gives the latest

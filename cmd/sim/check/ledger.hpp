@@ -59,8 +59,9 @@ class Ledger {
   // if there is none.
   const Entry& stored_entry(Digest log_hash) const { return stored_entries_.at(log_hash.value); }
 
-  // Checks that `configuration`, introduced by the entry at `index`, is the latest committed
-  // configuration at or before `snapshot_index`. Throws InvariantViolation otherwise.
+  // Checks the `configuration` stored in a snapshot that ends at `snapshot_index`. It must be the
+  // latest committed one up to there, and come from the log entry at `index`. Throws
+  // InvariantViolation otherwise.
   void check_configuration(Index snapshot_index, Index index, const Configuration& configuration);
 
   // Returns the highest index that was committed in a term before `term`, or 0 if there is none.

@@ -11,9 +11,10 @@
 
 namespace graftd::sim {
 
-// Feeds the event lines of a simulated run to vizor's checker. The lines of each source stay in
-// order, but different sources are interleaved with random lag, as log collectors deliver them. An
-// EventChannel can additionally drop, duplicate and delay lines.
+// Feeds the event lines of a simulated run to the invariant checker of vizor, the web UI
+// (viz/check). The lines of each source stay in order, but different sources are interleaved with
+// random lag, as log collectors deliver them. An EventChannel can additionally drop, duplicate and
+// delay lines.
 class StreamChecker {
  public:
   // `seed` determines the interleaving and the injected faults; `faults` selects whether any are

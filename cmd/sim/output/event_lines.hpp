@@ -15,11 +15,12 @@
 
 namespace graftd::sim {
 
-// The wall-clock time, since the Unix epoch, that corresponds to simulated time 0 unless a run is
-// watched live. It equals the default of Plan::wall_start.
+// The wall-clock time, since the Unix epoch, that corresponds to simulated time 0 by default. It is
+// an arbitrary constant, so that timestamps are reproducible. It equals the default of
+// Plan::wall_start.
 inline constexpr Duration default_wall_start = std::chrono::hours(480'000);
 
-// One event in the JSON format that vizor reads, with the metadata needed to order it.
+// One event in the JSON format that vizor (the web UI) reads, with the metadata needed to order it.
 struct EventLine {
   std::string source;  // A node ID, "client" or "chaos".
   std::string text;    // A JSON object, without a trailing newline.
@@ -36,8 +37,8 @@ class EventEmitter {
   // Converts a reading of one node's monotonic clock to simulated time.
   using ToSimTime = std::function<Duration(Instant)>;
 
-  // `wall_start` is the wall-clock time at simulated time 0, used to timestamp client events.
-  // `scheduler` must outlive this object.
+  // `on_line` receives each formatted event. `wall_start` is the wall-clock time at simulated time
+  // 0, used to timestamp client events. `scheduler` must outlive this object.
   EventEmitter(const Scheduler& scheduler,
                LineCallback on_line,
                Duration wall_start = default_wall_start);
@@ -46,7 +47,8 @@ class EventEmitter {
   // node's clock.
   void emit(const std::vector<event::Event>& events, const ToSimTime& to_sim_time);
   // Emits a ClientInvoke event for each key of a put, delete or linearizable get, and nothing for
-  // other requests. `operation` must be unique within the run.
+  // other requests. `operation` is the number that pairs the events with those of emit_return(),
+  // and must be unique within the run.
   void emit_invoke(std::size_t operation, const kv::Request& request);
   // Emits a ClientReturn event for each event that emit_invoke() emitted for the same `operation`
   // and `request`. A `response` of nullopt is reported as an unknown outcome.
