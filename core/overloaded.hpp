@@ -5,11 +5,11 @@ namespace graftd {
 // Combines several lambdas into one overloaded callable, so that std::visit can be given one lambda
 // per alternative of a variant.
 template <class... Fs>
-struct overloaded : Fs... {
+struct Overloaded : Fs... {
   using Fs::operator()...;
 };
 
 template <class... Fs>
-overloaded(Fs...) -> overloaded<Fs...>;
+Overloaded(Fs...) -> Overloaded<Fs...>;
 
 }  // namespace graftd

@@ -114,7 +114,7 @@ std::string_view operation_status(const http::Response& response) {
 // Returns the status that is reported to vizor for `result`; see OperationReporter::emit_return().
 std::string_view operation_status(const cli::CallResult& result) {
   return std::visit(
-      overloaded{[](const http::Response& response) { return operation_status(response); },
+      Overloaded{[](const http::Response& response) { return operation_status(response); },
                  [](const cli::Unavailable&) -> std::string_view { return "refused"; },
                  [](const cli::OutcomeUnknown&) -> std::string_view { return "unknown"; }},
       result);

@@ -20,7 +20,7 @@ std::string header_or_empty(const http::Response& response, std::string_view nam
 
 std::optional<http::Response> response_or_report(Context& context, cli::CallResult result) {
   return std::visit(
-      overloaded{[](http::Response& response) { return std::optional(std::move(response)); },
+      Overloaded{[](http::Response& response) { return std::optional(std::move(response)); },
                  [&](const cli::Unavailable& unavailable) {
                    context.streams.err << "graftd client: "
                                        << (context.cluster.has_node_responded() ? "request failed: "

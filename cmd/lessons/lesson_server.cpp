@@ -60,7 +60,7 @@ std::string describe_write_result(const std::optional<kv::Response>& response) {
   if (!response) {
     return "the node went down before it responded: the outcome is unknown";
   }
-  return std::visit(overloaded{[](const kv::AppliedResponse&) { return std::string("committed"); },
+  return std::visit(Overloaded{[](const kv::AppliedResponse&) { return std::string("committed"); },
                                [](const kv::Error& error) { return "rejected: " + error.message; },
                                [](const kv::UnknownOutcome& unknown) {
                                  return "outcome unknown: " + unknown.message;

@@ -72,7 +72,7 @@ class RateLimiter {
             std::string dedup_key,
             Instant now);
   void emit_deferred(Topic& topic, Instant now);
-  void evict_if_full();
+  void make_capacity();
 
   Logger logger_;
   std::map<std::string, Topic> topics_;

@@ -328,7 +328,7 @@ void Clients::record_response(const std::optional<kv::Response>& response) {
   }
   record_revisions(*response);
   std::visit(
-      overloaded{
+      Overloaded{
           [&](const kv::AppliedResponse&) { coverage_.add(Counter::write_responses); },
           [&](const kv::TxnResponse& txn) {
             coverage_.add(Counter::write_responses);

@@ -187,7 +187,7 @@ std::string encode_command(const Command& command, const std::optional<AuthGuard
     write_kind(out, Kind::guarded);
     out.text(bytes);
   }
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const Noop&) { write_kind(out, Kind::noop); },
                  [&](const Put& put) { encode_write(out, put); },
                  [&](const Delete& del) { encode_write(out, del); },
@@ -218,7 +218,7 @@ std::string encode_command(const Command& command, const std::optional<AuthGuard
 Digest digest_of_write(const SessionWrite& command) {
   std::string payload;
   ByteWriter out(payload);
-  std::visit(overloaded{[&](const Txn& txn) {
+  std::visit(Overloaded{[&](const Txn& txn) {
                           write_kind(out, Kind::txn);
                           write_txn_body(out, txn);
                         },

@@ -110,7 +110,7 @@ TransferRequest read_transfer(ByteReader& in) {
 
 void write_request(ByteWriter& out, const Request& request) {
   std::visit(
-      overloaded{
+      Overloaded{
           [&](const GetRequest& get) {
             write_kind(out, RequestKind::get);
             out.text(get.key);
@@ -224,7 +224,7 @@ std::uint64_t approximate_bytes(const KeyRange& range) {
 }
 
 std::uint64_t approximate_bytes(const Txn& txn) {
-  const auto operation_bytes = overloaded{
+  const auto operation_bytes = Overloaded{
       [](const PutOp& put) { return put.key.size() + put.value.size(); },
       [](const UpdateOp& put) { return put.key.size() + (put.value ? put.value->size() : 0); },
       [](const DeleteRangeOp& del) { return approximate_bytes(del.range); },
@@ -249,7 +249,7 @@ std::uint64_t approximate_bytes(const Txn& txn) {
 std::uint64_t approximate_bytes(const Request& request) {
   constexpr std::uint64_t overhead = 256;
   return overhead +
-         std::visit(overloaded{
+         std::visit(Overloaded{
                         [](const GetRequest& get) -> std::uint64_t { return get.key.size(); },
                         [](const PutRequest& put) -> std::uint64_t {
                           std::uint64_t bytes = 0;

@@ -102,7 +102,7 @@ void write_leases(ByteWriter& out, const LeasesResponse& response) {
 
 void write_response(ByteWriter& out, const Response& response) {
   std::visit(
-      overloaded{
+      Overloaded{
           [&](const AppliedResponse& applied) {
             write_kind(out, ResponseKind::applied);
             out.varint(applied.index.value);

@@ -55,7 +55,7 @@ Comparison read_comparison(ByteReader& in) {
 
 void write_operation(ByteWriter& out, const Operation& operation) {
   const auto write_kind = [&](OperationKind kind) { out.byte(static_cast<std::uint8_t>(kind)); };
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const PutOp& op) {
                    const bool has_lease = op.lease != LeaseId{};
                    write_kind(has_lease ? OperationKind::put_with_lease : OperationKind::put);

@@ -126,7 +126,7 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
   std::uint64_t deleted = 0;
   for (const Operation* operation : operations) {
     const TxnError error = std::visit(
-        overloaded{
+        Overloaded{
             [&](const PutOp& op) { return validate(op.lease, grant, guard); },
             [&](const UpdateOp& op) {
               return keys_.find(op.key) == nullptr
@@ -214,7 +214,7 @@ TxnResult StateMachine::execute(const Txn& txn, TxnContext& ctx) {
 
 OperationResult StateMachine::execute(const Operation& operation, TxnContext& ctx) {
   return std::visit(
-      overloaded{
+      Overloaded{
           [&](const PutOp& op) {
             put_in_txn(op.key,
                        op.value,

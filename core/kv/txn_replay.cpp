@@ -81,7 +81,7 @@ std::optional<TxnResult> StateMachine::replay_txn(const Txn& txn,
   };
   for (std::size_t position = 0; position < operations.size(); ++position) {
     std::optional<OperationResult> result = std::visit(
-        overloaded{
+        Overloaded{
             [&](const PutOp&) { return std::optional(OperationResult{}); },
             [&](const UpdateOp&) { return std::optional(OperationResult{}); },
             // The branch that a nested transaction selected is not cached.

@@ -130,7 +130,7 @@ void Raft::on_peer_handshake(StepContext& ctx, const PeerHandshake& peer) {
     return;
   }
   // Remember which incarnation is connected, even for a non-member, which may be about to join.
-  if (evict_if_full(handshakes_)) {
+  if (make_capacity(handshakes_)) {
     handshakes_.emplace(
         peer.id, PeerIncarnation{peer.storage_id, peer.incarnations.front(), peer.max_version});
   }
@@ -197,7 +197,7 @@ void Raft::maybe_unfence(const PeerHandshake& peer) {
 
 // Non-members can connect under any number of names, so the table is bounded. A member's record is
 // never evicted, because it is needed to detect that member's rollback.
-bool Raft::evict_if_full(PeerIncarnations& incarnations) const {
+bool Raft::make_capacity(PeerIncarnations& incarnations) const {
   if (incarnations.size() < tracked_peers_max) {
     return true;
   }
@@ -213,7 +213,7 @@ bool Raft::evict_if_full(PeerIncarnations& incarnations) const {
 void Raft::save_peer_incarnation(StepContext& ctx,
                                  const NodeId& peer,
                                  const PeerIncarnation& incarnation) {
-  if (!peer_incarnations_.contains(peer) && !evict_if_full(peer_incarnations_)) {
+  if (!peer_incarnations_.contains(peer) && !make_capacity(peer_incarnations_)) {
     return;
   }
   PeerIncarnation& known = peer_incarnations_[peer];
@@ -335,7 +335,7 @@ void Raft::save_member_incarnations(StepContext& ctx) {
 }
 
 void Raft::readmit_fenced_members(StepContext& ctx) {
-  if (rollbacks_.empty() || check_membership_change() || is_transferring()) {
+  if (rollbacks_.empty() || membership_obstacle() || is_transferring()) {
     return;
   }
   for (const auto& [id, rollback] : rollbacks_) {
@@ -347,7 +347,7 @@ void Raft::readmit_fenced_members(StepContext& ctx) {
     member.auto_promote = member.auto_promote || member.role == MemberRole::voter;
     member.role = MemberRole::learner;
     member.min_incarnation = rollback.lost_incarnation.next();
-    if (!check_live_quorum(proposed, ctx.now.mono)) {
+    if (!quorum_obstacle(proposed, ctx.now.mono)) {
       propose_configuration(ctx, std::move(proposed), "forgot");
       return;
     }

@@ -32,7 +32,7 @@ bool is_responsive(const Progress* peer, Instant now, const Options& options) {
 // committed an entry in its own term. Without the second rule, two leaders could each remove a
 // different server and end up with disjoint majorities. See Ongaro's 2015 correction and failure
 // case M1 (docs/internals/reliability.md).
-std::optional<std::string> Raft::check_membership_change() const {
+std::optional<std::string> Raft::membership_obstacle() const {
   ensure(is_leader(), "only a leader changes the membership");
   if (!has_committed_in_term()) {
     return "the leader has not committed an entry of its own term yet";
@@ -46,8 +46,7 @@ std::optional<std::string> Raft::check_membership_change() const {
   return std::nullopt;
 }
 
-std::optional<std::string> Raft::check_live_quorum(const Configuration& proposed,
-                                                   Instant now) const {
+std::optional<std::string> Raft::quorum_obstacle(const Configuration& proposed, Instant now) const {
   const std::vector<NodeId> voters = proposed.voters();
   if (voters.empty()) {
     return "no voter would be left";
@@ -81,7 +80,7 @@ bool Raft::has_quorum_acked(std::uint64_t round, const Configuration& proposed) 
 Position Raft::propose_configuration(StepContext& ctx,
                                      Configuration proposed,
                                      std::string_view kind) {
-  ensure(!check_membership_change().has_value(), "no other membership change is in progress");
+  ensure(!membership_obstacle().has_value(), "no other membership change is in progress");
   append_as_leader(ctx, encode_configuration_entry(proposed), "", "propose");
   const Position position = log_.last_position();
   on_configuration_appended(ctx, log_.at(position.index), kind);
@@ -188,7 +187,7 @@ bool Raft::is_caught_up(const NodeId& peer, Instant now) const {
 // Thesis §4.2.1: a new server becomes a voter only when it has almost the whole log, so that it
 // does not delay commits.
 void Raft::promote_learners(StepContext& ctx) {
-  if (check_membership_change() || is_transferring()) {
+  if (membership_obstacle() || is_transferring()) {
     return;
   }
   for (const auto& [id, member] : configuration().members) {
@@ -201,7 +200,7 @@ void Raft::promote_learners(StepContext& ctx) {
     Configuration proposed = configuration();
     proposed.members[id].role = MemberRole::voter;
     proposed.members[id].auto_promote = false;
-    if (!check_live_quorum(proposed, ctx.now.mono)) {
+    if (!quorum_obstacle(proposed, ctx.now.mono)) {
       propose_configuration(ctx, std::move(proposed), "promote");
       return;
     }
@@ -231,12 +230,12 @@ void Raft::check_unreachable_voters(StepContext& ctx) {
                   {"member", id.text},
                   {"hint", "start it, or run `graftd client members remove " + id.text + "`"}}});
     }
-    if (!removal_enabled || check_membership_change() || is_transferring()) {
+    if (!removal_enabled || membership_obstacle() || is_transferring()) {
       continue;
     }
     Configuration proposed = configuration();
     proposed.members.erase(id);
-    if (!check_live_quorum(proposed, ctx.now.mono)) {
+    if (!quorum_obstacle(proposed, ctx.now.mono)) {
       propose_configuration(ctx, std::move(proposed), "remove");
       return;
     }

@@ -10,7 +10,7 @@ namespace graftd::raft {
 
 std::string_view kind_name(const MessageBody& body) {
   return std::visit(
-      overloaded{
+      Overloaded{
           [](const AppendRequest&) -> std::string_view { return "AppendEntries"; },
           [](const AppendReply&) -> std::string_view { return "AppendEntriesReply"; },
           [](const InstallSnapshotRequest&) -> std::string_view { return "InstallSnapshot"; },
@@ -199,7 +199,7 @@ ForwardReply read_forward_reply(ByteReader& in) {
 }
 
 Kind tag_of(const MessageBody& body) {
-  return std::visit(overloaded{
+  return std::visit(Overloaded{
                         [](const AppendRequest&) { return Kind::append_request; },
                         [](const AppendReply&) { return Kind::append_reply; },
                         [](const InstallSnapshotRequest&) { return Kind::install_request; },

@@ -17,7 +17,7 @@ std::uint64_t seed_for(const Identity& identity, const Options& options) {
 
 event::MessageFields to_event_fields(const MessageBody& body) {
   event::MessageFields fields{.kind = kind_name(body)};
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const AppendRequest& request) {
                    fields.prev_index = request.prev_index;
                    fields.prev_term = request.prev_term;
@@ -171,7 +171,7 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
   if (!check_term(ctx, message) || is_reply_from_old_incarnation(message)) {
     return true;
   }
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const AppendRequest& request) { on_append_request(ctx, message, request); },
                  [&](const AppendReply& reply) { on_append_reply(ctx, message, reply); },
                  [&](const InstallSnapshotRequest&) { on_leader_contact(ctx, message.from); },
@@ -340,7 +340,7 @@ bool Raft::has_committed_in_term() const {
 }
 
 RaftRole Raft::role() const {
-  return std::visit(overloaded{
+  return std::visit(Overloaded{
                         [](const Follower&) { return RaftRole::follower; },
                         [](const PreCandidate&) { return RaftRole::pre_candidate; },
                         [](const Candidate&) { return RaftRole::candidate; },

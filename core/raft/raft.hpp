@@ -143,14 +143,14 @@ class Raft {
   // Returns the reason why no membership change can start now, or nullopt if one can. A change has
   // to wait for a commit in the leader's term, for the previous change to commit, and for free disk
   // space. Leader only.
-  std::optional<std::string> check_membership_change() const;
+  std::optional<std::string> membership_obstacle() const;
   // Returns nullopt if a majority of the voters of `proposed` is responsive and not excluded for a
   // disk rollback. Otherwise returns a message that explains why that configuration would have no
   // working quorum. Leader only.
-  std::optional<std::string> check_live_quorum(const Configuration& proposed, Instant now) const;
+  std::optional<std::string> quorum_obstacle(const Configuration& proposed, Instant now) const;
   // Appends `proposed` as a configuration entry, which takes effect immediately, starts replicating
   // it, and returns its position. `kind` labels the change in events, for example "add", and must
-  // be a string literal. Requires: check_membership_change() returns nullopt. Leader only.
+  // be a string literal. Requires: membership_obstacle() returns nullopt. Leader only.
   Position propose_configuration(StepContext& ctx, Configuration proposed, std::string_view kind);
   // Sends a heartbeat with a new round number to every peer and returns that number. Pass it to
   // has_quorum_acked() to learn whether a quorum has replied since this call. Leader only.
@@ -476,7 +476,7 @@ class Raft {
   bool is_reply_from_old_incarnation(const Message& message) const;
   // Returns true if `incarnations` has room for one more record. If it is full (tracked_peers_max),
   // first erases the record of a non-member; returns false if all records belong to members.
-  bool evict_if_full(PeerIncarnations& incarnations) const;
+  bool make_capacity(PeerIncarnations& incarnations) const;
   // Records `incarnation` as the latest one of `peer`, and persists it if it has changed. Does
   // nothing if the table has no room for a new peer.
   void save_peer_incarnation(StepContext& ctx,

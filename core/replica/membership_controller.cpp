@@ -145,14 +145,14 @@ void MembershipController::advance_join(StepContext& ctx,
     }
     return;
   }
-  if (raft_.check_membership_change()) {
+  if (raft_.membership_obstacle()) {
     return;  // Another change is in progress.
   }
   Configuration next = raft_.configuration();
   next.members[join.id] = desired;
   if (existing != nullptr && existing->role != desired.role) {
     // The error is retryable, because a voter on a busy machine may only be late.
-    if (const auto reason = raft_.check_live_quorum(next, ctx.now.mono)) {
+    if (const auto reason = raft_.quorum_obstacle(next, ctx.now.mono)) {
       responder_.respond(ctx,
                          pending_id,
                          kv::Error{kv::ErrorCode::unavailable,
@@ -203,13 +203,13 @@ void MembershipController::propose_if_safe(StepContext& ctx,
                                            Configuration next,
                                            std::string_view kind,
                                            const std::string& error_prefix) {
-  if (const auto reason = raft_.check_live_quorum(next, ctx.now.mono)) {
+  if (const auto reason = raft_.quorum_obstacle(next, ctx.now.mono)) {
     responder_.respond(
         ctx, pending_id, kv::Error{kv::ErrorCode::conflict, error_prefix + ": " + *reason});
     return;
   }
   if (!probe_quorum(ctx, pending_id, next)) {
-    return;  // If the voters stay silent, check_live_quorum() eventually fails the request.
+    return;  // If the voters stay silent, quorum_obstacle() eventually fails the request.
   }
   const Position position = raft_.propose_configuration(ctx, std::move(next), kind);
   pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
@@ -227,7 +227,7 @@ void MembershipController::advance_removal(StepContext& ctx,
     }
     return;
   }
-  if (raft_.check_membership_change()) {
+  if (raft_.membership_obstacle()) {
     return;
   }
   Configuration next = raft_.configuration();
@@ -257,7 +257,7 @@ void MembershipController::advance_promotion(StepContext& ctx,
     }
     return;
   }
-  if (raft_.check_membership_change() || !raft_.is_caught_up(promotion.id, ctx.now.mono)) {
+  if (raft_.membership_obstacle() || !raft_.is_caught_up(promotion.id, ctx.now.mono)) {
     return;
   }
   Configuration next = raft_.configuration();

@@ -140,7 +140,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
   recorder_.begin_step();
   lessor_.advance_clock(ctx.now.mono);
   std::visit(
-      overloaded{
+      Overloaded{
           [&](Tick) { raft_.tick(ctx); },
           [&](raft::ReceivedMessage& message) { on_message(ctx, message); },
           [&](ClientRequest& request) { on_client_request(ctx, std::move(request)); },
@@ -462,7 +462,7 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
   if (pending.guard && state_.store().is_stale(*pending.guard)) {
     return responder_.respond(ctx, pending_id, stale_auth_error());
   }
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const kv::GetRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::RangeRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::KeepAliveRequest&) { reads_.start_linearizable(ctx, pending_id); },

@@ -16,7 +16,7 @@ constexpr std::size_t traced_keys_max = 16;
 constexpr std::size_t traced_value_bytes_max = 128;
 
 std::string_view request_kind_name(const kv::Request& request) {
-  return std::visit(overloaded{
+  return std::visit(Overloaded{
                         [](const kv::GetRequest&) -> std::string_view { return "get"; },
                         [](const kv::PutRequest&) -> std::string_view { return "put"; },
                         [](const kv::DeleteRequest&) -> std::string_view { return "del"; },
@@ -138,7 +138,7 @@ void RequestTracer::trace_response(event::Context& ctx,
   // Consumers count writes by their index, so other responses carry none. Membership changes are
   // reported by event::ConfigurationChange.
   const bool is_write_request = is_write(request.request);
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const kv::AppliedResponse& applied) {
                    traced.status = "ok";
                    traced.index = is_write_request ? applied.index : Index{};

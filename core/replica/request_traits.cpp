@@ -5,7 +5,7 @@
 namespace graftd::replica {
 
 std::optional<kv::SessionKey> find_session_key(const kv::Request& request) {
-  return std::visit(overloaded{
+  return std::visit(Overloaded{
                         [](const kv::PutRequest& put) { return put.session; },
                         [](const kv::DeleteRequest& del) { return del.session; },
                         [](const kv::TxnRequest& txn) { return txn.session; },

@@ -384,7 +384,7 @@ http::Response render_response(const RouteContext& route,
                                const replica::ClientResponse& result,
                                const NodeInfo& node) {
   http::Response response = std::visit(
-      overloaded{
+      Overloaded{
           [&](const kv::AppliedResponse& applied) { return render_applied(route, applied); },
           [&](const kv::GetResponse& get) { return render_get(route, get); },
           [&](const kv::NotFound&) { return render_not_found(route); },

@@ -54,7 +54,7 @@ kv::Error forbidden_error(const std::string& user, const std::string& action) {
 // not show it. Returns an empty string for other requests.
 std::string describe_admin_action(const kv::Request& request) {
   return std::visit(
-      overloaded{[](const kv::JoinRequest& join) {
+      Overloaded{[](const kv::JoinRequest& join) {
                    return fmt::format("add member {} at {}", join.id.text, join.raft_address);
                  },
                  [](const kv::RemoveRequest& remove) { return "remove " + remove.id.text; },
@@ -129,7 +129,7 @@ bool AuthContext::needs_fresh_auth_state() {
 }
 
 // A permission that was just granted may not have been applied on this member yet.
-bool AuthContext::should_refresh_before_denial(const kv::Error& denial) {
+bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
   return denial.code == kv::ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
 }
 
@@ -155,7 +155,7 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
     user_ = credentials_.certificate->name;
   }
   if (AuthResult error = authorize_route()) {
-    if (should_refresh_before_denial(*error)) {
+    if (claim_refresh_before_denial(*error)) {
       return authorizer_.try_refresh_state(
           [self = shared_from_this(), done](const AuthResult& /*failure*/) {
             self->finish_authentication(done);
@@ -266,7 +266,7 @@ void AuthContext::submit(PendingRequest&& pending) {
   pending.auth_revision = authorizer_.current_state().revision;
   KeyAccess access = key_access_of(pending.request);
   if (AuthResult error = authorize_keys(access)) {
-    if (involves_leader(pending.request) && should_refresh_before_denial(*error)) {
+    if (involves_leader(pending.request) && claim_refresh_before_denial(*error)) {
       return authorizer_.try_refresh_state(
           [self = shared_from_this(), pending = std::move(pending)](
               const AuthResult& /*failure*/) mutable { self->submit(std::move(pending)); });

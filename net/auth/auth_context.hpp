@@ -150,7 +150,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Returns true if the caller should reload the users and roles through the leader and check
   // again, instead of reporting `denial`. Only a `forbidden` error qualifies. Returning true uses
   // up this context's only such refresh, so all later calls return false.
-  bool should_refresh_before_denial(const kv::Error& denial);
+  bool claim_refresh_before_denial(const kv::Error& denial);
   // Hashes the token's secret unless the result is cached, then calls finish_authentication().
   void verify_token(const AuthCallback& done);
   // Sets the user from the verified token or the certificate, and authorizes the route.

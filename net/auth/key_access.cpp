@@ -101,7 +101,7 @@ struct AccessCollector {
     for (const std::vector<kv::Operation>* branch : {&txn.then_ops, &txn.else_ops}) {
       for (const kv::Operation& operation : *branch) {
         std::visit(
-            overloaded{
+            Overloaded{
                 [&](const kv::PutOp& op) { add_write(op.key, op.lease); },
                 [&](const kv::UpdateOp& op) { add_write(op.key, op.lease.value_or(LeaseId{})); },
                 [&](const kv::DeleteRangeOp& op) { access.write_ranges.push_back(op.range); },
@@ -116,7 +116,7 @@ struct AccessCollector {
 
   void add(const kv::Request& request) {
     std::visit(
-        overloaded{
+        Overloaded{
             [&](const kv::GetRequest& get) {
               access.read_ranges.push_back(kv::single_key_range(get.key));
             },
@@ -190,7 +190,7 @@ KeyAccess key_access_of(const kv::Request& request) {
 bool involves_leader(const kv::Request& request) {
   static constexpr kv::ReadConsistency local = kv::ReadConsistency::local;
   return std::visit(
-      overloaded{[](const kv::StatusRequest&) { return false; },
+      Overloaded{[](const kv::StatusRequest&) { return false; },
                  [](const kv::WatchRequest&) { return false; },
                  [](const kv::GetRequest& read) { return read.consistency != local; },
                  [](const kv::RangeRequest& read) { return read.consistency != local; },

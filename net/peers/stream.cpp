@@ -189,7 +189,7 @@ void Stream::close() {
 
 std::size_t approximate_message_bytes(const raft::Message& message) {
   return message_overhead_bytes +
-         std::visit(overloaded{
+         std::visit(Overloaded{
                         [](const raft::AppendRequest& body) { return entries_bytes(body); },
                         [](const raft::InstallSnapshotRequest& body) { return body.data.size(); },
                         [](const raft::ForwardRequest& body) { return body.data.size(); },

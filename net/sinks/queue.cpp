@@ -32,7 +32,7 @@ std::size_t body_bytes(const event::LogLine& body) {
 std::size_t approximate_event_bytes(const event::Event& event) {
   return sizeof(event::Event) + text_bytes +
          std::visit(
-             overloaded{
+             Overloaded{
                  [](const event::LogAppend& body) { return body_bytes(body); },
                  [](const event::LogLine& body) { return body_bytes(body); },
                  [](const event::Apply& body) { return body.log_hashes.size() * sizeof(Digest); },

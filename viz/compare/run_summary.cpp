@@ -52,7 +52,7 @@ class Summarizer {
   }
 
   void add_body(const check::Event& event) {
-    std::visit(overloaded{
+    std::visit(Overloaded{
                    [&](const check::RoleChange& change) { add_role_change(event, change.to); },
                    [&](const check::Commit& commit) { add_commit(event, commit.to.index); },
                    [&](const check::Apply& apply) { add_applied_entries(event, apply); },

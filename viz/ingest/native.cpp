@@ -194,6 +194,16 @@ void on_fault(const Details& details, StoredEvent& event) {
   event.fault = std::move(fault);
 }
 
+void on_stop(const Details& /*details*/, StoredEvent& event) { event.change.stopped = true; }
+
+void on_leader_seen(const Details& details, StoredEvent& event) {
+  event.change.leader = get_name(details, "leader");
+}
+
+void on_apply(const Details& details, StoredEvent& event) {
+  event.change.applied_index = get_uint(details, "last");
+}
+
 struct ChangeParser {
   std::string_view type;
   void (*parse)(const Details&, StoredEvent&);
@@ -201,25 +211,18 @@ struct ChangeParser {
 
 constexpr std::array change_parsers = {
     ChangeParser{"node.start", on_start},
-    ChangeParser{"node.stop",
-                 [](const Details&, StoredEvent& event) { event.change.stopped = true; }},
+    ChangeParser{"node.stop", on_stop},
     ChangeParser{"node.stat", on_stat},
     ChangeParser{"trace.gap", on_gap},
     ChangeParser{"role.change", on_role},
-    ChangeParser{"leader.seen",
-                 [](const Details& details, StoredEvent& event) {
-                   event.change.leader = get_name(details, "leader");
-                 }},
+    ChangeParser{"leader.seen", on_leader_seen},
     ChangeParser{"vote", on_vote},
     ChangeParser{"msg.send", on_send},
     ChangeParser{"msg.recv", on_receive},
     ChangeParser{"log.append", on_append},
     ChangeParser{"log.truncate", on_truncate},
     ChangeParser{"commit", on_commit},
-    ChangeParser{"apply",
-                 [](const Details& details, StoredEvent& event) {
-                   event.change.applied_index = get_uint(details, "last");
-                 }},
+    ChangeParser{"apply", on_apply},
     ChangeParser{"config.change", on_configuration},
     ChangeParser{"fault.begin", on_fault},
     ChangeParser{"fault.end", on_fault},

@@ -227,7 +227,7 @@ void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>&
     return [index] { return fmt::format("index {}", index.value); };
   };
   std::visit(
-      overloaded{
+      Overloaded{
           [&](const kv::AppliedResponse& applied) {
             const kv::Command& command = command_at(applied.index);
             if (const auto* put = std::get_if<kv::PutRequest>(&operation.request)) {

@@ -115,7 +115,7 @@ kv::OperationResult KeyModel::apply(const kv::Operation& operation, TxnContext& 
     ctx.error = condition ? ctx.error : error;
   };
   return std::visit(
-      overloaded{
+      Overloaded{
           [&](const kv::PutOp& op) -> kv::OperationResult {
             kv::PutOp resolved = op;
             resolved.lease = op.lease == kv::lease_granted_in_txn ? ctx.granted : op.lease;

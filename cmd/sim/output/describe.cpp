@@ -258,7 +258,7 @@ std::string format_number(LeaseId id) {
 
 std::string describe_operation(const kv::Operation& operation) {
   return std::visit(
-      overloaded{
+      Overloaded{
           [](const kv::PutOp& op) {
             return fmt::format(
                 "put {}={}{}",
@@ -300,7 +300,7 @@ std::string describe_command(const kv::SessionWrite& command) {
 
 std::string describe_body(const raft::ForwardRequest& request) {
   return std::visit(
-      overloaded{
+      Overloaded{
           [](const kv::GetRequest& get) { return "forward get " + get.key; },
           [](const kv::PutRequest& put) {
             return fmt::format("forward put {}{}",
@@ -377,7 +377,7 @@ std::string describe(const raft::Message& message) {
 
 std::string describe(const kv::Response& response) {
   return std::visit(
-      overloaded{
+      Overloaded{
           [](const kv::AppliedResponse& applied) {
             return "applied at " + format_number(applied.index);
           },

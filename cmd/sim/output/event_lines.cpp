@@ -47,7 +47,7 @@ event::ClientReturn make_client_return(const std::string& op_id,
   if (!response) {
     return result;
   }
-  std::visit(overloaded{
+  std::visit(Overloaded{
                  [&](const kv::AppliedResponse&) { result.status = "ok"; },
                  [&](const kv::GetResponse& get) {
                    result.status = "ok";

@@ -91,7 +91,7 @@ std::vector<raft::MessageBody> sample_payloads() {
 
 raft::MessageBody reencode(const MessagePayload& payload) {
   return std::visit(
-      overloaded{
+      Overloaded{
           [](std::monostate) { return raft::MessageBody(); },
           [](const GuardedRequest& guarded) { return make_body(guarded.request, guarded.guard); },
           [](const kv::Response& response) { return make_body(response); },
