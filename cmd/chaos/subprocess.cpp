@@ -1,5 +1,6 @@
 #include "cmd/chaos/subprocess.hpp"
 
+#include "cmd/cli/environment.hpp"
 #include "cmd/cli/system_info.hpp"
 
 #include <fmt/core.h>
@@ -8,20 +9,21 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
-#include <cstdlib>
-#include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <poll.h>
 #include <sched.h>
 #include <set>
 #include <signal.h>
 #include <sstream>
 #include <string>
+#include <string_view>
 #include <sys/mman.h>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 #include <vector>
 
@@ -75,30 +77,54 @@ struct ChildFds {
   ::_exit(127);
 }
 
+// Runs in the child. Must not allocate memory or call setenv(), because another thread may have
+// held a lock of the C library at the time of the fork.
 [[noreturn]] void exec_child(const Command& command,
                              const std::vector<char*>& argv,
-                             const std::string& path,
+                             char** environment,
                              const ChildFds& fds) {
   ::setpgid(0, 0);
   sigset_t empty_mask;
   sigemptyset(&empty_mask);
-  ::sigprocmask(SIG_SETMASK, &empty_mask, nullptr);
+  ::pthread_sigmask(SIG_SETMASK, &empty_mask, nullptr);
   ::dup2(fds.input, STDIN_FILENO);
   ::dup2(fds.output, STDOUT_FILENO);
   ::dup2(fds.errors, STDERR_FILENO);
-  ::setenv("LC_ALL", "C", 1);
-  ::setenv("PATH", path.c_str(), 1);
   if (command.temporary_netns && ::unshare(CLONE_NEWNET) != 0) {
     report_failure_and_exit(fds, SpawnFailure::unshare);
   }
+  // execvpe() would search the parent's PATH instead of the one in `environment`.
+  environ = environment;
   ::execvp(argv[0], argv.data());
   report_failure_and_exit(fds, SpawnFailure::exec);
 }
 
 std::string search_path() {
-  const char* path = std::getenv("PATH");
-  return (path == nullptr ? std::string() : std::string(path) + ":") +
-         "/usr/sbin:/usr/bin:/sbin:/bin";
+  const std::optional<std::string> path = cli::process_environment("PATH");
+  return (path ? *path + ":" : std::string()) + "/usr/sbin:/usr/bin:/sbin:/bin";
+}
+
+// Returns this process's environment as "NAME=value" strings, with LC_ALL and PATH replaced.
+std::vector<std::string> child_environment() {
+  std::vector<std::string> entries = {"LC_ALL=C", "PATH=" + search_path()};
+  for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    if (!text.starts_with("LC_ALL=") && !text.starts_with("PATH=")) {
+      entries.emplace_back(text);
+    }
+  }
+  return entries;
+}
+
+// Returns a null-terminated array of pointers into `strings`, which must outlive the result.
+std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
+  std::vector<char*> pointers;
+  pointers.reserve(strings.size() + 1);
+  for (std::string& text : strings) {
+    pointers.push_back(text.data());
+  }
+  pointers.push_back(nullptr);
+  return pointers;
 }
 
 // Appends the result of one read() to `output`, discarding bytes beyond `bytes_max`. Returns false
@@ -152,25 +178,24 @@ CommandResult run_subprocess(const Command& command, const RunLimits& limits) {
   Pipe failure_pipe;
   // Use a memfd instead of a pipe, so that a child that does not read its input cannot block us.
   const int input = cli::make_memfd(command.input);
-  const std::string path = search_path();
   std::vector<std::string> args = command.argv;
-  std::vector<char*> argv;
-  for (std::string& arg : args) {
-    argv.push_back(arg.data());
-  }
-  argv.push_back(nullptr);
+  std::vector<std::string> env_vars = child_environment();
+  const std::vector<char*> argv = to_c_strings(args);
+  std::vector<char*> environment = to_c_strings(env_vars);
 
   const pid_t pid = ::fork();
   if (pid == 0) {
-    exec_child(command, argv, path, {input, out.fds[1], err.fds[1], failure_pipe.fds[1]});
+    exec_child(
+        command, argv, environment.data(), {input, out.fds[1], err.fds[1], failure_pipe.fds[1]});
   }
+  const int fork_error = errno;
   ::close(input);
   out.close_end(1);
   err.close_end(1);
   failure_pipe.close_end(1);
   if (pid < 0) {
     result.exit_status = 127;
-    result.err = std::string("cannot start a process: ") + std::strerror(errno);
+    result.err = "cannot start a process: " + std::generic_category().message(fork_error);
     return result;
   }
   char failure_code = 0;
