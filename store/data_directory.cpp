@@ -225,6 +225,7 @@ bool DataDirectory::is_empty_or_initialized() const {
   if (!stream) {
     throw_io_error(path_, errno);
   }
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread uses this directory stream.
   while (const dirent* entry = readdir(stream.get())) {
     const std::string_view name = entry->d_name;
     if (name != "." && name != ".." && name != "lock" && name != "lost+found" &&

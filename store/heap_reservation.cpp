@@ -33,6 +33,7 @@ std::uintptr_t align_to_huge_page(std::uintptr_t address) {
 // If the system has no huge pages, madvise fails harmlessly.
 void advise_huge_pages(std::uintptr_t from, std::uintptr_t to) {
   if (const std::uintptr_t first = align_to_huge_page(from); first < to) {
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): only the kernel uses the address.
     madvise(reinterpret_cast<void*>(first), to - first, MADV_HUGEPAGE);
   }
 }
@@ -52,6 +53,7 @@ void force_heap_growth() {
 
 }  // namespace
 
+// NOLINTBEGIN(concurrency-mt-unsafe): mallopt only sets tuning parameters, under a lock.
 HeapReservation::HeapReservation(std::size_t bytes) {
   const std::uintptr_t old_end = heap_end();
   mallopt(M_TOP_PAD, static_cast<int>(std::min(bytes, pad_bytes_max)));
@@ -72,6 +74,8 @@ void HugePageHeap::update() {
   mallopt(M_MMAP_THRESHOLD, mmap_threshold_bytes);
   advise_huge_pages(begin_, end);
 }
+
+// NOLINTEND(concurrency-mt-unsafe)
 
 #else
 

@@ -17,7 +17,7 @@ bool may_be_utf8_error(const json::error_code& error) { return error == json::er
 
 }  // namespace
 
-std::optional<json::value> parse_json(std::string_view text, json::storage_ptr storage) {
+std::optional<json::value> parse_json(std::string_view text, const json::storage_ptr& storage) {
   json::parse_options options;
   options.max_depth = json_depth_max;
   json::error_code error;

@@ -41,7 +41,7 @@ inline constexpr std::size_t json_depth_max = 32;
 // is not exactly one JSON value or is nested deeper than json_depth_max. The result is allocated
 // from `storage` and must not outlive that memory resource.
 std::optional<boost::json::value> parse_json(std::string_view text,
-                                             boost::json::storage_ptr storage);
+                                             const boost::json::storage_ptr& storage);
 
 // Returns the field `name` of `object`, or null if there is no such field.
 const boost::json::value* find_field(const boost::json::object& object, std::string_view name);

@@ -7,12 +7,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <fcntl.h>
 #include <fstream>
 #include <sstream>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <system_error>
 #include <unistd.h>
 
 namespace graftd::chaos {
@@ -31,7 +31,7 @@ namespace {
                   "be undone; run as root, or choose another directory with -records",
                   operation,
                   path.string(),
-                  std::strerror(error)));
+                  std::generic_category().message(error)));
 }
 
 // An open file that is closed on destruction. Every failure throws Error.

@@ -9,10 +9,10 @@
 
 #include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <fstream>
 #include <iostream>
 #include <stdexcept>
+#include <system_error>
 
 namespace graftd::chaos {
 namespace {
@@ -39,7 +39,8 @@ std::ofstream open_events_file(const std::string& path) {
   if (!path.empty()) {
     stream.open(path, std::ios::binary | std::ios::trunc);
     if (!stream) {
-      throw std::runtime_error(fmt::format("cannot write {}: {}", path, std::strerror(errno)));
+      throw std::runtime_error(
+          fmt::format("cannot write {}: {}", path, std::generic_category().message(errno)));
     }
   }
   return stream;

@@ -228,7 +228,9 @@ ExitCode show_status(Host& host, const RecordStore& store, const Output& output)
 
 namespace {
 
-std::string get_string_or(const json::object& object, std::string_view key, std::string fallback) {
+std::string get_string_or(const json::object& object,
+                          std::string_view key,
+                          const std::string& fallback) {
   const json::value* value = object.if_contains(key);
   return value != nullptr && value->is_string() ? json::value_to<std::string>(*value) : fallback;
 }

@@ -250,6 +250,7 @@ std::vector<HttpResult> ClusterClient::get_from_each(const std::vector<HostPort>
                                                      Duration timeout) {
   const http::Request request = make_request("GET", path, "", "");
   std::vector<std::future<HttpResult>> futures;
+  futures.reserve(endpoints.size());
   for (const HostPort& endpoint : endpoints) {
     futures.push_back(std::async(std::launch::async, [this, &endpoint, &request, timeout] {
       return env_.call(endpoint, request, timeout);

@@ -117,7 +117,7 @@ class LockClient {
                                                    owner_description(),
                                                    cli::RequestKind::idempotent_write,
                                                    {{"If-None-Match", "*"}});
-      const std::optional<QueuePosition> position = fetch_position();
+      std::optional<QueuePosition> position = fetch_position();
       if (position && position->fencing_token > 0) {
         lease_expiry_ =
             (std::holds_alternative<http::Response>(result) ? sent_at : started_at) + ttl_;

@@ -24,6 +24,7 @@ std::string errno_message(int error) { return std::generic_category().message(er
 // Returns a null-terminated array of pointers into `strings`, which must outlive the result.
 std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
   std::vector<char*> pointers;
+  pointers.reserve(strings.size() + 1);
   for (std::string& text : strings) {
     pointers.push_back(text.data());
   }

@@ -49,7 +49,9 @@ void append_lesson(std::string& out, const Lesson& lesson, std::size_t completed
 }
 
 // Builds a response in the format that the web UI gets for a command on real nodes.
-http::Response command_response(std::string command, std::string text, bool succeeded = true) {
+http::Response command_response(std::string command,
+                                const std::string& text,
+                                bool succeeded = true) {
   return http::json_response(
       200,
       viz::server::to_json(

@@ -47,7 +47,7 @@ sim::Plan make_lesson_plan(Duration wall_start) {
 
 }  // namespace
 
-SmallCluster::SmallCluster(Duration wall_start, sim::EventEmitter::LineCallback on_line)
+SmallCluster::SmallCluster(Duration wall_start, const sim::EventEmitter::LineCallback& on_line)
     : cluster_(make_lesson_plan(wall_start)),
       event_emitter_(cluster_.scheduler, on_line, wall_start),
       fault_emitter_(cluster_.scheduler, on_line, wall_start) {

@@ -28,7 +28,7 @@ class SmallCluster {
   // Starts the initial voters. `wall_start` is the nodes' wall-clock time, since the Unix epoch, at
   // simulated time 0. `on_line` receives every event of the nodes, the clients and the faults as a
   // line of JSON.
-  SmallCluster(Duration wall_start, sim::EventEmitter::LineCallback on_line);
+  SmallCluster(Duration wall_start, const sim::EventEmitter::LineCallback& on_line);
 
   // Runs the simulation up to the simulated time `time`. Throws sim::InvariantViolation if the
   // simulator's checker finds a violation.

@@ -19,6 +19,7 @@ namespace graftd::logging {
 namespace {
 
 std::optional<std::string> journal_stream() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread modifies the environment.
   const char* stream = std::getenv("JOURNAL_STREAM");
   return stream == nullptr ? std::nullopt : std::optional<std::string>(stream);
 }

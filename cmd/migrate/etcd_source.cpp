@@ -165,8 +165,7 @@ json::object EtcdSource::call(const std::string& path, const json::object& body)
     for (std::size_t i = 0; i < connections_.size(); ++i) {
       http::Client& connection = connections_[current_];
       const auto result = connection.call(request, timeout_);
-      const json::object response =
-          result.has_value() ? parse_object(result->body) : json::object();
+      json::object response = result.has_value() ? parse_object(result->body) : json::object();
       if (result.has_value() && result->status == 200 && response.contains("header")) {
         return response;
       }

@@ -19,17 +19,17 @@ constexpr Duration lease_ttl_max = std::chrono::seconds(4);
 }  // namespace
 
 void Clients::schedule_lease_request(LeaseHolder holder) {
-  scheduler_.after(rng_.duration(Duration(1), holder.ttl / 2),
-                   [this, holder = std::move(holder)]() mutable {
-                     if (stopped_) {
-                       return;  // The abandoned lease must expire on its own.
-                     }
-                     Node& node = *nodes_[rng_.below(nodes_.size())];
-                     if (!node.running()) {
-                       return schedule_lease_request(std::move(holder));
-                     }
-                     submit_lease_request(node, std::move(holder));
-                   });
+  const Duration delay = rng_.duration(Duration(1), holder.ttl / 2);
+  scheduler_.after(delay, [this, holder = std::move(holder)]() mutable {
+    if (stopped_) {
+      return;  // The abandoned lease must expire on its own.
+    }
+    Node& node = *nodes_[rng_.below(nodes_.size())];
+    if (!node.running()) {
+      return schedule_lease_request(std::move(holder));
+    }
+    submit_lease_request(node, std::move(holder));
+  });
 }
 
 void Clients::submit_lease_request(Node& node, LeaseHolder holder) {

@@ -8,13 +8,13 @@
 
 #include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iomanip>
 #include <iostream>
 #include <iterator>
 #include <stdexcept>
+#include <system_error>
 
 namespace graftd::vizor {
 namespace {
@@ -159,7 +159,8 @@ std::string read_event_files(const std::vector<std::string>& files) {
     }
     std::ifstream stream(file, std::ios::binary);
     if (!stream) {
-      throw std::runtime_error(fmt::format("cannot read {}: {}", file, std::strerror(errno)));
+      throw std::runtime_error(
+          fmt::format("cannot read {}: {}", file, std::generic_category().message(errno)));
     }
     append_all(stream, text);
   }

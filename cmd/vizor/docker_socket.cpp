@@ -27,7 +27,7 @@ std::string find_docker_socket(const cli::Environment& environment) {
         "-docker: DOCKER_HOST is \"{}\", but vizor supports only Unix sockets; pass -docker=SOCKET",
         host));
   }
-  const std::string default_path = "/var/run/docker.sock";
+  std::string default_path = "/var/run/docker.sock";
   for (const std::string& path : {default_path,
                                   environment("XDG_RUNTIME_DIR").value_or("") + "/docker.sock",
                                   std::string("/run/podman/podman.sock")}) {

@@ -11,11 +11,11 @@
 
 #include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <stdexcept>
+#include <system_error>
 
 namespace graftd::vizor {
 namespace {
@@ -42,7 +42,7 @@ void feed_stream(std::istream& stream,
   } while (stream);
   if (stream.bad()) {
     throw std::runtime_error(
-        fmt::format("cannot read {} completely: {}", name, std::strerror(errno)));
+        fmt::format("cannot read {} completely: {}", name, std::generic_category().message(errno)));
   }
 }
 
@@ -60,7 +60,8 @@ void feed_file(const std::string& file, viz::explain::LogAnalyzer& analyzer) {
   }
   std::ifstream stream(file, std::ios::binary);
   if (!stream) {
-    throw std::runtime_error(fmt::format("cannot read {}: {}", file, std::strerror(errno)));
+    throw std::runtime_error(
+        fmt::format("cannot read {}: {}", file, std::generic_category().message(errno)));
   }
   feed_stream(stream, file, analyzer);
 }

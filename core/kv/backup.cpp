@@ -55,7 +55,7 @@ BackupHeader read_header(ByteReader& in) {
 
 }  // namespace
 
-std::string BackupWriter::frame_chunk(std::string payload) {
+std::string BackupWriter::frame_chunk(const std::string& payload) {
   checksum_ = digest_of(payload, checksum_);
   std::string chunk;
   ByteWriter out(chunk);
@@ -76,7 +76,7 @@ std::string BackupWriter::begin(const BackupHeader& header) {
     out.varint(id.value);
     out.signed_varint(ttl.count());
   }
-  return std::string(magic_line) + frame_chunk(std::move(payload));
+  return std::string(magic_line) + frame_chunk(payload);
 }
 
 std::string BackupWriter::add(const std::vector<KeyValue>& kvs) {
@@ -88,7 +88,7 @@ std::string BackupWriter::add(const std::vector<KeyValue>& kvs) {
   for (const KeyValue& kv : kvs) {
     write_key_value(out, kv);
   }
-  return frame_chunk(std::move(payload));
+  return frame_chunk(payload);
 }
 
 std::string BackupWriter::end() {
@@ -96,7 +96,7 @@ std::string BackupWriter::end() {
   ByteWriter out(payload);
   out.varint(key_count_);
   out.fixed64(state_hash_);
-  return frame_chunk(std::move(payload));
+  return frame_chunk(payload);
 }
 
 BackupError BackupReader::feed(std::string_view bytes, const ChunkCallback& on_chunk) {

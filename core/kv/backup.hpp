@@ -56,7 +56,7 @@ class BackupWriter {
 
  private:
   // Adds the length and the cumulative checksum to `payload`.
-  std::string frame_chunk(std::string payload);
+  std::string frame_chunk(const std::string& payload);
 
   Digest checksum_;
   std::uint64_t key_count_ = 0;

@@ -348,7 +348,7 @@ void Raft::readmit_fenced_members(StepContext& ctx) {
     member.role = MemberRole::learner;
     member.min_incarnation = rollback.lost_incarnation.next();
     if (!quorum_obstacle(proposed, ctx.now.mono)) {
-      propose_configuration(ctx, std::move(proposed), "forgot");
+      propose_configuration(ctx, proposed, "forgot");
       return;
     }
   }

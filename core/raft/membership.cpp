@@ -78,7 +78,7 @@ bool Raft::has_quorum_acked(std::uint64_t round, const Configuration& proposed) 
 }
 
 Position Raft::propose_configuration(StepContext& ctx,
-                                     Configuration proposed,
+                                     const Configuration& proposed,
                                      std::string_view kind) {
   ensure(!membership_obstacle().has_value(), "no other membership change is in progress");
   append_as_leader(ctx, encode_configuration_entry(proposed), "", "propose");
@@ -201,7 +201,7 @@ void Raft::promote_learners(StepContext& ctx) {
     proposed.members[id].role = MemberRole::voter;
     proposed.members[id].auto_promote = false;
     if (!quorum_obstacle(proposed, ctx.now.mono)) {
-      propose_configuration(ctx, std::move(proposed), "promote");
+      propose_configuration(ctx, proposed, "promote");
       return;
     }
   }
@@ -236,7 +236,7 @@ void Raft::check_unreachable_voters(StepContext& ctx) {
     Configuration proposed = configuration();
     proposed.members.erase(id);
     if (!quorum_obstacle(proposed, ctx.now.mono)) {
-      propose_configuration(ctx, std::move(proposed), "remove");
+      propose_configuration(ctx, proposed, "remove");
       return;
     }
   }

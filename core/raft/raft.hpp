@@ -151,7 +151,9 @@ class Raft {
   // Appends `proposed` as a configuration entry, which takes effect immediately, starts replicating
   // it, and returns its position. `kind` labels the change in events, for example "add", and must
   // be a string literal. Requires: membership_obstacle() returns nullopt. Leader only.
-  Position propose_configuration(StepContext& ctx, Configuration proposed, std::string_view kind);
+  Position propose_configuration(StepContext& ctx,
+                                 const Configuration& proposed,
+                                 std::string_view kind);
   // Sends a heartbeat with a new round number to every peer and returns that number. Pass it to
   // has_quorum_acked() to learn whether a quorum has replied since this call. Leader only.
   std::uint64_t start_heartbeat_round(StepContext& ctx);

@@ -61,9 +61,10 @@ void Raft::append_as_leader(StepContext& ctx,
                             std::string_view source) {
   ensure(is_leader(), "only a leader creates entries");
   const Position prev = log_.last_position();
+  const auto log_hash = next_log_hash(prev.log_hash, term(), payload);
   Entry entry{.index = prev.index.next(),
               .term = term(),
-              .log_hash = next_log_hash(prev.log_hash, term(), payload),
+              .log_hash = log_hash,
               .payload = std::move(payload)};
   store_entry(ctx, std::move(entry));
   record_append(ctx, prev, op_id, source);

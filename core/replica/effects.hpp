@@ -109,6 +109,7 @@ struct Effects : raft::Effects {
 struct StepContext : raft::StepContext {
   // Creates the context for a step at time `time`. The step appends its output to `effects`, which
   // is not cleared and must outlive this object.
+  // NOLINTNEXTLINE(clang-analyzer-optin.cplusplus.UninitializedObject): the base sets `events`.
   StepContext(Timestamps time, Effects& effects) : raft::StepContext(time, effects), out(effects) {}
 
   Effects& out;  // Refers to raft::StepContext::out, with the derived type.

@@ -163,7 +163,7 @@ void MembershipController::advance_join(StepContext& ctx,
     }
   }
   const std::string_view kind = change_kind(existing, desired);
-  raft_.propose_configuration(ctx, std::move(next), kind);
+  raft_.propose_configuration(ctx, next, kind);
 }
 
 // Rejects a join under the name of a running member. The join keeps waiting until that member has
@@ -200,7 +200,7 @@ bool MembershipController::probe_quorum(StepContext& ctx,
 
 void MembershipController::propose_if_safe(StepContext& ctx,
                                            PendingId pending_id,
-                                           Configuration next,
+                                           const Configuration& next,
                                            std::string_view kind,
                                            const std::string& error_prefix) {
   if (const auto reason = raft_.quorum_obstacle(next, ctx.now.mono)) {
@@ -211,7 +211,7 @@ void MembershipController::propose_if_safe(StepContext& ctx,
   if (!probe_quorum(ctx, pending_id, next)) {
     return;  // If the voters stay silent, quorum_obstacle() eventually fails the request.
   }
-  const Position position = raft_.propose_configuration(ctx, std::move(next), kind);
+  const Position position = raft_.propose_configuration(ctx, next, kind);
   pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
 }
 
@@ -234,7 +234,7 @@ void MembershipController::advance_removal(StepContext& ctx,
   next.members.erase(remove.id);
   propose_if_safe(ctx,
                   pending_id,
-                  std::move(next),
+                  next,
                   "remove",
                   "removing " + remove.id.text + " would leave the cluster without a quorum");
 }
@@ -266,7 +266,7 @@ void MembershipController::advance_promotion(StepContext& ctx,
   propose_if_safe(
       ctx,
       pending_id,
-      std::move(next),
+      next,
       "promote",
       "with " + promotion.id.text + " as a voter the cluster would be without a quorum");
 }

@@ -61,7 +61,7 @@ class MembershipController {
   // with `error_prefix` if that quorum is unreachable.
   void propose_if_safe(StepContext& ctx,
                        PendingId pending_id,
-                       Configuration next,
+                       const Configuration& next,
                        std::string_view kind,
                        const std::string& error_prefix);
 

@@ -56,6 +56,7 @@ void BackupStream::start(StartCallback done) {
 // Submits `request` and calls `on_success` if the response is an `Expected`. Any other response
 // ends the startup and is passed to the start callback.
 template <class Expected>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved.
 void BackupStream::submit_step(kv::Request request,
                                void (BackupStream::*on_success)(const Expected&)) {
   submit_(std::move(request),

@@ -407,6 +407,7 @@ auth::RequiredPermission required_permission_for(const http::Request& request) {
 
 std::vector<RouteInfo> list_routes() {
   std::vector<RouteInfo> infos;
+  infos.reserve(std::size(routes));
   for (const Route& route : routes) {
     infos.push_back({route.method, route.pattern, route.parameters, route.required});
   }

@@ -138,7 +138,9 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
       }));
 }
 
-void update_auth_state(const AuthOperation& op, AuthEdit edit, std::function<void()> done) {
+void update_auth_state(const AuthOperation& op,
+                       const AuthEdit& edit,
+                       const std::function<void()>& done) {
   read_auth_state(op, [=](const ActiveAuthState& before) {
     AuthState after = before.state;
     AuthResult error = edit(after);
@@ -172,7 +174,10 @@ void hash_new_password(const AuthOperation& op,
   hash_secret_async(op, std::move(password), std::move(done));
 }
 
-void issue_token(const AuthOperation& op, AccessToken token, AuthEdit prepare, TokenCallback done) {
+void issue_token(const AuthOperation& op,
+                 const AccessToken& token,
+                 const AuthEdit& prepare,
+                 const TokenCallback& done) {
   const std::string id = net::random_secret().substr(0, token_id_digits);
   const std::string secret = net::random_secret();
   hash_secret_async(op, secret, [=](const std::string& hash) {
@@ -186,7 +191,7 @@ void issue_token(const AuthOperation& op, AccessToken token, AuthEdit prepare, T
   });
 }
 
-void log_in(const AuthOperation& op, LoginRequest login, TokenCallback done) {
+void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done) {
   if (login.password.size() > password_bytes_max) {
     return op.fail(op.context->audit_denial(invalid_login_error()));
   }

@@ -48,7 +48,9 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
 //
 // Calls `op.fail` instead if `edit`, the read or the write fails, if the change would lock out the
 // administrators, or if authentication is disabled and the client has no client certificate.
-void update_auth_state(const AuthOperation& op, AuthEdit edit, std::function<void()> done);
+void update_auth_state(const AuthOperation& op,
+                       const AuthEdit& edit,
+                       const std::function<void()>& done);
 
 // Hashes `password` on the hash worker and passes the hash to `done`. Calls `op.fail` with
 // `bad_request` unless the password has 8 to 1,024 bytes, or with `busy` if the hash queue is full.
@@ -59,7 +61,10 @@ void hash_new_password(const AuthOperation& op,
 // Generates a random ID and secret for `token`, adds the token to the replicated auth state and
 // passes it to `done`. `prepare` runs first in the same atomic update, for example to create the
 // user; it must not be empty. Calls `op.fail` if hashing or the update fails.
-void issue_token(const AuthOperation& op, AccessToken token, AuthEdit prepare, TokenCallback done);
+void issue_token(const AuthOperation& op,
+                 const AccessToken& token,
+                 const AuthEdit& prepare,
+                 const TokenCallback& done);
 
 // The arguments of log_in(): a user name and a plaintext password.
 struct LoginRequest {
@@ -73,6 +78,6 @@ struct LoginRequest {
 // Verifies the password and passes `done` a token that expires after login_token_ttl (sooner if it
 // is reused). Calls `op.fail` with `unauthenticated` for an unknown user and a wrong password
 // alike, with `conflict` if authentication is disabled, or with the error of a failed step.
-void log_in(const AuthOperation& op, LoginRequest login, TokenCallback done);
+void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done);
 
 }  // namespace graftd::auth

@@ -57,8 +57,8 @@ struct AuthCall {
   }
 
   // Applies `edit` to the replicated auth state, then sends an empty response or the error.
-  void update_state(auth::AuthEdit edit) const {
-    auth::update_auth_state(op, std::move(edit), [call = *this] { call.send_response(); });
+  void update_state(const auth::AuthEdit& edit) const {
+    auth::update_auth_state(op, edit, [call = *this] { call.send_response(); });
   }
 
   // Reads the current auth state and sends the response that `fill` writes, or the error that

@@ -22,6 +22,7 @@ grpc::Status response_too_large_error() {
 // their result.
 template <class ProtoResponse, class ProtoRequest>
 void submit_single_op(ServiceContext& context,
+                      // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved.
                       std::vector<kv::Operation> operations,
                       const ProtoRequest& request,
                       const Responder<ProtoResponse>& respond) {

@@ -211,6 +211,8 @@ bool Server::State::evict_idle_session() {
       SteadyClock::now() - options.idle_eviction_after < (*oldest)->idle_since()) {
     return false;
   }
+  // The copy keeps the session alive while close() removes it from `sessions`.
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
   const std::shared_ptr<Session> session = *oldest;
   session->close();
   return true;
@@ -226,6 +228,8 @@ void Server::State::evict_slowest_reader() {
         fmt::format("unsent responses occupy {} MiB, so the slowest clients are disconnected",
                     options.unsent_bytes_max >> 20),
         options.logger);
+    // The copy keeps the session alive while close() removes it from `sessions`.
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
     const std::shared_ptr<Session> session = *slowest;
     session->close();
   }

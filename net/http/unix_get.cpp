@@ -28,7 +28,10 @@ constexpr Duration header_timeout = std::chrono::seconds(20);
 }  // namespace
 
 struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
-  Impl(boost::asio::io_context& loop, std::string target, Duration limit, UnixGetHandlers callbacks)
+  Impl(boost::asio::io_context& loop,
+       const std::string& target,
+       Duration limit,
+       UnixGetHandlers callbacks)
       : socket(loop),
         timer(loop),
         timeout(limit),
@@ -142,11 +145,11 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
 };
 
 UnixGet::UnixGet(boost::asio::io_context& loop,
-                 std::string socket_path,
-                 std::string target,
+                 const std::string& socket_path,
+                 const std::string& target,
                  Duration timeout,
                  UnixGetHandlers handlers)
-    : impl_(std::make_shared<Impl>(loop, std::move(target), timeout, std::move(handlers))) {
+    : impl_(std::make_shared<Impl>(loop, target, timeout, std::move(handlers))) {
   impl_->start(socket_path);
 }
 

@@ -36,8 +36,8 @@ class UnixGet {
   // `timeout`. If `timeout` is zero, the header must arrive within 20 seconds and the body may take
   // forever. Errors are reported through `handlers.on_end`.
   UnixGet(boost::asio::io_context& loop,
-          std::string socket_path,
-          std::string target,
+          const std::string& socket_path,
+          const std::string& target,
           Duration timeout,
           UnixGetHandlers handlers);
   ~UnixGet();

@@ -291,6 +291,7 @@ void Network::Impl::apply_faults(LinkDirection direction, raft::Message message,
   }
   const bool must_wait = decision.delay > Duration::zero() || delayed.has_pending(direction, peer);
   for (int copies = decision.duplicate ? 2 : 1; copies > 0; --copies) {
+    // NOLINTNEXTLINE(bugprone-use-after-move): only the last iteration moves.
     raft::Message copy = copies > 1 ? message : std::move(message);
     if (!must_wait || decision.reorder) {
       deliver(direction, std::move(copy), from);

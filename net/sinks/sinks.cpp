@@ -52,7 +52,7 @@ class DescriptorSink : public Sink {
         }
         continue;
       }
-      if (const Delivery result = write_some(lines.substr(written_));
+      if (Delivery result = write_some(lines.substr(written_));
           result.result != Delivery::Result::delivered) {
         return result;
       }
@@ -108,7 +108,7 @@ class FileSink : public Sink {
     if (complete_ && reopen_requests_seen_ != reopen_requests) {
       reopen();
     }
-    const Delivery delivery = sink_->deliver(lines, is_past_deadline);
+    Delivery delivery = sink_->deliver(lines, is_past_deadline);
     complete_ = delivery.result == Delivery::Result::delivered;
     return delivery;
   }
@@ -276,7 +276,7 @@ std::optional<Lines> Runner::next_batch() {
 void Runner::deliver(const Lines& batch) {
   auto delay = limits_.retry_min;
   while (true) {
-    const Delivery delivery = sink_->deliver(batch.text, [this] { return is_past_deadline(); });
+    Delivery delivery = sink_->deliver(batch.text, [this] { return is_past_deadline(); });
     record_attempt(delivery);
     switch (delivery.result) {
       case Delivery::Result::delivered:

@@ -147,10 +147,12 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
 };
 
 template <class Executor>
-void Socket<Executor>::async_handshake(std::shared_ptr<Certificates> certificates,
-                                       Role role,
-                                       std::string host,
-                                       HandshakeHandler on_done) {
+void Socket<Executor>::async_handshake(
+    std::shared_ptr<Certificates> certificates,
+    Role role,
+    std::string host,
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved.
+    HandshakeHandler on_done) {
   const auto operation = std::make_shared<HandshakeOperation>(*this);
   operation->allows_plaintext = certificates->allows_plaintext();
   operation->session = std::make_unique<Session>(std::move(certificates), role, std::move(host));

@@ -50,6 +50,7 @@ class MembershipSafety final : public Rule {
 
   static std::vector<Voter> without_storage_ids(const std::vector<Voter>& voters) {
     std::vector<Voter> names;
+    names.reserve(voters.size());
     for (const Voter& voter : voters) {
       names.push_back({voter.name, 0});
     }
@@ -87,7 +88,7 @@ class MembershipSafety final : public Rule {
     if (node.role.empty()) {
       report.record_unknown(fmt::format("whether {} leads is not known", event.node),
                             {event_id(event)});
-    } else if (node.role != "leader") {
+    } else if (node.role != "leader") {  // NOLINT(bugprone-branch-clone): a separate rule.
       // The node replicates the change of a leader or of an earlier recovery.
       report.record_pass();
     } else if (!old_voters.empty() && count_differences(old_voters, change.voters) > 1) {

@@ -52,6 +52,7 @@ Correlator::Correlator(const MemberNames& names,
 
 std::vector<std::string> Correlator::names_of(const std::vector<MemberKey>& keys) const {
   std::vector<std::string> names;
+  names.reserve(keys.size());
   for (const MemberKey key : keys) {
     names.push_back(names_->name_of(key));
   }

@@ -76,7 +76,8 @@ std::string format_sources(const ParseStats& stats) {
   std::vector<std::string> programs;
   for (const auto& [program, versions] : stats.programs) {
     const std::string version_list = join_words({versions.begin(), versions.end()});
-    programs.push_back(program + (version_list.empty() ? "" : " " + version_list));
+    programs.push_back(version_list.empty() ? program
+                                            : fmt::format("{} {}", program, version_list));
   }
   const std::string files = format_count(stats.files, "file", "files");
   return programs.empty() ? files : fmt::format("{} of {}", files, join_words(programs));

@@ -158,7 +158,7 @@ std::string describe_vote(const Details& details, const StoredEvent&) {
 }
 
 std::string describe_message(const Details& details) {
-  const std::string kind = format_field(details, "kind");
+  std::string kind = format_field(details, "kind");
   if (kind == "AppendEntries") {
     if (get_bool(details, "hb")) {
       return "heartbeat, committed " + format_field(details, "commit");

@@ -120,7 +120,7 @@ std::string describe_impairments(const json::object& params) {
 std::string find_target_node(const json::object& details,
                              const json::object& params,
                              const std::string& reporter) {
-  if (const std::string node = fault_param(params, "node"); !node.empty()) {
+  if (std::string node = fault_param(params, "node"); !node.empty()) {
     return node;
   }
   const std::vector<std::string> nodes = get_names(details, "nodes");

@@ -171,7 +171,7 @@ const Route& find_route(std::string_view path) {
   });
 }
 
-void Server::Impl::handle_request(http::Request request, http::Responder respond) {
+void Server::Impl::handle_request(http::Request request, const http::Responder& respond) {
   // Authorize again, because the token may have been revoked while the body was being received.
   if (std::optional<http::Response> rejection = authorize(request)) {
     return respond(*std::move(rejection));

@@ -92,9 +92,9 @@ void Server::Impl::start() {
     }
   };
   http_server = std::make_unique<http::Server>(
-      loop, std::move(http_options), [weak](http::Request request, http::Responder respond) {
+      loop, std::move(http_options), [weak](http::Request request, const http::Responder& respond) {
         if (const auto self = weak.lock()) {
-          self->handle_request(std::move(request), std::move(respond));
+          self->handle_request(std::move(request), respond);
         }
       });
   http_server->on_websocket(websocket_path, [weak](std::unique_ptr<http::WebSocket> socket) {

@@ -98,7 +98,7 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   //
   // Authorizes `request` and dispatches it to its route's handler. Responds with 405 if the route
   // does not support the method.
-  void handle_request(http::Request request, http::Responder respond);
+  void handle_request(http::Request request, const http::Responder& respond);
   // Handles GET /api/status: returns the cluster state and vizor's own statistics, such as its
   // uptime, journal size and queue lengths.
   http::Response handle_status() const;

@@ -69,7 +69,8 @@ void DockerCollector::Impl::send_request(std::string target,
               },
           .on_end =
               [this, done = std::move(done)](unsigned status, const std::string& error) {
-                std::string response = error.empty() ? std::move(response_body) : error;
+                std::string response =
+                    error.empty() ? std::move(response_body) : std::string(error);
                 done(error.empty() ? status : 0, std::move(response));
               }});
 }
@@ -191,9 +192,8 @@ void DockerCollector::Impl::handle_container_list(const std::string& response) {
   evict_missing_containers(*listed);
   for (const ListedContainer& container : *listed) {
     const auto it = containers.find(container.id);
-    if (it == containers.end()) {
-      to_inspect.push_back(container.id);
-    } else if (it->second.selected && !it->second.unreadable && !it->second.log_stream) {
+    if (it == containers.end() ||
+        (it->second.selected && !it->second.unreadable && !it->second.log_stream)) {
       to_inspect.push_back(container.id);
     }
   }

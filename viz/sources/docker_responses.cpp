@@ -47,7 +47,7 @@ std::string topic_from_key(std::string_view key, std::string_view key_prefix) {
 
 std::string topic_from_labels(const json::object& labels, const std::string& label_prefix) {
   for (const auto& [key, value] : labels) {
-    const std::string topic = topic_from_key({key.data(), key.size()}, label_prefix + ".logs.");
+    std::string topic = topic_from_key({key.data(), key.size()}, label_prefix + ".logs.");
     if (!topic.empty() && value.is_string() && value.get_string() == "stdout") {
       return topic;
     }

@@ -174,6 +174,7 @@ std::vector<TailDocument> TailDocumentBuilder::build(const std::vector<TailLine>
                                                      std::uint64_t generation,
                                                      std::int64_t now_us) {
   std::vector<std::optional<std::int64_t>> times;
+  times.reserve(lines.size());
   for (const TailLine& line : lines) {
     times.push_back(parse_line_time_ns(line.text));
   }

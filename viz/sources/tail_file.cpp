@@ -11,6 +11,7 @@
 #include <stdexcept>
 #include <string_view>
 #include <sys/stat.h>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -55,7 +56,7 @@ std::string TailFile::open() {
   }
   if (fd_ < 0) {
     if (errno != ENOENT) {
-      return std::strerror(errno);
+      return std::generic_category().message(errno);
     }
     if (!opened_before_ && last_logged_error_.empty()) {
       last_logged_error_ = "missing";
@@ -67,7 +68,7 @@ std::string TailFile::open() {
   struct stat file_stat {};
 
   if (::fstat(fd_, &file_stat) != 0) {
-    const std::string error = std::strerror(errno);
+    std::string error = std::generic_category().message(errno);
     close();
     return error;
   }
@@ -137,7 +138,7 @@ bool TailFile::read(std::int64_t now_us, std::vector<TailLine>& out) {
   } else if (count == 0) {
     on_eof(now_us, out);
   } else if (errno != EAGAIN && errno != EINTR) {
-    log_error_once(std::strerror(errno));
+    log_error_once(std::generic_category().message(errno));
     on_eof(now_us, out);
   }
   log_long_line_once(out, first_new_line);

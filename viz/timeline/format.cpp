@@ -54,7 +54,7 @@ std::string format_duration(std::int64_t us) {
 std::string format_duration(DurationRange range) {
   const std::int64_t uncertainty_us = range.max_us - range.min_us;
   const std::string low = format_duration(range.min_us);
-  const std::string high = format_duration(range.max_us);
+  std::string high = format_duration(range.max_us);
   if (low == high || uncertainty_us * 50 < range.max_us) {
     return high;
   }
