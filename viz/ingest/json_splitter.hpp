@@ -38,8 +38,8 @@ class JsonSplitter {
 };
 
 // Returns `line` without the characters that terminals and containers add: carriage returns at
-// either end, trailing newlines, and leading ANSI control sequences and echoes of ^C, ^Z or ^\
-// (backslash).
+// either end, trailing newlines, and leading ANSI control sequences and echoes of Ctrl-C, Ctrl-Z or
+// Ctrl-backslash.
 std::string_view clean_line(std::string_view line);
 
 // Maximum number of lines into which split_joined_lines() splits a message. Real collectors join
