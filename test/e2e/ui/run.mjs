@@ -101,11 +101,11 @@ async function check(browser, options) {
   const tab = await openTab(browser, options.vizor);
   const { page } = tab;
   const leader = await until("name the leader", () => headlineLeaderOf(page), options.timeoutMs);
-  console.log(`page: names ${leader} as leader after ${Date.now() - opened} ms`);
+  console.log(`ui: names ${leader} as leader after ${Date.now() - opened} ms`);
   if (options.node !== "") {
     await page.goto(options.vizor + OVERVIEW);
     await waitForLeader(page, undefined, options.timeoutMs);
-    console.log(`page: shows ${await checkHostileKeys(page, options)} hostile keys as text`);
+    console.log(`ui: shows ${await checkHostileKeys(page, options)} hostile keys as text`);
   }
   await page.screenshot({ path: join(ARTIFACTS, "run-before.png") });
   await page.goto(`${options.vizor}#story`);
@@ -116,7 +116,7 @@ async function check(browser, options) {
     const name = await headlineLeaderOf(page);
     return name !== old && name;
   }, options.timeoutMs);
-  console.log(`page: names ${next} instead of ${old} after ${Date.now() - killed} ms: ` +
+  console.log(`ui: names ${next} instead of ${old} after ${Date.now() - killed} ms: ` +
     `${await page.innerText("#headline")}`);
   await page.screenshot({ path: join(ARTIFACTS, "run-after.png") });
   assert.deepEqual(await tab.problems(), [], "the tab had errors or security violations");
@@ -134,6 +134,6 @@ async function main() {
 }
 
 main().catch((error) => {
-  console.error(`page: ${error.message}`);
+  console.error(`ui: ${error.message}`);
   process.exitCode = error instanceof TypeError ? 2 : 1;
 });
