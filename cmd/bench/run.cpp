@@ -168,10 +168,12 @@ class LoadGenerator {
   // Returns true if the failed request definitely did not change the store. In etcd's API, 503
   // is no proof of that, because it is also the status of a write that timed out.
   bool failed_without_effect(const Worker& worker, std::string_view transport_error) const {
+    if (!transport_error.empty()) {
+      return transport_error == "refused";
+    }
     const Connection& connection = *worker.connection;
-    const bool is_native = options_.api == Api::graftd && connection.is_from_node();
-    return transport_error.empty() ? cli::is_definite_failure(connection.status(), is_native)
-                                   : transport_error == "refused";
+    return cli::is_definite_failure(connection.status(),
+                                    options_.api == Api::graftd && connection.is_from_node());
   }
 
   void report_invoke(Worker& worker) {

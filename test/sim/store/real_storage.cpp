@@ -111,18 +111,20 @@ replica::RecoveredState RealStorage::open_or_create_stores(const ClusterId& clus
 // Starts the stores, and retries whenever an injected crash interrupts the start. A server cannot
 // start on a full disk, so the disk has space during the start, as if an operator had freed some.
 Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
+  const auto recover = [&] {
+    try {
+      return open_or_create_stores(cluster);
+    } catch (const store::StoreError& error) {
+      throw InvariantViolation("a node recovers after a crash (D4)", error.what());
+    }
+  };
   disk_.set_full(false);
   for (;;) {
     const bool crash_during_start = rng_.chance(150'000);
     if (crash_during_start) {
       disk_.crash_at(rng_.between(1, calls_per_start));
     }
-    OpenResult opened;
-    try {
-      opened.recovered = open_or_create_stores(cluster);
-    } catch (const store::StoreError& error) {
-      throw InvariantViolation("a node recovers after a crash (D4)", error.what());
-    }
+    OpenResult opened{.incarnation = {}, .recovered = recover()};
     opened.incarnation = stores_->log.identity().incarnation;
     disk_.crash_at(0);
     if (!disk_.has_crashed()) {
