@@ -207,8 +207,9 @@ class ArgumentsAndOutput(unittest.TestCase):
             self.assertRegex(server.requests[0][1], r"^/v1/kv/k\?level=local&timeout=\d+ms$")
 
     def test_whoami_shows_the_user_if_authentication_is_enabled(self):
-        with Server(200, b'{"name":"ann","admin":true,"auth_enabled":true}') as server:
-            self.assertRegex(run_against([server], "whoami").stdout, b"^ann: ")
+        user = b'{"name":"ann","auth_enabled":true,"read":["a/"],"write":[],"ranges":[],"permissions":[]}'
+        with Server(200, user) as server:
+            self.assertEqual(run_against([server], "whoami").stdout, b"ann: read=a/\n")
         with Server(200, b'{"name":"","auth_enabled":false}') as server:
             self.assertIn(b"authentication is disabled", run_against([server], "whoami").stdout)
 
