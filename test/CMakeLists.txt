@@ -131,8 +131,9 @@ endif()
 # Mutation tests: every mutant in test/mutants must be caught by a scenario or by the simulator.
 if(GRAFTD_MUTANTS)
   set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_cmd_sim>
-                $<TARGET_FILE:graftd_net_discovery>)
-  foreach(top viz core store)
+                $<TARGET_FILE:graftd_net_discovery> $<TARGET_FILE:graftd_viz_check>
+                $<TARGET_FILE:graftd_viz_common>)
+  foreach(top core store)
     get_property(modules GLOBAL PROPERTY graftd_modules_${top})
     foreach(module IN LISTS modules)
       list(APPEND libraries $<TARGET_FILE:${module}>)

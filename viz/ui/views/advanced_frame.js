@@ -51,7 +51,7 @@ function tab(view) {
 
 /** Returns the bar with the link to the home view, the tabs and the global buttons. */
 function tabBar() {
-  const back = el("a", { class: "back" }, icon("ArrowLeft"), "Timeline");
+  const back = el("a", { class: "back" }, icon("ArrowLeft"), "Home");
   back.href = "#story";
   // In a narrow window the menu replaces the tabs and buttons, so it contains all of them.
   const all = VIEWS.map((view) => {
