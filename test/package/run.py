@@ -80,7 +80,7 @@ def step_01_the_package_builds(options):
 def step_02_lintian_reports_no_warnings(_):
     if not shutil.which("lintian"):
         raise Unsupported("lintian is missing; scripts/install-deps.sh machines installs it")
-    print(run("lintian", "--allow-root", "--fail-on", "error,warning", package()), deadline="")
+    print(run("lintian", "--allow-root", "--fail-on", "error,warning", package()), end="")
 
 
 def step_03_the_examples_use_existing_flags(options):
