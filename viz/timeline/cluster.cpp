@@ -347,9 +347,9 @@ void Cluster::record_leader(const Observation& obs, const std::string& name, std
 // Applies one member's report about its connection to a peer. An observation without a member comes
 // from Builder and marks the start or end of the peer's silence.
 void Cluster::on_connection(const Observation& obs, const Connection& connection) {
-  const MemberInfo* observer = find(obs.member);
   MemberInfo* peer =
       obs.member.empty() ? find_mutable(connection.peer) : find_or_add(connection.peer);
+  const MemberInfo* observer = find(obs.member);  // Only now, since adding the peer can move it.
   if (peer == nullptr || (observer != nullptr && observer->removed)) {
     return;
   }
